@@ -4,7 +4,7 @@
  */
 
 import type { Path } from '../values/keypath.ts';
-import { type Cell, countInto, countNothing, emptyCounter, raiseFloors, resetNothing } from './counter.ts';
+import { type Cell, countInto, countNothing, emptyCounter, noteSeen, raiseFloors } from './counter.ts';
 import type { Floor, WireOperation } from './delta.ts';
 import type { DocumentNode } from './document-node.ts';
 import type { Edit } from './map.ts';
@@ -30,6 +30,7 @@ export function applyOperation(
     if (assigned !== undefined) return assigned;
   }
   const changed = changeAt(root, path, 0, edit, (node) => changedBy(operation, node, edit));
+  if (operation.kind === 'increment' && edit.writer.mayHaveBeenVoid) return noteIncrement(changed, operation, edit);
   if (operation.kind !== 'assign' && operation.kind !== 'remove') return changed;
   return operation.floors.length === 0 ? changed : raise(changed, operation.floors, edit);
 }
@@ -98,6 +99,15 @@ function increment(node: DocumentNode, operation: Of<'increment'>, edit: Edit): 
   });
 }
 
+/** M27. A writer who saw this increment as void may have had no cell of it, and so names no floor when it resets the counter. */
+function noteIncrement(
+  root: DocumentNode | undefined,
+  { path, birth, after }: Of<'increment'>,
+  edit: Edit,
+): DocumentNode | undefined {
+  return changeCells(root, path, edit, (cells) => noteSeen(cells, edit.writer.origin, birth, after, edit.stamp(false)));
+}
+
 /** Drops the presence only: the cells and bases stay, and are shown again with the next presence. */
 function hideCounter({ counter }: DocumentNode, edit: Edit): DocumentNode['counter'] {
   return counter && { ...counter, presence: dropStamps(counter.presence, edit.writer) };
@@ -125,7 +135,7 @@ export function applyVoidOperation(
   let noted = root;
   for (const floor of operation.floors)
     noted = changeCells(noted, floor.path, edit, (cells) =>
-      resetNothing(cells, floor.origin, floor.birth, floor, edit.stamp(false)),
+      noteSeen(cells, floor.origin, floor.birth, floor, edit.stamp(false)),
     );
   return noted;
 }

@@ -100,10 +100,9 @@ export function countNothing(
 }
 
 /**
- * M26. Applies a floor of a void transaction. It resets nothing, but writers who had seen that transaction had seen
- * these totals.
+ * M26, M27. Notes that writers who had seen a transaction had seen these totals, although they may have had no such cell.
  */
-export function resetNothing(
+export function noteSeen(
   cells: readonly Cell[],
   origin: Origin,
   birth: number,
@@ -115,8 +114,8 @@ export function resetNothing(
 }
 
 /**
- * M26. Applies a reset by a writer who had seen void resets. For that writer the cells did not exist, so the reset has
- * no floors for them.
+ * M26, M27. Applies a reset by a writer who had seen noted transactions. For that writer the cells did not exist, so the
+ * reset has no floors for them.
  */
 export function resetSeen(cells: readonly Cell[], writer: Writer): readonly Cell[] {
   let kept = cells;

@@ -68,6 +68,8 @@ export interface Writer {
    */
   readonly log: LogId | undefined;
   readonly position: Position;
+  /** M27. Whether other writers may have seen the transaction as void, although it counts here. */
+  readonly mayHaveBeenVoid?: boolean;
   /** Whether the transaction had seen the dot, or wrote it itself. */
   covers(dot: Dot): boolean;
 }

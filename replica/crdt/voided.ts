@@ -15,7 +15,7 @@ export interface VoidCount {
   readonly amount: number;
 }
 
-/** The totals that a void reset had seen. */
+/** The totals that a void reset had seen, or that an increment reached which others may have seen as void (M27). */
 export interface VoidReset extends Totals {
   readonly stamp: Stamp;
 }

@@ -52,6 +52,11 @@ export class DeltaWriter implements Writer {
     this.#ancestry = ancestry;
   }
 
+  /** Only the log in which a transaction was made tells all its readers the same about its key. */
+  get mayHaveBeenVoid(): boolean {
+    return this.#delta.idempotency !== undefined && this.#delta.context.log !== this.log;
+  }
+
   covers(dot: Dot): boolean {
     return covers(this.#delta.context, this.#delta, this.#ancestry, dot);
   }

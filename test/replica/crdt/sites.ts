@@ -5,7 +5,7 @@
 import { TypeMismatchError } from '../../../errors.ts';
 import { type ChunkRecord, decodeChunk, encodeChunk } from '../../../replica/codec/chunk-codec.ts';
 import { decodeDelta, encodeDelta } from '../../../replica/codec/delta-codec.ts';
-import type { Delta } from '../../../replica/crdt/delta.ts';
+import type { Delta, Idempotency } from '../../../replica/crdt/delta.ts';
 import { applyOperations, applyVoid } from '../../../replica/crdt/document.ts';
 import type { DocumentState } from '../../../replica/crdt/document-node.ts';
 import type { Context, LogId, Origin, Placed, Position } from '../../../replica/crdt/version.ts';
@@ -151,7 +151,8 @@ export class Replica {
       draft.operations.length === 0 ? [] : [{ collection, id, operations: draft.operations }],
     );
     if (operations.length === 0) return;
-    const delta = { origin: this.origin, number, context: this.#context(), time, operations };
+    const idempotency = key === undefined ? undefined : idempotencyOf(key);
+    const delta = { origin: this.origin, number, context: this.#context(), time, operations, idempotency };
     this.number = number;
     // Peers receive the delta as bytes.
     const travelled = decodeDelta(encodeDelta(delta));
@@ -265,6 +266,12 @@ export class Replica {
     return after;
   }
 }
+
+const idempotencyOf = (key: number): Idempotency => ({
+  key: String(key).padStart(32, '0'),
+  fingerprint: '00000000',
+  results: undefined,
+});
 
 function ask(draft: DocumentDraft, request: Request): void {
   try {

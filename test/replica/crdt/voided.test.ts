@@ -2,9 +2,11 @@
 import { describe, expect, it } from 'vitest';
 import { limits } from '../../../limits.ts';
 import { decodeDocument, encodeDocument } from '../../../replica/codec/document-codec.ts';
-import { conflictsOf, updatedAt } from '../../../replica/crdt/document.ts';
+import { conflictsOf, documentValue, updatedAt } from '../../../replica/crdt/document.ts';
 import { there } from '../../servers/there.ts';
 import { nothing, type Sight } from './people.ts';
+import { World, type Write } from './sites.ts';
+import { settle } from './steps.ts';
 
 const counted = nothing.by('Ann', 1, (pen) => pen.increment('likes', 10));
 
@@ -79,4 +81,34 @@ describe('a void transaction', () => {
       encodeDocument(there(sight.state, 'a document')),
     );
   });
+});
+
+describe('a void increment that counts after the log went back', () => {
+  const increment = (by: number): readonly Write[] => [
+    { id: 'a', request: { kind: 'update', operation: { kind: 'increment', path: ['likes'], by } } },
+  ];
+  const reset: readonly Write[] = [
+    { id: 'a', request: { kind: 'update', operation: { kind: 'remove', path: ['likes'] } } },
+  ];
+  const key = 1;
+
+  it.each(['before', 'after'])(
+    'M27: is reset by a writer who saw it as void %s the loss; a later one stays',
+    (when) => {
+      const world = new World([2]);
+      const [ann, bob] = [world.replicaOf(0), world.replicaOf(1)];
+      ann.write(increment(1), 1, key);
+      ann.sync();
+      bob.write(increment(1), 2, key);
+      bob.append();
+      ann.sync();
+      bob.write(increment(10), 3, undefined);
+      if (when === 'before') ann.write(reset, 4, undefined);
+      world.heal(bob);
+      if (when === 'after') ann.write(reset, 4, undefined);
+      bob.sync();
+      settle(world);
+      expect(documentValue(there(ann.prefix.get('a'), 'a document'))).toEqual({ likes: 10 });
+    },
+  );
 });
