@@ -322,6 +322,8 @@ export const limits = {
    * decoded again. The other half is for indexes, live queries, requests and garbage.
    */
   recentDocumentShare: 0.5,
+  /** The most for them, however large the heap is: some 200,000 small ones. The pauses of garbage collections grow with them. */
+  recentDocumentBytes: 256 * mebibyte,
   /**
    * The share of V8's heap limit that may be in use after a garbage collection. Above it, writes are refused: with less to spare, V8
    * spends most of its time on collections, and then ends the process.

@@ -8,7 +8,9 @@ import { ByteWriter } from './byte-writer.ts';
 import { StringTable } from './strings.ts';
 import { readValue, writeValue } from './value-codec.ts';
 
-export const indexFormat = 1;
+const indexFormat = 1;
+/** Like 1, but a branch has buffers. Written only if a change waits in one. */
+const bufferedFormat = 2;
 
 /** What an index is of, and how far it is. */
 export interface IndexHeader {
@@ -39,8 +41,17 @@ export interface IndexPage {
 
 export interface PagesBelow {
   readonly pages: number[];
-  /** The number of entries in the leaves of each. */
+  /** The number of entries of each, after the changes that wait for it here and below. */
   readonly counts: number[];
+  /** P94. The changes that each has not got yet, in the order of their entries. */
+  readonly buffers: (readonly EntryChange[])[];
+}
+
+/** An entry is added or deleted. In the index on `_id`, the key is the id. */
+export interface EntryChange {
+  readonly key: Value | undefined;
+  readonly id: string;
+  readonly isAdded: boolean;
 }
 
 export type IndexRecord = IndexHeader | IndexPage;
@@ -59,18 +70,22 @@ strings.clear(true);
 const writer = new ByteWriter(strings);
 
 export function encodeIndexRecord(record: IndexRecord): Uint8Array {
-  writer.byte(indexFormat);
+  const hasChanges = isPage(record) && record.below?.buffers.some((buffer) => buffer.length > 0);
+  writer.byte(hasChanges ? bufferedFormat : indexFormat);
   if (isPage(record)) writePage(record);
   else writeHeader(record);
+  if (hasChanges) writeBuffers(record);
   return writer.take();
 }
 
 /** @throws {MalformedBytesError} @throws {UnknownFormatError} */
 export function decodeIndexRecord(bytes: Uint8Array): IndexRecord {
-  checkFormat(bytes, 'a record of an index', indexFormat);
+  const hasChanges = bytes[0] === bufferedFormat;
+  if (!hasChanges) checkFormat(bytes, 'a record of an index', indexFormat);
   const reader = new ByteReader(bytes, 'a record of an index', 1, 'SECOND_USE');
   const kind = reader.byte();
   const record = kind === header ? readHeader(reader) : readPage(reader, kind);
+  if (hasChanges && isPage(record)) readBuffers(reader, record);
   reader.fieldsToEnd();
   return record;
 }
@@ -144,5 +159,33 @@ function readBelow(reader: ByteReader, count: number): PagesBelow {
     pages.push(reader.varint());
     counts.push(reader.varint());
   }
-  return { pages, counts };
+  return { pages, counts, buffers: pages.map(() => []) };
+}
+
+/** What the first byte of a change says. */
+const adds = 1;
+const hasKey = 2;
+
+function writeBuffers({ keys, below }: IndexPage): void {
+  for (const buffer of below?.buffers ?? []) {
+    writer.varint(buffer.length);
+    for (const { key, id, isAdded } of buffer) {
+      const isKeyed = keys !== undefined && key !== undefined;
+      writer.byte((isAdded ? adds : 0) + (isKeyed ? hasKey : 0));
+      writer.text(id);
+      if (isKeyed) writeValue(writer, key);
+    }
+  }
+}
+
+function readBuffers(reader: ByteReader, { keys, below }: IndexPage): void {
+  if (below === undefined) throw reader.malformed('a leaf has buffers');
+  const readChange = (): EntryChange => {
+    const kind = reader.byte();
+    if (kind > adds + hasKey) throw reader.malformed(`a change has the unknown kind ${kind}`);
+    const id = reader.rareText();
+    const key = (kind & hasKey) === 0 ? undefined : readValue(reader, limits.documentDepth);
+    return { key: keys === undefined ? id : key, id, isAdded: (kind & adds) !== 0 };
+  };
+  for (const child of below.pages.keys()) below.buffers[child] = reader.list(2, readChange);
 }

@@ -3,7 +3,7 @@
  * of those that were read lately; all others are at rest in the table, as documents are (P85).
  */
 import { decodeIndexRecord, type IndexRecord, isPage } from '../codec/index-codec.ts';
-import { bytesOfKeys } from '../query/access/paged-index.ts';
+import { bytesOfPage } from '../query/access/index-pages.ts';
 import type { DocumentTable } from '../table/table.ts';
 
 /** A number and its record; undefined: it is not needed any more. */
@@ -132,11 +132,7 @@ class RecentRecords {
   }
 }
 
-/** A record with its places in these maps, and an entry of a page with its places in lists. */
+/** A record with its places in these maps. */
 const recordBytes = 500;
-const entryBytes = 16;
 
-const bytesOf = (record: IndexRecord): number =>
-  isPage(record)
-    ? recordBytes + entryBytes * record.ids.length + bytesOfKeys(record.ids) + bytesOfKeys(record.keys ?? [])
-    : recordBytes;
+const bytesOf = (record: IndexRecord): number => recordBytes + (isPage(record) ? bytesOfPage(record) : 0);

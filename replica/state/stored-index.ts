@@ -2,7 +2,8 @@
 import { isUndecodable, MalformedBytesError } from '../../errors.ts';
 import { type IndexHeader, type IndexPage, type IndexProgress, isPage } from '../codec/index-codec.ts';
 import type { DocumentKey } from '../query/access/document-reader.ts';
-import { emptyPage, PagedIndex, type Pages, rootPage } from '../query/access/paged-index.ts';
+import { emptyPage, sliceOf } from '../query/access/index-pages.ts';
+import { PagedIndex, type Pages, rootPage } from '../query/access/paged-index.ts';
 import { isIdPath } from '../query/filters/fields.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
 import type { Path } from '../values/keypath.ts';
@@ -80,8 +81,7 @@ export class StoredIndex implements Pages {
     if (document === undefined) return;
     if (progress !== undefined && compareStrings(this.placeOf(document), progress.upTo) > 0) return;
     const { gone, come } = this.#entries.changes(before, after);
-    for (const entry of gone)
-      if (!this.entries.delete(entry)) throw this.#malformed(`has no entry of ${JSON.stringify(entry.id)}`);
+    for (const entry of gone) this.entries.delete(entry);
     for (const entry of come) this.entries.add(entry);
   }
 
@@ -93,7 +93,7 @@ export class StoredIndex implements Pages {
   get(page: number): IndexPage {
     try {
       const record = this.#records.get(this.#numberOf(page));
-      if (record === undefined || !isPage(record)) throw this.#malformed(`has no page ${page}`);
+      if (record === undefined || !isPage(record)) throw this.malformed(`has no page ${page}`);
       return record;
     } catch (error) {
       if (isUndecodable(error)) this.isDamaged = true;
@@ -104,12 +104,7 @@ export class StoredIndex implements Pages {
   own(page: number): IndexPage {
     const content = this.get(page);
     if (this.#records.isOwn(this.#numberOf(page))) return content;
-    const { ids, keys, below } = content;
-    const copy = {
-      ids: ids.slice(),
-      keys: keys?.slice(),
-      below: below && { pages: below.pages.slice(), counts: below.counts.slice() },
-    };
+    const copy = sliceOf(content);
     this.set(page, copy);
     return copy;
   }
@@ -134,7 +129,7 @@ export class StoredIndex implements Pages {
     this.#records.set(this.#numberOf(0), this.#header);
   }
 
-  #malformed(problem: string): MalformedBytesError {
+  malformed(problem: string): MalformedBytesError {
     this.isDamaged = true;
     const { collection, path } = this.#header;
     return new MalformedBytesError(

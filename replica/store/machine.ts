@@ -21,4 +21,4 @@ export const heapBytes = (): number => getHeapStatistics().heap_size_limit;
 
 /** The share of a heap for documents that did not change since they were written to the table. */
 export const recentDocumentBytesIn = (heapBytes: number): number =>
-  limits.recentDocumentShare * Math.max(0, heapBytes - limits.fixedHeapBytes);
+  Math.min(limits.recentDocumentBytes, limits.recentDocumentShare * Math.max(0, heapBytes - limits.fixedHeapBytes));

@@ -1,23 +1,42 @@
 /**
- * Sorted index in pages: a counted B+ tree whose nodes are read when they are needed, so its memory does not depend on its
- * length. Finding, adding and deleting cost the depth.
+ * Sorted index in pages: a counted B-epsilon tree whose nodes are read when they are needed, so its memory does not depend on its
+ * length. Finding costs the depth.
+ * P94. A change waits in a buffer of the root. A branch with too many changes hands its fullest buffer to the page below, so a page
+ *      is read and written once for dozens of changes, wherever in the index they are.
  * Invariants: each page below a branch begins at the branch's entry for it, or after that; only the first one may begin
- * before. Only the root may be empty, and it keeps its number.
- * Sources: as replica/query/structures/counted-list.ts.
+ * before. A branch counts the entries below it as they are after the changes in its buffers. Only the root may be empty, and it
+ * keeps its number.
+ * Sources: Brodal and Fagerberg, Lower bounds for external memory dictionaries (SODA 2003); for the counts, as
+ * replica/query/structures/counted-list.ts.
  */
-import { invariant } from '../../../invariant.ts';
-import type { IndexPage, PagesBelow } from '../../codec/index-codec.ts';
-import { Tally } from '../../crdt/memory.ts';
+import type { EntryChange, IndexPage, PagesBelow } from '../../codec/index-codec.ts';
 import { partitionPoint } from '../../values/binary-search.ts';
-import { memoryOf } from '../../values/memory-costs.ts';
 import type { Key } from '../filters/key-set.ts';
-import { compareToEntry, type IndexEntry, type SortedIndex } from './sorted-index.ts';
+import {
+  belowOf,
+  bytesOfKey,
+  bytesOfKeys,
+  changedLeaf,
+  countOf,
+  emptyPage,
+  endOfChild,
+  entryIn,
+  growthOf,
+  insertChild,
+  joinPages,
+  keyIn,
+  mergeChanges,
+  pageAt,
+  placeAfter,
+  removeChild,
+  sliceOf,
+} from './index-pages.ts';
+import type { IndexEntry, SortedIndex } from './sorted-index.ts';
 
-/**
- * The most entries of a page: a change of an indexed field writes a page or two, which takes some microseconds, and a million
- * entries lie four levels deep.
- */
-const usualWidth = 64;
+/** The most entries of a leaf, and the most changes in a branch: with short ids, either fits into a page of the disk. */
+const usualWidth = 160;
+/** The fewer pages a branch has below it, the more changes it hands to each at once. Ten million entries lie six levels deep. */
+const mostChildren = 16;
 /** The most memory of a page's keys, if it has more than a few: a document may have megabytes in an indexed field. */
 const mostKeyBytes = 64 * 1024;
 
@@ -31,22 +50,31 @@ export interface Pages {
   set(page: number, content: IndexPage | undefined): void;
   /** @returns its number */
   add(content: IndexPage): number;
+  /** Takes note that the pages contradict each other. @returns the error to throw */
+  malformed(problem: string): Error;
 }
 
 /** The page at which every index begins. */
 export const rootPage = 1;
 
-/** The root of an index without entries. @param isById whether the ids are the keys */
-export const emptyPage = (isById: boolean): IndexPage => ({ ids: [], keys: isById ? undefined : [], below: undefined });
+/** A leaf as it is after the changes that wait above it. */
+interface FoundLeaf {
+  readonly leaf: IndexPage;
+  /** The place of its first entry in the index. */
+  readonly from: number;
+}
 
+/** All methods may throw a MalformedBytesError or an UnknownFormatError, after which the index must be built again. */
 export class PagedIndex implements SortedIndex {
   readonly #pages: Pages;
-  /** The most entries of a page. */
-  readonly #widest: number;
+  readonly #width: number;
+  /** Readers mostly ask for neighbours. It holds as long as the root is the same: a draft that changes the index brings another. */
+  readonly #lastFound = new WeakMap<IndexPage, FoundLeaf>();
 
-  constructor(pages: Pages, widest = usualWidth) {
+  /** @param width the most entries of a leaf */
+  constructor(pages: Pages, width = usualWidth) {
     this.#pages = pages;
-    this.#widest = widest;
+    this.#width = width;
   }
 
   get length(): number {
@@ -54,20 +82,20 @@ export class PagedIndex implements SortedIndex {
   }
 
   idAt(place: number): string | undefined {
-    const found = this.#find(place);
-    return found?.leaf.ids[found.offset];
+    const { leaf, from } = this.#leafAt(place);
+    return leaf.ids[place - from];
   }
 
   keyAt(place: number): Key {
-    const found = this.#find(place);
-    return found && keyIn(found.leaf, found.offset);
+    const { leaf, from } = this.#leafAt(place);
+    return keyIn(leaf, place - from);
   }
 
   *ids(from: number, to: number): Generator<string> {
     for (let place = from; place < to; ) {
-      const found = this.#find(place);
-      if (found === undefined) return;
-      const some = found.leaf.ids.slice(found.offset, found.offset + to - place);
+      const found = this.#leafAt(place);
+      const some = found.leaf.ids.slice(place - found.from, to - found.from);
+      if (some.length === 0) return;
       yield* some;
       place += some.length;
     }
@@ -79,223 +107,190 @@ export class PagedIndex implements SortedIndex {
     while (page.below !== undefined) {
       const child = partition(page, 1, test) - 1;
       for (let before = 0; before < child; before += 1) passed += page.below.counts[before] ?? 0;
+      const buffer = page.below.buffers[child] ?? [];
+      const end = partitionPoint(0, buffer.length, (at) => test(buffer[at]?.key, buffer[at]?.id ?? ''));
+      passed += growthOf(buffer, 0, end);
       page = this.#pages.get(pageAt(page.below, child));
     }
     return passed + partition(page, 0, test);
   }
 
   /** @param entry must not be in the index yet */
-  add(entry: IndexEntry): void {
-    const beside = this.#add(rootPage, entry);
-    if (beside === undefined) return;
-    const [first, second] = [this.#pages.own(rootPage), this.#pages.get(beside)];
-    const root: IndexPage = {
-      ids: [],
-      keys: first.keys && [],
-      below: { pages: [this.#pages.add(first), beside], counts: [countOf(first), countOf(second)] },
-    };
-    for (const page of [first, second]) insertAt(root, root.ids.length, firstIn(page));
-    this.#pages.set(rootPage, root);
+  add({ key, id }: IndexEntry): void {
+    this.#change({ key, id, isAdded: true });
   }
 
-  /** @returns false if the index does not have the entry, and was not changed */
-  delete(entry: IndexEntry): boolean {
-    if (!this.#delete(rootPage, entry)) return false;
-    for (;;) {
-      const { below, keys } = this.#pages.get(rootPage);
-      if (below === undefined || below.pages.length > 1) return true;
-      const [only] = below.pages;
-      this.#pages.set(rootPage, only === undefined ? emptyPage(keys === undefined) : this.#pages.own(only));
+  /** @param entry must be in the index */
+  delete({ key, id }: IndexEntry): void {
+    this.#change({ key, id, isAdded: false });
+  }
+
+  /** For a place out of range, this is the first or the last leaf. */
+  #leafAt(place: number): FoundLeaf {
+    const root = this.#pages.get(rootPage);
+    if (root.below === undefined) return { leaf: root, from: 0 };
+    const last = this.#lastFound.get(root);
+    if (last !== undefined && place >= last.from && place < last.from + last.leaf.ids.length) return last;
+    const found = this.#descend(root, place, 0, []);
+    this.#lastFound.set(root, found);
+    return found;
+  }
+
+  /** @param from the place of the page's first entry @param above the changes for the page that wait above it */
+  #descend(page: IndexPage, place: number, from: number, above: readonly EntryChange[]): FoundLeaf {
+    const { below } = page;
+    if (below === undefined) return { leaf: above.length === 0 ? page : this.#changedLeaf(page, above), from };
+    for (let child = 0, passed = from, start = 0; ; child += 1) {
+      const end = endOfChild(page, child, above, start);
+      const count = (below.counts[child] ?? 0) + growthOf(above, start, end);
+      if (place < passed + count || child >= below.pages.length - 1) {
+        const changes = mergeChanges(below.buffers[child] ?? [], above.slice(start, end));
+        return this.#descend(this.#pages.get(pageAt(below, child)), place, passed, changes);
+      }
+      passed += count;
+      start = end;
+    }
+  }
+
+  #change(change: EntryChange): void {
+    let root = this.#give(rootPage, [change]);
+    this.#lastFound.delete(root);
+    while (this.#piecesOf(root) > 1) {
+      const content = root;
+      root = { ...emptyPage(root.keys === undefined), below: { pages: [], counts: [], buffers: [] } };
+      insertChild(root, 0, this.#pages.add(content), content);
+      this.#split(root, 0, content);
+      this.#pages.set(rootPage, root);
+    }
+    while (root.below !== undefined && root.ids.length <= 1 && !root.below.buffers[0]?.length) {
+      const [only] = root.below.pages;
+      root = only === undefined ? emptyPage(root.keys === undefined) : this.#pages.own(only);
+      this.#pages.set(rootPage, root);
       if (only !== undefined) this.#pages.set(only, undefined);
     }
   }
 
-  #find(place: number): { readonly leaf: IndexPage; readonly offset: number } | undefined {
-    let leaf = this.#pages.get(rootPage);
-    let offset = place;
-    while (leaf.below !== undefined) {
-      const { counts, pages } = leaf.below;
-      let child = 0;
-      for (; child < pages.length - 1 && offset >= (counts[child] ?? 0); child += 1) offset -= counts[child] ?? 0;
-      leaf = this.#pages.get(pageAt(leaf.below, child));
+  /** Hands sorted changes to a page. @returns the page, which may be empty or too wide now */
+  #give(number: number, changes: readonly EntryChange[]): IndexPage {
+    const page = this.#pages.get(number);
+    if (page.below === undefined) {
+      const leaf = this.#changedLeaf(page, changes);
+      this.#pages.set(number, leaf);
+      return leaf;
     }
-    return offset >= 0 && offset < leaf.ids.length ? { leaf, offset } : undefined;
-  }
-
-  /** @returns the new right neighbour if the page was split */
-  #add(number: number, entry: IndexEntry): number | undefined {
-    const { below } = this.#pages.get(number);
-    if (below === undefined) {
-      const leaf = this.#pages.own(number);
-      const at = placeOf(leaf, entry, 0);
-      insertAt(leaf, at, entry);
-      return this.#split(leaf, at);
-    }
-    const child = this.#childFor(number, entry);
-    const beside = this.#add(pageAt(below, child), entry);
     const branch = this.#pages.own(number);
-    const { pages, counts } = belowOf(branch);
-    counts[child] = (counts[child] ?? 0) + 1;
-    if (beside === undefined) return undefined;
-    const content = this.#pages.get(beside);
-    const count = countOf(content);
-    counts[child] = (counts[child] ?? 0) - count;
-    pages.splice(child + 1, 0, beside);
-    counts.splice(child + 1, 0, count);
-    insertAt(branch, child + 1, firstIn(content));
-    return this.#split(branch, child + 1);
-  }
-
-  /**
-   * Splits a page if it has too many entries, or takes too many bytes.
-   * @param added the place of the new entry @returns the new right neighbour
-   */
-  #split(page: IndexPage, added: number): number | undefined {
-    const { ids, keys, below } = page;
-    const isTooWide = ids.length > this.#widest;
-    if (!isTooWide && (ids.length < 4 || !isLarge(keys?.[added]) || !isTooLarge(page))) return undefined;
-    // An index that grows at its end leaves full pages behind.
-    const from = isTooWide && added === ids.length - 1 ? added : ids.length >>> 1;
-    return this.#pages.add({
-      ids: ids.splice(from),
-      keys: keys?.splice(from),
-      below: below && { pages: below.pages.splice(from), counts: below.counts.splice(from) },
-    });
-  }
-
-  #delete(number: number, entry: IndexEntry): boolean {
-    const { below } = this.#pages.get(number);
-    if (below === undefined) {
-      const leaf = this.#pages.own(number);
-      const at = placeOf(leaf, entry, 0);
-      if (leaf.ids[at] === undefined || compareToEntry(keyIn(leaf, at), leaf.ids[at], entry) !== 0) return false;
-      removeAt(leaf, at);
-      return true;
+    distribute(branch, changes);
+    // A large key would be written again with each change of the branch.
+    const room = changes.some(hasLargeKey) ? 0 : this.#width;
+    for (;;) {
+      const child = dueChild(belowOf(branch), room);
+      if (child === undefined) return branch;
+      this.#flush(branch, child);
     }
-    const child = this.#childFor(number, entry);
-    const page = pageAt(below, child);
-    if (!this.#delete(page, entry)) return false;
-    const width = this.#pages.get(page).ids.length;
-    const branch = this.#pages.own(number);
-    const { counts } = belowOf(branch);
-    counts[child] = (counts[child] ?? 0) - 1;
+  }
+
+  #changedLeaf(leaf: IndexPage, changes: readonly EntryChange[]): IndexPage {
+    const changed = changedLeaf(leaf, changes);
+    if (changed === undefined) throw this.#pages.malformed('has other entries than the documents');
+    return changed;
+  }
+
+  /** Hands a buffer to the page below. */
+  #flush(branch: IndexPage, child: number): void {
+    const below = belowOf(branch);
+    const number = pageAt(below, child);
+    const { length: formerWidth } = this.#pages.get(number).ids;
+    const content = this.#give(number, below.buffers[child] ?? []);
+    below.buffers[child] = [];
+    const { length: width } = content.ids;
     if (width === 0) {
-      this.#pages.set(page, undefined);
-      removeAt(branch, child);
-    } else if (width < this.#narrow && !this.#join(branch, child - 1)) this.#join(branch, child);
-    return true;
+      this.#pages.set(number, undefined);
+      removeChild(branch, child);
+    } else if (this.#piecesOf(content) > 1) this.#split(branch, child, content);
+    else if (width < formerWidth && width < this.#narrowOf(content) && !this.#join(branch, child - 1))
+      this.#join(branch, child);
+  }
+
+  #widthOf({ below }: IndexPage): number {
+    return below === undefined ? this.#width : Math.min(this.#width, mostChildren);
   }
 
   /** Two neighbours with at most this many entries together are joined when one of them shrinks. */
-  get #narrow(): number {
-    return (this.#widest * 5) >>> 3;
+  #narrowOf(page: IndexPage): number {
+    return (this.#widthOf(page) * 5) >>> 3;
+  }
+
+  /** How many pages the entries of a page need, by their number and by their bytes. */
+  #piecesOf(page: IndexPage): number {
+    const { ids, keys = [] } = page;
+    const byBytes = Math.min(ids.length >>> 1, Math.ceil(bytesOfKeys(keys) / mostKeyBytes));
+    return Math.max(byBytes, Math.ceil(ids.length / this.#widthOf(page)));
+  }
+
+  /** Cuts a page below a branch into equal pieces. Its buffer must be empty. */
+  #split(branch: IndexPage, child: number, content: IndexPage): void {
+    const below = belowOf(branch);
+    const pieces = this.#piecesOf(content);
+    const startOf = (piece: number) => Math.ceil((piece * content.ids.length) / pieces);
+    const first = sliceOf(content, 0, startOf(1));
+    this.#pages.set(pageAt(below, child), first);
+    below.counts[child] = countOf(first);
+    for (let piece = 1; piece < pieces; piece += 1) {
+      const next = sliceOf(content, startOf(piece), startOf(piece + 1));
+      insertChild(branch, child + piece, this.#pages.add(next), next);
+    }
   }
 
   /** Joins two neighbours below a branch if they are small enough. */
-  #join(branch: IndexPage, at: number): boolean {
-    const { pages, counts } = belowOf(branch);
-    const [left, right] = [pages[at], pages[at + 1]];
+  #join(branch: IndexPage, child: number): boolean {
+    const { pages, counts, buffers } = belowOf(branch);
+    const [left, right] = [pages[child], pages[child + 1]];
     if (left === undefined || right === undefined) return false;
-    const [first, second] = [this.#pages.get(left), this.#pages.get(right)];
-    if (first.ids.length + second.ids.length > this.#narrow || isTooLarge(first, second)) return false;
-    const joined = this.#pages.own(left);
-    const { length } = joined.ids;
-    joined.ids.push(...second.ids);
-    joined.keys?.push(...(second.keys ?? []));
-    if (joined.below && second.below) {
-      joined.below.pages.push(...second.below.pages);
-      joined.below.counts.push(...second.below.counts);
-      // Its first page may begin before its first entry, but not before the branch's.
-      joined.ids[length] = branch.ids[at + 1] ?? '';
-      if (joined.keys) joined.keys[length] = branch.keys?.[at + 1];
-    }
+    const joined = joinPages(this.#pages.get(left), this.#pages.get(right), entryIn(branch, child + 1));
+    if (joined.ids.length > this.#narrowOf(joined) || bytesOfKeys(joined.keys ?? []) > mostKeyBytes) return false;
+    this.#pages.set(left, joined);
     this.#pages.set(right, undefined);
-    removeAt(branch, at + 1);
-    counts[at] = countOf(joined);
+    counts[child] = (counts[child] ?? 0) + (counts[child + 1] ?? 0);
+    buffers[child] = buffers.slice(child, child + 2).flat();
+    removeChild(branch, child + 1);
     return true;
-  }
-
-  /** The place below a branch to which an entry belongs. */
-  #childFor(branch: number, entry: IndexEntry): number {
-    const page = this.#pages.get(branch);
-    // The first page below takes all smaller entries, too.
-    const at = placeOf(page, entry, 1);
-    const id = page.ids[at];
-    const isFirstBelow = id !== undefined && compareToEntry(keyIn(page, at), id, entry) === 0;
-    return isFirstBelow ? at : at - 1;
   }
 }
 
-const keyIn = ({ ids, keys }: IndexPage, at: number): Key => (keys === undefined ? ids[at] : keys[at]);
+/** Puts sorted changes into the buffers of a branch. */
+function distribute(branch: IndexPage, changes: readonly EntryChange[]): void {
+  const { counts, buffers } = belowOf(branch);
+  let start = 0;
+  for (let first = changes[0]; first !== undefined; first = changes[start]) {
+    // The first page below takes all smaller entries, too.
+    const child = placeAfter(branch, first, 1) - 1;
+    const end = endOfChild(branch, child, changes, start + 1);
+    counts[child] = (counts[child] ?? 0) + growthOf(changes, start, end);
+    buffers[child] = mergeChanges(buffers[child] ?? [], changes.slice(start, end));
+    start = end;
+  }
+}
 
-function firstIn(page: IndexPage): IndexEntry {
-  const [id] = page.ids;
-  invariant(id !== undefined, 'only the root may be empty');
-  return { key: keyIn(page, 0), id };
+/** The child whose buffer must be handed down; undefined if all may wait. @param room the most changes that may wait */
+function dueChild({ buffers, counts }: PagesBelow, room: number): number | undefined {
+  let waiting = 0;
+  let fullest = 0;
+  let most = 0;
+  for (let child = 0; child < buffers.length; child += 1) {
+    const length = buffers[child]?.length ?? 0;
+    // Deletions must free their pages even if no other change ever comes this way.
+    if (length > 0 && length > (counts[child] ?? 0)) return child;
+    waiting += length;
+    if (length <= most) continue;
+    fullest = child;
+    most = length;
+  }
+  return waiting > room ? fullest : undefined;
 }
 
 /** The place, from `from` on, of the first entry that fails the test. */
 const partition = (page: IndexPage, from: number, test: (key: Key, id: string) => boolean): number =>
   partitionPoint(from, page.ids.length, (at) => test(keyIn(page, at), page.ids[at] ?? ''));
 
-/**
- * The place, from `from` on, that the page has for an entry, or would give it. It is a loop of its own because each write looks for
- * several.
- */
-function placeOf(page: IndexPage, entry: IndexEntry, from: number): number {
-  const { ids } = page;
-  let low = from;
-  let high = ids.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (compareToEntry(keyIn(page, middle), ids[middle] ?? '', entry) < 0) low = middle + 1;
-    else high = middle;
-  }
-  return low;
-}
-
-/** The number of entries in the leaves. */
-const countOf = ({ ids, below }: IndexPage): number =>
-  below === undefined ? ids.length : below.counts.reduce((sum, count) => sum + count, 0);
-
-function belowOf({ below }: IndexPage): PagesBelow {
-  invariant(below !== undefined, 'a branch stays one while something changes below it');
-  return below;
-}
-
-function pageAt({ pages }: PagesBelow, at: number): number {
-  const page = pages[at];
-  invariant(page !== undefined, 'a branch has a page below it');
-  return page;
-}
-
-function insertAt({ ids, keys }: IndexPage, at: number, { id, key }: IndexEntry): void {
-  ids.splice(at, 0, id);
-  keys?.splice(at, 0, key);
-}
-
-function removeAt({ ids, keys, below }: IndexPage, at: number): void {
-  for (const parallel of [ids, keys, below?.pages, below?.counts]) parallel?.splice(at, 1);
-}
-
 /** Whether a page of such keys would be too large. */
-const isLarge = (key: Key): boolean => bytesOfKey(key) > mostKeyBytes / usualWidth;
-
-const isTooLarge = (...pages: readonly IndexPage[]): boolean =>
-  pages.reduce((sum, { keys = [] }) => sum + bytesOfKeys(keys), 0) > mostKeyBytes;
-
-/** About the memory that keys take besides their places in a list. */
-export function bytesOfKeys(keys: readonly Key[]): number {
-  let bytes = 0;
-  for (const key of keys) bytes += bytesOfKey(key);
-  return bytes;
-}
-
-/** The usual keys, short texts and numbers, take no longer than a look at their types. */
-function bytesOfKey(key: Key): number {
-  if (typeof key === 'string') return memoryOf.text + key.length;
-  if (typeof key !== 'object' || key === null) return 0;
-  const tally = new Tally();
-  tally.addValue(key);
-  return tally.memoryBytes;
-}
+const hasLargeKey = ({ key }: EntryChange): boolean => bytesOfKey(key) > mostKeyBytes / usualWidth;

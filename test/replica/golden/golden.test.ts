@@ -20,6 +20,7 @@ import { decodeMessage, encodeMessage } from '../../../uploads/transfer/messages
 import { golden } from './golden.ts';
 import {
   authoredDelta,
+  bufferedBranch,
   deltas,
   entryIn,
   heartbeat,
@@ -100,6 +101,11 @@ const formats: Readonly<Record<string, Format>> = {
       { write: () => encodeIndexRecord(record), read: decodeIndexRecord, value: record },
     ]),
   ),
+  'record of an index 2, a branch with buffers': {
+    write: () => encodeIndexRecord(bufferedBranch),
+    read: decodeIndexRecord,
+    value: bufferedBranch,
+  },
   'stored chunk 1, with idempotency keys': {
     write: () => encodeStoredChunk({ ...keyedChunk, end: 'NO_RANGE' }),
     read: (bytes) => ({

@@ -96,7 +96,21 @@ export const indexRecords: Readonly<Record<string, IndexRecord>> = {
     keys: [undefined, undefined, 7, 7, 'Bern'],
     below: undefined,
   },
-  'a branch on ids': { ids: ['audi', 'vw'], keys: undefined, below: { pages: [2, 300], counts: [64, 1] } },
+  'a branch on ids': {
+    ids: ['audi', 'vw'],
+    keys: undefined,
+    below: { pages: [2, 300], counts: [64, 1], buffers: [[], []] },
+  },
+};
+
+export const bufferedBranch: IndexRecord = {
+  ids: ['audi', 'vw'],
+  keys: [undefined, 7],
+  below: {
+    pages: [2, 300],
+    counts: [64, 2],
+    buffers: [[{ key: undefined, id: 'bmw', isAdded: false }], [{ key: 'Bern', id: 'fiat', isAdded: true }]],
+  },
 };
 
 export const keyBlock = Buffer.concat(keys.blocksFrom(0).map(({ bytes }) => bytes));
