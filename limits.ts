@@ -353,7 +353,9 @@ export const limits = {
   newLogKeepMilliseconds: 24 * 60 * 60 * 1_000,
   /** The record that a document was removed is kept for 30 days, by the newest time in the log. */
   removedMilliseconds: 30 * 24 * 60 * 60 * 1_000,
-  /** Documents that one page of `changes` tests against `where`: about 20 ms. */
+  /** How often older records are deleted, by the same clock: each time, all of them are read. */
+  removedSweepMilliseconds: 24 * 60 * 60 * 1_000,
+  /** Documents that one page of `changes` tests against `where`: a fifth of a second, in turns. */
   changesLookedAt: 20_000,
   /** The maximum size of the journal; above it, writes are refused. */
   journalBytes: 1024 * mebibyte,

@@ -134,20 +134,18 @@ export class GuardedReplica {
     };
   }
 
-  /** @see Replica.prepareChanges */
-  prepareChanges(collection: string): Steps<void> {
-    return this.#replica.prepareChanges(collection);
-  }
-
   /** @see Replica.changes @throws {BadUserInputError} `after` is not a token, or the query names a hidden field */
-  changes(request: ChangesRequest): ChangesPage {
+  *changes(request: ChangesRequest): Steps<ChangesPage> {
+    // Rights may change while the order of a large collection is built.
+    yield* this.#replica.prepareChanges(request.collection);
     const after = this.#known(request.after);
-    return this.#withRights((rights) => {
+    const page = yield* this.#withRights((rights) => {
       // Documents come into sight and leave it without a change of their own: only the pages of one copy can go on.
       const isCopied = after !== undefined && decodeToken(after, 'after').progress?.place === undefined;
       const known = rights.followsReferences && isCopied ? undefined : after;
-      return this.#tagged(this.#replica.changes({ ...restricted(rights, request), after: known }));
+      return this.#replica.changes({ ...restricted(rights, request), after: known });
     });
+    return this.#tagged(page);
   }
 
   /** Applies the rights at the present version. */

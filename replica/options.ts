@@ -43,6 +43,8 @@ export interface ReplicaOptions {
   readonly tables: Tables;
   /** What documents may take in memory that did not change since they were written to the table. */
   readonly recentDocumentBytes: number;
+  /** The most entries of a page of an index. With few, tests have deep indexes of few documents. */
+  readonly pageEntries?: number | undefined;
   readonly timers: Timers;
   /** Returns this many random bytes. */
   readonly random: (bytes: number) => Uint8Array;

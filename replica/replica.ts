@@ -170,7 +170,7 @@ export interface Replica {
   prepareLiveAggregate(definition: LiveAggregateDefinition): Steps<Disposable>;
 
   /** A page of the changes since a token. @throws {BadUserInputError} `after` is not a token */
-  changes(request: ChangesRequest): ChangesPage;
+  changes(request: ChangesRequest): Steps<ChangesPage>;
 
   /** Does beforehand what the first `changes` of a collection takes long for. */
   prepareChanges(collection: string): Steps<void>;

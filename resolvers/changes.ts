@@ -27,7 +27,8 @@ export async function since(_: unknown, args: ChangesArguments, context: Context
   const first = checkPageSize(args.first, 'first') ?? limits.pageSize;
   context.warnings?.query({ collection, filter });
   await waitForAfter(context.replica, args.after);
-  await context.turns.run(context.replica.prepareChanges(collection));
-  const page = context.replica.changes({ collection, filter, first, after: args.after ?? undefined });
+  const page = await context.turns.run(
+    context.replica.changes({ collection, filter, first, after: args.after ?? undefined }),
+  );
   return { ...page, removed: page.removed.map((id) => ({ collection, id })) };
 }

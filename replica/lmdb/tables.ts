@@ -13,7 +13,15 @@ import { isLogId, isMark, isOrigin } from '../log/ids.ts';
 import type { RemovedDocument } from '../log/log.ts';
 import { decodeBesideHead } from '../log/manifest.ts';
 import { parseNumber, seal, unseal } from '../log/sealed.ts';
-import type { DocumentTable, LoadedTable, StoredState, TableChange, TableEnd, Tables } from '../table/table.ts';
+import type {
+  DocumentTable,
+  LoadedTable,
+  RecordsByDocument,
+  StoredState,
+  TableChange,
+  TableEnd,
+  Tables,
+} from '../table/table.ts';
 import { documentKey, documentOfKey, endOfCollection, maximumKeyBytes, numberKey, numberOfKey } from './keys.ts';
 import type { Store, Table, Write } from './store.ts';
 
@@ -72,13 +80,13 @@ export class LmdbTables implements Tables {
     const runs = Array.from(place.runs.getRange(), ({ key, value }) => ({ last: numberOfKey(key), bytes: value }));
     const table = new LmdbTable(place, false, (change) => this.#write(table, place, change));
     this.#whole = table;
-    return { ...beside, table, head, origins, runs, removed: removedIn(place), keys: keysIn(place) };
+    return { ...beside, table, head, origins, runs, keys: keysIn(place) };
   }
 
   begin(): DocumentTable {
     const [one, other] = this.#places;
     const place = this.#wholePlace === one ? other : one;
-    if (this.#begun) this.#begun.isOver = true;
+    if (this.#begun) this.#begun.use.isOver = true;
     const table = new LmdbTable(place, true, (change) => this.#write(table, place, change));
     this.#begun = table;
     return table;
@@ -96,11 +104,11 @@ export class LmdbTables implements Tables {
 
   #write(table: LmdbTable, place: Place, change: TableChange): Promise<void> {
     return this.#store.inTurn(async () => {
-      if (table.isOver) return;
-      if (table.isFresh) await clear(tablesIn(place));
+      if (table.use.isOver) return;
+      if (table.use.isFresh) await clear(tablesIn(place));
       const other = this.#places.find((one) => one !== place && this.#meta.doesExist(one.wholeKey));
       await this.#store.commit(this.#writesOf(place, other, change));
-      table.isFresh = false;
+      table.use.isFresh = false;
       if (change.whole === undefined) return;
       this.#position = change.whole.head.position;
       if (this.#whole !== table) this.#takesPlace(table);
@@ -110,7 +118,7 @@ export class LmdbTables implements Tables {
   }
 
   #takesPlace(table: LmdbTable): void {
-    if (this.#whole) this.#whole.isOver = true;
+    if (this.#whole) this.#whole.use.isOver = true;
     this.#whole = table;
     this.#begun = undefined;
   }
@@ -144,48 +152,78 @@ export class LmdbTables implements Tables {
   }
 }
 
-class LmdbTable implements DocumentTable {
-  readonly place: Place;
-  readonly write: (change: TableChange) => Promise<void>;
+/** Whether a table may be read. */
+interface Use {
   /** Nothing was written to it yet: what stands in its place is another one's. */
   isFresh: boolean;
   /** Another table took its place, or was begun in it. */
-  isOver = false;
+  isOver: boolean;
+}
 
-  constructor(place: Place, isFresh: boolean, write: (change: TableChange) => Promise<void>) {
-    this.place = place;
-    this.isFresh = isFresh;
-    this.write = write;
+function isWritten({ isFresh, isOver }: Use): boolean {
+  invariant(!isOver, 'a table is read only until another takes its place');
+  return !isFresh;
+}
+
+type Decode<Content> = (bytes: Buffer, collection: string, id: string) => Content;
+
+class LmdbRecords<Content> implements RecordsByDocument<Content> {
+  readonly use: Use;
+  readonly #records: Table;
+  readonly #decode: Decode<Content>;
+
+  constructor(records: Table, use: Use, decode: Decode<Content>) {
+    this.use = use;
+    this.#records = records;
+    this.#decode = decode;
   }
 
-  get(collection: string, id: string): Uint8Array | undefined {
-    invariant(!this.isOver, isNobodys);
-    if (this.isFresh) return undefined;
+  get(collection: string, id: string): Content | undefined {
+    if (!isWritten(this.use)) return undefined;
     const key = documentKey(collection, id);
     // Fields of documents refer to others by any text.
-    const bytes = key.length > maximumKeyBytes ? undefined : this.place.states.get(key);
-    return bytes && unsealState(bytes, collection, id);
+    const bytes = key.length > maximumKeyBytes ? undefined : this.#records.get(key);
+    return bytes && this.#decode(bytes, collection, id);
   }
 
   ids(collection: string, after: string, limit: number): readonly string[] {
-    invariant(!this.isOver, isNobodys);
-    if (this.isFresh) return [];
-    const range = {
-      start: documentKey(collection, after),
-      end: endOfCollection(collection),
-      exclusiveStart: true,
-      limit,
-    };
-    return Array.from(this.place.states.getKeys(range), (key) => documentOfKey(key).id);
+    if (!isWritten(this.use)) return [];
+    return Array.from(
+      this.#records.getKeys({ ...rangeAfter(collection, after), limit }),
+      (key) => documentOfKey(key).id,
+    );
+  }
+
+  collections(): readonly string[] {
+    const names: string[] = [];
+    if (!isWritten(this.use)) return names;
+    for (let start: Buffer = Buffer.alloc(0); ; ) {
+      const [first] = this.#records.getKeys({ start, limit: 1 });
+      if (first === undefined) return names;
+      const { collection } = documentOfKey(first);
+      names.push(collection);
+      start = endOfCollection(collection);
+    }
+  }
+}
+
+class LmdbTable extends LmdbRecords<Uint8Array> implements DocumentTable {
+  readonly removals: RecordsByDocument<RemovedDocument>;
+  readonly write: (change: TableChange) => Promise<void>;
+  readonly #place: Place;
+
+  constructor(place: Place, isFresh: boolean, write: (change: TableChange) => Promise<void>) {
+    super(place.states, { isFresh, isOver: false }, unsealState);
+    this.removals = new LmdbRecords(place.removed, this.use, decodeRemoval);
+    this.write = write;
+    this.#place = place;
   }
 
   states(collection: string, after: string, bytes: number): readonly StoredState[] {
-    invariant(!this.isOver, isNobodys);
     const states: StoredState[] = [];
-    if (this.isFresh) return states;
-    const range = { start: documentKey(collection, after), end: endOfCollection(collection), exclusiveStart: true };
+    if (!isWritten(this.use)) return states;
     let left = bytes;
-    for (const { key, value } of this.place.states.getRange(range)) {
+    for (const { key, value } of this.#place.states.getRange(rangeAfter(collection, after))) {
       const { id } = documentOfKey(key);
       states.push([id, unsealState(value, collection, id)]);
       left -= value.length;
@@ -194,33 +232,22 @@ class LmdbTable implements DocumentTable {
     return states;
   }
 
-  collections(): readonly string[] {
-    invariant(!this.isOver, isNobodys);
-    const names: string[] = [];
-    if (this.isFresh) return names;
-    for (let start: Buffer = Buffer.alloc(0); ; ) {
-      const [first] = this.place.states.getKeys({ start, limit: 1 });
-      if (first === undefined) return names;
-      const { collection } = documentOfKey(first);
-      names.push(collection);
-      start = endOfCollection(collection);
-    }
-  }
-
   indexRecord(number: number): Uint8Array | undefined {
-    invariant(!this.isOver, isNobodys);
-    const bytes = this.isFresh ? undefined : this.place.indexes.get(numberKey(number));
+    const bytes = isWritten(this.use) ? this.#place.indexes.get(numberKey(number)) : undefined;
     return bytes && unsealRecord(bytes, () => `record ${number} of the indexes`);
   }
 
   indexRecords(from: number, limit: number): readonly number[] {
-    invariant(!this.isOver, isNobodys);
-    if (this.isFresh) return [];
-    return Array.from(this.place.indexes.getKeys({ start: numberKey(from), limit }), numberOfKey);
+    if (!isWritten(this.use)) return [];
+    return Array.from(this.#place.indexes.getKeys({ start: numberKey(from), limit }), numberOfKey);
   }
 }
 
-const isNobodys = 'a table is read only until another takes its place';
+const rangeAfter = (collection: string, after: string) => ({
+  start: documentKey(collection, after),
+  end: endOfCollection(collection),
+  exclusiveStart: true,
+});
 
 const placeIn = (store: Store, suffix: string): Place => ({
   wholeKey: Buffer.from(`kept-prefix${suffix}`),
@@ -249,13 +276,10 @@ function* keysIn({ keys }: Place): Generator<StoredKeyBlock> {
   for (const { key, value } of keys.getRange()) yield { number: numberOfKey(key), bytes: value };
 }
 
-function* removedIn({ removed }: Place): Generator<RemovedDocument> {
-  for (const { key, value } of removed.getRange()) {
-    const { collection, id } = documentOfKey(key);
-    const [position, time] = value.toString('latin1').split('\n').map(parseNumber);
-    if (position === undefined || time === undefined) throw malformed(`where ${JSON.stringify(id)} was removed`);
-    yield { collection, id, position, time };
-  }
+function decodeRemoval(bytes: Buffer, collection: string, id: string): RemovedDocument {
+  const [position, time] = bytes.toString('latin1').split('\n').map(parseNumber);
+  if (position === undefined || time === undefined) throw malformed(`where ${JSON.stringify(id)} was removed`);
+  return { collection, id, position, time };
 }
 
 /** P86. The first byte of a record with a checksum. Records without one, of earlier versions, begin with a format of documents. */
@@ -293,8 +317,8 @@ function unsealState(bytes: Buffer, collection: string, id: string): Uint8Array 
 const bufferOf = ({ buffer, byteOffset, byteLength }: Uint8Array): Buffer =>
   Buffer.from(buffer, byteOffset, byteLength);
 
-function encodeWhole({ head, closedLogs, skipped, documentFormat }: TableEnd): Buffer {
-  const beside = Buffer.from(JSON.stringify({ closedLogs, skipped, documentFormat }));
+function encodeWhole({ head, closedLogs, skipped, documentFormat, newestTime }: TableEnd): Buffer {
+  const beside = Buffer.from(JSON.stringify({ closedLogs, skipped, documentFormat, newestTime }));
   return seal(format, [head.log, head.position, head.mark], beside);
 }
 

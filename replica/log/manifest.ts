@@ -47,12 +47,14 @@ export function decodeBesideHead(bytes: Buffer): {
   readonly closedLogs: readonly ClosedLog[];
   readonly skipped: readonly SkippedNumbers[];
   readonly documentFormat: number | undefined;
+  readonly newestTime: number | undefined;
 } {
-  const { closedLogs, skipped, documentFormat } = objectOf(parse(bytes));
+  const { closedLogs, skipped, documentFormat, newestTime } = objectOf(parse(bytes));
   return {
     closedLogs: closedLogsOf(closedLogs),
     skipped: skippedOf(skipped),
     documentFormat: isCount(documentFormat) ? documentFormat : undefined,
+    newestTime: isCount(newestTime) ? newestTime : undefined,
   };
 }
 

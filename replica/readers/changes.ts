@@ -11,9 +11,9 @@
 import { invariant } from '../../invariant.ts';
 import { limits } from '../../limits.ts';
 import type { ChangesPage, ChangesRequest } from '../changes-page.ts';
-import type { Position } from '../crdt/version.ts';
+import type { Head, Position } from '../crdt/version.ts';
 import type { Random } from '../environment/random.ts';
-import { atOnce, type Steps } from '../environment/turns.ts';
+import type { Steps } from '../environment/turns.ts';
 import { newSecret } from '../log/ids.ts';
 import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
 import type { Prefix } from '../state/prefix.ts';
@@ -21,7 +21,6 @@ import type { ReplicaState } from '../state/state.ts';
 import { type CopyProgress, decodeToken, type Token } from '../token.ts';
 import { ReaderChanges, type VisibleChange } from './reader-changes.ts';
 import type { Standing } from './standing.ts';
-import { TouchOrder } from './touch-order.ts';
 
 /** The place at which a client continues, and the progress that its token records. */
 interface From extends Omit<CopyProgress, 'place' | 'process' | 'since'> {
@@ -31,19 +30,30 @@ interface From extends Omit<CopyProgress, 'place' | 'process' | 'since'> {
   readonly place: { readonly position: Position; readonly id: string | undefined };
 }
 
+/** Documents that a page looks at in one step: a millisecond, if they are at rest. */
+const lookedAtOnce = 128;
+
+interface WatchedPrefix {
+  readonly prefix: Prefix;
+  /** This process has seen every removal after this position. */
+  readonly begun: Position;
+}
+
+const watchedFromNow = (prefix: Prefix): WatchedPrefix => ({ prefix, begun: prefix.head.position });
+
 export class Changes {
   readonly #state: ReplicaState;
   readonly #standing: Standing;
   readonly #random: Random;
   /** A random name of this process, made with the first request for changes. */
   #name: string | undefined;
-  #orders: TouchOrders;
+  #watched: WatchedPrefix;
 
   constructor(state: ReplicaState, standing: Standing, random: Random) {
     this.#state = state;
     this.#standing = standing;
     this.#random = random;
-    this.#orders = new TouchOrders(state.prefix);
+    this.#watched = watchedFromNow(state.prefix);
   }
 
   get #process(): string {
@@ -53,31 +63,30 @@ export class Changes {
 
   /** Makes the order of a collection, in steps if it is large. */
   *prepare(collection: string): Steps<void> {
-    let orders: TouchOrders;
-    do {
-      if (this.#orders.prefix !== this.#state.prefix) this.#orders = new TouchOrders(this.#state.prefix);
-      orders = this.#orders;
-      yield* orders.make(collection);
-    } while (orders.prefix !== this.#state.prefix);
+    const state = this.#state;
+    // Another prefix may take the place of this one between two steps.
+    while (!state.prefix.documents.indexes.touches.buildSome(collection, state.prefix)) yield;
+    if (this.#watched.prefix !== state.prefix) this.#watched = watchedFromNow(state.prefix);
   }
 
   /** @throws {BadUserInputError} `after` is not a causality token */
-  read(request: ChangesRequest): ChangesPage {
+  *read(request: ChangesRequest): Steps<ChangesPage> {
     const { collection, first, after } = request;
-    atOnce(this.prepare(collection));
+    yield* this.prepare(collection);
+    const { head } = this.#state;
     const known = after === undefined ? undefined : this.#from(decodeToken(after, 'after'));
     const resumed = known && this.#changesSince(request, known);
     const from = resumed ? known : this.#beginning();
     const changes = resumed ?? this.#changesSince(request, from);
     invariant(changes !== undefined, 'recent history knows what changed since now');
     const page = new PageOfChanges(changes);
-    const more = this.#fill(page, from, collection, first);
+    const more = yield* this.#fill(page, from, collection, first);
     if (more === undefined) this.#addUnlogged(page, collection, from.evictions);
     return {
       initial: from !== known,
       documents: page.documents,
       removed: page.removed,
-      token: this.#tokenOf(isRestricted(request) ? from : { ...from, since: undefined }, more),
+      token: this.#tokenOf(isRestricted(request) ? from : { ...from, since: undefined }, more, head),
       hasMore: more !== undefined,
     };
   }
@@ -86,23 +95,32 @@ export class Changes {
    * @returns the place at which the next page begins; undefined after the last page. L57. It names only documents that
    * the reader got.
    */
-  #fill(page: PageOfChanges, from: From, collection: string, first: number): CopyProgress['place'] {
-    let { position, id } = from.place;
-    let lastPosition = position;
-    let lookedAt = 0;
-    for (const place of this.#orders.of(collection)?.after(position, id) ?? []) {
-      if (lookedAt >= limits.changesLookedAt && place.position > lastPosition) return { ...place, id: '' };
-      const logged = this.#state.logged(collection, place.id);
-      const change = page.changeOf(place.id, logged, logged, place.position > from.begun);
-      if (change !== undefined && page.size >= first) return { position, id: id ?? '' };
-      if (change !== undefined) {
-        page.add(place.id, change);
-        ({ position, id } = place);
+  *#fill(page: PageOfChanges, from: From, collection: string, first: number): Steps<CopyProgress['place']> {
+    const state = this.#state;
+    const { prefix, token, head } = state;
+    const { touches } = prefix.documents.indexes;
+    const later = { position: head.position + 1, id: '' };
+    let sent = { position: from.place.position, id: from.place.id ?? '' };
+    let last = from.place;
+    for (let lookedAt = 0; ; lookedAt += lookedAtOnce) {
+      const places = touches.after(collection, last, lookedAtOnce);
+      for (const place of places) {
+        // L69. The reader's rights and the former states are those of the moment at which the page began.
+        if (place.position > head.position) return later;
+        if (lookedAt >= limits.changesLookedAt && place.position > last.position) return { ...place, id: '' };
+        const logged = state.logged(collection, place.id);
+        const change = page.changeOf(place.id, logged, logged, place.position > from.begun);
+        if (change !== undefined && page.size >= first) return sent;
+        if (change !== undefined) {
+          page.add(place.id, change);
+          sent = place;
+        }
+        last = place;
       }
-      lastPosition = place.position;
-      lookedAt += 1;
+      if (places.length < lookedAtOnce) return state.token === token ? undefined : later;
+      yield;
+      if (state.prefix !== prefix || !touches.buildSome(collection, prefix)) return sent;
     }
-    return undefined;
   }
 
   /** The changes since then for this reader; undefined if recent history no longer knows what the reader could see. */
@@ -125,9 +143,9 @@ export class Changes {
     };
   }
 
-  #tokenOf(from: Omit<CopyProgress, 'place' | 'process'>, place: CopyProgress['place']): string {
+  #tokenOf(from: Omit<CopyProgress, 'place' | 'process'>, place: CopyProgress['place'], head: Head): string {
     const process = this.#process;
-    if (place !== undefined) return this.#state.tokenOf({ ...from, place, process });
+    if (place !== undefined) return this.#state.tokenOf({ ...from, place, process }, head);
     const { removed } = this.#state.prefix;
     const evictions = this.#state.evictions.added;
     return this.#state.tokenOf({ place, begun: 0, time: removed.newest, evictions, process });
@@ -153,7 +171,7 @@ export class Changes {
     const { removed } = this.#state.prefix;
     if (progress === undefined) {
       // Only tokens of `changes` have a time. Any other must be newer than all removals that are unknown here.
-      if (token.position < Math.max(this.#orders.begun, removed.forgottenUpTo)) return undefined;
+      if (token.position < Math.max(this.#watched.begun, removed.forgottenUpTo)) return undefined;
       return { place: allOfIt, since: token.position, begun: 0, time: removed.newest, evictions };
     }
     if (!removed.reachBackTo(progress.time)) return undefined;
@@ -214,32 +232,5 @@ class PageOfChanges {
     this.#removed.delete(id);
     const change = this.#changes.of(id, logged, present, true);
     if (change !== undefined) this.add(id, change);
-  }
-}
-
-/** The orders of one prefix, each made when a client first asks for its collection. */
-class TouchOrders {
-  readonly prefix: Prefix;
-  /** This process has seen every removal after this position. */
-  readonly begun: Position;
-  readonly #orders = new Map<string, TouchOrder>();
-
-  constructor(prefix: Prefix) {
-    this.prefix = prefix;
-    this.begun = prefix.head.position;
-    prefix.watch({ put: ({ collection, id }) => this.#orders.get(collection)?.touched(id) });
-  }
-
-  /** Undefined if the collection has no documents. */
-  of(collection: string): TouchOrder | undefined {
-    return this.#orders.get(collection);
-  }
-
-  *make(collection: string): Steps<void> {
-    const order = this.#orders.get(collection) ?? new TouchOrder(this.prefix, collection);
-    this.#orders.set(collection, order);
-    yield* order.made();
-    // Do not store empty orders: clients can ask for any number of collections that do not exist.
-    if (order.isEmpty) this.#orders.delete(collection);
   }
 }

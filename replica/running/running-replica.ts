@@ -214,7 +214,7 @@ export class RunningReplica implements Replica {
     return readers.live.aggregates.prepare(definition, () => state.durableViews.open(state.token));
   }
 
-  changes(request: ChangesRequest): ChangesPage {
+  changes(request: ChangesRequest): Steps<ChangesPage> {
     return this.#check().changes.read(request);
   }
 

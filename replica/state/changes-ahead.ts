@@ -1,6 +1,7 @@
 /** What a transaction changes, known before it is applied. Most of the work on a large one is done in earlier turns. */
 import { showsSame } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
+import type { Position } from '../crdt/version.ts';
 import type { DocumentRecord } from '../log/log.ts';
 import type { DocumentChange } from '../query/live/result-change.ts';
 import { storedDocument } from '../query/stored-document.ts';
@@ -9,6 +10,8 @@ import type { IndexDraft } from './index-draft.ts';
 /** A document that a transaction changes. */
 export interface ChangedRecord extends DocumentRecord {
   readonly before: DocumentState | undefined;
+  /** P28. The position of its removal, if it is a removed document afterwards. */
+  readonly removedAt: Position | undefined;
   /** See retainedBytes. */
   readonly bytes: number;
 }

@@ -2,9 +2,7 @@
  * How a transaction changes indexes, worked out before it is applied. Nobody sees it until the indexes take it over, which costs
  * one step for each page that changes.
  */
-import { isUndecodable } from '../../errors.ts';
 import type { IndexRecord } from '../codec/index-codec.ts';
-import type { StoredDocument } from '../query/stored-document.ts';
 import type { Records } from './index-records.ts';
 import type { StoredIndex } from './stored-index.ts';
 
@@ -42,20 +40,13 @@ export class IndexDraft implements Records {
     this.records.set(number, record);
   }
 
-  /** A document is another one after the transaction. */
-  change(index: StoredIndex, before: StoredDocument | undefined, after: StoredDocument | undefined): void {
-    if (this.isFailed) return;
-    let changed = this.indexes.get(index);
-    if (changed === undefined) {
-      changed = (this.#earlier?.latest(index) ?? index).over(this);
-      this.indexes.set(index, changed);
-    }
-    try {
-      changed.change(before, after);
-    } catch (error) {
-      if (!isUndecodable(error)) throw error;
-      this.isFailed = true;
-    }
+  /** The copy of an index that takes the changes of this transaction. */
+  copyOf(index: StoredIndex): StoredIndex {
+    const known = this.indexes.get(index);
+    if (known !== undefined) return known;
+    const copy = (this.#earlier?.latest(index) ?? index).over(this);
+    this.indexes.set(index, copy);
+    return copy;
   }
 
   /** An index after this transaction, if it or one before changes it. */

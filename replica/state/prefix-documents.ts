@@ -8,14 +8,14 @@ import { limits } from '../../limits.ts';
 import { checkDocumentFormat, decodeDocument } from '../codec/document-codec.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import type { Steps } from '../environment/turns.ts';
-import type { DocumentKey, DocumentRecord } from '../log/log.ts';
+import type { DocumentKey, DocumentRecord, RemovedDocument } from '../log/log.ts';
 import type { IndexedPath } from '../query/access/sorted-index.ts';
-import type { DocumentTable } from '../table/table.ts';
+import type { DocumentTable, RecordsByDocument } from '../table/table.ts';
 import { partitionPoint } from '../values/binary-search.ts';
 import type { Path } from '../values/keypath.ts';
 import { compareStrings, sortStrings } from '../values/value.ts';
 import { DocumentMap } from './document-map.ts';
-import type { States, StatesRange } from './overlay.ts';
+import { isWithin, type States, type StatesRange } from './overlay.ts';
 import { PrefixIndexes } from './prefix-indexes.ts';
 import { type KnownState, RecentDocuments } from './recent-documents.ts';
 
@@ -39,6 +39,12 @@ export interface DocumentsOptions {
 
 const idPath: Path = ['_id'];
 
+/** All that a table keeps of a document. */
+export interface KeptRecord extends DocumentRecord {
+  /** P28. The removal, if the document was removed. */
+  readonly removed: RemovedDocument | undefined;
+}
+
 interface SomeIds {
   readonly ids: readonly string[];
   /** Undefined if there are no more. */
@@ -49,10 +55,10 @@ export class PrefixDocuments implements States {
   readonly table: DocumentTable;
   readonly indexes: PrefixIndexes;
   /** Changed since they were last given to the table. */
-  #changed = new DocumentMap<KnownState>();
+  #changed = new DocumentMap<KeptRecord>();
   #changedCount = 0;
   /** Given to the table, which may not show them yet. */
-  #given = new DocumentMap<KnownState>();
+  #given = new DocumentMap<KeptRecord>();
   readonly #recent: RecentDocuments;
   /** Collections that are in memory as a whole, unless recent documents were forgotten since. */
   readonly #inMemorySince = new Map<string, number>();
@@ -92,10 +98,10 @@ export class PrefixDocuments implements States {
       for (const entry of this.states(collection)) if (states.push(entry) > smallCollection) break;
       if (states.length <= smallCollection) return { states, last: undefined };
     }
-    const { ids, last } = this.#indexedAfter(collection, after) ?? this.#idsAfter(collection, after);
+    const { ids, last } = this.#indexedAfter(collection, after) ?? this.#idsAfter(collection, after, this.table);
     const states: StatesRange['states'][number][] = [];
     for (const id of ids) {
-      const { state } = this.#scanned(collection, id, () => this.#atRest(collection, id));
+      const state = this.peek(collection, id);
       if (state !== undefined) states.push([id, state]);
     }
     return { states, last };
@@ -113,6 +119,39 @@ export class PrefixDocuments implements States {
         after = records.at(-1)?.[0];
         yield;
       }
+    let removals = 0;
+    for (const _ of this.removals()) {
+      removals += 1;
+      if (removals % idsAtOnce === 0) yield;
+    }
+  }
+
+  /** The removal of a document, even one that is about to be forgotten. @throws {MalformedBytesError} */
+  removal(collection: string, id: string): RemovedDocument | undefined {
+    const unwritten = this.#unwritten(collection, id);
+    return unwritten ? unwritten.removed : this.table.removals.get(collection, id);
+  }
+
+  /** An iteration that goes on in later turns may miss documents that are removed meanwhile. @throws {MalformedBytesError} */
+  *removals(): Generator<RemovedDocument> {
+    const { removals } = this.table;
+    for (const collection of this.collections(removals))
+      for (const id of this.ids(collection, '', removals)) {
+        const removal = this.removal(collection, id);
+        if (removal) yield removal;
+      }
+  }
+
+  /** Some ids after one: of documents, and of removed ones. */
+  touchedIdsAfter(collection: string, after: string): SomeIds {
+    const both = [this.table, this.table.removals].map((records) => this.#idsAfter(collection, after, records));
+    const [last] = sortStrings(both.flatMap(({ last }) => last ?? []));
+    return { ids: [...new Set(both.flatMap(({ ids }) => ids))].filter((id) => isWithin(id, after, last)), last };
+  }
+
+  /** As `state`, but the document drives no other one out of memory. */
+  peek(collection: string, id: string): DocumentState | undefined {
+    return this.#scanned(collection, id, () => this.#atRest(collection, id)).state;
   }
 
   /** The documents of all collections that come after a key, in the order of collections, then of ids. */
@@ -121,15 +160,15 @@ export class PrefixDocuments implements States {
     for (const collection of this.collections()) {
       if (compareStrings(collection, first) < 0) continue;
       for (const id of this.ids(collection, collection === first ? after : '')) {
-        const { state } = this.#scanned(collection, id, () => this.#atRest(collection, id));
+        const state = this.peek(collection, id);
         if (state !== undefined) yield { collection, id, state };
       }
     }
   }
 
-  /** All collections, in their order. */
-  collections(): readonly string[] {
-    const collections = [this.table.collections(), this.#changed.collections(), this.#given.collections()];
+  /** All collections, in their order. @param records those of the table that count */
+  collections(records: RecordsByDocument<unknown> = this.table): readonly string[] {
+    const collections = [records.collections(), this.#changed.collections(), this.#given.collections()];
     return sortStrings([...new Set(collections.flatMap((names) => [...names]))]);
   }
 
@@ -137,9 +176,9 @@ export class PrefixDocuments implements States {
    * In their order; those, too, of which nothing is left, as long as the table may have them. An iteration that goes on in later
    * turns may miss documents that are added meanwhile.
    */
-  *ids(collection: string, from = ''): Generator<string> {
+  *ids(collection: string, from = '', records: RecordsByDocument<unknown> = this.table): Generator<string> {
     for (let after: string | undefined = from; after !== undefined; ) {
-      const { ids, last } = this.#idsAfter(collection, after);
+      const { ids, last } = this.#idsAfter(collection, after, records);
       yield* ids;
       after = last;
     }
@@ -152,14 +191,14 @@ export class PrefixDocuments implements States {
   put(collection: string, id: string, state: DocumentState | undefined): DocumentState | undefined {
     const known = this.#unwritten(collection, id) ?? this.#recent.peek(collection, id);
     const before = known === undefined ? this.#atRest(collection, id) : known.state;
-    this.indexes.change(collection, id, before, state);
+    this.indexes.change({ collection, id, state }, before);
     this.set(collection, id, state);
     return before;
   }
 
   /** As `put`, if the indexes have the change. */
-  set(collection: string, id: string, state: DocumentState | undefined): void {
-    if (this.#changed.set(collection, id, { state })) this.#changedCount += 1;
+  set(collection: string, id: string, state: DocumentState | undefined, removed?: RemovedDocument): void {
+    if (this.#changed.set(collection, id, { collection, id, state, removed })) this.#changedCount += 1;
     this.#sortedIds = undefined;
   }
 
@@ -172,7 +211,7 @@ export class PrefixDocuments implements States {
    * Gives documents to the table: all that changed, or so many of them. `written` or `notWritten` has to be called before this is
    * called again.
    */
-  give(limit = Number.POSITIVE_INFINITY): readonly DocumentRecord[] {
+  give(limit = Number.POSITIVE_INFINITY): readonly KeptRecord[] {
     if (limit < this.#changedCount) {
       for (const [collection, id, known] of this.#changed) {
         if (limit <= 0) break;
@@ -186,7 +225,7 @@ export class PrefixDocuments implements States {
       this.#changed = new DocumentMap();
       this.#changedCount = 0;
     }
-    return Array.from(this.#given, ([collection, id, { state }]) => ({ collection, id, state }));
+    return Array.from(this.#given, ([, , record]) => record);
   }
 
   /** The table shows what was given. */
@@ -199,12 +238,12 @@ export class PrefixDocuments implements States {
   /** The table did not take what was given: it counts as changed again. */
   notWritten(): void {
     for (const [collection, id, known] of this.#given)
-      if (!this.#changed.has(collection, id)) this.set(collection, id, known.state);
+      if (!this.#changed.has(collection, id)) this.set(collection, id, known.state, known.removed);
     this.#given = new DocumentMap();
   }
 
   /** Changed, and not shown by the table yet. */
-  #unwritten(collection: string, id: string): KnownState | undefined {
+  #unwritten(collection: string, id: string): KeptRecord | undefined {
     return this.#changed.get(collection, id) ?? this.#given.get(collection, id);
   }
 
@@ -222,8 +261,8 @@ export class PrefixDocuments implements States {
   }
 
   /** Some ids in their order: all after one, up to the last; up to the end if that is undefined. */
-  #idsAfter(collection: string, after: string): SomeIds {
-    const atRest = this.table.ids(collection, after, idsAtOnce);
+  #idsAfter(collection: string, after: string, records: RecordsByDocument<unknown>): SomeIds {
+    const atRest = records.ids(collection, after, idsAtOnce);
     const last = atRest.length < idsAtOnce ? undefined : atRest.at(-1);
     return { ids: merged(atRest, this.#idsBetween(collection, after, last)), last };
   }

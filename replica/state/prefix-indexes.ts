@@ -3,9 +3,7 @@
  * documents by their attachments. They are at rest in the prefix's table, as of the same position as its documents.
  * P91. An index that the table lacks, or that is damaged, is built in short turns. Nobody gets it before it is whole.
  */
-import { isUndecodable } from '../../errors.ts';
-import { limits } from '../../limits.ts';
-import { type IndexHeader, type IndexProgress, isPage } from '../codec/index-codec.ts';
+import type { IndexProgress } from '../codec/index-codec.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import type { DocumentKey, DocumentRecord } from '../log/log.ts';
 import { documentsIn, keyOfText } from '../query/access/attachment-index.ts';
@@ -14,17 +12,14 @@ import { isIdPath } from '../query/filters/fields.ts';
 import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
 import type { DocumentTable } from '../table/table.ts';
 import type { Path } from '../values/keypath.ts';
-import { IndexDraft } from './index-draft.ts';
-import { type ChangedRecord, IndexRecords } from './index-records.ts';
-import { anywhere, recordsOfIndex, StoredIndex } from './stored-index.ts';
+import type { IndexDraft } from './index-draft.ts';
+import { IndexStore, type IndexStoreOptions } from './index-store.ts';
+import { anywhere, atStart, type StoredIndex } from './stored-index.ts';
+import { TouchIndexes } from './touch-indexes.ts';
 
-export interface IndexOptions {
+export interface IndexOptions extends IndexStoreOptions {
   /** The keypaths that have an index, besides `_id`. */
   readonly paths: readonly IndexedPath[];
-  /** What pages of indexes may take in memory: those that did not change, and about as much again that did. */
-  readonly recentBytes: number;
-  /** The most entries of a page. */
-  readonly pageEntries?: number | undefined;
 }
 
 export interface DocumentsInOrder {
@@ -35,7 +30,6 @@ export interface DocumentsInOrder {
 /** The indexes of a collection, by keypath as text. */
 type OfCollection = Map<string, StoredIndex>;
 
-const atStart: IndexProgress = { upTo: '', documents: 0 };
 /** The collection of the index by attachments: no collection has this name. */
 const everything = '';
 const idPath: Path = ['_id'];
@@ -45,34 +39,22 @@ const nothing = new KeptIndex();
 
 /** Documents that are taken into an index at a time: two milliseconds. */
 const documentsPerTurn = 200;
-/** About the memory of a page of short texts. */
-const pageBytes = 8 * 1024;
 
 export class PrefixIndexes {
-  readonly #table: DocumentTable;
-  readonly #options: IndexOptions;
-  readonly #records: IndexRecords;
+  readonly store: IndexStore;
+  readonly touches: TouchIndexes;
+  readonly #paths: readonly IndexedPath[];
   readonly #byCollection = new Map<string, OfCollection>();
   /** Collections with an index that is not whole. */
   readonly #unfinished = new Set<string>();
-  /** Numbers of indexes whose records have to be deleted, and numbers that a new index may have. */
-  readonly #dropped: number[] = [];
-  readonly #free: number[] = [];
-  #damaged: IndexedPath[] = [];
-  #nextNumber = 1;
-  /** See IndexDraft; undefined if no draft may fit. */
-  #version: object | undefined;
 
   constructor(table: DocumentTable, options: IndexOptions) {
-    this.#table = table;
-    this.#options = options;
-    this.#records = new IndexRecords(table, options.recentBytes);
-    for (;;) {
-      const [record] = table.indexRecords(this.#nextNumber * recordsOfIndex, 1);
-      if (record === undefined) break;
-      const number = Math.floor(record / recordsOfIndex);
-      this.#load(number);
-      this.#nextNumber = number + 1;
+    this.#paths = options.paths;
+    this.store = new IndexStore(table, options);
+    this.touches = new TouchIndexes(this.store);
+    for (const index of this.store.load()) {
+      if (index.collection !== everything && index.path.length === 0) this.touches.load(index);
+      else this.#load(index);
     }
     const collections = new Set(table.collections());
     for (const collection of this.#byCollection.keys()) {
@@ -88,7 +70,7 @@ export class PrefixIndexes {
     const indexes = this.#byCollection.get(collection);
     if (indexes === undefined) return this.pathsOf(collection).some(isSame(path)) ? nothing : undefined;
     const index = indexes.get(textOf(path));
-    if (index?.isDamaged) this.#renew(collection, index);
+    if (index?.isDamaged) this.#renew(index);
     return index === undefined || index.isDamaged || index.progress !== undefined ? undefined : index.entries;
   }
 
@@ -101,68 +83,33 @@ export class PrefixIndexes {
   /** The keypaths that have an index in a collection. */
   pathsOf(collection: string): readonly Path[] {
     if (collection === everything) return [anywhere];
-    const asked = this.#options.paths.filter((one) => one.collection === collection && !isIdPath(one.path));
+    const asked = this.#paths.filter((one) => one.collection === collection && !isIdPath(one.path));
     return [idPath, ...asked.map(({ path }) => path)];
   }
 
-  /** Updates the indexes: a document has another state now. */
-  change(collection: string, id: string, former: DocumentState | undefined, state: DocumentState | undefined): void {
+  /** Updates the indexes: a document has another state now. @param draft takes the changes in place of the indexes */
+  change({ collection, id, state }: DocumentRecord, former: DocumentState | undefined, draft?: IndexDraft): void {
     const before = storedDocument(collection, id, former);
     const after = storedDocument(collection, id, state);
     if (before === undefined && after === undefined) return;
-    this.#version = undefined;
+    const change = (index: StoredIndex) => index.change(before, after);
     const byAttachment = this.#byCollection.get(everything)?.get(anywhereText);
-    if (byAttachment) this.#change(everything, byAttachment, () => byAttachment.change(before, after));
+    if (byAttachment) this.#change(byAttachment, change, draft);
+    // Even a draft may begin them: readers see no difference between an empty index and none.
     const indexes = this.#byCollection.get(collection) ?? this.#begin(collection, undefined);
     // The index on `_id` has only the documents that exist.
     if (indexes.size === 1 && before !== undefined && after !== undefined) return;
-    for (const index of indexes.values()) this.#change(collection, index, () => index.change(before, after));
-    if (after === undefined) this.#endIfEmpty(collection);
-  }
-
-  /**
-   * Begins a draft of the changes that a transaction makes. It fits until the indexes change otherwise.
-   * @param earlier the draft of the transaction before, unless that is applied
-   */
-  draft(earlier: IndexDraft | undefined): IndexDraft {
-    this.#version ??= {};
-    return new IndexDraft(this.#records, this.#version, earlier);
-  }
-
-  /** Does in a draft what `change` does. */
-  changeDraft(
-    draft: IndexDraft,
-    { collection, id }: DocumentKey,
-    former: DocumentState | undefined,
-    state: DocumentState | undefined,
-  ): void {
-    const before = storedDocument(collection, id, former);
-    const after = storedDocument(collection, id, state);
-    if (before === undefined && after === undefined) return;
-    const byAttachment = this.#byCollection.get(everything)?.get(anywhereText);
-    if (byAttachment) draft.change(byAttachment, before, after);
-    // Readers see no difference between an empty index and none.
-    const indexes = this.#byCollection.get(collection) ?? this.#begin(collection, undefined);
-    if (indexes.size === 1 && before !== undefined && after !== undefined) return;
-    for (const index of indexes.values()) draft.change(index, before, after);
-    if (after === undefined) draft.shrunk.add(collection);
+    for (const index of indexes.values()) this.#change(index, change, draft);
+    if (after !== undefined) return;
+    if (draft) draft.shrunk.add(collection);
+    else this.#endIfEmpty(collection);
   }
 
   /** Takes over a draft. @returns false if it does not fit any more, and was not taken */
   take(draft: IndexDraft): boolean {
-    if (this.#version !== draft.from || draft.isFailed) return false;
-    this.#version = draft.to;
-    for (const [number, record] of draft.records) this.#records.set(number, record);
-    for (const [index, changed] of draft.indexes) index.become(changed);
+    if (!this.store.take(draft)) return false;
     for (const collection of draft.shrunk) this.#endIfEmpty(collection);
     return true;
-  }
-
-  /** Takes note of the indexes that turned out to be damaged since the last call, and are begun again. */
-  takeDamaged(): readonly IndexedPath[] {
-    const damaged = this.#damaged;
-    this.#damaged = [];
-    return damaged;
   }
 
   /** Whether all indexes are whole, or cannot be built. */
@@ -189,7 +136,6 @@ export class PrefixIndexes {
   build(documents: DocumentsInOrder): void {
     const [collection] = this.#unfinished;
     if (collection === undefined) return;
-    this.#version = undefined;
     const indexes = [...(this.#byCollection.get(collection)?.values() ?? [])];
     const unfinished = indexes.find((index) => index.progress);
     const progress = unfinished?.progress;
@@ -201,44 +147,11 @@ export class PrefixIndexes {
       const some = nextDocuments(documents, collection, unfinished, progress);
       for (const index of indexes)
         if (index.progress?.upTo === progress.upTo)
-          this.#change(collection, index, () => index.take(some.documents, some.progress));
+          this.#change(index, () => index.take(some.documents, some.progress));
     } catch (error) {
       this.#unfinished.delete(collection);
       throw error;
     }
-  }
-
-  /** Whether records changed since they were last given to the table. */
-  get hasChanged(): boolean {
-    return this.changedCount > 0 || this.#dropped.length > 0;
-  }
-
-  /** How many records changed since they were last given to the table. */
-  get changedCount(): number {
-    return this.#records.changedCount;
-  }
-
-  /** How many of these are too many in memory. */
-  get excess(): number {
-    return Math.max(0, this.changedCount - Math.floor(this.#options.recentBytes / pageBytes));
-  }
-
-  /**
-   * Gives records to the table: all that changed, or so many of them. `written` or `notWritten` has to be called before this is
-   * called again.
-   */
-  give(limit = Number.POSITIVE_INFINITY): readonly ChangedRecord[] {
-    return [...this.#records.give(limit), ...this.#deletions()];
-  }
-
-  /** The table shows what was given. */
-  written(): void {
-    this.#records.written();
-  }
-
-  /** The table did not take what was given. */
-  notWritten(): void {
-    this.#records.notWritten();
   }
 
   #lackingIn(collection: string, documents: number): number {
@@ -248,41 +161,15 @@ export class PrefixIndexes {
     return Math.max(0, documents - Math.min(...taken));
   }
 
-  /** Some records of dropped indexes that the table still has. */
-  #deletions(): readonly ChangedRecord[] {
-    const [number] = this.#dropped;
-    if (number === undefined) return [];
-    const end = (number + 1) * recordsOfIndex;
-    const records = this.#table.indexRecords(number * recordsOfIndex, limits.keysPerTurn).filter((one) => one < end);
-    if (records.length === 0) {
-      this.#dropped.shift();
-      this.#free.push(number);
-    }
-    return records.map((record) => [record, undefined]);
-  }
-
-  #load(number: number): void {
-    const header = this.#headerOf(number);
-    const indexes = header && (this.#byCollection.get(header.collection) ?? new Map<string, StoredIndex>());
-    const isAsked = header && this.pathsOf(header.collection).some(isSame(header.path));
-    if (indexes === undefined || !isAsked || indexes.has(textOf(header.path))) {
-      this.#drop(number);
+  #load(index: StoredIndex): void {
+    const { collection, path, progress } = index;
+    const indexes: OfCollection = this.#byCollection.get(collection) ?? new Map();
+    if (indexes.has(textOf(path)) || !this.pathsOf(collection).some(isSame(path))) {
+      this.store.drop(index);
       return;
     }
-    indexes.set(textOf(header.path), new StoredIndex(this.#records, number, header, this.#options.pageEntries));
-    this.#byCollection.set(header.collection, indexes);
-    if (header.progress !== undefined) this.#unfinished.add(header.collection);
-  }
-
-  #headerOf(number: number): IndexHeader | undefined {
-    try {
-      const record = this.#records.get(number * recordsOfIndex);
-      return record === undefined || isPage(record) ? undefined : record;
-    } catch (error) {
-      // A newer version may have written it. An index can be built again.
-      if (!isUndecodable(error)) throw error;
-      return undefined;
-    }
+    this.#byCollection.set(collection, indexes.set(textOf(path), index));
+    if (progress !== undefined) this.#unfinished.add(collection);
   }
 
   /** Begins the indexes that a collection lacks. @param progress undefined: the collection is empty */
@@ -291,9 +178,7 @@ export class PrefixIndexes {
     this.#byCollection.set(collection, indexes);
     for (const path of this.pathsOf(collection)) {
       if (indexes.has(textOf(path))) continue;
-      const number = this.#free.pop() ?? this.#nextNumber++;
-      const { pageEntries } = this.#options;
-      indexes.set(textOf(path), StoredIndex.begin(this.#records, number, { collection, path, progress }, pageEntries));
+      indexes.set(textOf(path), this.store.begin({ collection, path, progress }));
       if (progress !== undefined) this.#unfinished.add(collection);
     }
     return indexes;
@@ -306,35 +191,22 @@ export class PrefixIndexes {
 
   /** Drops the indexes of a collection that has no documents any more. */
   #end(collection: string): void {
-    for (const { number } of this.#byCollection.get(collection)?.values() ?? []) this.#drop(number);
+    for (const index of this.#byCollection.get(collection)?.values() ?? []) this.store.drop(index);
     this.#byCollection.delete(collection);
     this.#unfinished.delete(collection);
   }
 
   /** Begins the index again if it is damaged. */
-  #change(collection: string, index: StoredIndex, change: () => void): void {
-    try {
-      if (!index.isDamaged) change();
-    } catch (error) {
-      if (!isUndecodable(error)) throw error;
-    }
-    if (index.isDamaged) this.#renew(collection, index);
+  #change(index: StoredIndex, change: (index: StoredIndex) => void, draft?: IndexDraft): void {
+    this.store.change(index, change, draft);
+    if (index.isDamaged) this.#renew(index);
   }
 
   /** Begins a damaged index again. */
-  #renew(collection: string, index: StoredIndex): void {
-    this.#damaged.push({ collection, path: index.path });
-    this.#drop(index.number);
-    this.#byCollection.get(collection)?.delete(textOf(index.path));
-    this.#begin(collection, atStart);
-  }
-
-  #drop(number: number): void {
-    this.#version = undefined;
-    this.#records.forget(number * recordsOfIndex, (number + 1) * recordsOfIndex);
-    // Its other records may be deleted later: without a header they are nobody's.
-    this.#records.set(number * recordsOfIndex, undefined);
-    this.#dropped.push(number);
+  #renew(index: StoredIndex): void {
+    this.store.drop(index);
+    this.#byCollection.get(index.collection)?.delete(textOf(index.path));
+    this.#begin(index.collection, atStart);
   }
 }
 

@@ -11,17 +11,19 @@ import { ancestryOf, LogHistory } from '../history/closed-logs.ts';
 import { type AppliedHistory, KeptEntries } from '../history/kept-entries.ts';
 import { KnownMarks } from '../history/known-marks.ts';
 import { deltasOf, type EntryPlace } from '../log/entry.ts';
-import type { DocumentRecord, LogEntry, RemovedDocument } from '../log/log.ts';
+import type { DocumentKey, DocumentRecord, LogEntry, RemovedDocument } from '../log/log.ts';
 import type { ClosedLog, SkippedNumbers } from '../log/snapshots.ts';
 import type { DocumentChange } from '../query/live/result-change.ts';
 import { type ChangedRecord, type ChangesAhead, shownChanges } from './changes-ahead.ts';
 import { DocumentMap } from './document-map.ts';
 import { IdempotencyKeys } from './idempotency-keys.ts';
+import type { IndexDraft } from './index-draft.ts';
 import type { States, StatesRange } from './overlay.ts';
 import type { PrefixDocuments } from './prefix-documents.ts';
 import { RecentHistory } from './recent-history.ts';
 import { RemovedDocuments } from './removed-documents.ts';
 import { retainedBytes } from './retained-bytes.ts';
+import type { SomeTouches, Touched } from './touch-indexes.ts';
 
 /** The effect of one transaction of an entry on the prefix, computed but not yet applied. */
 export interface PreparedTransaction {
@@ -43,7 +45,7 @@ interface BegunTransaction extends PreparedTransaction {
 
 /** What the transactions of an entry leave to those after them. */
 interface EarlierInEntry {
-  readonly states: DocumentMap<DocumentRecord>;
+  readonly states: DocumentMap<ChangedRecord>;
   readonly keys: Set<string>;
 }
 
@@ -83,7 +85,7 @@ export interface EarlierEntries {
   readonly entries: readonly LogEntry[];
 }
 
-export class Prefix implements States {
+export class Prefix implements States, Touched {
   readonly documents: PrefixDocuments;
   /** Logs that were closed before its own began, oldest first. */
   readonly closedLogs: readonly ClosedLog[];
@@ -94,7 +96,7 @@ export class Prefix implements States {
   readonly marks: KnownMarks;
   /** The documents that changed lately, with their former states. */
   readonly recent: RecentHistory;
-  readonly removed = new RemovedDocuments();
+  readonly removed: RemovedDocuments;
   readonly idempotencyKeys = new IdempotencyKeys();
   /** Kept entries refer to it and may outlive the prefix, so it must not refer to documents. */
   readonly #applied: AppliedHistory;
@@ -113,6 +115,7 @@ export class Prefix implements States {
     earlier: EarlierEntries = { head, origins, entries: [] },
   ) {
     this.documents = documents;
+    this.removed = new RemovedDocuments(documents);
     this.#skipped = skipped;
     this.#head = head;
     this.recent = new RecentHistory(head.position, limits.recentHistory);
@@ -187,20 +190,34 @@ export class Prefix implements States {
     const { collection, id } = removed;
     const state = this.state(collection, id);
     if (documentExists(state)) return;
-    this.removed.add(removed);
-    this.documents.put(collection, id, state);
+    this.documents.set(collection, id, state, removed);
+  }
+
+  touchesAfter(collection: string, after: string): SomeTouches {
+    const { ids, last } = this.documents.touchedIdsAfter(collection, after);
+    const places = ids.flatMap((id) => {
+      const position = this.#touchPosition(collection, id);
+      return position === undefined ? [] : [{ position, id }];
+    });
+    return { places, last };
   }
 
   /** L50. The position of a document's last touch; if no state is left, the position of its removal. */
-  touchPosition(collection: string, id: string): Position | undefined {
-    const state = this.state(collection, id);
-    return state ? touchPosition(state, this.#head.log) : this.removed.positionOf(collection, id);
+  #touchPosition(collection: string, id: string): Position | undefined {
+    const state = this.documents.peek(collection, id);
+    return state ? touchPosition(state, this.#head.log) : this.documents.removal(collection, id)?.position;
   }
 
-  /** The ids of all documents, and of recently removed ones. */
-  *touchedIds(collection: string): Generator<string> {
-    yield* this.documents.ids(collection);
-    for (const [id] of this.removed.ofCollection(collection)) yield id;
+  /** @param earlier what a transaction that is prepared, but not applied, makes of the document */
+  #changeIndexes(record: ChangedRecord, earlier?: ChangedRecord, draft?: IndexDraft): void {
+    const { indexes } = this.documents;
+    const { collection, id, before } = record;
+    indexes.change(record, before, draft);
+    if (!indexes.touches.has(collection)) return;
+    const positionOf = ({ state, removedAt }: ChangedRecord) =>
+      state ? touchPosition(state, this.#head.log) : removedAt;
+    const from = earlier ? positionOf(earlier) : this.#touchPosition(collection, id);
+    indexes.touches.change({ collection, id, from, to: positionOf(record) }, draft);
   }
 
   /**
@@ -210,7 +227,7 @@ export class Prefix implements States {
    * @throws {MalformedBytesError} @throws {UnknownFormatError} a delta in it does not decode
    */
   prepare(entry: LogEntry, contained?: Contained, deltas: readonly Delta[] = deltasOf(entry)): PreparedEntry {
-    const earlier = { states: new DocumentMap<DocumentRecord>(), keys: new Set<string>() };
+    const earlier = { states: new DocumentMap<ChangedRecord>(), keys: new Set<string>() };
     const transactions = deltas.map((delta, index) => {
       const transaction = this.#begin(entry, delta, index, earlier, undefined);
       for (const touched of delta.operations)
@@ -227,18 +244,19 @@ export class Prefix implements States {
    */
   *prepareInSteps(entry: LogEntry, deltas: readonly Delta[]): Steps<PreparedEntry> {
     const { indexes } = this.documents;
-    const earlier = { states: new DocumentMap<DocumentRecord>(), keys: new Set<string>() };
+    const earlier = { states: new DocumentMap<ChangedRecord>(), keys: new Set<string>() };
     const transactions: PreparedTransaction[] = [];
     let left = preparedAtOnce;
     for (const delta of deltas) {
-      const draft = indexes.draft(transactions.at(-1)?.ahead?.indexes);
+      const draft = indexes.store.draft(transactions.at(-1)?.ahead?.indexes);
       const changes: DocumentChange[] = [];
       const transaction = this.#begin(entry, delta, transactions.length, earlier, { indexes: draft, changes });
       transactions.push(transaction);
       for (const touched of delta.operations) {
+        const former = earlier.states.get(touched.collection, touched.id);
         const record = this.#prepareDocument(transaction, touched, earlier);
         if (record) {
-          indexes.changeDraft(draft, record, record.before, record.state);
+          this.#changeIndexes(record, former, draft);
           changes.push(...shownChanges([record]));
         }
         left -= 1;
@@ -264,15 +282,18 @@ export class Prefix implements States {
 
   /** @returns undefined if a void transaction leaves the document as it is */
   #prepareDocument(
-    { isVoid, writer, after }: BegunTransaction,
-    { collection, id, operations }: DocumentOperations,
+    transaction: BegunTransaction,
+    touched: DocumentOperations,
     { states }: EarlierInEntry,
   ): ChangedRecord | undefined {
+    const { isVoid, writer, after } = transaction;
+    const { collection, id, operations } = touched;
     const earlier = states.get(collection, id);
     const before = earlier ? earlier.state : this.state(collection, id);
     const state = (isVoid ? applyVoid : applyOperations)(before, operations, writer);
     if (isVoid && state === before) return undefined;
-    const record = { collection, id, before, state, bytes: retainedBytes(before, state) };
+    const removedAt = documentExists(state) ? undefined : this.#removedAt(transaction, touched, before, earlier);
+    const record = { collection, id, before, state, removedAt, bytes: retainedBytes(before, state) };
     states.set(collection, id, record);
     after.push(record);
     return record;
@@ -291,22 +312,28 @@ export class Prefix implements States {
     const { indexes } = this.documents;
     const areChanged = ahead !== undefined && indexes.take(ahead.indexes);
     for (const record of after) {
-      const { collection, id, before, state } = record;
-      if (!areChanged) indexes.change(collection, id, before, state);
-      this.documents.set(collection, id, state);
-      if (!isVoid) this.#noteTouch(position, record);
+      const { collection, id, before, state, removedAt, bytes } = record;
+      if (!areChanged) this.#changeIndexes(record);
+      const removed =
+        removedAt === undefined ? undefined : { collection, id, position: removedAt, time: this.removed.newest };
+      this.documents.set(collection, id, state, removed);
+      if (!isVoid) this.recent.record(position, collection, id, before, bytes);
       for (const watcher of this.#watchers) watcher.put(record, before === undefined);
     }
     this.#setNumber(delta.origin, delta.number);
     return missing;
   }
 
-  #noteTouch(position: Position, { collection, id, before, state, bytes }: ChangedRecord): void {
-    this.recent.record(position, collection, id, before, bytes);
-    if (documentExists(state)) this.removed.delete(collection, id);
-    // Record each write to a removed document, because nothing else has its time.
-    else if (before !== undefined || this.removed.has(collection, id))
-      this.removed.add({ collection, id, position, time: this.removed.newest });
+  /** Each write to a removed document counts as its removal, because nothing else has its time. */
+  #removedAt(
+    { isVoid, position }: BegunTransaction,
+    { collection, id }: DocumentKey,
+    before: DocumentState | undefined,
+    earlier: ChangedRecord | undefined,
+  ): Position | undefined {
+    if (!isVoid && before !== undefined) return position;
+    const former = earlier ? earlier.removedAt : this.documents.removal(collection, id)?.position;
+    return isVoid || former === undefined ? former : position;
   }
 
   /** M26. @param earlier the keys in the entry before the transaction; takes its key */

@@ -1,54 +1,34 @@
 /**
  * The removed documents, and the positions of their removals. Merging does not need them; a client that was away for a
- * while gets them. P28. They are kept for limits.removedMilliseconds. The newest time in the log is the clock, so every
- * replica keeps the same ones.
+ * while gets them. P28. They are kept for limits.removedMilliseconds, at rest like documents. The newest time in the log
+ * is the clock, so every replica keeps the same ones.
  */
 import { limits } from '../../limits.ts';
 import { millisecondsOf } from '../crdt/clock.ts';
 import type { Position, Time } from '../crdt/version.ts';
+import type { Steps } from '../environment/turns.ts';
 import type { RemovedDocument } from '../log/log.ts';
-import { DocumentMap } from './document-map.ts';
+import type { PrefixDocuments } from './prefix-documents.ts';
 
-interface Removal {
-  readonly position: Position;
-  /** The newest time in the log when the document was removed. */
-  readonly time: Time;
-}
+/** Removals that a sweep looks at in one step: a millisecond or two. */
+const sweptAtOnce = 256;
 
 export class RemovedDocuments {
   /** The position of the newest removal that was forgotten here. */
   forgottenUpTo: Position = 0;
-  /** Each collection is roughly in the order of removal. */
-  readonly #removals = new DocumentMap<Removal>();
+  readonly #documents: PrefixDocuments;
   #newest: Time = 0;
+  /** The newest time when the last sweep began; undefined before the first. */
+  #sweptAt: Time | undefined;
 
-  add({ collection, id, position, time }: RemovedDocument): void {
-    this.#removals.delete(collection, id);
-    this.#removals.set(collection, id, { position, time });
-    this.#dropOld(collection);
+  constructor(documents: PrefixDocuments) {
+    this.#documents = documents;
   }
 
-  /** The document exists again. */
-  delete(collection: string, id: string): void {
-    this.#removals.delete(collection, id);
-  }
-
+  /** @throws {MalformedBytesError} the table's record of it is damaged */
   get(collection: string, id: string): RemovedDocument | undefined {
-    const removal = this.#removals.get(collection, id);
-    return removal && !this.#isOld(removal) ? { collection, id, ...removal } : undefined;
-  }
-
-  has(collection: string, id: string): boolean {
-    return this.#removals.has(collection, id);
-  }
-
-  ofCollection(collection: string): Iterable<readonly [id: string, removal: Removal]> {
-    return this.#removals.ofCollection(collection);
-  }
-
-  /** The removal of a document, even one that is about to be forgotten. */
-  positionOf(collection: string, id: string): Position | undefined {
-    return this.#removals.get(collection, id)?.position;
+    const removal = this.#documents.removal(collection, id);
+    return removal && this.reachBackTo(removal.time) ? removal : undefined;
   }
 
   /** The newest time in the log, as far as it is known. */
@@ -61,28 +41,37 @@ export class RemovedDocuments {
     if (time > this.#newest) this.#newest = time;
   }
 
-  /** Can be iterated over several turns: each turn yields the removals of that time, and may repeat a document. */
+  /** Can be iterated over several turns: each turn yields the removals of that time. */
   *all(): Generator<RemovedDocument> {
-    for (const [collection, id] of this.#removals) {
-      const removed = this.get(collection, id);
-      if (removed) yield removed;
-    }
-  }
-
-  #dropOld(collection: string): void {
-    for (const [id, removal] of this.#removals.ofCollection(collection)) {
-      if (!this.#isOld(removal)) return;
-      this.#removals.delete(collection, id);
-      this.forgottenUpTo = Math.max(this.forgottenUpTo, removal.position);
-    }
-  }
-
-  #isOld({ time }: Removal): boolean {
-    return !this.reachBackTo(time);
+    for (const removal of this.#documents.removals()) if (this.reachBackTo(removal.time)) yield removal;
   }
 
   /** Whether all removals since a time are known. The time must have been the newest in the log. */
   reachBackTo(time: Time): boolean {
-    return millisecondsOf(this.#newest) - millisecondsOf(time) <= limits.removedMilliseconds;
+    return this.#millisecondsSince(time) <= limits.removedMilliseconds;
+  }
+
+  /** Deletes old removals, unless that was done lately. @throws {MalformedBytesError} a record is damaged */
+  *sweep(): Steps<void> {
+    if (this.#sweptAt !== undefined && this.#millisecondsSince(this.#sweptAt) < limits.removedSweepMilliseconds) return;
+    this.#sweptAt = this.#newest;
+    let visited = 0;
+    for (const removal of this.#documents.removals()) {
+      if (!this.reachBackTo(removal.time)) this.#forget(removal);
+      visited += 1;
+      if (visited % sweptAtOnce === 0) yield;
+    }
+  }
+
+  #forget({ collection, id, position }: RemovedDocument): void {
+    const documents = this.#documents;
+    const state = documents.state(collection, id);
+    if (state === undefined) documents.indexes.touches.change({ collection, id, from: position, to: undefined });
+    documents.set(collection, id, state);
+    this.forgottenUpTo = Math.max(this.forgottenUpTo, position);
+  }
+
+  #millisecondsSince(time: Time): number {
+    return millisecondsOf(this.#newest) - millisecondsOf(time);
   }
 }

@@ -131,8 +131,7 @@ export class ReplicaState implements LogPlace, Shown {
   }
 
   /** The token for a client of `changes`, with its progress. */
-  tokenOf(progress: CopyProgress | undefined): string {
-    const { log, position, mark } = this.#shownAt;
+  tokenOf(progress: CopyProgress | undefined, { log, position, mark }: Head = this.#shownAt): string {
     return encodeToken({
       log,
       position,

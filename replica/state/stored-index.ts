@@ -14,12 +14,16 @@ import type { Records } from './index-records.ts';
 /** The numbers that each index has for its records. The first is the header's. */
 export const recordsOfIndex = 2 ** 32;
 
-/** The keypath of the index by attachments, which stand at any keypath. */
+/** The keypath of the index by attachments, and of a collection's index by the last touch. */
 export const anywhere: Path = [];
+
+/** The progress of an index that has no document yet. */
+export const atStart: IndexProgress = { upTo: '', documents: 0 };
 
 export class StoredIndex implements Pages {
   /** Of this index among all. */
   readonly number: number;
+  readonly collection: string;
   readonly path: Path;
   readonly entries: PagedIndex;
   readonly #records: Records;
@@ -33,6 +37,7 @@ export class StoredIndex implements Pages {
     this.#records = records;
     this.#pageEntries = pageEntries;
     this.number = number;
+    this.collection = header.collection;
     this.path = header.path;
     this.#header = header;
     this.#entries = header.path.length === 0 ? entriesOfAttachments : entriesAt(header.path);
@@ -71,15 +76,23 @@ export class StoredIndex implements Pages {
   take(documents: readonly StoredDocument[], progress: IndexProgress | undefined): void {
     for (const document of documents)
       for (const entry of this.#entries.changes(undefined, document).come) this.entries.add(entry);
+    this.advance(progress);
+  }
+
+  advance(progress: IndexProgress | undefined): void {
     this.#setHeader({ progress });
+  }
+
+  /** Whether the index is built up to a place in the order in which it takes documents. */
+  reaches(place: string): boolean {
+    const { progress } = this.#header;
+    return progress === undefined || compareStrings(place, progress.upTo) <= 0;
   }
 
   /** A document is another one now. @throws {MalformedBytesError} @throws {UnknownFormatError} */
   change(before: StoredDocument | undefined, after: StoredDocument | undefined): void {
     const document = after ?? before;
-    const { progress } = this.#header;
-    if (document === undefined) return;
-    if (progress !== undefined && compareStrings(this.placeOf(document), progress.upTo) > 0) return;
+    if (document === undefined || (this.progress !== undefined && !this.reaches(this.placeOf(document)))) return;
     const { gone, come } = this.#entries.changes(before, after);
     for (const entry of gone) this.entries.delete(entry);
     for (const entry of come) this.entries.add(entry);

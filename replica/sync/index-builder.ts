@@ -24,16 +24,16 @@ export class IndexBuilder {
     if (this.#documents === documents) return;
     this.#documents = documents;
     const { indexes } = documents;
-    for (const index of indexes.takeDamaged()) {
+    for (const index of indexes.store.takeDamaged()) {
       this.damaged += 1;
       this.#logger.error(index, 'an index in the data folder is damaged: it is built again');
     }
     try {
       while (!indexes.isBuilt && this.#documents === documents) {
         indexes.build(documents);
-        if (indexes.excess > 0) await makeRoom();
+        if (indexes.store.excess > 0) await makeRoom();
         // The disk does not take them now.
-        if (indexes.excess > 0) break;
+        if (indexes.store.excess > 0) break;
         await turn(this.#timers);
       }
     } catch (error) {

@@ -12,10 +12,11 @@ import type { Origin, Position } from '../crdt/version.ts';
 import type { Logger } from '../environment/logger.ts';
 import { type Timers, turn } from '../environment/timers.ts';
 import { bytesOf } from '../log/entry.ts';
-import type { DocumentRecord, LogEntry } from '../log/log.ts';
+import type { LogEntry } from '../log/log.ts';
 import { encodeRun } from '../log/run.ts';
 import type { ChangedRecord } from '../state/index-records.ts';
 import type { Prefix } from '../state/prefix.ts';
+import type { KeptRecord } from '../state/prefix-documents.ts';
 import type { TableChange, TableDocument, TableIndexRecord, TableKeys, TableRun, Tables } from '../table/table.ts';
 import { IndexBuilder } from './index-builder.ts';
 
@@ -111,12 +112,27 @@ export class TableWriter {
     if (this.#stopped) return;
     this.#timer = this.#options.timers.after(this.#options.intervalMilliseconds, () => {
       this.#buildIndexes();
+      void this.#sweep();
       void this.flush().then(() => this.#schedule());
     });
   }
 
   #buildIndexes(): void {
     if (this.#prefix) void this.indexBuilder.build(this.#prefix.documents, () => this.flush());
+  }
+
+  /** P28. Deletes old removals, in short turns. */
+  async #sweep(): Promise<void> {
+    const prefix = this.#prefix;
+    if (prefix === undefined || !this.#isWhole) return;
+    try {
+      for (const _ of prefix.removed.sweep()) {
+        await (prefix.documents.changedCount < limits.keysPerTurn ? turn(this.#options.timers) : this.flush());
+        if (this.#prefix !== prefix || this.#stopped) return;
+      }
+    } catch (error) {
+      this.#options.logger.error({ err: error }, 'old records of removed documents could not be deleted');
+    }
   }
 
   /** P92. Looks for damage in what others wrote, in short turns. */
@@ -164,7 +180,7 @@ export class TableWriter {
     const isOver = () => this.#prefix !== prefix || this.#stopped;
     const { documents } = prefix;
     while (!isOver() && documents.changedCount > limits.chunkDocuments) await writePart(prefix, this.#options.timers);
-    while (!isOver() && documents.indexes.changedCount > limits.keysPerTurn)
+    while (!isOver() && documents.indexes.store.changedCount > limits.keysPerTurn)
       await writePart(prefix, this.#options.timers, limits.keysPerTurn);
     await this.#writeKeys(prefix);
     await this.#writeEntries(prefix);
@@ -198,7 +214,7 @@ export class TableWriter {
     if (!prefix) return;
     const origins = this.#changedOrigins;
     const onceKept = this.#onceKept.splice(0);
-    if (origins.size === 0 && !prefix.documents.indexes.hasChanged) {
+    if (origins.size + prefix.documents.changedCount === 0 && !prefix.documents.indexes.store.hasChanged) {
       for (const work of onceKept) work();
       return;
     }
@@ -207,11 +223,18 @@ export class TableWriter {
     const { head, closedLogs, skipped } = prefix;
     const entries = this.#entriesAfter(prefix);
     const documentFormat = this.#isDamaged ? undefined : newestDocumentFormat;
-    const whole = { head, closedLogs, skipped, keptFrom: prefix.kept.keptFrom, documentFormat };
+    const whole = {
+      head,
+      closedLogs,
+      skipped,
+      keptFrom: prefix.kept.keptFrom,
+      documentFormat,
+      newestTime: prefix.removed.newest,
+    };
     const keys = keysIn(prefix, this.#keysFrom);
     const { newest } = prefix.idempotencyKeys;
     try {
-      const given = { documents: prefix.documents.give(), indexRecords: prefix.documents.indexes.give() };
+      const given = { documents: prefix.documents.give(), indexRecords: prefix.documents.indexes.store.give() };
       await writeGiven(prefix, this.#options.timers, given, async () => {
         return { origins, runs: await this.#encodedEntries(entries), keys, whole };
       });
@@ -259,32 +282,33 @@ const nothingBeside: Omit<TableChange, 'documents'> = { origins: new Map(), runs
 export function writePart(
   prefix: Prefix,
   timers: Timers,
-  records: number = prefix.documents.indexes.excess,
+  records: number = prefix.documents.indexes.store.excess,
 ): Promise<void> {
   const { documents } = prefix;
-  const given = { documents: documents.give(limits.chunkDocuments), indexRecords: documents.indexes.give(records) };
+  const given = {
+    documents: documents.give(limits.chunkDocuments),
+    indexRecords: documents.indexes.store.give(records),
+  };
   return writeGiven(prefix, timers, given, async () => nothingBeside);
 }
 
 /** What a prefix gave to its table. */
 interface Given {
-  readonly documents: readonly DocumentRecord[];
+  readonly documents: readonly KeptRecord[];
   readonly indexRecords: readonly ChangedRecord[];
 }
 
 /** @param beside makes what is written with it */
 async function writeGiven(
-  { documents, removed }: Prefix,
+  { documents }: Prefix,
   timers: Timers,
   given: Given,
   beside: () => Promise<Omit<TableChange, 'documents'>>,
 ): Promise<void> {
-  // Values, as of this turn: they may be encoded in several.
-  const captured = given.documents.map((record) => ({ ...record, removed: removed.get(record.collection, record.id) }));
   try {
     const encoded: TableDocument[] = [];
-    for (const record of captured) {
-      encoded.push({ ...record, state: record.state && encodeDocument(record.state) });
+    for (const { collection, id, state, removed } of given.documents) {
+      encoded.push({ collection, id, state: state && encodeDocument(state), removed });
       if (encoded.length % limits.keysPerTurn === 0) await turn(timers);
     }
     const indexRecords: TableIndexRecord[] = [];
@@ -294,10 +318,10 @@ async function writeGiven(
     }
     await documents.table.write({ documents: encoded, indexRecords, ...(await beside()) });
     documents.written();
-    documents.indexes.written();
+    documents.indexes.store.written();
   } catch (error) {
     documents.notWritten();
-    documents.indexes.notWritten();
+    documents.indexes.store.notWritten();
     throw error;
   }
 }

@@ -1,31 +1,50 @@
 /** Tables in memory, as bytes, for a replica without a disk. */
+import type { RemovedDocument } from '../log/log.ts';
 import { CountedList } from '../query/structures/counted-list.ts';
 import { compareStrings } from '../values/value.ts';
-import type { DocumentTable, StoredState, TableChange, Tables } from './table.ts';
+import type { DocumentTable, RecordsByDocument, StoredState, TableChange, Tables } from './table.ts';
 
 /** By id. */
-type Collection = CountedList<string, Uint8Array>;
+type Collection<Content> = CountedList<string, Content>;
 
-class MemoryTable implements DocumentTable {
-  readonly #collections = new Map<string, Collection>();
-  /** By number. */
-  readonly #indexRecords = new CountedList<number, Uint8Array>([], []);
+class MemoryRecords<Content> implements RecordsByDocument<Content> {
+  protected readonly byCollection = new Map<string, Collection<Content>>();
 
-  get(collection: string, id: string): Uint8Array | undefined {
-    const documents = this.#collections.get(collection);
+  get(collection: string, id: string): Content | undefined {
+    const documents = this.byCollection.get(collection);
     const place = documents === undefined ? -1 : placeOf(documents, id);
     return documents?.at(place) === id ? documents.keyAt(place) : undefined;
   }
 
   ids(collection: string, after: string, limit: number): readonly string[] {
-    const documents = this.#collections.get(collection);
+    const documents = this.byCollection.get(collection);
     if (documents === undefined) return [];
     const from = placeAfter(documents, after);
     return [...documents.between(from, Math.min(documents.length, from + limit))];
   }
 
+  collections(): readonly string[] {
+    return [...this.byCollection.keys()];
+  }
+
+  put(collection: string, id: string, content: Content | undefined): void {
+    if (content === undefined && !this.byCollection.has(collection)) return;
+    const documents = this.byCollection.get(collection) ?? new CountedList<string, Content>([], []);
+    const place = placeOf(documents, id);
+    if (documents.at(place) === id) documents.deleteAt(place);
+    if (content !== undefined) documents.insertAt(place, id, content);
+    if (documents.length > 0) this.byCollection.set(collection, documents);
+    else this.byCollection.delete(collection);
+  }
+}
+
+class MemoryTable extends MemoryRecords<Uint8Array> implements DocumentTable {
+  readonly removals = new MemoryRecords<RemovedDocument>();
+  /** By number. */
+  readonly #indexRecords = new CountedList<number, Uint8Array>([], []);
+
   states(collection: string, after: string, bytes: number): readonly StoredState[] {
-    const documents = this.#collections.get(collection);
+    const documents = this.byCollection.get(collection);
     const states: StoredState[] = [];
     if (documents === undefined) return states;
     let left = bytes;
@@ -36,10 +55,6 @@ class MemoryTable implements DocumentTable {
       left -= state.length;
     }
     return states;
-  }
-
-  collections(): readonly string[] {
-    return [...this.#collections.keys()];
   }
 
   indexRecord(number: number): Uint8Array | undefined {
@@ -53,7 +68,10 @@ class MemoryTable implements DocumentTable {
   }
 
   async write({ documents, indexRecords = [] }: TableChange): Promise<void> {
-    for (const { collection, id, state } of documents) this.#put(collection, id, state);
+    for (const { collection, id, state, removed } of documents) {
+      this.put(collection, id, state);
+      this.removals.put(collection, id, removed);
+    }
     for (const { number, bytes } of indexRecords) {
       const place = this.#placeOfRecord(number);
       if (this.#indexRecords.at(place) === number) this.#indexRecords.deleteAt(place);
@@ -64,21 +82,12 @@ class MemoryTable implements DocumentTable {
   #placeOfRecord(number: number): number {
     return this.#indexRecords.countWhile((other) => other < number);
   }
-
-  #put(collection: string, id: string, state: Uint8Array | undefined): void {
-    const documents = this.#collections.get(collection) ?? new CountedList<string, Uint8Array>([], []);
-    const place = placeOf(documents, id);
-    if (documents.at(place) === id) documents.deleteAt(place);
-    if (state !== undefined) documents.insertAt(place, id, state);
-    if (documents.length > 0) this.#collections.set(collection, documents);
-    else this.#collections.delete(collection);
-  }
 }
 
-const placeOf = (documents: Collection, id: string): number =>
+const placeOf = <Content>(documents: Collection<Content>, id: string): number =>
   documents.countWhile((other) => compareStrings(other, id) < 0);
 
-const placeAfter = (documents: Collection, id: string): number =>
+const placeAfter = <Content>(documents: Collection<Content>, id: string): number =>
   id === '' ? 0 : documents.countWhile((other) => compareStrings(other, id) <= 0);
 
 /** Nothing outlives the process, so there is never one to load. */

@@ -5,26 +5,29 @@
  */
 
 import type { StoredKeyBlock } from '../codec/idempotency-codec.ts';
-import type { Head, Origin, Position } from '../crdt/version.ts';
+import type { Head, Origin, Position, Time } from '../crdt/version.ts';
 import type { RemovedDocument } from '../log/log.ts';
 import type { ClosedLog, SkippedNumbers } from '../log/snapshots.ts';
 
-/** Reads show every write that has settled. */
-export interface DocumentTable {
-  /**
-   * The state of a document, encoded (codec/document-codec.ts); undefined if the table has none.
-   * @throws {MalformedBytesError} the record is damaged
-   */
-  get(collection: string, id: string): Uint8Array | undefined;
+/** At most one record for each document. */
+export interface RecordsByDocument<Content> {
+  /** Undefined if the table has none. @throws {MalformedBytesError} the record is damaged */
+  get(collection: string, id: string): Content | undefined;
   /** Ids of a collection's documents that come after an id, by code point, in that order: at most `limit`. @param after '': from the first on */
   ids(collection: string, after: string, limit: number): readonly string[];
+  /** The names of all collections that have a record. */
+  collections(): readonly string[];
+}
+
+/** Its own records are the states of documents, encoded (codec/document-codec.ts). Reads show every write that has settled. */
+export interface DocumentTable extends RecordsByDocument<Uint8Array> {
+  /** P28. */
+  readonly removals: RecordsByDocument<RemovedDocument>;
   /**
    * States of the documents that come after an id, encoded, in the order of `ids`: so many that they reach a size, if there are.
    * @param bytes the size @throws {MalformedBytesError} a record is damaged
    */
   states(collection: string, after: string, bytes: number): readonly StoredState[];
-  /** The names of all collections that have a document. */
-  collections(): readonly string[];
   /** A record of an index, encoded (codec/index-codec.ts). @throws {MalformedBytesError} it is damaged */
   indexRecord(number: number): Uint8Array | undefined;
   /** The numbers of records of indexes from one on, rising: at most `limit`. */
@@ -61,7 +64,6 @@ export interface LoadedTable extends Omit<TableEnd, 'keptFrom'> {
   readonly origins: ReadonlyMap<Origin, number>;
   /** The newest of the log, as far as they are kept, rising. */
   readonly runs: readonly TableRun[];
-  readonly removed: Iterable<RemovedDocument>;
   /** P88. In the order of their numbers. */
   readonly keys: Iterable<StoredKeyBlock>;
 }
@@ -122,4 +124,6 @@ export interface TableEnd {
    * whoever loads it reads all of them first.
    */
   readonly documentFormat?: number | undefined;
+  /** P28. The newest time in the log. Earlier versions do not write it. */
+  readonly newestTime?: Time | undefined;
 }

@@ -29,11 +29,14 @@ export class KeptCopy {
     this.#sight = sight;
   }
 
-  /** @returns whether more pages follow */
-  async readPage({ replica }: OpenReplica, first: number): Promise<boolean> {
+  /** @param meanwhile runs between two steps of the page @returns whether more pages follow */
+  async readPage({ replica }: OpenReplica, first: number, meanwhile?: () => Promise<void>): Promise<boolean> {
     if (this.#token !== undefined) await replica.waitFor(this.#token, 10_000).catch(ignoreUnreachable);
     const request = { collection: this.#collection, filter: this.#filter, first, after: this.#token, ...this.#sight };
-    const { initial, documents, removed, token, hasMore } = replica.changes(request);
+    const steps = replica.changes(request);
+    let step = steps.next();
+    for (; !step.done; step = steps.next()) await meanwhile?.();
+    const { initial, documents, removed, token, hasMore } = step.value;
     if (initial) {
       this.initial += 1;
       this.#documents.clear();

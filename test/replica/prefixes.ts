@@ -20,12 +20,11 @@ export interface PrefixContents extends Partial<DocumentsOptions> {
 /** Gives the table all that changed. `settle` has to follow. @returns the write */
 export function giveAll(documents: PrefixDocuments): TableChange {
   const records = documents.give();
-  const indexRecords = documents.indexes.give();
+  const indexRecords = documents.indexes.store.give();
   return {
     documents: records.map((record) => ({
       ...record,
       state: record.state && encodeDocument(record.state),
-      removed: undefined,
     })),
     indexRecords: indexRecords.map(([number, record]) => ({ number, bytes: record && encodeIndexRecord(record) })),
     ...{ origins: new Map(), runs: [], whole: undefined },
@@ -34,10 +33,16 @@ export function giveAll(documents: PrefixDocuments): TableChange {
 
 /** The table took what it was given, or did not. */
 export function settle(documents: PrefixDocuments, isWritten: boolean): void {
-  for (const part of [documents, documents.indexes]) {
+  for (const part of [documents, documents.indexes.store]) {
     if (isWritten) part.written();
     else part.notWritten();
   }
+}
+
+/** Writes all that changed to a table in memory, which shows it at once. */
+export function writeAll(documents: PrefixDocuments): void {
+  void documents.table.write(giveAll(documents));
+  settle(documents, true);
 }
 
 export function prefixAt(

@@ -262,6 +262,11 @@ export class SimulatedJournal implements Journal {
 }
 
 class SimulatedTable implements DocumentTable {
+  readonly removals: DocumentTable['removals'] = {
+    get: (collection, id) => this.#contents?.documents.get(`${collection} ${id}`)?.removed,
+    ids: (collection, after, limit) => idsIn(this.#having('removed'), collection, after, limit),
+    collections: () => collectionsIn(this.#having('removed')),
+  };
   readonly #shown: () => DiskContents;
   readonly #number: number;
   readonly #change: (of: Change['of']) => Promise<void>;
@@ -280,8 +285,7 @@ class SimulatedTable implements DocumentTable {
   }
 
   ids(collection: string, after: string, limit: number): readonly string[] {
-    const ids = this.#states.filter((document) => document.collection === collection).map(({ id }) => id);
-    return sortStrings(ids.filter((id) => compareStrings(id, after) > 0)).slice(0, limit);
+    return idsIn(this.#having('state'), collection, after, limit);
   }
 
   states(collection: string, after: string): readonly StoredState[] {
@@ -292,7 +296,7 @@ class SimulatedTable implements DocumentTable {
   }
 
   collections(): readonly string[] {
-    return [...new Set(this.#states.map(({ collection }) => collection))];
+    return collectionsIn(this.#having('state'));
   }
 
   indexRecord(number: number): Uint8Array | undefined {
@@ -313,10 +317,24 @@ class SimulatedTable implements DocumentTable {
     return [kept, keptAnew].find((one) => one?.number === this.#number);
   }
 
-  get #states(): readonly TableDocument[] {
-    return [...(this.#contents?.documents.values() ?? [])].filter(({ state }) => state !== undefined);
+  #having(part: 'state' | 'removed'): readonly TableDocument[] {
+    return [...(this.#contents?.documents.values() ?? [])].filter((document) => document[part] !== undefined);
   }
 }
+
+function idsIn(
+  documents: readonly TableDocument[],
+  collection: string,
+  after: string,
+  limit: number,
+): readonly string[] {
+  const ids = documents.filter((document) => document.collection === collection).map(({ id }) => id);
+  return sortStrings(ids.filter((id) => compareStrings(id, after) > 0)).slice(0, limit);
+}
+
+const collectionsIn = (documents: readonly TableDocument[]) => [
+  ...new Set(documents.map(({ collection }) => collection)),
+];
 
 function withChange(contents: DiskContents, number: number, change: TableChange): DiskContents {
   const { kept, keptAnew } = contents;
@@ -349,8 +367,7 @@ function changed(before: KeptContents, change: TableChange): KeptContents {
 }
 
 function loadedTable(kept: KeptContents, table: DocumentTable): LoadedTable | undefined {
-  const { whole, documents, origins, runs, keys } = kept;
+  const { whole, origins, runs, keys } = kept;
   if (!whole) return undefined;
-  const removed = [...documents.values()].flatMap((document) => document.removed ?? []);
-  return { ...whole, table, origins, runs, keys, removed };
+  return { ...whole, table, origins, runs, keys };
 }

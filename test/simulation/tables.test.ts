@@ -21,6 +21,7 @@ function underTest(disk: Disk): TablesUnderTest {
     return await promise;
   };
   const atOnce = (table: DocumentTable): DocumentTable => ({
+    removals: table.removals,
     get: (collection, id) => table.get(collection, id),
     ids: (collection, after, limit) => table.ids(collection, after, limit),
     states: (collection, after, bytes) => table.states(collection, after, bytes),

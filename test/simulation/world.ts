@@ -90,15 +90,15 @@ export class World {
   onReady: (machine: Machine) => void = () => {};
   /** Whether the log was wiped or set back. */
   wentBack = false;
-  /** In half of all worlds nearly every read is of the table. */
-  readonly #recentDocumentBytes: number;
+  /** In half of all worlds nearly every read is of the table. In two of five, indexes are deep. */
+  readonly #documentsOptions: { readonly recentDocumentBytes: number; readonly pageEntries: number | undefined };
   /** In most worlds, entries of more than one or two documents are applied in several turns. */
   readonly #appliedDocuments: number;
   #violations: string[] = [];
 
   constructor({ seed, isTraced }: WorldOptions) {
     this.random = new Random(seed);
-    this.#recentDocumentBytes = seed % 2 === 0 ? 0 : 1_000_000;
+    this.#documentsOptions = { recentDocumentBytes: seed % 2 === 0 ? 0 : 1_000_000, pageEntries: [3, 8][seed % 5] };
     this.#appliedDocuments = seed % 3 === 0 ? limits.appliedDocuments : seed % 3;
     this.scheduler = new Scheduler(() => this.#check());
     this.trace = new Trace(isTraced, () => this.scheduler.now);
@@ -147,7 +147,7 @@ export class World {
       random: (bytes) => random.bytes(bytes),
       logger: this.#loggerOf(machine, process),
       indexes: indexedPaths,
-      recentDocumentBytes: this.#recentDocumentBytes,
+      ...this.#documentsOptions,
       timing: {
         ...{ heartbeatMilliseconds, contextMilliseconds: this.contextMilliseconds },
         ...{ appliedDocuments: this.#appliedDocuments, ...this.snapshotTiming },

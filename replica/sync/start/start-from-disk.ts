@@ -96,9 +96,9 @@ export async function loadKept(
     if (!loaded) return undefined;
     const { table, head, closedLogs, origins, skipped, documentFormat } = loaded;
     const documents = new PrefixDocuments(table, parts);
-    const didDecode = documentFormat === newestDocumentFormat && documents.indexes.isBuilt;
+    const didDecode = documentFormat === newestDocumentFormat;
     if (!didDecode) await decodeDocuments(documents, timers);
-    else if (!mayCheckLater) for (const _ of documents.check()) await turn(timers);
+    if (!didDecode || !mayCheckLater) for (const _ of documents.check()) await turn(timers);
     const prefix = new Prefix(
       head,
       closedLogs,
@@ -111,13 +111,8 @@ export async function loadKept(
       prefix.idempotencyKeys.load(block);
       await turn(timers);
     }
-    // It can be iterated only once.
-    const removed = [...loaded.removed];
-    for (const { time } of removed) prefix.removed.advanceTo(time);
-    for (const one of removed) prefix.removed.add(one);
+    prefix.removed.advanceTo(loaded.newestTime ?? 0);
     tableWriter.begin(prefix, true);
-    for (const { collection, id } of removed)
-      if (!prefix.removed.get(collection, id)) documents.put(collection, id, prefix.state(collection, id));
     return prefix;
   } catch (error) {
     if (error instanceof UnknownFormatError) throw new UnknownFormatError('the state in DATA_DIR', error.format);

@@ -14,6 +14,7 @@ import { jsonFromValue } from '../../../replica/values/json.ts';
 import { there } from '../../servers/there.ts';
 import { newPath, openEmbedded, openFolder, putRaw, type RawRecord, rawRecords } from '../lmdb/folders.ts';
 import { openEmbedded as openEmbeddedReplica, openOnRedis, readAll } from '../replicas.ts';
+import { removalsIn } from '../table/contract.ts';
 import {
   cleanMark,
   evictions,
@@ -68,7 +69,7 @@ describe('golden data folders', () => {
     const loaded = there(await folder.tables.load(), 'table');
 
     expect([loaded.head, loaded.origins, shown(loaded)]).toEqual([head, origins, documents]);
-    expect([...loaded.removed]).toEqual([removed]);
+    expect(removalsIn(loaded.table)).toEqual([removed]);
     expect(await folder.log.read(log, 0, 10)).toEqual([entryIn(1)]);
     expect(await folder.log.origins()).toEqual(origins);
     expect(await folder.log.claimOrigin({ ...cleanMark, nextSecret: 'next' })).toBe(true);
@@ -82,7 +83,7 @@ describe('golden data folders', () => {
     const { keptFrom: _, ...end } = tableEnd;
     expect(loaded).toMatchObject({ ...end, origins });
     expect(shown(loaded)).toEqual(documents);
-    expect([...loaded.removed]).toEqual([removed]);
+    expect(removalsIn(loaded.table)).toEqual([removed]);
     expect(loaded.runs).toHaveLength(1);
     expect(await journal.load()).toEqual(journaled);
     expect(await journal.known()).toEqual(known);

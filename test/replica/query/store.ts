@@ -81,7 +81,7 @@ export class Store implements DocumentReader {
       const after = exists ? { collection, id, state } : undefined;
       if (after === undefined) shown.delete(id);
       else shown.set(id, after);
-      this.#indexes.change(collection, id, before?.state, after?.state);
+      this.#indexes.change({ collection, id, state: after?.state }, before?.state);
       const evicted = write.kind === 'evict' || (before === undefined && (changes.get(id)?.evicted ?? false));
       changes.set(id, { collection, id, before: changes.has(id) ? changes.get(id)?.before : before, after, evicted });
     }

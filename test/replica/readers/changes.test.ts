@@ -136,6 +136,43 @@ describe('changes', () => {
     );
   }, 120_000);
 
+  it('L60, L69: lead there a client whose pages take several steps, between which others write', async () => {
+    await using folder = await temporaryFolder();
+    await using a = await openEmbedded(folder.path);
+    const count = 1_500;
+    await commit(
+      a,
+      'cars',
+      Array.from({ length: count }, (_, at) => ({ kind: 'upsert', id: `${at}`, n: at % 6 })),
+    );
+    let steps = 0;
+    const writeSome = async () => {
+      steps += 1;
+      await commit(a, 'cars', [{ kind: 'upsert', id: `${(steps * 611) % count}`, n: steps % 5 }]);
+      await commit(a, 'cars', [{ kind: 'remove', id: `${(steps * 389) % count}` }]);
+    };
+    for (const copy of copiesOf('cars')) {
+      const before = steps;
+      for (let hasMore = true; hasMore; ) hasMore = await copy.readPage(a, 1_000, writeSome);
+      expect(steps - before).toBeGreaterThan(5);
+      expect([copy.has, copy.initial]).toEqual([copy.shouldHave(a), 1]);
+    }
+  });
+
+  it('L53: go on for a client whose token is from before the first write after a start', async () => {
+    await using folder = await temporaryFolder();
+    {
+      await using first = await openEmbedded(folder.path);
+      await commit(first, 'cars', [{ kind: 'upsert', id: 'a', n: 1 }]);
+    }
+    await using a = await openEmbedded(folder.path);
+    const copy = new KeptCopy('cars', undefined);
+    await copy.readAll(a, 10);
+    await commit(a, 'cars', [{ kind: 'upsert', id: 'b', n: 1 }]);
+    await copy.readAll(a, 10);
+    expect([copy.has, copy.initial]).toEqual([copy.shouldHave(a), 1]);
+  });
+
   it('L50, L51: lead there a client that switches between replicas, which restart from snapshots and disks', async () => {
     await using redis = await startRedis();
     await using folder = await temporaryFolder();

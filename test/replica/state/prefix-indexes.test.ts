@@ -67,11 +67,11 @@ class Disk {
     const states = new Map<string, DocumentState | undefined>();
     let draft: IndexDraft | undefined;
     this.prepared = transactions.map((puts) => {
-      const next = indexes.draft(draft);
+      const next = indexes.store.draft(draft);
       for (const { id, fields } of puts) {
         const state = fields && stateOf(fields);
         const before = states.has(id) ? states.get(id) : this.documents.state('cars', id);
-        indexes.changeDraft(next, { collection: 'cars', id }, before, state);
+        indexes.change({ collection: 'cars', id, state }, before, next);
         states.set(id, state);
       }
       draft = next;

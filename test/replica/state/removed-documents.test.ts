@@ -1,37 +1,41 @@
 import { describe, expect, it } from 'vitest';
 import { limits } from '../../../limits.ts';
-import { RemovedDocuments } from '../../../replica/state/removed-documents.ts';
+import { atOnce } from '../../../replica/environment/turns.ts';
+import { markAtStart } from '../../../replica/log/entry.ts';
+import { prefixAt, writeAll } from '../prefixes.ts';
 
 const at = (milliseconds: number) => milliseconds * 1024;
+const head = { log: 'log', position: 9, mark: markAtStart('log') };
+const vw = { collection: 'cars', id: 'vw', position: 3, time: at(1_000) };
+const bmw = { collection: 'cars', id: 'bmw', position: 4, time: at(2_000) };
 
 describe('P28: removed documents', () => {
   it('are kept for 30 days after their removal, by the newest time in the log', () => {
-    const removed = new RemovedDocuments();
-    const vw = { collection: 'cars', id: 'vw', position: 3, time: at(1_000) };
-    removed.add(vw);
+    const prefix = prefixAt(head);
+    const { removed } = prefix;
+    prefix.takeRemoved(vw);
 
     removed.advanceTo(at(1_000 + limits.removedMilliseconds));
-    expect(removed.get('cars', 'vw')).toEqual(vw);
+    expect([removed.get('cars', 'vw'), ...removed.all()]).toEqual([vw, vw]);
     removed.advanceTo(at(1_001 + limits.removedMilliseconds));
-    expect(removed.get('cars', 'vw')).toBeUndefined();
+    expect([removed.get('cars', 'vw'), ...removed.all()]).toEqual([undefined]);
     expect(limits.removedMilliseconds).toBe(30 * 24 * 60 * 60 * 1_000);
   });
 
-  it('leave memory when others are removed later', () => {
-    const removed = new RemovedDocuments();
-    removed.add({ collection: 'cars', id: 'vw', position: 3, time: at(1_000) });
-    removed.add({ collection: 'cars', id: 'bmw', position: 4, time: at(2_000) });
-    removed.advanceTo(at(1_500 + limits.removedMilliseconds));
+  it('leave the table with the first sweep after that, of which there is one a day', () => {
+    const prefix = prefixAt(head);
+    const { removed, documents } = prefix;
+    for (const one of [vw, bmw]) prefix.takeRemoved(one);
+    const keptAfter = (milliseconds: number) => {
+      removed.advanceTo(at(milliseconds));
+      atOnce(removed.sweep());
+      writeAll(documents);
+      return [documents.table.removals.ids('cars', '', 10), removed.forgottenUpTo];
+    };
 
-    removed.add({ collection: 'cars', id: 'opel', position: 5, time: at(1_500 + limits.removedMilliseconds) });
-
-    expect(Array.from(removed.all(), ({ id }) => id)).toEqual(['bmw', 'opel']);
-  });
-
-  it('no longer count as removed once they are written again', () => {
-    const removed = new RemovedDocuments();
-    removed.add({ collection: 'cars', id: 'vw', position: 3, time: at(1_000) });
-    removed.delete('cars', 'vw');
-    expect(removed.get('cars', 'vw')).toBeUndefined();
+    expect(keptAfter(2_000)).toEqual([['bmw', 'vw'], 0]);
+    expect(keptAfter(1_500 + limits.removedMilliseconds)).toEqual([['bmw'], 3]);
+    expect(keptAfter(2_500 + limits.removedMilliseconds)).toEqual([['bmw'], 3]);
+    expect(keptAfter(1_500 + limits.removedMilliseconds + limits.removedSweepMilliseconds)).toEqual([[], 4]);
   });
 });

@@ -48,6 +48,9 @@ function namesIn(table: DocumentTable): Record<string, unknown> {
   return names;
 }
 
+export const removalsIn = ({ removals }: DocumentTable) =>
+  removals.collections().flatMap((name) => removals.ids(name, '', 1_000).flatMap((id) => removals.get(name, id) ?? []));
+
 async function contentsOf(tables: Tables) {
   const loaded = await tables.load();
   if (!loaded) return undefined;
@@ -55,9 +58,10 @@ async function contentsOf(tables: Tables) {
     position: loaded.head.position,
     closedLogs: loaded.closedLogs,
     skipped: loaded.skipped,
+    newestTime: loaded.newestTime,
     origins: Object.fromEntries(loaded.origins),
     names: namesIn(loaded.table),
-    removed: Array.from(loaded.removed, ({ id, position, time }) => [id, position, time]),
+    removed: removalsIn(loaded.table).map(({ id, position, time }) => [id, position, time]),
   };
 }
 
@@ -81,6 +85,18 @@ export function describeTable(name: string, open: () => Promise<{ readonly table
 
       expect(namesIn(table)).toEqual({ vw: 'third' });
       expect([table.get('cars', 'bmw'), table.get('car', 'svw')]).toEqual([undefined, undefined]);
+    });
+
+    it('P28: has exactly the removals that were written, by id', async () => {
+      const { tables } = await open();
+      const table = tables.begin();
+      expect(removalsIn(table)).toEqual([]);
+
+      await table.write({ ...nothing, documents: ['vw', 'opel', 'bmw', 'audi'].map(removed) });
+      await table.write({ ...nothing, documents: [document('bmw', 'back')] });
+
+      expect(removalsIn(table)).toEqual(['audi', 'opel', 'vw'].map((id) => removed(id).removed));
+      expect([table.removals.ids('cars', 'audi', 1), table.removals.get('cars', 'bmw')]).toEqual([['opel'], undefined]);
     });
 
     it.each([1_900, 1_971, 1_972, 1_973, 2_100, 100_000])(
@@ -173,13 +189,14 @@ export function describeLastingTables(name: string, open: () => Promise<TablesUn
           ['b.x', 1],
         ]),
         runs: [],
-        whole: { ...whole(9), closedLogs, skipped },
+        whole: { ...whole(9), closedLogs, skipped, newestTime: 2_000 },
       });
 
       const expected = {
         position: 9,
         closedLogs,
         skipped,
+        newestTime: 2_000,
         origins: { 'a.x': 4, 'b.x': 1 },
         names: { vw: 'third' },
         removed: [['bmw', 9, 2_000]],
