@@ -67,6 +67,8 @@ export const limits = {
   warnings: 10,
   documentsPerWarning: 100,
   namesPerWarning: 20,
+  /** Documents of a collection that a start compares with its definition: a tenth of a second. `tideline check` reads all. */
+  documentsCheckedAtStart: 10_000,
   /** The maximum of `first` and `last`, and of what a query gathers: groups, documents behind a reference. */
   pageSize: 10_000,
   orderFields: 16,
@@ -322,8 +324,9 @@ export const limits = {
    * decoded again. The other half is for indexes, live queries, requests and garbage.
    */
   recentDocumentShare: 0.5,
-  /** The most for them, however large the heap is: some 200,000 small ones. The pauses of garbage collections grow with them. */
+  /** The most for them in a heap of Node's own choice: some 200,000 small ones. Of what an operator adds, they get their share. */
   recentDocumentBytes: 256 * mebibyte,
+  largestDefaultHeapBytes: 4_144 * mebibyte,
   /**
    * The share of V8's heap limit that may be in use after a garbage collection. Above it, writes are refused: with less to spare, V8
    * spends most of its time on collections, and then ends the process.
@@ -337,7 +340,7 @@ export const limits = {
   turnMilliseconds: 5,
   /** Document keys visited per turn of the event loop when all are walked through. */
   keysPerTurn: 2_000,
-  /** Log entries encoded for the disk in one turn: 400 small ones, or one large one. */
+  /** What is encoded for the disk in one turn: some hundred small log entries or documents, or one large one. */
   entryBytesPerTurn: 128 * kibibyte,
   /** Chunks requested at once while a snapshot is loaded. */
   chunksAtOnce: 8,
@@ -345,6 +348,8 @@ export const limits = {
   chunkKeepMilliseconds: 60 * 60 * 1_000,
   /** The interval of writes of the checkpoint: at most this much of the log is read again when a replica starts. */
   keepMilliseconds: 1_000,
+  /** After so many changed documents it is written sooner. More would save writes of indexes, but block other work for longer. */
+  checkpointDocuments: 4_000,
   /** How long a replica with a checkpoint tries to reach Redis before it serves: longer than connecting takes. */
   siteMilliseconds: 3_000,
   /** A snapshot writer that is silent for longer has lost its lease. */

@@ -14,8 +14,8 @@ import type { Replica } from '../replica/replica.ts';
 import { formatKeypath } from '../replica/values/keypath.ts';
 
 /**
- * Checks all documents of defined collections, in short turns, over one view per collection. A collection that takes
- * longer than a view may be open is abandoned, with a line that says so.
+ * Checks the first documents of each defined collection, in short turns, over one view per collection. To read all of a
+ * large one would slow down the first minutes after each start.
  * @param isOver whether the replica is closed, or closing
  */
 export async function reportMisfits(
@@ -31,7 +31,7 @@ export async function reportMisfits(
       if (isOver()) return;
       if (!(error instanceof HistoryUnavailableError)) throw error;
       const collection = definition.name;
-      logger.info({ collection }, 'the collection is too large to be checked against its definition at the start');
+      logger.info({ collection }, 'the collection could not be checked against its definition in time');
     }
   }
 }
@@ -50,22 +50,24 @@ async function reportCollection(
     count: 0,
   }));
   using view = replica.read();
-  let left: number = limits.keysPerTurn;
+  const isPartial = view.count(collection) > limits.documentsCheckedAtStart;
+  let checked = 0;
   for (const document of view.all(collection)) {
     for (const each of fields) {
       const value = each.read(document);
       if (value !== undefined && !fitsWhole(each.field, value)) each.count += 1;
     }
-    left -= 1;
-    if (left > 0) continue;
+    checked += 1;
+    if (checked === limits.documentsCheckedAtStart) break;
+    if (checked % limits.chunkDocuments !== 0) continue;
     await setImmediate();
     if (isOver()) return;
-    left = limits.keysPerTurn;
   }
   for (const { path, field, count } of fields) {
     if (count === 0) continue;
     const keypath = formatKeypath(path);
-    const problem = `${keypath} of ${collection} is defined as ${kindName(field)}, but ${count} stored documents have another type of value there`;
+    const some = isPartial ? `${count} of the first ${checked}` : count;
+    const problem = `${keypath} of ${collection} is defined as ${kindName(field)}, but ${some} stored documents have another type of value there`;
     logger.warn({ collection, field: keypath, documents: count }, `${problem}: the typed API shows null for them`);
   }
 }

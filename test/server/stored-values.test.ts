@@ -3,6 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { temporaryFolder } from '../replica/replicas.ts';
 import { openServer, startServer } from '../servers/tideline.ts';
 
 const file = (fields: string) =>
@@ -52,4 +53,21 @@ it('a server reports once, at its start, which stored fields do not fit their de
     },
   });
   await rm(folder, { recursive: true });
+});
+
+it('a server looks only at the first documents of a large collection, and says so', async () => {
+  await using folder = await temporaryFolder();
+  const settings = { COLLECTIONS: join(folder.path, 'collections.ts'), DATA_DIR: join(folder.path, 'data') };
+  await writeFile(settings.COLLECTIONS, file('size: t.string()'));
+  {
+    await using before = await openServer(settings);
+    const documents = Array.from({ length: 6_000 }, () => ({ size: 'large' }));
+    const upsert =
+      'mutation ($documents: [JSON!]!) { upsertMany(collection: "things", documents: $documents) { __typename } }';
+    await before.run(upsert, { documents });
+    await before.run(upsert, { documents });
+  }
+  await writeFile(settings.COLLECTIONS, file('size: t.int()'));
+  await using after = await startServer({ ...settings, LOG_LEVEL: 'warn' });
+  await after.child.said('but 10000 of the first 10000 stored documents have another type');
 });
