@@ -4,6 +4,7 @@
  * imported.
  */
 import { randomUUID } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { limits } from '../../limits.ts';
 import type { Document, Item } from './read-documents.ts';
 import { RefusedError, type Server } from './server.ts';
@@ -42,6 +43,14 @@ export interface Import {
 interface Numbered {
   readonly number: number;
   readonly document: Document;
+  readonly hasNewId?: boolean;
+}
+
+/** The items of one request. They count in the progress only once it is their turn. */
+interface Batch extends Pick<Progress, 'withNewId' | 'bytesRead' | 'next'> {
+  readonly numbered: Numbered[];
+  /** Items that are no documents, or have no id. */
+  readonly unsent: Rejection[];
 }
 
 /**
@@ -68,34 +77,47 @@ const upsertMany = /* GraphQL */ `
  * @throws {RefusedError} an error that is not a document's fault @throws {UnusableServerError}
  */
 export async function importDocuments(work: Import, progress: Progress): Promise<void> {
-  const { items, stopped, batchDocuments, onProgress } = work;
-  let batch: Numbered[] = [];
-  let bytes = 0;
-  let bytesRead = 0;
-
-  const send = async (next: number | undefined) => {
-    await upsert(work, progress, batch);
-    batch = [];
-    bytes = 0;
+  const batches = batchesOf(work);
+  let read = await batches.next();
+  while (!read.done && !work.stopped.aborted) {
+    const { numbered, unsent, withNewId, next, bytesRead } = read.value;
+    for (const rejection of unsent) reject(work, progress, rejection);
+    progress.withNewId += withNewId;
+    // The next batch is read while the server works on this one. The pause lets the request leave first.
+    const reading = sleep(1).then(() => batches.next());
+    // It is awaited below, unless the import ends before.
+    reading.catch(() => {});
+    await upsert(work, progress, numbered);
     Object.assign(progress, { next, bytesRead });
-    onProgress(progress);
-  };
+    work.onProgress(progress);
+    if (work.stopped.aborted) return;
+    read = await reading;
+  }
+}
 
+async function* batchesOf({ items, idField, batchDocuments, stopped }: Import): AsyncGenerator<Batch, void> {
+  const begin = (): Batch => ({ numbered: [], unsent: [], withNewId: 0, bytesRead: 0, next: undefined });
+  let batch = begin();
+  let bytes = 0;
   for await (const item of items) {
     if (stopped.aborted) return;
-    const numbered = withId(work, progress, item);
-    if (numbered !== undefined) {
-      const size = Buffer.byteLength(JSON.stringify(numbered.document));
-      if (batch.length === batchDocuments || (batch.length > 0 && bytes + size > limits.importBytes)) {
-        await send(item.number);
-        if (stopped.aborted) return;
-      }
-      batch.push(numbered);
-      bytes += size;
+    const one = withId(item, idField);
+    const size = 'document' in one ? Buffer.byteLength(JSON.stringify(one.document)) : 0;
+    const { numbered, unsent } = batch;
+    const isFull = Math.max(numbered.length, unsent.length) === batchDocuments;
+    if (isFull || (numbered.length > 0 && bytes + size > limits.importBytes)) {
+      yield { ...batch, next: item.number };
+      batch = begin();
+      bytes = 0;
     }
-    bytesRead = item.bytesRead;
+    if ('document' in one) {
+      batch.numbered.push(one);
+      if (one.hasNewId) batch.withNewId += 1;
+    } else batch.unsent.push(one);
+    bytes += size;
+    batch.bytesRead = item.bytesRead;
   }
-  if (!stopped.aborted) await send(undefined);
+  yield batch;
 }
 
 async function upsert(work: Import, progress: Progress, batch: readonly Numbered[]): Promise<void> {
@@ -120,24 +142,19 @@ async function upsert(work: Import, progress: Progress, batch: readonly Numbered
   }
 }
 
-function withId(work: Import, progress: Progress, { number, content }: Item): Numbered | undefined {
-  if ('problem' in content) {
-    reject(work, progress, { number, id: undefined, code: 'NOT_SENT', message: content.problem });
-    return undefined;
-  }
+function withId({ number, content }: Item, idField: string | undefined): Numbered | Rejection {
+  if ('problem' in content) return { number, id: undefined, code: 'NOT_SENT', message: content.problem };
   const { document } = content;
-  if (work.idField === undefined) {
+  if (idField === undefined) {
     if ('_id' in document) return { number, document };
     // Generated here, not by the server, so that a request sent twice adds one document.
-    progress.withNewId += 1;
-    return { number, document: { _id: randomUUID(), ...document } };
+    return { number, document: { _id: randomUUID(), ...document }, hasNewId: true };
   }
-  const value = Object.hasOwn(document, work.idField) ? document[work.idField] : undefined;
+  const value = Object.hasOwn(document, idField) ? document[idField] : undefined;
   const id = typeof value === 'number' || isLargeInteger(value) ? textOf(value) : value;
   if (typeof id === 'string') return { number, document: { ...document, _id: id } };
-  const message = `${work.idField} is ${value === undefined ? 'missing' : 'neither a string nor a number'}`;
-  reject(work, progress, { number, id: undefined, code: 'NOT_SENT', message });
-  return undefined;
+  const message = `${idField} is ${value === undefined ? 'missing' : 'neither a string nor a number'}`;
+  return { number, id: undefined, code: 'NOT_SENT', message };
 }
 
 function reject({ onRejected }: Import, progress: Progress, rejection: Rejection): void {
