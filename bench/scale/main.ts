@@ -9,7 +9,7 @@ import type { Panel } from '../chart.ts';
 import { Compiled } from '../children.ts';
 import { formatNumber, type Row, writeResults } from '../results.ts';
 import { markdownTable } from '../table.ts';
-import { measureScale, type Scale, type Subject } from './measure.ts';
+import { documentsOfLargeRequests, type Measured, measureScale, type Scale, type Subject } from './measure.ts';
 
 const { values: options } = parseArgs({
   options: { documents: { type: 'string', default: '10000,1000000' }, only: { type: 'string' } },
@@ -89,7 +89,7 @@ function startsSoon({ start }: Scale): boolean {
 interface Column {
   readonly subject: Subject;
   readonly key: string;
-  readonly scale: Scale;
+  readonly scale: Measured;
 }
 
 const [loadBefore = 0] = loadavg();
@@ -124,6 +124,28 @@ function barLines(): readonly (readonly string[])[] {
   );
 }
 
+const requests = columns.flatMap(({ scale }) => scale.requests);
+for (const { name, longestHold } of requests)
+  rows.push({
+    work: `longest block of the event loop: ${name}`,
+    subject: 'tideline',
+    value: longestHold,
+    unit: 'milliseconds',
+  });
+const requestLines = [
+  `Large requests on ${formatNumber(documentsOfLargeRequests)} documents, each for the first time since the start. We want no block of more than 50 ms:`,
+  '',
+  markdownTable([
+    ['milliseconds', 'until the answer', 'longest block of the event loop', 'met'],
+    ...requests.map(({ name, duration, longestHold }) => [
+      name,
+      formatNumber(duration),
+      formatNumber(longestHold),
+      longestHold <= 50 ? 'yes' : 'no',
+    ]),
+  ]),
+];
+
 const page = [
   '# Many documents',
   '',
@@ -140,11 +162,13 @@ const page = [
   `What we want of Tideline, and what it does with ${columns.at(-1)?.key}:`,
   '',
   markdownTable([['', 'wanted', 'measured', 'met'], ...barLines()], 'TEXT'),
+  ...(requests.length > 0 ? requestLines : []),
   '## How it was done',
   '',
   '`npx tideline import` fills Tideline over HTTP, in transactions of 500 documents; SQLite reads the same file in its own process, in as large',
   'transactions. Each then starts again on its files, which the system still has in memory. Pages are read over HTTP from both; SQLite has a',
-  'plain `node:http` server. Mutations set one field of one document, among a hundredth of all. Processor times are medians.',
+  'plain `node:http` server. Mutations set one field of one document, among a hundredth of all. Processor times are medians, taken once',
+  'the server has compared the checksums of its documents, which it does in the background after a start.',
   '',
   `The load average was ${formatNumber(loadBefore)} before the start, on ${cpus().length} processors. If it is well above 0, other programs were`,
   'running: compare only numbers within one table. A dash stands for a value that was not measured.',

@@ -3,12 +3,14 @@ import { readFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Sending } from '../access/users.ts';
 import { type Compiled, startFlags } from '../children.ts';
 import { collection } from '../crdt/workload.ts';
 import { median } from '../results.ts';
 import { Child } from '../site/child.ts';
 import { scatteredIds, writeFileOf } from './documents.ts';
+import { largeRequests } from './requests.ts';
 
 export type Subject = 'tideline' | 'sqlite';
 
@@ -31,6 +33,19 @@ export interface Scale {
   /** Used by V8 at the end, in megabytes. */
   readonly heap: number;
 }
+
+/** A large request, in milliseconds: until its answer, and the longest delay of the server's event loop meanwhile. */
+export interface RequestTimes {
+  readonly name: string;
+  readonly duration: number;
+  readonly longestHold: number;
+}
+
+export interface Measured extends Scale {
+  readonly requests: readonly RequestTimes[];
+}
+
+export const documentsOfLargeRequests = 1_000_000;
 
 const documentsPerFile = 1_000_000;
 const readDocuments = 100_000;
@@ -55,7 +70,7 @@ export async function measureScale(
   subject: Subject,
   documents: number,
   definitions: string,
-): Promise<Scale> {
+): Promise<Measured> {
   const folder = await mkdtemp(join(tmpdir(), 'tideline-bench-'));
   const open = () =>
     new Child(compiled.start(`bench/scale/${subject}`, [folder, definitions], [...startFlags, '--expose-gc']));
@@ -66,6 +81,7 @@ export async function measureScale(
     const start = await server.askNumber('start');
     const ids = scatteredIds(readDocuments, documents);
     const reads = ids.length / (await server.askNumber('read', ids));
+    await untilIdle(server);
     const time = (query: string, variablesOf: (index: number) => object) =>
       medianTime(server, users, query, variablesOf);
     const page = await time(pageQuery, (index) => ({ price: 5_000 + ((index * 7) % 20_000), first: 20 }));
@@ -81,10 +97,35 @@ export async function measureScale(
       mutation: isOurs ? await time(mutation, writeOf) : Number.NaN,
       longestHold: isOurs ? await server.askNumber('longestDelay') : Number.NaN,
       heap: (await server.askNumber('heap')) / megabyte,
+      requests: isOurs && documents === documentsOfLargeRequests ? await measureRequests(server) : [],
     };
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
+}
+
+/** Waits for the end of work in the background, such as the comparison of checksums after a start, or a checkpoint. */
+async function untilIdle(server: Child): Promise<void> {
+  const milliseconds = 500;
+  for (let share = 1; share > 0.1; ) {
+    const before = await server.askNumber('cpu');
+    await sleep(milliseconds);
+    share = ((await server.askNumber('cpu')) - before) / (1_000 * milliseconds);
+  }
+}
+
+async function measureRequests(server: Child): Promise<readonly RequestTimes[]> {
+  const url = `http://127.0.0.1:${await server.askNumber('port')}/graphql`;
+  const times: RequestTimes[] = [];
+  for (const [name, request] of Object.entries(largeRequests)) {
+    await server.ask('watchDelay');
+    const begun = performance.now();
+    await request(url);
+    const duration = performance.now() - begun;
+    await untilIdle(server);
+    times.push({ name, duration, longestHold: await server.askNumber('longestDelay') });
+  }
+  return times;
 }
 
 async function measureImport(

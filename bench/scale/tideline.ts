@@ -1,5 +1,6 @@
 /** An embedded server on a folder. It answers the questions of measure.ts. */
 import { monitorEventLoopDelay } from 'node:perf_hooks';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { readConfiguration } from '../../server/configuration.ts';
 import { serve } from '../../server/server.ts';
 import { openSystem } from '../../server/system.ts';
@@ -23,7 +24,7 @@ const begun = performance.now();
 const tideline = await serve(configuration, openSystem(configuration.logLevel));
 await tideline.ready;
 const startSeconds = (performance.now() - begun) / 1_000;
-const delay = monitorEventLoopDelay({ resolution: 1 });
+let delay = monitorEventLoopDelay();
 const millisecond = 1e6;
 
 answerQuestions({
@@ -39,9 +40,12 @@ answerQuestions({
     for (const id of ids) if (view.get(collection, String(id)) === undefined) throw new Error(`${id} is missing`);
     return (performance.now() - begun) / 1_000;
   },
-  watchDelay: () => {
-    delay.reset();
+  watchDelay: async () => {
+    // One that is enabled again counts its pause as a delay.
+    delay = monitorEventLoopDelay({ resolution: 1 });
     delay.enable();
+    // It measures from its first sample on.
+    await sleep(5);
   },
   /** The longest delay of the event loop since `watchDelay`, in milliseconds. */
   longestDelay: () => {
