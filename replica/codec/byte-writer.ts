@@ -2,7 +2,7 @@
  * Writes bytes: varints, floats, and strings, which are written out or as a place in a table. docs/internals/codec.md.
  */
 import type { StringTable } from './strings.ts';
-import { mostBytes, writeAscii, writeText } from './text.ts';
+import { mostBytes, writeText } from './text.ts';
 
 /** The size of an output buffer. Small outputs share one, so none of them keeps much more memory alive than its own. */
 const pieceBytes = 8192;
@@ -10,10 +10,6 @@ const pieceBytes = 8192;
 const copiedBytes = 96;
 
 const fourGroups = 2 ** 28;
-
-/** Lengths of one byte, as characters of that code. */
-const shortLengths = Array.from({ length: 128 }, (_, length) => String.fromCharCode(length));
-const notAscii = '\u{80}';
 
 function varintBytes(value: number): number {
   let bytes = 1;
@@ -124,15 +120,6 @@ export class ByteWriter {
   /** Writes the number of the text's bytes, then the bytes. */
   text(text: string): void {
     this.#text(text, 1, 0);
-  }
-
-  /** Writes each as `text` does, in a fifth of the time if all are short and ASCII. */
-  texts(texts: readonly string[]): void {
-    let joined = '';
-    for (const text of texts) joined += (shortLengths[text.length] ?? notAscii) + text;
-    this.#reserve(joined.length);
-    if (writeAscii(joined, this.#bytes, this.#end)) this.#end += joined.length;
-    else for (const text of texts) this.text(text);
   }
 
   /** The number of bytes written so far. */

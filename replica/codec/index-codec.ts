@@ -114,7 +114,7 @@ function readHeader(reader: ByteReader): IndexHeader {
 function writePage({ ids, keys, below }: IndexPage): void {
   writer.byte(hasIds + (keys ? hasKeys : 0) + (below ? hasPages : 0));
   writer.varint(ids.length);
-  writer.texts(ids);
+  for (const id of ids) writer.text(id);
   if (keys) writeKeys(keys);
   for (const [at, page] of below?.pages.entries() ?? []) {
     writer.varint(page);

@@ -2,6 +2,7 @@
  * Decides how a string is written: in full, or as its place in a table of earlier strings. docs/internals/codec.md,
  * "Notation".
  */
+import { codeUnitAt } from '../values/code-units.ts';
 
 /** From this number of strings on, an index is faster than a search. */
 const indexedStrings = 16;
@@ -89,5 +90,7 @@ export class StringTable {
 }
 
 /** A quick hash: equal strings have equal ones. */
-const quickHash = (text: string): number =>
-  text.length === 0 ? 0 : (text.length << 16) ^ (text.charCodeAt(0) << 8) ^ text.charCodeAt(text.length - 1);
+function quickHash(text: string): number {
+  const { length } = text;
+  return length === 0 ? 0 : (length << 16) ^ (codeUnitAt(text, 0) << 8) ^ codeUnitAt(text, length - 1);
+}

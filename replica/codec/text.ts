@@ -1,4 +1,5 @@
 /** Reads and writes short texts as UTF-8. Most are ASCII, and most have occurred shortly before. */
+import { codeUnitAt } from '../values/code-units.ts';
 
 /** Longer texts go to TextEncoder and TextDecoder. */
 const shortText = 40;
@@ -18,25 +19,22 @@ const unitsByLength = Array.from({ length: shortText + 1 }, (_, length) => Array
 export const mostBytes = (text: string): number => text.length * 3;
 
 /**
- * @param into has room for `mostBytes(text)` bytes
+ * @param into has room for the text, which takes at most `mostBytes(text)` bytes
  * @returns the number of bytes written
  */
 export function writeText(text: string, into: Uint8Array, at: number): number {
-  if (text.length <= shortText) {
+  const { length } = text;
+  if (length <= shortText) {
     let index = 0;
-    for (; index < text.length; index++) {
-      const unit = text.charCodeAt(index);
+    for (; index < length; index++) {
+      const unit = codeUnitAt(text, index);
       if (unit >= 0x80) break;
       into[at + index] = unit;
     }
-    if (index === text.length) return index;
+    if (index === length) return index;
   }
   return encoder.encodeInto(text, into.subarray(at)).written;
 }
-
-/** Writes an ASCII text as long as it is. @returns false if it is not ASCII: then what was written is a part of it */
-export const writeAscii = (text: string, into: Uint8Array, at: number): boolean =>
-  encoder.encodeInto(text, into.subarray(at, at + text.length)).read === text.length;
 
 /**
  * Returns equal short texts as one string while they are frequent, so that names of fields, origins and logs take
@@ -93,6 +91,6 @@ function asciiText(bytes: Uint8Array, at: number, length: number): string | unde
 
 function isSpelled(text: string, bytes: Uint8Array, at: number, length: number): boolean {
   if (text.length !== length) return false;
-  for (let index = 0; index < length; index++) if (text.charCodeAt(index) !== bytes[at + index]) return false;
+  for (let index = 0; index < length; index++) if (codeUnitAt(text, index) !== bytes[at + index]) return false;
   return true;
 }

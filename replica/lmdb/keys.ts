@@ -1,5 +1,6 @@
 /** The keys of the tables in a data folder: bytes that sort as ranges need, and far shorter than LMDB's limit. */
 import { MalformedBytesError } from '../../errors.ts';
+import { writeText } from '../codec/text.ts';
 
 /** LMDB throws if it is asked for a longer key. */
 export const maximumKeyBytes = 1_978;
@@ -36,11 +37,10 @@ export function nameAndNumberOfKey(key: Buffer): { name: string; number: number 
  * is a separator.
  */
 export function documentKey(collection: string, id: string): Buffer {
-  const nameBytes = Buffer.byteLength(collection);
-  const key = Buffer.allocUnsafe(2 + nameBytes + Buffer.byteLength(id));
+  const key = Buffer.allocUnsafe(2 + Buffer.byteLength(collection) + Buffer.byteLength(id));
+  const nameBytes = writeText(collection, key, 2);
   key.writeUInt16BE(nameBytes);
-  key.write(collection, 2);
-  key.write(id, 2 + nameBytes);
+  writeText(id, key, 2 + nameBytes);
   return key;
 }
 

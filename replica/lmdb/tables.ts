@@ -3,6 +3,7 @@
  * up to which position they are complete. The record exists only while they are. There are two places for a table: one
  * is written beside the whole one, and replaces it in one transaction. docs/internals/protocol.md, P33.
  */
+import { setImmediate } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
 import { MalformedBytesError, StoreUnavailableError } from '../../errors.ts';
 import { invariant } from '../../invariant.ts';
@@ -19,6 +20,7 @@ import type {
   RecordsByDocument,
   StoredState,
   TableChange,
+  TableDocument,
   TableEnd,
   Tables,
 } from '../table/table.ts';
@@ -107,7 +109,7 @@ export class LmdbTables implements Tables {
       if (table.use.isOver) return;
       if (table.use.isFresh) await clear(tablesIn(place));
       const other = this.#places.find((one) => one !== place && this.#meta.doesExist(one.wholeKey));
-      await this.#store.commit(this.#writesOf(place, other, change));
+      await this.#store.commit(await this.#writesOf(place, other, change));
       table.use.isFresh = false;
       if (change.whole === undefined) return;
       this.#position = change.whole.head.position;
@@ -123,15 +125,9 @@ export class LmdbTables implements Tables {
     this.#begun = undefined;
   }
 
-  #writesOf(place: Place, other: Place | undefined, change: TableChange): readonly Write[] {
+  async #writesOf(place: Place, other: Place | undefined, change: TableChange): Promise<readonly Write[]> {
     const { documents, origins, runs, keys, indexRecords, whole } = change;
-    const writes: Write[] = [];
-    for (const { collection, id, state, removed } of documents) {
-      const key = documentKey(collection, id);
-      writes.push([place.states, key, state && sealRecord(state)]);
-      if (removed) writes.push([place.removed, key, Buffer.from(`${removed.position}\n${removed.time}`)]);
-      else if (place.removed.doesExist(key)) writes.push([place.removed, key, undefined]);
-    }
+    const writes = await writesOfDocuments(place, documents);
     for (const [origin, number] of origins) writes.push([place.origins, Buffer.from(origin), Buffer.from(`${number}`)]);
     for (const { last, bytes } of runs) writes.push([place.runs, numberKey(last), bufferOf(bytes)]);
     if (keys) {
@@ -152,6 +148,19 @@ export class LmdbTables implements Tables {
   }
 }
 
+async function writesOfDocuments(place: Place, documents: readonly TableDocument[]): Promise<Write[]> {
+  const writes: Write[] = [];
+  const [anyRemoval] = place.removed.getKeys({ limit: 1 });
+  for (const [index, { collection, id, state, removed }] of documents.entries()) {
+    const key = documentKey(collection, id);
+    writes.push([place.states, key, state && sealRecord(state)]);
+    if (removed) writes.push([place.removed, key, Buffer.from(`${removed.position}\n${removed.time}`)]);
+    else if (anyRemoval && place.removed.doesExist(key)) writes.push([place.removed, key, undefined]);
+    if ((index + 1) % limits.keysPerTurn === 0) await setImmediate();
+  }
+  return writes;
+}
+
 /** Whether a table may be read. */
 interface Use {
   /** Nothing was written to it yet: what stands in its place is another one's. */
@@ -165,7 +174,7 @@ function isWritten({ isFresh, isOver }: Use): boolean {
   return !isFresh;
 }
 
-type Decode<Content> = (bytes: Buffer, collection: string, id: string) => Content;
+type Decode<Content> = (bytes: Uint8Array, collection: string, id: string) => Content;
 
 class LmdbRecords<Content> implements RecordsByDocument<Content> {
   readonly use: Use;
@@ -182,7 +191,7 @@ class LmdbRecords<Content> implements RecordsByDocument<Content> {
     if (!isWritten(this.use)) return undefined;
     const key = documentKey(collection, id);
     // Fields of documents refer to others by any text.
-    const bytes = key.length > maximumKeyBytes ? undefined : this.#records.get(key);
+    const bytes = key.length > maximumKeyBytes ? undefined : this.#records.getBinaryFast(key);
     return bytes && this.#decode(bytes, collection, id);
   }
 
@@ -233,7 +242,7 @@ class LmdbTable extends LmdbRecords<Uint8Array> implements DocumentTable {
   }
 
   indexRecord(number: number): Uint8Array | undefined {
-    const bytes = isWritten(this.use) ? this.#place.indexes.get(numberKey(number)) : undefined;
+    const bytes = isWritten(this.use) ? this.#place.indexes.getBinaryFast(numberKey(number)) : undefined;
     return bytes && unsealRecord(bytes, () => `record ${number} of the indexes`);
   }
 
@@ -276,8 +285,8 @@ function* keysIn({ keys }: Place): Generator<StoredKeyBlock> {
   for (const { key, value } of keys.getRange()) yield { number: numberOfKey(key), bytes: value };
 }
 
-function decodeRemoval(bytes: Buffer, collection: string, id: string): RemovedDocument {
-  const [position, time] = bytes.toString('latin1').split('\n').map(parseNumber);
+function decodeRemoval(bytes: Uint8Array, collection: string, id: string): RemovedDocument {
+  const [position, time] = bufferOf(viewFrom(bytes, 0)).toString('latin1').split('\n').map(parseNumber);
   if (position === undefined || time === undefined) throw malformed(`where ${JSON.stringify(id)} was removed`);
   return { collection, id, position, time };
 }
@@ -295,20 +304,31 @@ function sealRecord(content: Uint8Array): Buffer {
   return bytes;
 }
 
-const hasChecksum = (bytes: Buffer): boolean =>
-  bytes.length > contentAt && bytes.readUInt32BE(checksumAt) === crc32(bytes.subarray(contentAt));
+/** A buffer that LMDB reuses knows its length only by the property, so a view of it needs both ends. */
+const viewFrom = (bytes: Uint8Array, start: number) =>
+  new Uint8Array(bytes.buffer, bytes.byteOffset + start, bytes.length - start);
 
-/** @param nameOf names the record in an error */
-function unsealRecord(bytes: Buffer, nameOf: () => string): Uint8Array {
-  if (bytes[0] === sealedFormat && hasChecksum(bytes)) return bytes.subarray(contentAt);
-  throw malformed(nameOf());
+/** What stands behind the checksum; undefined if the checksum is wrong. */
+function checkedContent(bytes: Uint8Array): Uint8Array | undefined {
+  if (bytes.length <= contentAt) return undefined;
+  const content = viewFrom(bytes, contentAt);
+  let checksum = 0;
+  for (let at = checksumAt; at < contentAt; at += 1) checksum = checksum * 256 + (bytes[at] ?? 0);
+  return checksum === crc32(content) ? content : undefined;
 }
 
-function unsealState(bytes: Buffer, collection: string, id: string): Uint8Array {
-  const format = bytes[0] ?? 0;
+/** @param nameOf names the record in an error */
+function unsealRecord(bytes: Uint8Array, nameOf: () => string): Uint8Array {
+  const content = bytes[0] === sealedFormat ? checkedContent(bytes) : undefined;
+  if (content === undefined) throw malformed(nameOf());
+  return content;
+}
+
+function unsealState(bytes: Uint8Array, collection: string, id: string): Uint8Array {
+  const format = bytes.length === 0 ? 0 : (bytes[0] ?? 0);
   // If the checksum is right behind another first byte, that byte is damaged. Otherwise a later version may have written the record.
-  const isOther = format > sealedFormat && !hasChecksum(bytes);
-  if ((format > 0 && format < sealedFormat) || isOther) return bytes;
+  const isOther = format > sealedFormat && checkedContent(bytes) === undefined;
+  if ((format > 0 && format < sealedFormat) || isOther) return viewFrom(bytes, 0);
   const what = () => `the state of document ${JSON.stringify(id)} of collection ${JSON.stringify(collection)}`;
   return unsealRecord(bytes, what);
 }

@@ -20,7 +20,7 @@ import { PrefixIndexes } from './prefix-indexes.ts';
 import { type KnownState, RecentDocuments } from './recent-documents.ts';
 
 /** Ids that are read from the table at a time. */
-const idsAtOnce = 512;
+const idsAtOnce = 256;
 /** A collection with at most so many documents is one range while it is in memory: they are read in a millisecond. */
 const smallCollection = 4_096;
 /** Bytes of documents that a scan reads from the table at a time: some hundred small ones, or a large one. */

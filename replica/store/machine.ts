@@ -20,5 +20,9 @@ export const random: Random = (bytes) => randomBytes(bytes);
 export const heapBytes = (): number => getHeapStatistics().heap_size_limit;
 
 /** The share of a heap for documents that did not change since they were written to the table. */
-export const recentDocumentBytesIn = (heapBytes: number): number =>
-  Math.min(limits.recentDocumentBytes, limits.recentDocumentShare * Math.max(0, heapBytes - limits.fixedHeapBytes));
+export function recentDocumentBytesIn(heapBytes: number): number {
+  const shareAbove = (bytes: number) => limits.recentDocumentShare * Math.max(0, heapBytes - bytes);
+  return (
+    Math.min(limits.recentDocumentBytes, shareAbove(limits.fixedHeapBytes)) + shareAbove(limits.largestDefaultHeapBytes)
+  );
+}

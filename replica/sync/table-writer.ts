@@ -72,7 +72,7 @@ export class TableWriter {
     this.#watch = prefix.watch({
       put: () => {
         // Under many writes sooner than else: what is written at once holds others up.
-        if (prefix.documents.changedCount === limits.keysPerTurn) void this.flush();
+        if (prefix.documents.changedCount === limits.checkpointDocuments) void this.flush();
       },
       raised: (origin, number) => this.#changedOrigins.set(origin, number),
     });
@@ -127,7 +127,7 @@ export class TableWriter {
     if (prefix === undefined || !this.#isWhole) return;
     try {
       for (const _ of prefix.removed.sweep()) {
-        await (prefix.documents.changedCount < limits.keysPerTurn ? turn(this.#options.timers) : this.flush());
+        await (prefix.documents.changedCount < limits.checkpointDocuments ? turn(this.#options.timers) : this.flush());
         if (this.#prefix !== prefix || this.#stopped) return;
       }
     } catch (error) {
@@ -306,15 +306,24 @@ async function writeGiven(
   beside: () => Promise<Omit<TableChange, 'documents'>>,
 ): Promise<void> {
   try {
+    let bytesInTurn = 0;
+    const isTurnOver = (bytes: Uint8Array | undefined): boolean => {
+      bytesInTurn += bytes?.length ?? 0;
+      if (bytesInTurn < limits.entryBytesPerTurn) return false;
+      bytesInTurn = 0;
+      return true;
+    };
     const encoded: TableDocument[] = [];
     for (const { collection, id, state, removed } of given.documents) {
-      encoded.push({ collection, id, state: state && encodeDocument(state), removed });
-      if (encoded.length % limits.keysPerTurn === 0) await turn(timers);
+      const bytes = state && encodeDocument(state);
+      encoded.push({ collection, id, state: bytes, removed });
+      if (isTurnOver(bytes)) await turn(timers);
     }
     const indexRecords: TableIndexRecord[] = [];
     for (const [number, record] of given.indexRecords) {
-      indexRecords.push({ number, bytes: record && encodeIndexRecord(record) });
-      if (indexRecords.length % limits.chunkDocuments === 0) await turn(timers);
+      const bytes = record && encodeIndexRecord(record);
+      indexRecords.push({ number, bytes });
+      if (isTurnOver(bytes)) await turn(timers);
     }
     await documents.table.write({ documents: encoded, indexRecords, ...(await beside()) });
     documents.written();

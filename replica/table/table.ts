@@ -19,7 +19,10 @@ export interface RecordsByDocument<Content> {
   collections(): readonly string[];
 }
 
-/** Its own records are the states of documents, encoded (codec/document-codec.ts). Reads show every write that has settled. */
+/**
+ * Its own records are the states of documents, encoded (codec/document-codec.ts). Reads show every write that has settled. The bytes
+ * that `get` and `indexRecord` return are valid until the next read of any table.
+ */
 export interface DocumentTable extends RecordsByDocument<Uint8Array> {
   /** P28. */
   readonly removals: RecordsByDocument<RemovedDocument>;

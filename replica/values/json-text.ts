@@ -3,8 +3,10 @@
  * deep a nesting. checkIntegers runs after it and refuses integers that a double cannot hold, such as 9007199254740993:
  * JSON.parse would silently round them.
  */
+
 import { BadUserInputError } from '../../errors.ts';
 import { limits } from '../../limits.ts';
+import { codeUnitAt } from './code-units.ts';
 import { isBareKey } from './keypath.ts';
 
 const quote = 0x22;
@@ -23,8 +25,8 @@ export function jsonProblem(text: string): string | undefined {
   let depth = 0;
   let values = 1;
   let mayBeEmpty = false;
-  for (let index = 0; index < text.length; index += 1) {
-    const code = text.charCodeAt(index);
+  for (let index = 0, { length } = text; index < length; index += 1) {
+    const code = codeUnitAt(text, index);
     // Whitespace between an opening bracket and its closing one is not a value.
     if (code <= 0x20) continue;
     if (code === closeBracket || code === closeBrace) {
@@ -113,7 +115,7 @@ export function checkIntegers(text: string, argument: string, within: readonly s
 function endOfString(text: string, start: number): number {
   for (let end = text.indexOf('"', start + 1); end !== -1; end = text.indexOf('"', end + 1)) {
     let backslashes = 0;
-    while (text.charCodeAt(end - 1 - backslashes) === backslash) backslashes += 1;
+    while (codeUnitAt(text, end - 1 - backslashes) === backslash) backslashes += 1;
     if (backslashes % 2 === 0) return end + 1;
   }
   return text.length;

@@ -1,4 +1,5 @@
 /** Values that a register can hold, with their equality and their order across types. */
+import { codeUnitAt } from './code-units.ts';
 
 /** A reference to an attachment; its JSON is `{"$attachment": id}`. */
 export class AttachmentToken {
@@ -64,8 +65,8 @@ export function compareStrings(a: string, b: string): number {
   if (a === b) return 0;
   const shorter = Math.min(a.length, b.length);
   for (let index = 0; index < shorter; index++) {
-    const unitOfA = a.charCodeAt(index);
-    const unitOfB = b.charCodeAt(index);
+    const unitOfA = codeUnitAt(a, index);
+    const unitOfB = codeUnitAt(b, index);
     if (unitOfA === unitOfB) continue;
     const aIsHalf = isSurrogate(unitOfA);
     if (aIsHalf !== isSurrogate(unitOfB)) return aIsHalf ? 1 : -1;

@@ -80,16 +80,19 @@ export function growthOf(changes: readonly EntryChange[], from: number, to: numb
  */
 export function mergeChanges(older: readonly EntryChange[], newer: readonly EntryChange[]): readonly EntryChange[] {
   if (older.length === 0) return newer;
-  let merged = older;
-  let at = 0;
-  for (const [index, change] of newer.entries()) {
-    at = placeAmong(merged, change.key, change.id, at);
-    const next = merged[at];
-    if (next === undefined) return merged.concat(newer.slice(index));
-    const cancels = next.isAdded !== change.isAdded && compareEntries(next, change) === 0;
-    merged = cancels ? merged.toSpliced(at, 1) : merged.toSpliced(at, 0, change);
+  if (newer.length === 0) return older;
+  const merged = Array<EntryChange>(older.length + newer.length);
+  let length = 0;
+  let taken = 0;
+  for (const change of newer) {
+    const end = placeAmong(older, change.key, change.id, taken);
+    let next = older[taken];
+    for (; next !== undefined && taken < end; next = older[++taken]) merged[length++] = next;
+    if (next !== undefined && next.isAdded !== change.isAdded && compareEntries(next, change) === 0) taken += 1;
+    else merged[length++] = change;
   }
-  return merged;
+  for (let next = older[taken]; next !== undefined; next = older[++taken]) merged[length++] = next;
+  return length === merged.length ? merged : merged.slice(0, length);
 }
 
 /** A leaf after sorted changes; undefined if it lacks an entry that they delete, or has one that they add. */
@@ -169,13 +172,13 @@ export function removeChild(branch: IndexPage, child: number): void {
 const entryBytes = 16;
 const changeBytes = 56;
 
-/** About the memory of a page's entries and buffers. */
+/** About the memory of a page's entries and buffers. One id stands for all, as a look at each would miss the processor's cache. */
 export function bytesOfPage({ ids, keys = [], below }: IndexPage): number {
-  let bytes = entryBytes * ids.length + bytesOfKeys(ids) + bytesOfKeys(keys);
-  for (const buffer of below?.buffers ?? []) {
-    bytes += memoryOf.array;
-    for (const { id, key } of buffer) bytes += changeBytes + bytesOfKey(id) + bytesOfKey(key);
-  }
+  const idBytes = bytesOfKey(ids.at(-1));
+  let bytes = (entryBytes + idBytes) * ids.length + bytesOfKeys(keys);
+  // Keys in buffers are small.
+  for (const buffer of below?.buffers ?? [])
+    bytes += memoryOf.array + (changeBytes + idBytes + bytesOfKey(buffer[0]?.key)) * buffer.length;
   return bytes;
 }
 

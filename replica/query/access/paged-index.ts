@@ -266,7 +266,10 @@ function distribute(branch: IndexPage, changes: readonly EntryChange[]): void {
     const child = placeAfter(branch, first, 1) - 1;
     const end = endOfChild(branch, child, changes, start + 1);
     counts[child] = (counts[child] ?? 0) + growthOf(changes, start, end);
-    buffers[child] = mergeChanges(buffers[child] ?? [], changes.slice(start, end));
+    buffers[child] = mergeChanges(
+      buffers[child] ?? [],
+      end - start === changes.length ? changes : changes.slice(start, end),
+    );
     start = end;
   }
 }

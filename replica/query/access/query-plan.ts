@@ -5,11 +5,12 @@
  */
 import { HistoryUnavailableError, PayloadTooLargeError } from '../../../errors.ts';
 import type { Steps } from '../../environment/turns.ts';
+import { partitionPoint } from '../../values/binary-search.ts';
 import type { Path } from '../../values/keypath.ts';
-import { isIdPath } from '../filters/fields.ts';
+import { fieldReader, isIdPath } from '../filters/fields.ts';
 import { compileFilter, type Filter, type Predicate } from '../filters/filter.ts';
 import { keysOfFilter, type Piece } from '../filters/filter-keys.ts';
-import { isBefore, type Key, type KeySet, soleKeyOf } from '../filters/key-set.ts';
+import { holdsKey, isBefore, type Key, type KeySet, soleKeyOf } from '../filters/key-set.ts';
 import { type OrderField, sortDocuments } from '../filters/order.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import type { DocumentReader } from './document-reader.ts';
@@ -28,7 +29,7 @@ export interface OrderedPlan {
 /** Documents or ids that are read before a query may pause: some tenths of a millisecond. */
 const readAtOnce = 256;
 /** The same for the entries of an index that is asked for again after each pause. */
-const entriesAtOnce = 1_024;
+const entriesAtOnce = 256;
 
 /**
  * All matching documents of a collection, in arbitrary order. They come in batches, some of them empty: the caller may pause after
@@ -50,20 +51,28 @@ export function* matching(
     return;
   }
   reader.noteQuery('index');
-  const met = new Set<string>();
-  for (const piece of pieces) {
+  for (const [index, piece] of pieces.entries()) {
+    // A document has one key per keypath, but may have keys in several pieces.
+    const earlier = pieces.slice(0, index).map(leadsTo);
     for (const ids of lookups.ids(piece)) {
       const matches: StoredDocument[] = [];
       for (const id of ids) {
-        // A document has one key per keypath, but may have keys in several pieces.
-        if (pieces.length > 1 && met.has(id)) continue;
-        if (pieces.length > 1) met.add(id);
         const document = reader.get(collection, id);
-        if (document !== undefined && isMatch(document)) matches.push(document);
+        if (document !== undefined && isMatch(document) && !earlier.some((isFound) => isFound(document)))
+          matches.push(document);
       }
       yield matches;
     }
   }
+}
+
+function leadsTo({ path, keys }: Piece): Predicate {
+  const read = fieldReader(path);
+  return (document) => {
+    const key = read(document);
+    const interval = keys[partitionPoint(0, keys.length, (at) => !isBefore(key, keys[at]?.to))];
+    return interval !== undefined && holdsKey(interval, key);
+  };
 }
 
 function* inBatches<Item>(items: Iterable<Item>): Generator<readonly Item[], void, undefined> {

@@ -99,6 +99,15 @@ export function describeTable(name: string, open: () => Promise<{ readonly table
       expect([table.removals.ids('cars', 'audi', 1), table.removals.get('cars', 'bmw')]).toEqual([['opel'], undefined]);
     });
 
+    it('returns small documents after large ones, and large ones after small ones', async () => {
+      const { tables } = await open();
+      const table = tables.begin();
+      const names = [10, 5_000, 20, 100_000, 30, 3_000_000, 1].map((length, at) => `${at}`.repeat(length));
+      await table.write({ ...nothing, documents: names.map((name, at) => document(`${at}`, name)) });
+
+      expect(Object.values(namesIn(table))).toEqual(names);
+    });
+
     it.each([1_900, 1_971, 1_972, 1_973, 2_100, 100_000])(
       'has no document whose id is %i bytes long',
       async (length) => {
