@@ -49,6 +49,8 @@ export const attachmentLimits = {
   transferWindow: 8,
   /** How long ago the last write was when a fetch takes the whole window: each chunk under way delays the writes of others. */
   quietMilliseconds: 1_000,
+  /** The pause between two chunks until then: all fetches of a replica together take some 40 MB a second. */
+  transferPauseMilliseconds: 5,
   transferRetryMilliseconds: 2_000,
   transfersAtOnce: 4,
   /** How long a replica waits for its peers to say whether they have an attachment's bytes. */
@@ -79,6 +81,8 @@ export const attachmentLimits = {
   fetchProgressMilliseconds: 250,
   /** A transfer that has not been resumed for a week is deleted when the process starts. */
   partialKeepMilliseconds: 7 * 24 * 60 * 60 * 1_000,
+  /** A file is flushed in the background after so many bytes, so that its end waits for no more than these. */
+  partialFlushBytes: 32 * mebibyte,
   /** A part of a blob that is sent to a bucket: the smallest that Amazon S3 takes. Two at once take 35 MB of memory. */
   bucketPartBytes: 5 * mebibyte,
   bucketPartsAtOnce: 2,

@@ -25,6 +25,8 @@ export interface ReplicaStatus {
   /** The problem and its remedy, in one line, if the replica is not ready or has stopped taking part in its site. */
   readonly problem: string | undefined;
   readonly storage: 'EMBEDDED' | 'REDIS';
+  /** P82. The format in which the site is written. */
+  readonly format: number;
   readonly startedAtMilliseconds: number;
   readonly clockMilliseconds: number;
   readonly version: readonly VersionEntry[];

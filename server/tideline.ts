@@ -103,6 +103,7 @@ async function open(configuration: Configuration, definitions: Definitions, syst
       channel: channel?.(replica.id),
       blobs,
       peers: () => replica.status.peers.map(({ id }) => id),
+      siteFormat: () => replica.status.format,
       lastWriteAt: () => replica.status.lastWriteAtMilliseconds,
       timers,
       random,

@@ -4,7 +4,8 @@
  *
  * site format   batch in an entry   all else
  * 1             2                   as docs/internals/codec.md and protocol.md say
- * 2             3                   the same, with idempotency keys in chunks, and snapshots by ranges of keys
+ * 2             3                   the same, with idempotency keys in chunks, snapshots by ranges of keys, and
+ *                                   checksums in the chunks of attachments
  */
 import { UnknownFormatError } from '../../errors.ts';
 

@@ -110,6 +110,7 @@ export class RunningReplica implements Replica {
       connected: isEmbedded || this.#link.kind === 'attached',
       problem: this.#link.problem ?? parts?.outbox.problem ?? this.#options.memoryProblem?.(),
       storage: log.storage,
+      format: log.format,
       startedAtMilliseconds: this.#startedAtMilliseconds,
       clockMilliseconds: Math.max(millisecondsOf(this.#clock.last), timers.now()),
       version: head ? [{ log: head.log, position: head.position }] : [],

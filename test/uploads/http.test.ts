@@ -67,6 +67,7 @@ function serviceOf(replica: Replica, blobs: BlobStore) {
     channel: undefined,
     blobs,
     peers: () => [],
+    siteFormat: () => 2,
     lastWriteAt: () => undefined,
     timers,
     random: randomBytes,

@@ -34,6 +34,7 @@ async function start(redis: RedisServer, id: string, peers: readonly string[], b
     channel,
     blobs,
     peers: () => peers,
+    siteFormat: () => 2,
     lastWriteAt: () => undefined,
     timers,
     random: randomBytes,

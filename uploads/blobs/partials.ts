@@ -75,6 +75,9 @@ class FilePartial implements PartialBlob {
   readonly #dropsWhenDisposed: boolean;
   #size: number;
   #ended = false;
+  #unflushedBytes = 0;
+  /** The system reports a failed write to one flush only, so `keep` must hear of this one. */
+  #flushing: Promise<void> | undefined;
 
   constructor(file: FileHandle, path: string, size: number, place: Place, dropsWhenDisposed: boolean) {
     this.#file = file;
@@ -89,8 +92,15 @@ class FilePartial implements PartialBlob {
   }
 
   async append(bytes: Uint8Array): Promise<void> {
-    await this.#file.appendFile(bytes);
+    for (let written = 0; written < bytes.length; ) written += (await this.#file.write(bytes, written)).bytesWritten;
     this.#size += bytes.length;
+    this.#unflushedBytes += bytes.length;
+    if (this.#unflushedBytes < limits.partialFlushBytes) return;
+    await this.#flushing;
+    this.#unflushedBytes = 0;
+    this.#flushing = this.#file.datasync();
+    // It is awaited later, unless the partial is given up.
+    this.#flushing.catch(() => {});
   }
 
   read(range: ByteRange = { start: 0, end: Number.POSITIVE_INFINITY }): Readable {
@@ -105,6 +115,7 @@ class FilePartial implements PartialBlob {
   }
 
   async keep(sha256: Sha256): Promise<boolean> {
+    await this.#flushing;
     await this.#file.close();
     const isNew = await this.#place(this.#path, checkedSha256(sha256));
     this.#ended = true;

@@ -14,18 +14,21 @@ export class ChunkWindow {
   readonly #size: number;
   readonly #chunkBytes: number;
   readonly #wantedByOffset = new Map<number, Wanted>();
-  readonly #waitingByOffset = new Map<number, Uint8Array>();
-  /** Reused buffers, for the same reason as in Holder. */
-  readonly #free: Uint8Array[] = [];
-  #taken: Uint8Array | undefined;
+  /** The offsets of the chunks that have arrived, and were not taken. */
+  readonly #arrived = new Set<number>();
+  /** A ring buffer: it makes no garbage, and chunks that follow each other can be written at once. */
+  readonly #ring: Uint8Array;
+  readonly #start: number;
   /** The offset of the next chunk that has not been requested. */
   #end: number;
 
-  /** @param start the offset of the first missing byte */
-  constructor(start: number, size: number, chunkBytes: number) {
+  /** @param start the offset of the first missing byte @param mostChunks the largest size of the window */
+  constructor(start: number, size: number, chunkBytes: number, mostChunks: number) {
+    this.#start = start;
     this.#end = start;
     this.#size = size;
     this.#chunkBytes = chunkBytes;
+    this.#ring = new Uint8Array(Math.max(0, Math.min(size - start, mostChunks * chunkBytes)));
   }
 
   /** The chunks that were requested and have not arrived. */
@@ -52,19 +55,24 @@ export class ChunkWindow {
   accept({ offset, bytes }: Chunk): boolean {
     if (this.#wantedByOffset.get(offset)?.length !== bytes.length) return false;
     this.#wantedByOffset.delete(offset);
-    // Only the last chunk of a content is shorter, so every reused buffer has the full length.
-    const buffer = this.#free.pop() ?? new Uint8Array(this.#chunkBytes);
-    buffer.set(bytes);
-    this.#waitingByOffset.set(offset, buffer.subarray(0, bytes.length));
+    this.#ring.set(bytes, this.#placeOf(offset));
+    this.#arrived.add(offset);
     return true;
   }
 
-  /** Removes and returns the chunk at this offset, if it has arrived. Its bytes are valid until the next call. */
+  /**
+   * Removes and returns chunks that have arrived, from this offset on. Their bytes are valid until the window moves past them. They
+   * fill about half of the window at most, so that others are under way while these are written.
+   */
   take(offset: number): Uint8Array | undefined {
-    if (this.#taken !== undefined) this.#free.push(this.#taken);
-    const bytes = this.#waitingByOffset.get(offset);
-    this.#waitingByOffset.delete(offset);
-    this.#taken = bytes;
-    return bytes;
+    const from = this.#placeOf(offset);
+    const most = Math.min(this.#ring.length - from, this.#ring.length / 2);
+    let length = 0;
+    while (length < most && this.#arrived.delete(offset + length)) length += this.#chunkBytes;
+    return length === 0 ? undefined : this.#ring.subarray(from, from + Math.min(length, this.#size - offset));
+  }
+
+  #placeOf(offset: number): number {
+    return (offset - this.#start) % this.#ring.length;
   }
 }

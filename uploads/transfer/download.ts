@@ -24,6 +24,12 @@ export interface Progress {
   readonly downloaded: number;
 }
 
+/** T4. How many chunks may be requested at once, and the pause after each. */
+export interface Pace {
+  readonly chunks: number;
+  readonly pauseMilliseconds: number;
+}
+
 export type DownloadOptions = Pick<TransferOptions, 'id' | 'blobs' | 'peers' | 'timers' | 'random' | 'logger'>;
 
 export class Download {
@@ -32,7 +38,7 @@ export class Download {
   readonly #options: DownloadOptions;
   readonly #send: Send;
   readonly #ask: () => void;
-  readonly #chunksAtOnce: () => number;
+  readonly #pace: () => Pace;
   readonly #counters: TransferCounters;
   readonly #watchers = new Set<(progress: Progress) => void>();
   /** Rises when all bytes are discarded and fetched again. */
@@ -52,19 +58,19 @@ export class Download {
   #timer: Disposable | undefined;
   #stopped = false;
   #drops = false;
-  /** Wakes the writer: a chunk has arrived, or the download is stopped. */
+  /** Wakes the writer: a chunk has arrived, a pause is over, or the download is stopped. */
   #wake: () => void = () => {};
 
   /**
    * @param ask asks all replicas which of them have the content
-   * @param chunksAtOnce how many chunks may be requested at once
+   * @param pace says how much the download may take from Redis now
    */
   constructor(
     content: { readonly sha256: Sha256; readonly size: number },
     options: DownloadOptions,
     send: Send,
     ask: () => void,
-    chunksAtOnce: () => number,
+    pace: () => Pace,
     counters: TransferCounters,
   ) {
     this.sha256 = content.sha256;
@@ -72,7 +78,7 @@ export class Download {
     this.#options = options;
     this.#send = send;
     this.#ask = ask;
-    this.#chunksAtOnce = chunksAtOnce;
+    this.#pace = pace;
     this.#holders = new Holders(options.random);
     this.#counters = counters;
   }
@@ -185,7 +191,7 @@ export class Download {
       hash.update(bytes);
     }
     this.#advanced(partial.size);
-    this.#window = new ChunkWindow(partial.size, this.size, limits.transferChunkBytes);
+    this.#window = new ChunkWindow(partial.size, this.size, limits.transferChunkBytes, limits.transferWindow);
     if (partial.size < this.size) this.#askEverybody();
     try {
       await this.#fill(partial, this.#window, hash);
@@ -198,16 +204,25 @@ export class Download {
 
   async #fill(partial: PartialBlob, window: ChunkWindow, hash: Hash): Promise<void> {
     while (partial.size < this.size && !this.#stopped) {
-      this.#request(window.advance(partial.size, this.#chunksAtOnce()));
+      const { chunks, pauseMilliseconds } = this.#pace();
+      this.#request(window.advance(partial.size, chunks));
       const bytes = window.take(partial.size);
       if (bytes === undefined) {
         await this.#chunkOrStop();
         continue;
       }
+      // Another thread writes them meanwhile.
+      const written = partial.append(bytes);
       hash.update(bytes);
-      await partial.append(bytes);
+      await written;
       this.#advanced(partial.size);
+      if (pauseMilliseconds > 0 && partial.size < this.size) await this.#pause(pauseMilliseconds);
     }
+  }
+
+  async #pause(milliseconds: number): Promise<void> {
+    using _ = this.#options.timers.after(milliseconds, () => this.#wake());
+    await this.#chunkOrStop();
   }
 
   #chunkOrStop(): Promise<void> {

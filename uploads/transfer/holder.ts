@@ -5,12 +5,15 @@
  *      will be repeated.
  */
 import { limits } from '../../limits.ts';
+import { firstFormat } from '../../replica/log/formats.ts';
 import type { Sha256 } from '../blobs/blobs.ts';
-import { type ChunkRequest, chunkHeadBytes, encodeMessage, type Holding } from './messages.ts';
+import { type ChunkRequest, checksumBytes, chunkHeadBytes, encodeMessage, type Holding } from './messages.ts';
 import type { Send, TransferCounters, TransferOptions } from './ports.ts';
 
+type HolderOptions = Pick<TransferOptions, 'id' | 'blobs' | 'siteFormat' | 'logger'>;
+
 export class Holder {
-  readonly #options: Pick<TransferOptions, 'id' | 'blobs' | 'logger'>;
+  readonly #options: HolderOptions;
   readonly #send: Send;
   readonly #counters: TransferCounters;
   /** By request: one that is repeated while it waits is served once. */
@@ -20,7 +23,7 @@ export class Holder {
   readonly #frames: Buffer[] = [];
   #closed = false;
 
-  constructor(options: Pick<TransferOptions, 'id' | 'blobs' | 'logger'>, send: Send, counters: TransferCounters) {
+  constructor(options: HolderOptions, send: Send, counters: TransferCounters) {
     this.#options = options;
     this.#send = send;
     this.#counters = counters;
@@ -36,12 +39,17 @@ export class Holder {
 
   serve(to: string, { sha256, offset, length }: ChunkRequest): void {
     this.#enqueue(`${to} ${sha256} ${offset} ${length}`, async () => {
-      const { id: from, blobs } = this.#options;
+      const { id: from, blobs, siteFormat } = this.#options;
       const head = chunkHeadBytes(from);
-      const frame = this.#frames.pop() ?? Buffer.allocUnsafe(head + limits.transferChunkBytes);
+      const frame = this.#frames.pop() ?? Buffer.allocUnsafe(head + limits.transferChunkBytes + checksumBytes);
       const bytes = frame.subarray(head, head + length);
       if (await blobs.read(sha256, offset, bytes)) {
-        const isSent = await this.#send(to, encodeMessage({ kind: 'chunk', from, sha256, offset, bytes }, frame));
+        // T11. Replicas of the former version would drop a chunk with a checksum.
+        const hasChecksum = siteFormat() > firstFormat;
+        const isSent = await this.#send(
+          to,
+          encodeMessage({ kind: 'chunk', from, sha256, offset, bytes, hasChecksum }, frame),
+        );
         // A message that could not be handed over may still be in transit: do not reuse its frame.
         if (isSent) this.#frames.push(frame);
         this.#counters.bytesServed += length;

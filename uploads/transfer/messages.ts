@@ -2,6 +2,7 @@
  * The wire format of the messages that transfer attachments between replicas. docs/internals/transfer.md, section
  * "Messages".
  */
+import { crc32 } from 'node:zlib';
 import { MalformedBytesError, UnknownFormatError } from '../../errors.ts';
 import { limits } from '../../limits.ts';
 import type { Sha256 } from '../blobs/blobs.ts';
@@ -11,7 +12,7 @@ export type Message =
   | { readonly kind: 'question'; readonly from: string; readonly contents: readonly Sha256[] }
   | { readonly kind: 'answer'; readonly from: string; readonly holdings: readonly Holding[] }
   | ({ readonly kind: 'request'; readonly from: string } & ChunkRequest)
-  | ({ readonly kind: 'chunk'; readonly from: string } & Chunk);
+  | ({ readonly kind: 'chunk'; readonly from: string; readonly hasChecksum?: boolean } & Chunk);
 
 /** A size of undefined means that the replica does not have the content. */
 export interface Holding {
@@ -32,7 +33,8 @@ export interface Chunk {
 }
 
 const format = 1;
-const kinds = { question: 1, answer: 2, request: 3, chunk: 4 } as const;
+const kinds = { question: 1, answer: 2, request: 3, chunk: 4, checkedChunk: 5 } as const;
+export const checksumBytes = 4;
 const hashBytes = 32;
 const notHere = 0xffff_ffff_ffff_ffffn;
 const idPattern = /^[A-Za-z0-9._-]{1,128}$/;
@@ -46,7 +48,7 @@ export function chunkHeadBytes(from: string): number {
 export function encodeMessage(message: Message, into: Buffer = Buffer.allocUnsafe(sizeOf(message))): Uint8Array {
   const writer = new ByteWriter(into.subarray(0, sizeOf(message)));
   writer.byte(format);
-  writer.byte(kinds[message.kind]);
+  writer.byte(message.kind === 'chunk' && message.hasChecksum ? kinds.checkedChunk : kinds[message.kind]);
   writer.byte(message.from.length);
   writer.bytes(Buffer.from(message.from, 'latin1'));
   switch (message.kind) {
@@ -70,6 +72,7 @@ export function encodeMessage(message: Message, into: Buffer = Buffer.allocUnsaf
       writer.hash(message.sha256);
       writer.long(BigInt(message.offset));
       writer.bytes(message.bytes);
+      if (message.hasChecksum) writer.checksum();
       break;
   }
   return writer.buffer;
@@ -102,11 +105,20 @@ function readContent(kind: number, from: string, reader: ByteReader): Message {
       return { kind: 'request', from, ...request };
     }
     case kinds.chunk:
-      return { kind: 'chunk', from, sha256: reader.hash(), offset: safe(reader.long()), bytes: reader.rest() };
+      return { kind: 'chunk', from, ...readChunk(reader) };
+    case kinds.checkedChunk:
+      reader.takeChecksum();
+      return { kind: 'chunk', from, ...readChunk(reader), hasChecksum: true };
     default:
       throw new MalformedBytesError(`it is of kind ${kind}`);
   }
 }
+
+const readChunk = (reader: ByteReader): Chunk => ({
+  sha256: reader.hash(),
+  offset: safe(reader.long()),
+  bytes: reader.rest(),
+});
 
 function headBytes(from: string): number {
   return 3 + from.length;
@@ -122,7 +134,7 @@ function sizeOf(message: Message): number {
     case 'request':
       return head + hashBytes + 16;
     case 'chunk':
-      return chunkHeadBytes(message.from) + message.bytes.length;
+      return chunkHeadBytes(message.from) + message.bytes.length + (message.hasChecksum ? checksumBytes : 0);
   }
 }
 
@@ -162,6 +174,11 @@ class ByteWriter {
     this.#offset += this.buffer.write(sha256, this.#offset, 'hex');
   }
 
+  /** Writes the checksum of all that was written before. */
+  checksum(): void {
+    this.#offset = this.buffer.writeUInt32BE(crc32(this.buffer.subarray(0, this.#offset)), this.#offset);
+  }
+
   bytes(bytes: Uint8Array): void {
     this.buffer.set(bytes, this.#offset);
     this.#offset += bytes.length;
@@ -169,7 +186,7 @@ class ByteWriter {
 }
 
 class ByteReader {
-  readonly #buffer: Buffer;
+  #buffer: Buffer;
   #offset = 0;
 
   constructor(bytes: Uint8Array) {
@@ -198,6 +215,15 @@ class ByteReader {
     const length = this.#buffer.readUInt16BE(this.#take(2));
     if (length > limits.locateContents) throw new MalformedBytesError(`it names ${length} contents`);
     return Array.from({ length }, read);
+  }
+
+  /** T11. Takes the checksum off the end of the message, and compares it with all before. */
+  takeChecksum(): void {
+    const end = this.#buffer.length - checksumBytes;
+    const checked = this.#buffer.subarray(0, end);
+    if (end < this.#offset || this.#buffer.readUInt32BE(end) !== crc32(checked))
+      throw new MalformedBytesError('its checksum is wrong');
+    this.#buffer = checked;
   }
 
   rest(): Uint8Array {

@@ -5,7 +5,7 @@
 import { isUndecodable } from '../../errors.ts';
 import { limits } from '../../limits.ts';
 import type { Sha256 } from '../blobs/blobs.ts';
-import { Download } from './download.ts';
+import { Download, type Pace } from './download.ts';
 import { Holder } from './holder.ts';
 import { Locator } from './locator.ts';
 import { decodeMessage, type Message } from './messages.ts';
@@ -94,18 +94,20 @@ export class Transfer {
 
   #newDownload(sha256: Sha256, size: number): Download {
     const ask = () => this.#locator.ask(sha256);
-    const chunksAtOnce = () => this.#chunksAtOnce();
-    const download = new Download({ sha256, size }, this.#options, this.#send, ask, chunksAtOnce, this.counters);
+    const pace = () => this.#pace();
+    const download = new Download({ sha256, size }, this.#options, this.#send, ask, pace, this.counters);
     this.#downloads.set(sha256, download);
     this.#waiting.add(download);
     return download;
   }
 
   /** T4. The downloads share what they may take from Redis at once: little while others write to the site. */
-  #chunksAtOnce(): number {
+  #pace(): Pace {
     const { timers, lastWriteAt } = this.#options;
     const isQuiet = timers.now() - (lastWriteAt() ?? 0) >= limits.quietMilliseconds;
-    return isQuiet ? Math.max(1, Math.floor(limits.transferWindow / Math.max(1, this.#running.size))) : 1;
+    const running = Math.max(1, this.#running.size);
+    if (!isQuiet) return { chunks: 1, pauseMilliseconds: running * limits.transferPauseMilliseconds };
+    return { chunks: Math.max(1, Math.floor(limits.transferWindow / running)), pauseMilliseconds: 0 };
   }
 
   #runWaiting(): void {

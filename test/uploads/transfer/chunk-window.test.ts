@@ -17,7 +17,7 @@ it('T4: delivers every byte once and in order, in whatever order chunks arrive, 
       fc.integer({ min: 1, max: 5 }),
       fc.array(fc.nat(), { minLength: 1, maxLength: 20 }),
       (size, first, chunkBytes, chunks, picks) => {
-        const window = new ChunkWindow(Math.min(first, size), size, chunkBytes);
+        const window = new ChunkWindow(Math.min(first, size), size, chunkBytes, chunks);
         let written = Math.min(first, size);
         let turn = 0;
         while (written < size) {
@@ -45,7 +45,7 @@ it('T4: delivers every byte once and in order, in whatever order chunks arrive, 
 });
 
 it('accepts only chunks with a requested offset and length', () => {
-  const window = new ChunkWindow(0, 25, 10);
+  const window = new ChunkWindow(0, 25, 10, 3);
   expect(window.advance(0, 3)).toEqual([
     { offset: 0, length: 10 },
     { offset: 10, length: 10 },

@@ -38,6 +38,22 @@ describe('what fetches request at once', () => {
     });
   });
 
+  it.each([1, 4])(
+    'T4: pauses between the chunks of %i fetches together while others write to the site',
+    async (count) => {
+      const simulation = new Simulation(1);
+      const contents = Array.from({ length: count }, (_, seed) => patterned(chunks(20), seed));
+      await simulation.replica('b', contents);
+      const a = await simulation.replica('a');
+      const begun = simulation.now;
+      simulation.lastWriteAt = begun;
+
+      for (const one of contents) a.transfer.download(sha256(one), one.length);
+      await simulation.until(() => simulation.sentOf('chunk').length >= count + 12);
+      expect(simulation.now - begun).toBeGreaterThanOrEqual(12 * limits.transferPauseMilliseconds);
+    },
+  );
+
   it('T4: requests one chunk at a time while others write to the site, and a whole window a second later', async () => {
     const simulation = new Simulation(1);
     await simulation.replica('b', [content]);

@@ -7,6 +7,14 @@ import { decodeMessage, encodeMessage, type Message } from '../../../uploads/tra
 const from = fc.stringMatching(/^[A-Za-z0-9._-]{1,64}$/);
 const sha256 = fc.stringMatching(/^[0-9a-f]{64}$/);
 const length = fc.maxSafeNat();
+const checkedChunk = fc.record({
+  kind: fc.constant('chunk' as const),
+  from,
+  sha256,
+  offset: length,
+  bytes: fc.uint8Array(),
+  hasChecksum: fc.constant(true),
+});
 const message: fc.Arbitrary<Message> = fc.oneof(
   fc.record({ kind: fc.constant('question' as const), from, contents: fc.array(sha256) }),
   fc.record({
@@ -22,6 +30,7 @@ const message: fc.Arbitrary<Message> = fc.oneof(
     length: fc.integer({ min: 1, max: limits.transferChunkBytes }),
   }),
   fc.record({ kind: fc.constant('chunk' as const), from, sha256, offset: length, bytes: fc.uint8Array() }),
+  checkedChunk,
 );
 
 describe('messages between replicas', () => {
@@ -73,9 +82,21 @@ describe('messages between replicas', () => {
     );
   });
 
+  it('T11: are refused if a bit of a chunk is another one, behind its kind', () => {
+    fc.assert(
+      fc.property(checkedChunk, fc.nat(), fc.nat(7), (sent, place, bit) => {
+        const bytes = encodeMessage(sent);
+        const damaged = 2 + (place % (bytes.length - 2));
+        expect(refusalOf(bytes.map((byte, at) => (at === damaged ? byte ^ (1 << bit) : byte)))).toBeInstanceOf(
+          MalformedBytesError,
+        );
+      }),
+    );
+  });
+
   it.each([
     ['of a newer format', '02010161', UnknownFormatError],
-    ['of an unknown kind', '01050161', MalformedBytesError],
+    ['of an unknown kind', '01060161', MalformedBytesError],
     ['from nobody', '010100', MalformedBytesError],
     ['from a name that is none', '0101010a0000', MalformedBytesError],
     ['that goes on after its end', '01010161000000', MalformedBytesError],
