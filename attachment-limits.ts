@@ -49,7 +49,7 @@ export const attachmentLimits = {
   transferWindow: 8,
   /** How long ago the last write was when a fetch takes the whole window: each chunk under way delays the writes of others. */
   quietMilliseconds: 1_000,
-  /** The pause between two chunks until then: all fetches of a replica together take some 40 MB a second. */
+  /** The pause between two chunks until then: all fetches of a replica together take at most 50 MB a second. */
   transferPauseMilliseconds: 5,
   transferRetryMilliseconds: 2_000,
   transfersAtOnce: 4,

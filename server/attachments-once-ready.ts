@@ -3,6 +3,7 @@ import type { Principal } from '../access/principal.ts';
 import { StoreUnavailableError } from '../errors.ts';
 import type { Replica } from '../replica/replica.ts';
 import type { Attachment, AttachmentRecord, FetchEvent } from '../uploads/attachments.ts';
+import type { Presentation } from '../uploads/blobs/blobs.ts';
 import type { ImageBox } from '../uploads/image-box.ts';
 import type { AttachmentService } from '../uploads/service.ts';
 
@@ -62,6 +63,10 @@ export class AttachmentsOnceReady implements AttachmentService {
 
   openFile(record: AttachmentRecord) {
     return this.#current().openFile(record);
+  }
+
+  directUrl(record: AttachmentRecord, presentation: Presentation) {
+    return this.#current().directUrl(record, presentation);
   }
 
   fetch(record: Attachment) {

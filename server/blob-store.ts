@@ -9,7 +9,11 @@ import type { Configuration } from './configuration.ts';
 
 /** @param closers gets what closes the store */
 export async function openBlobStore(
-  { bucket, dataFolder }: Pick<Configuration, 'bucket' | 'dataFolder'>,
+  {
+    bucket,
+    redirectsToBucket: redirects,
+    dataFolder,
+  }: Pick<Configuration, 'bucket' | 'redirectsToBucket' | 'dataFolder'>,
   nowMilliseconds: number,
   logger: Logger,
   closers: (() => Promise<void>)[],
@@ -19,7 +23,7 @@ export async function openBlobStore(
   // The client takes a fifth of a second to load, and memory.
   const { openBucketBlobs } = await import('../uploads/blobs/bucket.ts');
   const partialFolder = join(folder, 'partial');
-  const blobs = await openBucketBlobs({ address: bucket, partialFolder, nowMilliseconds, logger });
+  const blobs = await openBucketBlobs({ address: bucket, redirects, partialFolder, nowMilliseconds, logger });
   closers.push(async () => blobs[Symbol.dispose]());
   return blobs;
 }

@@ -28,6 +28,8 @@ export interface Configuration {
   readonly dataFolder: string | undefined;
   /** The bucket for the bytes of attachments; undefined if they are in the data folder. */
   readonly bucket: BucketAddress | undefined;
+  /** Whether clients download attachments from the bucket itself. */
+  readonly redirectsToBucket: boolean;
   readonly redisUrl: string | undefined;
   readonly namespace: string;
   readonly replicaName: string;
@@ -146,11 +148,16 @@ function environmentType(
   folder: string,
   exists: (path: string) => boolean,
 ) {
+  const offByDefault = orDefault(
+    z.enum(['true', 'false'], 'give true or false').transform((text) => text === 'true'),
+    'false',
+  );
   return z.object({
     PORT: orDefault(wholeNumber(0, 65_535, 'give a port from 0 (any that is free) to 65535'), '4000'),
     HOST: orDefault(z.string().regex(/^[A-Za-z0-9.:_-]+$/, 'give a host name or an address to listen on'), '127.0.0.1'),
     DATA_DIR: z.string().trim().default('./data'),
     BLOB_STORE: optional(parsed((text) => parseBucketAddress(text, environment))),
+    BLOB_REDIRECT: offByDefault,
     REDIS_URL: optional(parsed(checkedRedisUrl)),
     NAMESPACE: orDefault(
       z.string().regex(namePattern, 'give 1 to 64 letters, digits, dots, underscores and hyphens'),
@@ -162,10 +169,7 @@ function environmentType(
     ),
     COLLECTIONS: optional(fileIn(folder, exists, 'a file of collection definitions')),
     TRUSTED_DOCUMENTS: orDefault(filesIn(folder, exists), ','),
-    TRUSTED_DOCUMENTS_ONLY: orDefault(
-      z.enum(['true', 'false'], 'give true or false').transform((text) => text === 'true'),
-      'false',
-    ),
+    TRUSTED_DOCUMENTS_ONLY: offByDefault,
     INTROSPECTION: optional(z.enum(['everyone', 'admin'], 'give everyone or admin')),
     CORS_ORIGINS: orDefault(parsed(Origins.parse), ','),
     PUBLIC_URL: optional(parsed(parsePublicUrl)),
@@ -241,6 +245,9 @@ export function readConfiguration(
   if (data?.TRUSTED_DOCUMENTS_ONLY && data.TRUSTED_DOCUMENTS.length === 0) {
     faults.push('TRUSTED_DOCUMENTS_ONLY: no document would be accepted: name a manifest in TRUSTED_DOCUMENTS');
   }
+  if (data?.BLOB_REDIRECT && data.BLOB_STORE === undefined) {
+    faults.push('BLOB_REDIRECT: there is no bucket to send clients to: name one in BLOB_STORE');
+  }
   const [certificate, key] = [data?.TLS_CERT_FILE, data?.TLS_KEY_FILE];
   if (data !== undefined && (certificate === undefined) !== (key === undefined)) {
     const [given, missing] = key === undefined ? ['TLS_CERT_FILE', 'TLS_KEY_FILE'] : ['TLS_KEY_FILE', 'TLS_CERT_FILE'];
@@ -255,6 +262,7 @@ export function readConfiguration(
     host: data.HOST,
     dataFolder: data.DATA_DIR === '' ? undefined : resolve(folder, data.DATA_DIR),
     bucket: data.BLOB_STORE,
+    redirectsToBucket: data.BLOB_REDIRECT,
     redisUrl: data.REDIS_URL,
     namespace: data.NAMESPACE,
     replicaName: data.REPLICA_ID,

@@ -26,6 +26,8 @@ interface VariableOptions {
   readonly replicaId?: string | undefined;
   /** A bucket for the bytes of attachments: `s3://bucket/prefix`. */
   readonly blobStore?: string | undefined;
+  /** Whether clients download attachments from that bucket itself, by a redirect. */
+  readonly blobRedirect?: boolean | undefined;
   /** Files of the documents that clients may send by their ids. */
   readonly trustedDocuments?: readonly string[] | undefined;
   /** Whether all other documents are refused. */

@@ -69,8 +69,10 @@ export class DownloadHandler {
     }
     const hasParts = ranges !== undefined && ranges.length > 1;
     if ((isHead || hasParts) && !(await attachments.isAvailable(record))) throw new AttachmentUnavailableError(id);
+    const isPlain = !isHead && !hasParts && image === undefined;
+    if (isPlain && (await this.#redirect(request, response, record))) return;
     const body = bodyOf({ ...record, size }, ranges);
-    const file = isHead || hasParts || image !== undefined ? undefined : await attachments.openFile(record);
+    const file = isPlain ? await attachments.openFile(record) : undefined;
     const bytes = isHead || file !== undefined ? undefined : await streamOf(body, open);
     response.writeHead(ranges === undefined ? 200 : 206, { ...headers, ...body.headers });
     if (file !== undefined) {
@@ -84,6 +86,17 @@ export class DownloadHandler {
     // The client may have left while the bytes were fetched.
     if (response.destroyed) bytes.destroy();
     else await sendTo(response, bytes);
+  }
+
+  /** Sends the client to a bucket that has the bytes, if the operator wants that. @returns whether it did */
+  async #redirect({ headers }: IncomingMessage, response: ServerResponse, record: AttachmentRecord): Promise<boolean> {
+    // The bucket has other ETags.
+    if (headers['if-match'] !== undefined || headers['if-range'] !== undefined) return false;
+    const presentation = { contentType: record.contentType, contentDisposition: dispositionOf(record) };
+    const url = await this.#options.attachments.directUrl(record, presentation);
+    if (url === undefined) return false;
+    response.writeHead(307, { Location: url, 'Cache-Control': 'no-store' }).end();
+    return true;
   }
 }
 
@@ -127,10 +140,9 @@ function partOf(image: Buffer, range: ByteRange | undefined): Readable {
  * server with rules they must revalidate them each time.
  */
 function headersOf(record: AttachmentRecord, etag: string, isForEverybody: boolean): Record<string, string> {
-  const type = harmlessTypes.test(record.contentType) ? 'inline' : 'attachment';
   return {
     'Content-Type': record.contentType,
-    'Content-Disposition': contentDisposition(record.filename, { type }),
+    'Content-Disposition': dispositionOf(record),
     'Accept-Ranges': 'bytes',
     ETag: etag,
     'Cache-Control': isForEverybody ? 'private, max-age=31536000, immutable' : 'private, no-cache',
@@ -138,6 +150,9 @@ function headersOf(record: AttachmentRecord, etag: string, isForEverybody: boole
     'Content-Security-Policy': "default-src 'none'; sandbox",
   };
 }
+
+const dispositionOf = ({ filename, contentType }: AttachmentRecord): string =>
+  contentDisposition(filename, { type: harmlessTypes.test(contentType) ? 'inline' : 'attachment' });
 
 /** Whether If-Match allows the request; it compares strongly: RFC 9110, section 13.1.1. */
 function isStillAsked(header: string | undefined, etag: string): boolean {

@@ -14,7 +14,7 @@ import {
   type FetchEvent,
   resumablePath,
 } from './attachments.ts';
-import type { ByteRange } from './blobs/blobs.ts';
+import type { ByteRange, Presentation } from './blobs/blobs.ts';
 import { Holds } from './holds.ts';
 import { type ImageBox, parametersOf } from './image-box.ts';
 import { ResumableUploads } from './resumable-uploads.ts';
@@ -42,6 +42,8 @@ export interface AttachmentService extends Attachments {
   readonly resumable: ResumableUploads;
   /** The URL of an upload that can be resumed, in the form of `url`. */
   uploadUrl(id: string): string;
+  /** @see BlobStore.directUrl */
+  directUrl(record: AttachmentRecord, presentation: Presentation): Promise<string | undefined>;
   /** Deletes bytes unless a request relies on them. @param keptBefore see BlobStore */
   deleteBlob(sha256: string, keptBefore: number): Promise<boolean>;
   /** Opens a session for the files of one request. @param charge see UploadSession */
@@ -128,6 +130,10 @@ class LocalAttachments implements AttachmentService {
 
   openFile({ sha256 }: AttachmentRecord): Promise<FileHandle | undefined> {
     return this.#options.blobs.openFile(sha256);
+  }
+
+  async directUrl({ sha256 }: AttachmentRecord, presentation: Presentation): Promise<string | undefined> {
+    return await this.#options.blobs.directUrl?.(sha256, presentation);
   }
 
   async isAvailable({ sha256 }: AttachmentRecord): Promise<boolean> {

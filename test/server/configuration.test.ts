@@ -38,6 +38,7 @@ describe('configuration', () => {
 
   it('has a default for everything', () => {
     expect(read({})).toEqual({
+      redirectsToBucket: false,
       port: 4000,
       host: '127.0.0.1',
       dataFolder: '/srv/app/data',
@@ -73,6 +74,7 @@ describe('configuration', () => {
         HOST: '::1',
         DATA_DIR: '/var/lib/tideline',
         BLOB_STORE: 's3://shop-files/tideline',
+        BLOB_REDIRECT: 'true',
         REDIS_URL: 'rediss://user:secret@redis.example.org:6380/2',
         NAMESPACE: 'staging',
         REPLICA_ID: 'left.1',
@@ -99,6 +101,7 @@ describe('configuration', () => {
       host: '::1',
       dataFolder: '/var/lib/tideline',
       bucket: { name: 'shop-files', prefix: 'tideline/' },
+      redirectsToBucket: true,
       redisUrl: 'rediss://user:secret@redis.example.org:6380/2',
       namespace: 'staging',
       replicaName: 'left.1',

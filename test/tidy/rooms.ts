@@ -63,7 +63,8 @@ export const rooms: readonly Room[] = [
   { path: 'definitions/' },
   { path: 'access/', packages: hashing },
   { path: 'uploads/blobs/' },
-  { path: 'uploads/transfer/', packages: [...hashing, 'node:stream', 'node:stream/consumers'] },
+  // node:zlib for its CRC-32.
+  { path: 'uploads/transfer/', packages: [...hashing, 'node:stream', 'node:stream/consumers', 'node:zlib'] },
   { path: 'uploads/' },
   { path: 'resolvers/', packages: ['graphql'] },
   { path: 'resolvers/typed/', packages: ['graphql'] },

@@ -34,7 +34,7 @@ describe('two replicas that share a bucket', () => {
     const headers = { 'causality-token': response.headers.get('causality-token') ?? '' };
 
     const there = await fetch(`${b.url}/attachments/${id}`, { headers });
-    expect([there.status, await there.text()]).toEqual([200, 'for both']);
+    expect([there.status, there.redirected, await there.text()]).toEqual([200, false, 'for both']);
     const state = () => b.run('query ($id: ID!) { attachment(id: $id) { state } }', { id });
     await eventually('b knows a', async () => JSON.stringify(await state()).includes('SYNCED'));
 
@@ -51,5 +51,57 @@ describe('two replicas that share a bucket', () => {
     ]);
     await bucket.restart();
     expect((await upload('later')).status).toBe(201);
+  });
+});
+
+describe('a server with BLOB_REDIRECT', () => {
+  const ADMIN_SECRET = 'a-secret-of-more-than-thirty-two-characters';
+  const admin = { authorization: `Bearer ${ADMIN_SECRET}` };
+  let server: EmbeddedServer;
+  let url: string;
+  let etag: string;
+  beforeAll(async () => {
+    server = await openServer({
+      ...bucket.environment,
+      BLOB_REDIRECT: 'true',
+      ADMIN_SECRET,
+      JWT_SECRET: `not-${ADMIN_SECRET}`,
+    });
+    const body = new FormData();
+    body.set('file', new Blob(['<p>a page</p>'], { type: 'text/html' }), 'page.html');
+    const uploaded = await fetch(`${server.url}/attachments`, { method: 'POST', body, headers: admin });
+    const { id, sha256 } = JSON.parse(await uploaded.text());
+    url = `${server.url}/attachments/${id}`;
+    etag = `"${sha256}"`;
+  });
+  afterAll(() => server?.[Symbol.asyncDispose]());
+
+  it('sends a download to the bucket, which serves it with its name and type', async () => {
+    const response = await fetch(url, { headers: { ...admin, range: 'bytes=3-8' } });
+    expect(new URL(response.url).origin).toBe(bucket.environment.AWS_ENDPOINT_URL);
+    expect([response.status, await response.text()]).toEqual([206, 'a page']);
+    expect(response.headers.get('content-type')).toMatch(/^text\/html/);
+    expect(response.headers.get('content-disposition')).toMatch(/^attachment; filename="?page.html/);
+  });
+
+  it('gives no URL to somebody who may not read the file, and lets no cache keep one', async () => {
+    const refused = await fetch(url, { redirect: 'manual' });
+    expect([refused.status, refused.headers.get('location')]).toEqual([404, null]);
+    const allowed = await fetch(url, { redirect: 'manual', headers: admin });
+    expect([allowed.status, allowed.headers.get('cache-control')]).toEqual([307, 'no-store']);
+  });
+
+  it('answers by itself what the bucket would answer differently', async () => {
+    const statusOf = async (headers: Record<string, string>, method = 'GET') =>
+      (await fetch(url, { method, redirect: 'manual', headers: { ...admin, ...headers } })).status;
+    expect(await statusOf({}, 'HEAD')).toBe(200);
+    expect(await statusOf({ range: 'bytes=0-1,11-12' })).toBe(206);
+    expect(await statusOf({ range: 'bytes=0-1', 'if-range': etag })).toBe(206);
+    expect(await statusOf({ 'if-match': etag })).toBe(200);
+    expect(await statusOf({ 'if-none-match': etag })).toBe(304);
+  });
+
+  it('does not start without a bucket', async () => {
+    await expect(openServer({ BLOB_REDIRECT: 'true' })).rejects.toThrow('name one in BLOB_STORE');
   });
 });

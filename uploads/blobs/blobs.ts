@@ -49,6 +49,12 @@ export interface StoredBlob {
   readonly keptAt: number;
 }
 
+/** The headers with which a blob is served. */
+export interface Presentation {
+  readonly contentType: string;
+  readonly contentDisposition: string;
+}
+
 export interface BlobStore {
   /** Whether other replicas use the same blobs. Then no replica may delete a blob for reasons of its own. */
   readonly isShared: boolean;
@@ -68,6 +74,11 @@ export interface BlobStore {
   open(sha256: Sha256, range?: ByteRange): Promise<Readable | undefined>;
   /** Opens the blob as a file, which the caller closes. Undefined if it is not here, or if it is no file of this machine. */
   openFile(sha256: Sha256): Promise<FileHandle | undefined>;
+  /**
+   * A URL of another server, from which anybody can download the blob for limits.signedUrlMilliseconds. Undefined if the blob is
+   * not there, or clients are not to be sent there.
+   */
+  directUrl?(sha256: Sha256, presentation: Presentation): Promise<string | undefined>;
   /**
    * Fills `into` with the bytes from `start`. False if the blob is not here or too short; the content of `into` is then
    * undefined.

@@ -13,6 +13,7 @@ import {
   S3Client,
   S3ServiceException,
 } from '@aws-sdk/client-s3';
+import { getSignedUrl } from '@aws-sdk/s3-request-presigner';
 import { StoreUnavailableError } from '../../errors.ts';
 import { limits } from '../../limits.ts';
 import type { Logger } from '../../replica/environment/logger.ts';
@@ -22,6 +23,7 @@ import {
   checkedSha256,
   isSha256,
   type PartialBlob,
+  type Presentation,
   type Sha256,
   type StoredBlob,
 } from './blobs.ts';
@@ -31,6 +33,8 @@ import { type ObjectName, sendToBucket } from './send-parts.ts';
 
 export interface BucketBlobsOptions {
   readonly address: BucketAddress;
+  /** Whether clients download from the bucket itself. */
+  readonly redirects?: boolean;
   /** A folder for partials. */
   readonly partialFolder: string;
   /** Wall-clock time, to judge the age of partials. */
@@ -48,12 +52,14 @@ export async function openBucketBlobs(options: BucketBlobsOptions): Promise<Blob
 class BucketBlobs implements BlobStore, Disposable {
   readonly isShared = true;
   readonly #address: BucketAddress;
+  readonly #redirects: boolean;
   readonly #client: S3Client;
   readonly #partials: Partials;
   readonly #logger: Logger;
 
-  constructor({ address, partialFolder, logger }: BucketBlobsOptions) {
+  constructor({ address, redirects = false, partialFolder, logger }: BucketBlobsOptions) {
     this.#address = address;
+    this.#redirects = redirects;
     this.#logger = logger;
     const { endpoint, region } = address;
     this.#client = new S3Client({
@@ -101,6 +107,18 @@ class BucketBlobs implements BlobStore, Disposable {
   }
 
   async openFile(): Promise<undefined> {}
+
+  async directUrl(sha256: Sha256, { contentType, contentDisposition }: Presentation): Promise<string | undefined> {
+    if (!this.#redirects || (await this.#head(sha256)) === undefined) return undefined;
+    const expiresIn = limits.signedUrlMilliseconds / 1_000;
+    const download = new GetObjectCommand({
+      ...this.#object(sha256),
+      ResponseContentType: contentType,
+      ResponseContentDisposition: contentDisposition,
+      ResponseCacheControl: `private, max-age=${expiresIn}`,
+    });
+    return await getSignedUrl(this.#client, download, { expiresIn });
+  }
 
   async read(sha256: Sha256, start: number, into: Uint8Array): Promise<boolean> {
     if (into.length === 0) return (await this.size(sha256)) !== undefined;
