@@ -99,7 +99,7 @@ class FilePartial implements PartialBlob {
     await this.#flushing;
     this.#unflushedBytes = 0;
     this.#flushing = this.#file.datasync();
-    // It is awaited later, unless the partial is given up.
+    // It is awaited later.
     this.#flushing.catch(() => {});
   }
 
@@ -130,7 +130,9 @@ class FilePartial implements PartialBlob {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    if (this.#dropsWhenDisposed) await this.discard();
+    // Nobody may continue bytes that the disk failed to write.
+    const [flushed] = await Promise.allSettled([this.#flushing]);
+    if (this.#dropsWhenDisposed || flushed.status === 'rejected') await this.discard();
     else await this.#file.close();
   }
 }
