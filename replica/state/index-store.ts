@@ -68,6 +68,7 @@ export class IndexStore {
     } catch (error) {
       if (!isUndecodable(error)) throw error;
       if (draft) draft.isFailed = true;
+      else index.isDamaged = true;
     }
   }
 

@@ -216,7 +216,7 @@ export class Prefix implements States, Touched {
     if (!indexes.touches.has(collection)) return;
     const positionOf = ({ state, removedAt }: ChangedRecord) =>
       state ? touchPosition(state, this.#head.log) : removedAt;
-    const from = earlier ? positionOf(earlier) : this.#touchPosition(collection, id);
+    const from = () => (earlier ? positionOf(earlier) : this.#touchPosition(collection, id));
     indexes.touches.change({ collection, id, from, to: positionOf(record) }, draft);
   }
 

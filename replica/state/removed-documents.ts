@@ -41,11 +41,6 @@ export class RemovedDocuments {
     if (time > this.#newest) this.#newest = time;
   }
 
-  /** Can be iterated over several turns: each turn yields the removals of that time. */
-  *all(): Generator<RemovedDocument> {
-    for (const removal of this.#documents.removals()) if (this.reachBackTo(removal.time)) yield removal;
-  }
-
   /** Whether all removals since a time are known. The time must have been the newest in the log. */
   reachBackTo(time: Time): boolean {
     return this.#millisecondsSince(time) <= limits.removedMilliseconds;
@@ -66,7 +61,7 @@ export class RemovedDocuments {
   #forget({ collection, id, position }: RemovedDocument): void {
     const documents = this.#documents;
     const state = documents.state(collection, id);
-    if (state === undefined) documents.indexes.touches.change({ collection, id, from: position, to: undefined });
+    if (state === undefined) documents.indexes.touches.change({ collection, id, from: () => position, to: undefined });
     documents.set(collection, id, state);
     this.forgottenUpTo = Math.max(this.forgottenUpTo, position);
   }

@@ -32,7 +32,8 @@ export interface Touched {
 export interface Touch {
   readonly collection: string;
   readonly id: string;
-  readonly from: Position | undefined;
+  /** It may have to read the table. If that fails, the index counts as damaged. */
+  readonly from: () => Position | undefined;
   readonly to: Position | undefined;
 }
 
@@ -58,9 +59,10 @@ export class TouchIndexes {
   /** @param draft takes the change in place of the index */
   change({ collection, id, from, to }: Touch, draft?: IndexDraft): void {
     const index = this.#byCollection.get(collection);
-    if (index === undefined || from === to || !index.reaches(id)) return;
+    if (index === undefined || !index.reaches(id)) return;
     const move = ({ entries }: StoredIndex): void => {
-      if (from !== undefined) entries.delete({ key: from, id });
+      const former = from();
+      if (former !== undefined) entries.delete({ key: former, id });
       if (to !== undefined) entries.add({ key: to, id });
     };
     this.#store.change(index, move, draft);

@@ -71,7 +71,7 @@ export async function writeChunks(parts: ChunkParts): Promise<WrittenChunks | un
 
 /** Yields the contents of each chunk, as of the turn in which it is requested. */
 function* contentsOf(
-  { documents, removed }: Prefix,
+  { documents }: Prefix,
   chunkDocuments: number,
   keys: readonly StoredKeyBlock[],
 ): Generator<Pick<Chunk, 'records' | 'removed' | 'keys' | 'end'>, void> {
@@ -82,7 +82,7 @@ function* contentsOf(
   }
   // A document may be removed until its chunk is made, so removals come last.
   let gone: RemovedDocument[] = [];
-  for (const one of removed.all()) {
+  for (const one of documents.removals()) {
     gone.push(one);
     if (gone.length < chunkDocuments) continue;
     yield { records, removed: gone, keys: [], end };

@@ -96,7 +96,9 @@ export async function loadKept(
     if (!loaded) return undefined;
     const { table, head, closedLogs, origins, skipped, documentFormat } = loaded;
     const documents = new PrefixDocuments(table, parts);
-    const didDecode = documentFormat === newestDocumentFormat;
+    // Without its index on `_id`, the start reads a collection to count it, and must not meet a damaged document then.
+    const isCounted = table.collections().every((name) => documents.indexes.get(name, ['_id']) !== undefined);
+    const didDecode = documentFormat === newestDocumentFormat && isCounted;
     if (!didDecode) await decodeDocuments(documents, timers);
     if (!didDecode || !mayCheckLater) for (const _ of documents.check()) await turn(timers);
     const prefix = new Prefix(

@@ -16,9 +16,9 @@ describe('P28: removed documents', () => {
     prefix.takeRemoved(vw);
 
     removed.advanceTo(at(1_000 + limits.removedMilliseconds));
-    expect([removed.get('cars', 'vw'), ...removed.all()]).toEqual([vw, vw]);
+    expect(removed.get('cars', 'vw')).toEqual(vw);
     removed.advanceTo(at(1_001 + limits.removedMilliseconds));
-    expect([removed.get('cars', 'vw'), ...removed.all()]).toEqual([undefined]);
+    expect(removed.get('cars', 'vw')).toBeUndefined();
     expect(limits.removedMilliseconds).toBe(30 * 24 * 60 * 60 * 1_000);
   });
 

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { MalformedBytesError } from '../../../errors.ts';
 import { limits } from '../../../limits.ts';
 import type { Delta, WireOperation } from '../../../replica/crdt/delta.ts';
 import { noOthers } from '../../../replica/crdt/version.ts';
@@ -145,6 +146,19 @@ describe('the touch order', () => {
     cars.restart();
     cars.prefix.documents.table.indexRecord = () => Buffer.from([1, 99]);
     expect(() => cars.after(0, '')).toThrow('malformed');
+    expect(cars.after(0, '')).toEqual(cars.expected);
+  });
+
+  it('is built again if a document is written whose removal is damaged, and does not hinder that write', () => {
+    const cars = filled(100);
+    cars.buildSome();
+    const { removals } = cars.prefix.documents.table;
+    const get = removals.get.bind(removals);
+    removals.get = (collection, id) => {
+      if (id === '0') throw new MalformedBytesError('the removal is damaged');
+      return get(collection, id);
+    };
+    cars.apply([[['0', false]]]);
     expect(cars.after(0, '')).toEqual(cars.expected);
   });
 

@@ -29,3 +29,15 @@ it('P92: a start beside a site does not use a state with a damaged document', as
   });
   expect(await idsIn(folder.path)).toBeUndefined();
 });
+
+it('P92: an embedded site starts from its log if both its documents and their index are damaged', async () => {
+  await using folder = await temporaryFolder();
+  {
+    await using a = await openEmbedded(folder.path);
+    for (const _id of ['bmw', 'vw']) await upsert(a, 'cars', { _id, doors: 4 });
+  }
+  for (const table of ['kept-states', 'kept-indexes'])
+    await damage(folder.path, table, (bytes) => bytes.subarray(0, -1));
+  await using a = await openEmbedded(folder.path);
+  expect(a.replica.status.documentCount).toBe(2);
+});
