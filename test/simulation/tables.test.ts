@@ -169,10 +169,10 @@ describe('P33: a replica with a disk', () => {
     const kept = () => a.machine.disk?.contents.kept.documents.size ?? 0;
 
     for (let time = 1; time <= 3; time += 1) {
-      const ids = Array.from({ length: limits.keysPerTurn }, (_, index) => `${time} ${index}`);
+      const ids = Array.from({ length: limits.checkpointDocuments }, (_, index) => `${time} ${index}`);
       await world.until(a.send(...ids.map((_id) => upserting('cars', { _id }))));
-      await world.run(() => kept() === time * limits.keysPerTurn, 10_000);
-      expect(kept()).toBe(time * limits.keysPerTurn);
+      await world.run(() => kept() === time * limits.checkpointDocuments, 10_000);
+      expect(kept()).toBe(time * limits.checkpointDocuments);
     }
   });
 
