@@ -17,6 +17,12 @@ export interface SpendingOptions {
 /** The greatest age of the mark: reading the processor time takes as long as a small query. */
 const markMilliseconds = 10;
 
+/**
+ * The time of each minute that costs a client nothing. Ordinary operations take some milliseconds each, too, while their code is
+ * cold, or if a garbage collection meets them.
+ */
+const freeTime = costOfTime(500);
+
 export class Spending {
   readonly #options: SpendingOptions;
   /** The processor time shortly before the present turn. */
@@ -58,6 +64,6 @@ export class Spending {
     const milliseconds = elapsed() - begun;
     if (milliseconds < 1) return;
     const computed = processorTime() - this.#mark.processorTime;
-    budget.charge(client, costOfTime(Math.min(milliseconds, computed)));
+    budget.chargeBeyond(freeTime, client, costOfTime(Math.min(milliseconds, computed)));
   }
 }

@@ -38,6 +38,8 @@ interface Account {
   used: number;
   /** The part of `used` that was not reported yet. */
   unreported: number;
+  /** The amount that this replica did not charge: see `chargeBeyond`. */
+  waived: number;
   /** Only one report is sent at a time, so its answer includes all but the unreported part. */
   isReporting: boolean;
   /** By the monotonic clock. */
@@ -84,6 +86,14 @@ export class ClientBudget {
     if (client !== undefined && amount > 0) this.#add(client, this.#accountOf(client), amount);
   }
 
+  /** Like `charge`, once the amounts of all such calls in a period exceed an allowance. */
+  chargeBeyond(allowance: number, client: string, amount: number): void {
+    const account = this.#accountOf(client);
+    const waived = Math.min(amount, allowance - account.waived);
+    account.waived += waived;
+    this.charge(client, amount - waived);
+  }
+
   /** The time since this replica refused the client; infinite if it did not in this period. */
   secondsSinceRefusal(client: string): number {
     const refusedAt = this.#accounts.get(client)?.refusedAt ?? Number.NEGATIVE_INFINITY;
@@ -112,6 +122,7 @@ export class ClientBudget {
       endsAt: now + seconds * 1_000,
       used: 0,
       unreported: 0,
+      waived: 0,
       isReporting: false,
       refusedAt: Number.NEGATIVE_INFINITY,
     };

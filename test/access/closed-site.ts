@@ -24,7 +24,11 @@ export async function openClosedSite(): Promise<ClosedSite> {
       const COLLECTIONS = join(folder, `${name}.ts`);
       await writeFile(COLLECTIONS, collections);
       const keys = { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret };
-      const server = await openServer({ REDIS_URL: redis.url, REPLICA_ID: name, COLLECTIONS, ...keys });
+      // What users may do must not depend on the speed of the machine.
+      const server = await openServer(
+        { REDIS_URL: redis.url, REPLICA_ID: name, COLLECTIONS, ...keys },
+        { processorTime: () => 0 },
+      );
       servers.push(server);
       return server;
     },

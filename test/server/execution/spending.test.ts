@@ -35,17 +35,30 @@ function openSpending() {
 
 it('a client pays for the time that its operation computes, from a millisecond on', () => {
   const { budget, run } = openSpending();
+  run(500, 0);
   for (let time = 0; time < 100; time += 1) run(0.9, 0);
   budget.spend(ada, 1_000);
 
   const other = openSpending();
+  other.run(500, 0);
   other.run(4.5, 0);
   expect(() => other.budget.spend(ada, 201)).toThrow(expect.objectContaining({ code: 'RATE_LIMITED' }));
   other.budget.spend(ada, 200);
 });
 
+it('a client does not pay for the first half second of each minute, which cold code and garbage collections may take', () => {
+  const { budget, run } = openSpending();
+  for (let minute = 0; minute < 2; minute += 1) {
+    for (let time = 0; time < 20; time += 1) run(25, 0);
+    budget.spend(ada, 900);
+    run(10, 0);
+    expect(() => budget.spend(ada, 1)).toThrow(expect.objectContaining({ code: 'RATE_LIMITED' }));
+    run(0, 60_000);
+  }
+});
+
 it('a client does not pay for the time in which the process waits for a processor', () => {
   const { budget, run } = openSpending();
-  run(0.5, 100);
+  run(0.5, 1_000);
   budget.spend(ada, 1_000);
 });
