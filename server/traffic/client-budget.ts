@@ -47,6 +47,8 @@ interface Account {
 }
 
 const reportedShare = 1 / 50;
+/** A client that has used more of its budget gets no allowance: others would notice the additional work. */
+const modestShare = 1 / 10;
 
 export class ClientBudget {
   readonly #options: ClientBudgetOptions;
@@ -86,10 +88,11 @@ export class ClientBudget {
     if (client !== undefined && amount > 0) this.#add(client, this.#accountOf(client), amount);
   }
 
-  /** Like `charge`, once the amounts of all such calls in a period exceed an allowance. */
+  /** Like `charge`, once the amounts of all such calls in a period exceed an allowance, or the client has used much besides. */
   chargeBeyond(allowance: number, client: string, amount: number): void {
     const account = this.#accountOf(client);
-    const waived = Math.min(amount, allowance - account.waived);
+    const isModest = account.used < this.maximum * modestShare;
+    const waived = isModest ? Math.min(amount, allowance - account.waived) : 0;
     account.waived += waived;
     this.charge(client, amount - waived);
   }

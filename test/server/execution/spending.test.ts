@@ -50,11 +50,18 @@ it('a client does not pay for the first half second of each minute, which cold c
   const { budget, run } = openSpending();
   for (let minute = 0; minute < 2; minute += 1) {
     for (let time = 0; time < 20; time += 1) run(25, 0);
-    budget.spend(ada, 900);
+    budget.spend(ada, 1);
     run(10, 0);
     expect(() => budget.spend(ada, 1)).toThrow(expect.objectContaining({ code: 'RATE_LIMITED' }));
     run(0, 60_000);
   }
+});
+
+it('a client that has used a tenth of its budget pays for all time', () => {
+  const { budget, run } = openSpending();
+  budget.spend(ada, 100);
+  run(10, 0);
+  expect(() => budget.spend(ada, 1)).toThrow(expect.objectContaining({ code: 'RATE_LIMITED' }));
 });
 
 it('a client does not pay for the time in which the process waits for a processor', () => {
