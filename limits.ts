@@ -156,11 +156,10 @@ export const limits = {
   clientCostPerMinute: 60_000,
   /** The part of it that a client may use at once, as for an import: the rest becomes available evenly. */
   clientCostBurst: 1 / 2,
-  /**
-   * A client that was refused in the last second waits this long for each answer. With the twenty connections of a busy program, it
-   * can then ask forty times a second, which takes 0.5 % of a processor.
-   */
-  slowdownMilliseconds: 500,
+  /** A client that was refused in the last second gets one answer in this time, which takes 0.1 % of a processor. */
+  slowdownMilliseconds: 250,
+  /** No request waits longer for it: clients and proxies must see the refusal before they time out. */
+  longestSlowdownMilliseconds: 5_000,
   /** The requests that wait for it at once, of all clients: some megabytes. */
   slowedRequests: 1_000,
   /**

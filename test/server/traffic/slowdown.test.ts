@@ -5,7 +5,7 @@ import { Slowdown } from '../../../server/traffic/slowdown.ts';
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-const refusedAgo = { ada: 0.5, ben: 1, cleo: Number.POSITIVE_INFINITY } as const;
+const refusedAgo = { ada: 0.5, adam: 0, ben: 1, cleo: Number.POSITIVE_INFINITY } as const;
 const openSlowdown = () =>
   new Slowdown({ secondsSinceRefusal: (client) => Reflect.get(refusedAgo, client) ?? Number.POSITIVE_INFINITY });
 
@@ -20,6 +20,21 @@ it('lets a client wait that was refused in the last second, and no other', async
   expect(slowed).toBeInstanceOf(Promise);
   await vi.advanceTimersByTimeAsync(limits.slowdownMilliseconds);
   await slowed;
+});
+
+it('lets the requests of a client go on one after the other, and all of them in the end', async () => {
+  const slowdown = openSlowdown();
+  const passed: string[] = [];
+  const send = (client: string) => void slowdown.before(client)?.then(() => passed.push(client));
+  for (let request = 0; request < 100; request += 1) send('ada');
+  send('adam');
+  await vi.advanceTimersByTimeAsync(2 * limits.slowdownMilliseconds);
+  expect(passed).toEqual(['ada', 'adam', 'ada']);
+  await vi.advanceTimersByTimeAsync(limits.longestSlowdownMilliseconds);
+  expect(passed).toHaveLength(101);
+  send('ada');
+  await vi.advanceTimersByTimeAsync(limits.slowdownMilliseconds);
+  expect(passed).toHaveLength(102);
 });
 
 it('keeps a limited number of requests waiting', async () => {
