@@ -1,6 +1,6 @@
 /**
  * `npm run bench:access` measures what access control costs.
- * Options: `--rounds R` (of each comparison of two servers), `--subscribers N`, `--seconds S` (beside a busy client, and
+ * Options: `--rounds R` (of each comparison of two servers), `--subscribers N`, `--seconds S` (of a turn beside a busy client, and
  * without one), `--only rules|neighbours` (prints, and writes no files).
  */
 import { cpus, loadavg } from 'node:os';
@@ -8,9 +8,9 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { Panel } from '../chart.ts';
 import { Compiled } from '../children.ts';
-import { formatNumber, type Row, writeResults } from '../results.ts';
+import { formatNumber, median, type Row, writeResults } from '../results.ts';
 import { markdownTable } from '../table.ts';
-import { measureNeighbours } from './neighbours.ts';
+import { measureNeighbours, neighbourRounds } from './neighbours.ts';
 import { measureRules, pairsOfServers } from './rules.ts';
 
 const { values: options } = parseArgs({
@@ -69,23 +69,24 @@ if (isAsked('rules')) {
 }
 
 if (isAsked('neighbours')) {
-  const { alone, beside, refused } = await measureNeighbours(compiled, definitions, seconds);
+  const { alone, beside, ratios, refused } = await measureNeighbours(compiled, definitions, seconds);
   const work = 'p95 of a page of 20 documents';
-  const change = 100 * (beside.p95 / alone.p95 - 1);
+  const change = 100 * (median(ratios) - 1);
   report(work, 'milliseconds', { alone: alone.p95, 'beside a busy client': beside.p95 });
   rows.push({ work, subject: 'change', value: change, unit: '%' });
   text.push(
     '## Beside a client that asks for too much',
     '',
     'Twenty clients read 300 pages of 20 documents a second. Meanwhile another asks for pages of 1,000 documents, a hundred times as many',
-    'as its budget of a minute allows.',
+    'as its budget of a minute allows. It has twenty connections, so it sends fewer once the server slows down its answers.',
     '',
     markdownTable([
       ['', 'alone', 'beside the other'],
       [`${work} (milliseconds)`, formatNumber(alone.p95), formatNumber(beside.p95)],
       ['processor time of the server (%)', ...[alone, beside].map(({ processor }) => formatNumber(100 * processor))],
     ]),
-    `The p95 changes by ${change.toFixed(0)} %. The server refused ${(100 * refused).toFixed(1)} % of the other client's requests.`,
+    `The p95 changes by ${change.toFixed(0)} %. The ratios of the rounds were ${ratios.map((ratio) => ratio.toFixed(2)).join(', ')}.`,
+    `The server refused ${(100 * refused).toFixed(1)} % of the other client's requests.`,
     '',
   );
 }
@@ -98,8 +99,8 @@ const page = [
   '',
   `The two servers of a comparison take turns in ${rounds} rounds, and ${pairsOfServers} pairs of servers follow each other; with subscribers, one pair does.`,
   'Times and ratios are medians; a ratio is of two times of one round. Each subscriber has a socket and a `sub` of its own.',
-  `The clients beside a busy one were measured for ${seconds} seconds, and for as long alone,`,
-  'with one processor for the server and another one for all clients.',
+  `In each of ${neighbourRounds} rounds, clients are measured for ${seconds} seconds alone, and for as long beside the busy one.`,
+  'The server has one processor, and has answered both kinds of requests before; all clients share another processor.',
   '',
   `The load average was ${formatNumber(loadBefore)} before the start, on ${cpus().length} processors. If it is well above 0, other programs were`,
   'running: compare only numbers within one table.',

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { limits } from '../../limits.ts';
 import type { Compiled } from '../children.ts';
 import { startFlags } from '../children.ts';
+import { median } from '../results.ts';
 import { Child } from '../site/child.ts';
 import { runOn } from '../site/processors.ts';
 import type { Sending } from './client.ts';
@@ -17,6 +18,8 @@ export interface Felt {
 export interface Neighbours {
   readonly alone: Felt;
   readonly beside: Felt;
+  /** For each round, the p95 beside the busy client over that without it. */
+  readonly ratios: readonly number[];
   /** The part of the busy client's requests that the server refused. */
   readonly refused: number;
 }
@@ -24,14 +27,18 @@ export interface Neighbours {
 /** They keep the server as busy as it is in use: an idle process answers more slowly. */
 const quietClients = 20;
 const quietPerSecond = 300;
-const warmUpSeconds = 10;
+const warmUpSeconds = 55;
+export const neighbourRounds = 3;
 const documents = 1_000;
 const page = 'query ($first: Int!) { documents(collection: "bench", first: $first) { nodes { _id value } } }';
 /** Of a page with all documents: each is an object, as the connection is, and the operation itself costs 10. */
 const cost = 10 + 1 + documents;
 const busyPerSecond = (100 * limits.clientCostPerMinute) / 60 / cost;
 
-/** @param seconds of each measurement; the budget is of a minute */
+/**
+ * Times with the busy client and without it take turns, as the speed of a machine changes.
+ * @param seconds of each turn; in less than a minute, the burst that a client may use once a minute weighs too much
+ */
 export async function measureNeighbours(compiled: Compiled, definitions: string, seconds: number): Promise<Neighbours> {
   await using server = new Child(compiled.start('bench/access/server', [definitions], startFlags));
   await using quiet = new Child(compiled.start('bench/access/client', []));
@@ -60,17 +67,35 @@ export async function measureNeighbours(compiled: Compiled, definitions: string,
     const before = await server.askNumber('cpu');
     await quiet.ask('send', ofQuiet satisfies Sending);
     await sleep(duration * 1_000);
-    const { delays } = await stop(quiet);
+    const { delays, refusals } = await stop(quiet);
+    if (refusals > 0) throw new Error(`the server refused ${refusals} requests of ordinary clients`);
     return { p95: percentile95(delays), processor: ((await server.askNumber('cpu')) - before) / 1e6 / duration };
   };
-  // V8 compiles what is hot first.
-  await measure(warmUpSeconds);
-  const alone = await measure(seconds);
-  await busy.ask('send', ofBusy satisfies Sending);
-  const beside = await measure(seconds);
-  const { delays, refusals } = await stop(busy);
-  return { alone, beside, refused: refusals / delays.length };
+  const measureBeside = async (duration: number) => {
+    await busy.ask('send', ofBusy satisfies Sending);
+    const felt = await measure(duration);
+    const { delays, refusals } = await stop(busy);
+    // The requests that the server has slowed down must not count for the next turn.
+    await sleep(limits.longestSlowdownMilliseconds);
+    return { ...felt, refused: refusals / delays.length };
+  };
+  // V8 compiles what is hot first, and once more when it meets large pages.
+  await measureBeside(warmUpSeconds);
+  const all = [];
+  for (let round = 0; round < neighbourRounds; round += 1)
+    all.push({ alone: await measure(seconds), beside: await measureBeside(seconds) });
+  return {
+    alone: medianOf(all.map(({ alone }) => alone)),
+    beside: medianOf(all.map(({ beside }) => beside)),
+    ratios: all.map(({ alone, beside }) => beside.p95 / alone.p95),
+    refused: median(all.map(({ beside }) => beside.refused)),
+  };
 }
+
+const medianOf = (rounds: readonly Felt[]): Felt => ({
+  p95: median(rounds.map(({ p95 }) => p95)),
+  processor: median(rounds.map(({ processor }) => processor)),
+});
 
 async function write(port: number, token: string): Promise<void> {
   const all = Array.from({ length: documents }, (_, index) => ({
