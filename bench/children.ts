@@ -55,11 +55,16 @@ export class Compiled implements Disposable {
     return message;
   }
 
-  /** Starts a module, and does not wait for its end. @param flags options of Node */
-  start(module: string, args: readonly string[], flags: readonly string[] = []): ChildProcess {
+  /** Starts a module, and does not wait for its end. @param flags options of Node @param environment further variables */
+  start(
+    module: string,
+    args: readonly string[],
+    flags: readonly string[] = [],
+    environment: NodeJS.ProcessEnv = {},
+  ): ChildProcess {
     return fork(join(this.#folder, `${module}.js`), args, {
       execArgv: [...flags],
-      env: { ...process.env, NODE_ENV: 'production' },
+      env: { ...process.env, NODE_ENV: 'production', ...environment },
       stdio: 'inherit',
     });
   }

@@ -1,14 +1,21 @@
 /** Downloads, uploads and transfers of large files: of Tideline, and of others that do a part of the same. */
 import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Compiled } from '../children.ts';
+import { startBucket } from '../../test/servers/bucket.ts';
+import { type Compiled, startFlags } from '../children.ts';
 import { Child } from '../site/child.ts';
 import type { Site } from '../site/site.ts';
 import type { Download, Upload } from './client.ts';
 import { type Cost, costOf } from './costs.ts';
 import { startNginx } from './nginx.ts';
 
-export const works = ['download', 'upload in a form', 'resumable upload', 'replica to replica'] as const;
+export const works = [
+  'download',
+  'upload in a form',
+  'resumable upload',
+  'replica to replica',
+  'with a bucket',
+] as const;
 export type Work = (typeof works)[number];
 export type Record = (work: Work, subject: string, cost: Cost) => void;
 
@@ -36,7 +43,10 @@ export class Files implements AsyncDisposable {
 
   /** Uploads a file to the first replica. */
   async upload(): Promise<StoredFile> {
-    const { port } = await this.#replica(0);
+    return await this.#uploadTo((await this.#replica(0)).port);
+  }
+
+  async #uploadTo(port: number): Promise<StoredFile> {
     const upload = { port, path: '/attachments', bytes: this.#bytes } satisfies Upload;
     const answer = String(await this.#client.ask('uploadForm', upload));
     const [, id = ''] = /"id":"(\w+)"/.exec(answer) ?? [];
@@ -98,6 +108,25 @@ export class Files implements AsyncDisposable {
       const pass = () => Promise.all([receiver.ask('receive', this.#bytes), sender.ask('send', this.#bytes)]);
       const ends = [sender.processId, receiver.processId];
       record('replica to replica', 'a Redis stream', await costOf(ends, this.#bytes, pass));
+    }
+  }
+
+  /** Sends files through a server to its bucket, and back. */
+  async throughBucket(rounds: number, record: Record): Promise<void> {
+    await using bucket = await startBucket();
+    await using server = new Child(
+      this.#compiled.start('bench/attachments/servers/bucket', [], startFlags, bucket.environment),
+    );
+    const port = await server.askNumber('port');
+    const cost = (pass: () => Promise<unknown>) => costOf([server.processId], this.#bytes, pass);
+    for (let round = 0; round < rounds; round += 1) {
+      let path = '';
+      const upload = async () => {
+        path = `/attachments/${(await this.#uploadTo(port)).id}`;
+      };
+      const download = () => this.#client.ask('download', { port, path } satisfies Download);
+      record('with a bucket', 'tideline, upload', await cost(upload));
+      record('with a bucket', 'tideline, download', await cost(download));
     }
   }
 

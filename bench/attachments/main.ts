@@ -1,7 +1,7 @@
 /**
  * `npm run bench:attachments` measures large files beside servers that do a part of the same.
  * Options: `--megabytes M` (of each file), `--rounds R`, `--seconds S` (of each measurement of the propagation),
- * `--only downloads|uploads|transfers|propagation` (prints, and writes no files).
+ * `--only downloads|uploads|transfers|bucket|propagation` (prints, and writes no files).
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { cpus, loadavg, tmpdir } from 'node:os';
@@ -12,6 +12,7 @@ import { Compiled } from '../children.ts';
 import { formatNumber, median, type Row, writeResults } from '../results.ts';
 import { type Delays, Site } from '../site/site.ts';
 import { markdownTable } from '../table.ts';
+import { barsOf } from './bars.ts';
 import type { Cost } from './costs.ts';
 import { Files, type Work, works } from './files.ts';
 import { measurePropagation, type Situation, writesPerSecond } from './propagation.ts';
@@ -102,6 +103,7 @@ try {
   if (isAsked('downloads')) await files.downloads(rounds, record);
   if (isAsked('uploads')) await files.uploads(rounds, record);
   if (isAsked('transfers')) await files.transfers(rounds, record);
+  if (isAsked('bucket')) await files.throughBucket(rounds, record);
   for (const work of works) {
     const ofWork = costs.get(work);
     if (ofWork) reportCosts(work, ofWork);
@@ -120,8 +122,10 @@ const page = [
   `Each file has ${formatNumber(bytes / 1e6)} MB. The other servers do less: \`nginx\` sends the same file, with the settings that Debian gives it. \`multer\` is`,
   'its own disk storage, which hashes the file besides. `@tus/server` has its own store for files, and does not hash them. The Redis stream',
   'has chunks as large as those between replicas, which nobody reads from a disk, verifies or stores. Only Tideline flushes files to the disk.',
+  'The bucket is that of s3rver, on the same machine.',
   '',
   ...text,
+  barsOf(rows),
   '## How it was done',
   '',
   `Each number is the median of ${rounds} rounds, in which the subjects take turns. The processor time is that of all threads of the servers'`,
