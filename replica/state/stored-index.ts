@@ -40,6 +40,7 @@ export class StoredIndex implements Pages {
     this.collection = header.collection;
     this.path = header.path;
     this.#header = header;
+    // An index by the last touch has no keypath either, but takes no documents: TouchIndexes writes its entries.
     this.#entries = header.path.length === 0 ? entriesOfAttachments : entriesAt(header.path);
     this.entries = new PagedIndex(this, pageEntries);
   }

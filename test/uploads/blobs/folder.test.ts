@@ -1,4 +1,4 @@
-import { mkdtemp, readdir, rm, utimes } from 'node:fs/promises';
+import { mkdtemp, readdir, rm, symlink, utimes } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -25,6 +25,21 @@ it('stores a blob as ab/ab12…, and nothing else', async () => {
 
   expect(hash).toBe('09ca7e4eaa6e8ae9c7d261167129184883644d07dfba7cbfbc4c8a2e08360d5b');
   expect(await filesIn(temporary.folder)).toEqual([`09/${hash}`]);
+});
+
+it('deletes a partial whose flush failed, so that nobody continues it', async () => {
+  await using temporary = await temporaryFolder();
+  const blobs = await openFolderBlobs(temporary.folder, Date.now());
+  const name = 'a'.repeat(64);
+  // This device takes each write, and refuses each flush.
+  await symlink('/dev/null', join(temporary.folder, 'partial', `${name}.transfer`));
+  {
+    await using partial = await blobs.openPartial(name);
+    await partial.append(new Uint8Array(limits.partialFlushBytes));
+    await expect(partial.keep(name)).rejects.toMatchObject({ syscall: 'fdatasync' });
+  }
+
+  expect([await blobs.partialSize(name), await blobs.size(name)]).toEqual([undefined, undefined]);
 });
 
 it('deletes the rest of an upload at the start after a crash', async () => {
