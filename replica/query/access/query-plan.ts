@@ -109,7 +109,7 @@ export function orderedPlan(
     const index = lookups.index(exactly.path);
     if (index !== undefined) {
       const segments = lookups.segments(exactly, index);
-      return { ...entriesOf(reader, collection, exactly.path, index, segments, isFalling), isMatch: undefined };
+      return planOf(reader, collection, exactly.path, index, segments, isFalling, undefined);
     }
   }
 
@@ -120,20 +120,22 @@ export function orderedPlan(
   if (candidates < count && candidates * candidates < wanted * count) return undefined;
   const index = lookups.index(path);
   if (index === undefined) return undefined;
-  const entries = entriesOf(reader, collection, path, index, [[0, index.length]], isFalling);
-  return { ...entries, isMatch: keys.kind === 'all' ? undefined : compileFilter(filter) };
+  const isMatch = keys.kind === 'all' ? undefined : compileFilter(filter);
+  return planOf(reader, collection, path, index, [[0, index.length]], isFalling, isMatch);
 }
 
-const entriesOf = (
+const planOf = (
   reader: DocumentReader,
   collection: string,
   path: Path,
   index: SortedIndex,
   segments: readonly Segment[],
   isFalling: boolean,
-): Pick<OrderedPlan, 'entries' | 'entriesNow'> => ({
+  isMatch: Predicate | undefined,
+): OrderedPlan => ({
   entries: new OrderedEntries(index, segments, isFalling),
   entriesNow: () => new OrderedEntries(indexNow(reader, collection, path), segments, isFalling),
+  isMatch,
 });
 
 /** An index that was there when the query began. */

@@ -1,9 +1,10 @@
 /** A page read from an index that has the order of the query, whether all entries match or each must be tested. */
-import type { Steps } from '../../environment/turns.ts';
+import { done, type Steps } from '../../environment/turns.ts';
 import { compareValues } from '../../values/value.ts';
 import type { DocumentReader } from '../access/document-reader.ts';
 import type { OrderedEntries } from '../access/ordered-entries.ts';
 import { inOrder, matching, type OrderedPlan } from '../access/query-plan.ts';
+import type { Filter } from '../filters/filter.ts';
 import type { OrderField } from '../filters/order.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { type Cursor, compareToKey } from './cursor.ts';
@@ -18,60 +19,77 @@ export function* orderedPage(
   const { collection, filter, order } = request;
   const { first, last } = cut;
   reader.noteQuery('index');
-
-  /** As many matching documents as are wanted, if there are so many. */
-  function* read(
-    places: readonly [from: number, to: number],
-    wanted: number,
-    entries?: OrderedEntries,
-  ): Steps<StoredDocument[]> {
-    const found: StoredDocument[] = [];
-    for (const matches of inOrder(reader, collection, plan, places, wanted, entries)) {
-      for (const document of matches) found.push(document);
-      if (found.length < wanted) yield;
-    }
-    return found;
-  }
-
+  const matches = new OrderedMatches(reader, collection, plan);
   const { length } = plan.entries;
   const [start, end] = placesBetween(plan.entries, order, cut);
   const isFromEnd = first === undefined && last !== undefined;
   // One document more than wanted tells whether there is another page.
   const enough = (first ?? last ?? Number.POSITIVE_INFINITY) + 1;
-  const found = yield* read(isFromEnd ? [end, start] : [start, end], enough, plan.entries);
+  const found = yield* matches.read(isFromEnd ? [end, start] : [start, end], enough, plan.entries);
   const hasMore = found.length === enough;
   if (hasMore) found.pop();
   const documents = isFromEnd
     ? found.reverse()
     : found.slice(last === undefined ? 0 : Math.max(0, found.length - last));
 
-  /** Whether at least `count` documents match between two places. */
-  function* hasMatches(count: number, [from, to]: readonly [from: number, to: number]): Steps<boolean> {
-    if (plan.isMatch === undefined) return Math.abs(to - from) >= count;
-    return (yield* read([from, to], count)).length === count;
-  }
-
   return {
     documents,
     order,
-    *hasNextPage() {
-      return first === undefined ? yield* hasMatches(1, [end, length]) : hasMore;
+    hasNextPage: () => (first === undefined ? matches.areAtLeast(1, [end, length]) : done(hasMore)),
+    hasPreviousPage() {
+      if (isFromEnd) return done(hasMore);
+      if (last === undefined) return matches.areAtLeast(1, [start, 0]);
+      if (found.length > last) return done(true);
+      return hasMore ? matches.areAtLeast(last + 1, [start, end]) : done(false);
     },
-    *hasPreviousPage() {
-      if (isFromEnd) return hasMore;
-      if (last === undefined) return yield* hasMatches(1, [start, 0]);
-      return found.length > last || (hasMore && (yield* hasMatches(last + 1, [start, end])));
-    },
-    *totalCount() {
-      if (plan.isMatch === undefined) return length;
-      let count = 0;
-      for (const matches of matching(reader, collection, filter)) {
-        count += matches.length;
-        yield;
-      }
-      return count;
-    },
+    totalCount: () => (plan.isMatch === undefined ? done(length) : matches.count(filter)),
   };
+}
+
+/**
+ * The matching documents in the order of a plan. These generators must not be closures: V8 gives each new generator function a hidden
+ * class in the old generation, which would keep the whole request alive until a full garbage collection.
+ */
+class OrderedMatches {
+  readonly #reader: DocumentReader;
+  readonly #collection: string;
+  readonly #plan: OrderedPlan;
+
+  constructor(reader: DocumentReader, collection: string, plan: OrderedPlan) {
+    this.#reader = reader;
+    this.#collection = collection;
+    this.#plan = plan;
+  }
+
+  /** As many as are wanted, if there are so many. */
+  *read(
+    places: readonly [from: number, to: number],
+    wanted: number,
+    entries?: OrderedEntries,
+  ): Steps<StoredDocument[]> {
+    const found: StoredDocument[] = [];
+    for (const matches of inOrder(this.#reader, this.#collection, this.#plan, places, wanted, entries)) {
+      for (const document of matches) found.push(document);
+      if (found.length < wanted) yield;
+    }
+    return found;
+  }
+
+  /** Whether at least `count` documents match between two places. */
+  *areAtLeast(count: number, [from, to]: readonly [from: number, to: number]): Steps<boolean> {
+    if (this.#plan.isMatch === undefined) return Math.abs(to - from) >= count;
+    return (yield* this.read([from, to], count)).length === count;
+  }
+
+  /** @param filter that of the plan */
+  *count(filter: Filter | undefined): Steps<number> {
+    let count = 0;
+    for (const matches of matching(this.#reader, this.#collection, filter)) {
+      count += matches.length;
+      yield;
+    }
+    return count;
+  }
 }
 
 /** The range of places between the cursors. */
