@@ -35,6 +35,10 @@ export class Evictions {
     this.#marks.set(mark.collection, mark.id, { mark, number: this.added });
   }
 
+  addAll(marks: readonly Eviction[]): void {
+    for (const mark of marks) this.add(mark);
+  }
+
   hides(collection: string, id: string, state: DocumentState): boolean {
     const mark = this.get(collection, id);
     return (

@@ -311,15 +311,16 @@ export class ReplicaState implements LogPlace, Shown {
 
   /** Like `evict`, but waits for the write that the mark names, if it is not here yet. */
   expectEviction(mark: Eviction): void {
-    if (this.#hasLastWriter(mark)) this.evict(mark);
+    if (this.#hasLastWriter(mark)) this.evict([mark]);
     else this.#awaited.add(mark);
   }
 
-  /** Hides a document as long as the marked write is its last one. */
-  evict(mark: Eviction): void {
-    if (!this.#hasLastWriter(mark)) return;
-    this.stagingViews.keep(mark.collection, mark.id);
-    this.#change([mark], this.prefix.head, () => this.#evictions.add(mark), true);
+  /** Hides documents in one change, each as long as its marked write is its last one. */
+  evict(marks: readonly Eviction[]): void {
+    const valid = marks.filter((mark) => this.#hasLastWriter(mark));
+    if (valid.length === 0) return;
+    this.#keepStaged(valid);
+    this.#change(valid, this.prefix.head, () => this.#evictions.addAll(valid), true);
     this.stagingVersion += 1;
   }
 

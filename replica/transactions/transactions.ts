@@ -149,7 +149,7 @@ export class Transactions {
       // The transaction is durable. After any other error the client would send it again.
       throw hasWritten ? new OutcomeUnknownError() : error;
     }
-    for (const eviction of evictions) state.evict(eviction);
+    state.evict(evictions);
   }
 
   /** Runs the requests for the delta. The caller makes the delta in the same turn. */

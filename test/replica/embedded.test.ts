@@ -217,6 +217,21 @@ describe('a replica on an embedded store', () => {
     expect(again.replica.status.documentCount).toBe(1);
   });
 
+  it('tells a live query of all evictions of a transaction in one event', async () => {
+    await using folder = await temporaryFolder();
+    await using a = await openEmbedded(folder.path);
+    const ids = ['x', 'y', 'z'];
+    for (const _id of ids) await upsert(a, 'cars', { _id });
+    const removed: string[][] = [];
+    const definition = { collection: 'cars', filter: undefined, order: [], first: undefined };
+    a.replica.live(definition, ({ change }) => removed.push(change.removed.map(({ id }) => id).sort())).first();
+    const evictor = a.replica.begin();
+    evictor.request((writer) => ids.filter((id) => writer.evict('cars', id)));
+    await a.replica.commit(evictor);
+    await eventually('all documents have left', () => removed.flat().length === ids.length);
+    expect(removed).toEqual([ids]);
+  });
+
   it('treats an evicted document as absent for every strategy, and then shows it merged with its former content', async () => {
     for (const strategy of ['MERGE', 'INSERT_IF_ABSENT', 'INSERT_DEFAULT_IF_ABSENT', 'UPDATE_DIFFERENT'] as const) {
       await using folder = await temporaryFolder();

@@ -122,7 +122,7 @@ export class SiteReplica {
       this.#unsent.push(unsent);
       if (this.#isCutOff) this.#journal(unsent);
     }
-    for (const eviction of evictions) this.state.evict(eviction);
+    this.state.evict(evictions);
   }
 
   #journal(unsent: Unsent): void {
