@@ -76,7 +76,8 @@ export interface PageArguments {
 export function checkPage({ first, after, last, before }: PageArguments) {
   const sizes = { first: checkPageSize(first, 'first'), last: checkPageSize(last, 'last') };
   if (sizes.first === undefined && sizes.last === undefined) sizes.first = limits.pageSize;
-  return { ...sizes, after: after ?? undefined, before: before ?? undefined };
+  // No spread: Node 20 would create hidden classes for each such object, in the old generation.
+  return { first: sizes.first, last: sizes.last, after: after ?? undefined, before: before ?? undefined };
 }
 
 /** @throws {BadUserInputError} */
