@@ -78,7 +78,7 @@ if (isAsked('neighbours')) {
     '## Beside a client that asks for too much',
     '',
     'Twenty clients read 300 pages of 20 documents a second. Meanwhile another asks for pages of 1,000 documents, a hundred times as many',
-    'as its budget of a minute allows. It has twenty connections, so it sends fewer once the server slows down its answers.',
+    'as its budget of a minute allows. It has some 600 connections, so it keeps that rate although the server slows down its answers.',
     '',
     markdownTable([
       ['', 'alone', 'beside the other'],

@@ -34,6 +34,8 @@ const page = 'query ($first: Int!) { documents(collection: "bench", first: $firs
 /** Of a page with all documents: each is an object, as the connection is, and the operation itself costs 10. */
 const cost = 10 + 1 + documents;
 const busyPerSecond = (100 * limits.clientCostPerMinute) / 60 / cost;
+/** So many that the busy client keeps its rate, however the server slows down its answers. */
+const busyConnections = Math.ceil(busyPerSecond * (1 + limits.longestSlowdownMilliseconds / 1_000));
 
 /**
  * Times with the busy client and without it take turns, as the speed of a machine changes.
@@ -62,6 +64,7 @@ export async function measureNeighbours(compiled: Compiled, definitions: string,
     tokens: [await tokenOf('busy')],
     variables: { first: documents },
     perSecond: busyPerSecond,
+    connections: busyConnections,
   };
   const measure = async (duration: number): Promise<Felt> => {
     const before = await server.askNumber('cpu');
