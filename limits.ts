@@ -156,7 +156,7 @@ export const limits = {
   clientCostPerMinute: 60_000,
   /** The part of it that a client may use at once, as for an import: the rest becomes available evenly. */
   clientCostBurst: 1 / 2,
-  /** A client that was refused in the last second gets one answer in this time, which takes 0.1 % of a processor. */
+  /** A client that was refused in the last second waits this long for each of its open requests. */
   slowdownMilliseconds: 250,
   /** No request waits longer for it: clients and proxies must see the refusal before they time out. */
   longestSlowdownMilliseconds: 5_000,

@@ -1,7 +1,7 @@
 /**
  * Slows down clients that go on although they were refused. A refusal takes the server as long as a small query, so a client
- * that sends hundreds a second would slow down the others. A request waits the longer, the more requests of its client wait
- * already: so more connections do not bring more answers.
+ * that sends hundreds a second would slow down the others. Each request waits behind the others of its client, but for
+ * limits.longestSlowdownMilliseconds at most.
  */
 import { limits } from '../../limits.ts';
 import type { ClientBudget } from './client-budget.ts';
