@@ -31,7 +31,7 @@ export interface CopyProgress {
   readonly begun: Position;
   /** The newest time in the log when the client had got everything, or started. */
   readonly time: Time;
-  /** The number of evictions at the issuing replica by then, counted within the process named below. */
+  /** The version of the issuing replica's evictions by then. It counts within the process named below. */
   readonly evictions: number;
   readonly process: string;
 }

@@ -16,10 +16,11 @@ import type { Random } from '../environment/random.ts';
 import type { Steps } from '../environment/turns.ts';
 import { newSecret } from '../log/ids.ts';
 import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
+import { noNumbers } from '../state/journaled-numbers.ts';
 import type { Prefix } from '../state/prefix.ts';
 import type { ReplicaState } from '../state/state.ts';
 import { type CopyProgress, decodeToken, type Token } from '../token.ts';
-import { ReaderChanges, type VisibleChange } from './reader-changes.ts';
+import { ReaderChanges, type Versions, type VisibleChange } from './reader-changes.ts';
 import type { Standing } from './standing.ts';
 
 /** The place at which a client continues, and the progress that its token records. */
@@ -74,14 +75,17 @@ export class Changes {
     const { collection, first, after } = request;
     yield* this.prepare(collection);
     const { head } = this.#state;
-    const known = after === undefined ? undefined : this.#from(decodeToken(after, 'after'));
+    const token = after === undefined ? undefined : decodeToken(after, 'after');
+    const known = token && this.#knowsCopy(request, token) ? this.#from(token) : undefined;
     const resumed = known && this.#changesSince(request, known);
     const from = resumed ? known : this.#beginning();
     const changes = resumed ?? this.#changesSince(request, from);
     invariant(changes !== undefined, 'recent history knows what changed since now');
     const page = new PageOfChanges(changes);
     const more = yield* this.#fill(page, from, collection, first);
-    if (more === undefined) this.#addUnlogged(page, collection, from.evictions);
+    if (resumed && token && !this.#knowsCopy(request, token)) return yield* this.read({ ...request, after: undefined });
+    const journaled = resumed && token && isRestricted(request) ? token.journaled : noNumbers;
+    if (more === undefined) this.#addUnlogged(page, collection, from.evictions, journaled);
     return {
       initial: from !== known,
       documents: page.documents,
@@ -109,7 +113,7 @@ export class Changes {
         if (place.position > head.position) return later;
         if (lookedAt >= limits.changesLookedAt && place.position > last.position) return { ...place, id: '' };
         const logged = state.logged(collection, place.id);
-        const change = page.changeOf(place.id, logged, logged, place.position > from.begun);
+        const change = page.changeOf(place.id, [logged], logged, place.position > from.begun);
         if (change !== undefined && page.size >= first) return sent;
         if (change !== undefined) {
           page.add(place.id, change);
@@ -139,7 +143,7 @@ export class Changes {
       since: undefined,
       begun: head.position,
       time: removed.newest,
-      evictions: this.#state.evictions.added,
+      evictions: this.#state.evictions.version,
     };
   }
 
@@ -147,18 +151,32 @@ export class Changes {
     const process = this.#process;
     if (place !== undefined) return this.#state.tokenOf({ ...from, place, process }, head);
     const { removed } = this.#state.prefix;
-    const evictions = this.#state.evictions.added;
+    const evictions = this.#state.evictions.version;
     return this.#state.tokenOf({ place, begun: 0, time: removed.newest, evictions, process });
   }
 
-  /** L52. Adds journaled writes and evictions, which the order of the log lacks. */
-  #addUnlogged(page: PageOfChanges, collection: string, evictions: number): void {
+  /** L52. Adds journaled writes and evictions, which the order of the log lacks. @param seen what the client has of the journal */
+  #addUnlogged(page: PageOfChanges, collection: string, evictions: number, seen: Token['journaled']): void {
     const state = this.#state;
     for (const id of [...state.journaledIds(collection), ...state.evictions.addedSince(collection, evictions)]) {
-      const logged = state.prefix.state(collection, id);
-      const document = storedDocument(collection, id, logged);
-      page.replace(id, document, state.durable.get(collection, id));
+      const versions = [storedDocument(collection, id, state.prefix.state(collection, id))];
+      if (seen.size > 0) versions.push(state.journaledUpTo(seen, collection, id));
+      if (state.evictions.has(collection, id)) versions.push(undefined);
+      page.replace(id, versions, state.durable.get(collection, id));
     }
+  }
+
+  /**
+   * L57. Whether the replica can tell what a restricted reader has. Recent history has only the states of the log: it knows
+   * neither how journaled writes looked before they reached the log, nor that a document was evicted.
+   */
+  #knowsCopy(request: ChangesRequest, { journaled, position, evicted, progress }: Token): boolean {
+    if (!isRestricted(request)) return true;
+    const { head, evictions } = this.#state;
+    if (journaled.size > 0 && position < head.position) return false;
+    if (!evicted || progress === undefined) return true;
+    const beganWithNothing = progress.place !== undefined && progress.since === undefined;
+    return beganWithNothing || !evictions.hasEndedSince(request.collection, progress.evictions);
   }
 
   /** L53. Undefined if it is not known what changed since the token. */
@@ -227,10 +245,10 @@ class PageOfChanges {
   }
 
   /** Replaces a document's change in the page. @param present the document as it is shown */
-  replace(id: string, logged: StoredDocument | undefined, present: StoredDocument | undefined): void {
+  replace(id: string, versions: Versions, present: StoredDocument | undefined): void {
     this.#documents.delete(id);
     this.#removed.delete(id);
-    const change = this.#changes.of(id, logged, present, true);
+    const change = this.#changes.of(id, versions, present, true);
     if (change !== undefined) this.add(id, change);
   }
 }

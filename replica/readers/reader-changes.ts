@@ -13,6 +13,9 @@ import type { Formers } from '../state/recent-history.ts';
 
 export type VisibleChange = StoredDocument | 'REMOVED';
 
+/** Versions of one document; undefined where it was not there. */
+export type Versions = readonly (StoredDocument | undefined)[];
+
 export class ReaderChanges {
   readonly #request: ChangesRequest;
   readonly #matches: Predicate;
@@ -35,29 +38,29 @@ export class ReaderChanges {
 
   /**
    * Undefined if the reader gets no change.
-   * @param logged the document as the log has it
+   * @param versions the document as the log has it, and in any other way in which the reader may have got it
    * @param present the document as it is shown
    * @param mayBeHeld whether the reader may have a copy, because the document changed after the reader began
    */
   of(
     id: string,
-    logged: StoredDocument | undefined,
+    versions: Versions,
     present: StoredDocument | undefined,
     mayBeHeld: boolean,
   ): VisibleChange | undefined {
     const shown = this.#shown(present);
     if (this.#formers === undefined) return shown ?? (mayBeHeld ? 'REMOVED' : undefined);
-    const earlier = this.#earlier(id, logged);
+    const earlier = this.#earlier(id, versions);
     if (this.#hadAll && earlier.every((former) => isSame(this.#shown(former), shown))) return undefined;
     const couldSee = earlier.some((former) => former !== undefined && this.#isVisible(former));
     return shown ?? (mayBeHeld && couldSee ? 'REMOVED' : undefined);
   }
 
-  /** The document as it was at each version since the token; undefined where it was not there. */
-  #earlier(id: string, logged: StoredDocument | undefined): readonly (StoredDocument | undefined)[] {
+  /** The document as it was at each version since the token. */
+  #earlier(id: string, versions: Versions): Versions {
     const { collection } = this.#request;
     const formers = this.#formers?.get(id) ?? [];
-    return [...formers.map(({ state }) => storedDocument(collection, id, state)), logged];
+    return [...formers.map(({ state }) => storedDocument(collection, id, state)), ...versions];
   }
 
   #shown(document: StoredDocument | undefined): StoredDocument | undefined {

@@ -5,69 +5,114 @@
 import type { DocumentState } from '../crdt/document-node.ts';
 import type { Eviction } from '../log/journal.ts';
 import { DocumentMap } from './document-map.ts';
+import type { JournaledNumbers } from './journaled-numbers.ts';
 import type { States } from './overlay.ts';
 
 interface NumberedMark {
   readonly mark: Eviction;
-  /** Its place in the order in which marks were added, from 1. */
-  readonly number: number;
+  /** The version that began with this mark. */
+  readonly version: number;
 }
 
-/**
- * Whether the marked write is the last one in one of these. It counts in each of them: the transactions above may be refused,
- * or come earlier in the log than the marked write.
- */
-export const isLastIn = (layers: readonly Pick<States, 'state'>[], { collection, id, lastWriter }: Eviction): boolean =>
-  layers.some((states) => {
-    const last = states.state(collection, id)?.lastWriter;
-    return last?.origin === lastWriter.origin && last.number === lastWriter.number;
-  });
-
 export class Evictions {
+  readonly #layers: () => readonly Pick<States, 'state'>[];
+  readonly #journaled: Pick<JournaledNumbers, 'has'>;
   readonly #marks = new DocumentMap<NumberedMark>();
-  #size = 0;
-  /** The number of marks that were ever added. */
-  added = 0;
+  /** Marks of writes that this replica has not applied yet: after a start, its disk may be behind the log. */
+  readonly #awaited = new DocumentMap<Eviction>();
+  /** By collection, the version that began when one of its marks last ended. */
+  readonly #lastEnded = new Map<string, number>();
+  /** Rises whenever a mark is added or ends. */
+  version = 0;
 
-  add(mark: Eviction): void {
-    if (!this.#marks.has(mark.collection, mark.id)) this.#size += 1;
-    this.added += 1;
-    this.#marks.set(mark.collection, mark.id, { mark, number: this.added });
-  }
-
-  addAll(marks: readonly Eviction[]): void {
-    for (const mark of marks) this.add(mark);
-  }
-
-  hides(collection: string, id: string, state: DocumentState): boolean {
-    const mark = this.get(collection, id);
-    return (
-      mark !== undefined &&
-      mark.lastWriter.origin === state.lastWriter.origin &&
-      mark.lastWriter.number === state.lastWriter.number
-    );
+  /** @param layers the states of the log, with journaled transactions, and with pending ones */
+  constructor(layers: () => readonly Pick<States, 'state'>[], journaled: Pick<JournaledNumbers, 'has'>) {
+    this.#layers = layers;
+    this.#journaled = journaled;
   }
 
   get size(): number {
-    return this.#size;
+    return this.#marks.size;
   }
 
-  *ofCollection(collection: string): Iterable<string> {
-    for (const [id] of this.#marks.ofCollection(collection)) yield id;
+  /** Whether there is no mark, not even an awaited one. */
+  get isEmpty(): boolean {
+    return this.#marks.size + this.#awaited.size === 0;
   }
 
-  /** The ids whose marks came after the first `added` ones. */
-  *addedSince(collection: string, added: number): Iterable<string> {
-    if (added === this.added) return;
-    for (const [id, { number }] of this.#marks.ofCollection(collection)) if (number > added) yield id;
+  has(collection: string, id: string): boolean {
+    return this.#marks.has(collection, id);
   }
 
-  get(collection: string, id: string): Eviction | undefined {
+  hides(collection: string, id: string, state: DocumentState): boolean {
+    const mark = this.#markOf(collection, id);
+    return mark !== undefined && namesLastWrite(mark, state);
+  }
+
+  /**
+   * Whether the marked write is the last one in any layer. It counts in each of them: the transactions above may be refused,
+   * or come earlier in the log than the marked write.
+   */
+  isCurrent(mark: Eviction): boolean {
+    return this.#layers().some((states) => namesLastWrite(mark, states.state(mark.collection, mark.id)));
+  }
+
+  add(marks: readonly Eviction[]): void {
+    this.version += 1;
+    for (const mark of marks) this.#marks.set(mark.collection, mark.id, { mark, version: this.version });
+  }
+
+  /** Keeps a mark until the write that it names arrives. */
+  expect(mark: Eviction): void {
+    this.#awaited.set(mark.collection, mark.id, mark);
+  }
+
+  /** Adds a document's awaited mark if its write has arrived. @returns whether it did */
+  addIfArrived(collection: string, id: string): boolean {
+    const mark = this.#awaited.get(collection, id);
+    if (!mark || !this.isCurrent(mark) || this.#mayComeLast(this.#markOf(collection, id))) return false;
+    this.#awaited.delete(collection, id);
+    this.add([mark]);
+    return true;
+  }
+
+  /** Removes a document's mark if a later write has ended it for good. @returns the removed mark */
+  removeIfEnded(collection: string, id: string): Eviction | undefined {
+    const mark = this.#markOf(collection, id);
+    if (!mark || this.#mayComeLast(mark)) return undefined;
+    this.#marks.delete(collection, id);
+    this.version += 1;
+    this.#lastEnded.set(collection, this.version);
+    return mark;
+  }
+
+  ofCollection(collection: string): Iterable<string> {
+    return this.#marks.idsOf(collection);
+  }
+
+  /** The ids whose marks were added after a version. */
+  *addedSince(collection: string, since: number): Iterable<string> {
+    if (since === this.version) return;
+    for (const [id, { version }] of this.#marks.ofCollection(collection)) if (version > since) yield id;
+  }
+
+  /** Whether a mark of the collection ended after a version. */
+  hasEndedSince(collection: string, since: number): boolean {
+    return (this.#lastEnded.get(collection) ?? 0) > since;
+  }
+
+  #markOf(collection: string, id: string): Eviction | undefined {
     return this.#marks.get(collection, id)?.mark;
   }
 
-  delete(collection: string, id: string): void {
-    if (this.#marks.has(collection, id)) this.#size -= 1;
-    this.#marks.delete(collection, id);
+  /** Whether the marked write is the last one, or may become the last one when it reaches the log. */
+  #mayComeLast(mark: Eviction | undefined): boolean {
+    return (
+      mark !== undefined &&
+      (this.isCurrent(mark) || this.#journaled.has(mark.lastWriter.origin, mark.lastWriter.number))
+    );
   }
 }
+
+const namesLastWrite = ({ lastWriter }: Eviction, state: DocumentState | undefined): boolean =>
+  state?.lastWriter.origin === lastWriter.origin && state.lastWriter.number === lastWriter.number;

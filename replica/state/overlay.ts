@@ -6,7 +6,7 @@
 import type { Delta, DocumentOperations } from '../crdt/delta.ts';
 import { applyOperations, applyVoid } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
-import type { Ancestry, Writer } from '../crdt/version.ts';
+import type { Ancestry, Origin, Writer } from '../crdt/version.ts';
 import { DeltaWriter } from '../crdt/writers.ts';
 import type { StagedTransaction } from '../history/staged.ts';
 import { compareStrings } from '../values/value.ts';
@@ -165,6 +165,14 @@ export class Overlay implements States {
   state(collection: string, id: string): DocumentState | undefined {
     const layer = this.#layers.get(collection, id);
     return layer ? this.#copyOf(layer, collection, id) : this.#base.state(collection, id);
+  }
+
+  /** A document's state without the transactions after these numbers. */
+  stateUpTo(numbers: ReadonlyMap<Origin, number>, collection: string, id: string): DocumentState | undefined {
+    const all = this.#layers.get(collection, id)?.transactions ?? [];
+    const earlier = all.filter(({ writer }) => writer.number <= (numbers.get(writer.origin) ?? 0));
+    if (earlier.length === all.length) return this.state(collection, id);
+    return earlier.reduce(applied, this.#base.state(collection, id));
   }
 
   *states(collection: string): Iterable<readonly [string, DocumentState]> {

@@ -11,12 +11,12 @@ import type { StagedTransaction } from '../history/staged.ts';
 import type { Eviction, KnownHistory } from '../log/journal.ts';
 import type { DocumentKey } from '../log/log.ts';
 import type { DocumentChange } from '../query/live/result-change.ts';
-import type { StoredDocument } from '../query/stored-document.ts';
+import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
 import { type CopyProgress, encodeToken, tokenMarkDigits } from '../token.ts';
 import { shownChanges } from './changes-ahead.ts';
 import { changesSince } from './changes-since.ts';
 import { DocumentCounts } from './document-counts.ts';
-import { Evictions, isLastIn } from './evictions.ts';
+import { Evictions } from './evictions.ts';
 import { JournaledNumbers, noNumbers } from './journaled-numbers.ts';
 import { Overlay } from './overlay.ts';
 import type { Missing, Prefix, PreparedTransaction } from './prefix.ts';
@@ -43,9 +43,7 @@ export class ReplicaState implements LogPlace, Shown {
   /** The keys of journaled and pending transactions. */
   readonly stagedKeys = new StagedKeys();
   readonly writes = new RecentWrites();
-  readonly #evictions = new Evictions();
-  /** Marks of writes that this replica has not applied yet: after a start, its disk may be behind the log. */
-  readonly #awaited = new Evictions();
+  readonly #evictions: Evictions;
   readonly #watchers: StateWatcher[] = [];
   /** The position up to which readers see the log. It may lie within an entry. */
   #shownAt: Head;
@@ -67,6 +65,7 @@ export class ReplicaState implements LogPlace, Shown {
       (this.prefix.idempotencyKeys.has(delta.idempotency) || !this.stagedKeys.isFirst(delta));
     this.#journaled = new Overlay(this.#prefix, this.#prefix.ancestry, isVoid);
     this.#pending = new Overlay(this.#journaled, this.#prefix.ancestry, isVoid);
+    this.#evictions = new Evictions(() => [this.#prefix, this.#journaled, this.#pending], this.#journaledNumbers);
     const hides: Hides = (collection, id, state) => this.#evictions.hides(collection, id, state);
     const noteQuery = (how: 'index' | 'scan') => {
       this.queries[how] += 1;
@@ -156,7 +155,12 @@ export class ReplicaState implements LogPlace, Shown {
     return this.#journaled.touched(collection);
   }
 
-  get evictions(): Pick<Evictions, 'size' | 'added' | 'addedSince'> {
+  /** A document in the log's state, with the journaled transactions up to these numbers. */
+  journaledUpTo(numbers: ReadonlyMap<Origin, number>, collection: string, id: string): StoredDocument | undefined {
+    return storedDocument(collection, id, this.#journaled.stateUpTo(numbers, collection, id));
+  }
+
+  get evictions(): Pick<Evictions, 'size' | 'version' | 'has' | 'addedSince' | 'hasEndedSince'> {
     return this.#evictions;
   }
 
@@ -252,7 +256,7 @@ export class ReplicaState implements LogPlace, Shown {
     let missing: Missing = [];
     const touched = unstaged ?? transaction.after;
     if (unstaged) this.#keepStaged(unstaged);
-    const showsLog = this.#journaled.isEmpty && this.#evictions.size + this.#awaited.size === 0;
+    const showsLog = this.#journaled.isEmpty && this.#evictions.isEmpty;
     if (touched === transaction.after && showsLog) missing = this.#putShown(transaction, at, own);
     else
       this.#change(touched, at, () => {
@@ -311,16 +315,16 @@ export class ReplicaState implements LogPlace, Shown {
 
   /** Like `evict`, but waits for the write that the mark names, if it is not here yet. */
   expectEviction(mark: Eviction): void {
-    if (this.#hasLastWriter(mark)) this.evict([mark]);
-    else this.#awaited.add(mark);
+    if (this.#evictions.isCurrent(mark)) this.evict([mark]);
+    else this.#evictions.expect(mark);
   }
 
   /** Hides documents in one change, each as long as its marked write is its last one. */
   evict(marks: readonly Eviction[]): void {
-    const valid = marks.filter((mark) => this.#hasLastWriter(mark));
+    const valid = marks.filter((mark) => this.#evictions.isCurrent(mark));
     if (valid.length === 0) return;
     this.#keepStaged(valid);
-    this.#change(valid, this.prefix.head, () => this.#evictions.addAll(valid), true);
+    this.#change(valid, this.prefix.head, () => this.#evictions.add(valid), true);
     this.stagingVersion += 1;
   }
 
@@ -333,6 +337,7 @@ export class ReplicaState implements LogPlace, Shown {
     for (const { collection, id } of transaction.after) {
       this.#pending.markStale(collection, id);
       this.#indexes.settle(collection, id, this.durable.get(collection, id));
+      this.#endEviction(collection, id);
     }
     this.#notify([], at);
     return missing;
@@ -353,11 +358,11 @@ export class ReplicaState implements LogPlace, Shown {
     const changes: DocumentChange[] = [];
     keys.forEach(({ collection, id }, index) => {
       const former = before[index];
-      const arrived = this.#awaited.size > 0 && this.#takeAwaited({ collection, id });
+      const arrived = this.#evictions.addIfArrived(collection, id);
       const after = this.durable.get(collection, id);
       this.#counts.change(collection, former, after);
       this.#indexes.settle(collection, id, after);
-      if (!evicted) this.#forgetEviction({ collection, id });
+      if (!evicted) this.#endEviction(collection, id);
       if (former === undefined && after === undefined) return;
       if (former && after && showsSame(former.state, after.state)) return;
       changes.push({ collection, id, before: former, after, evicted: evicted || arrived });
@@ -371,30 +376,8 @@ export class ReplicaState implements LogPlace, Shown {
     for (const watcher of this.#watchers) watcher.changed?.(changes);
   }
 
-  #takeAwaited({ collection, id }: DocumentKey): boolean {
-    const mark = this.#awaited.get(collection, id);
-    if (!mark || !this.#hasLastWriter(mark) || this.#mayComeLast(this.#evictions.get(collection, id))) return false;
-    this.#awaited.delete(collection, id);
-    this.#evictions.add(mark);
-    return true;
-  }
-
-  #forgetEviction({ collection, id }: DocumentKey): void {
-    const mark = this.#evictions.get(collection, id);
-    if (!mark || this.#mayComeLast(mark)) return;
-    this.#evictions.delete(collection, id);
-    for (const watcher of this.#watchers) watcher.shownAgain?.(mark);
-  }
-
-  #hasLastWriter(mark: Eviction): boolean {
-    return isLastIn([this.prefix, this.#journaled, this.#pending], mark);
-  }
-
-  /** Whether the marked write is the last one, or may become the last one when it reaches the log. */
-  #mayComeLast(mark: Eviction | undefined): boolean {
-    return (
-      mark !== undefined &&
-      (this.#hasLastWriter(mark) || this.holdsJournaled(mark.lastWriter.origin, mark.lastWriter.number))
-    );
+  #endEviction(collection: string, id: string): void {
+    const mark = this.#evictions.removeIfEnded(collection, id);
+    if (mark) for (const watcher of this.#watchers) watcher.shownAgain?.(mark);
   }
 }

@@ -97,6 +97,16 @@ interface Site {
 
 async function play(site: Site, collection: string, steps: readonly Step[]): Promise<void> {
   const copies = copiesOf(collection);
+  await takeSteps(site, collection, copies, steps);
+  await checkCopies(site, copies);
+}
+
+async function takeSteps(
+  site: Site,
+  collection: string,
+  copies: readonly KeptCopy[],
+  steps: readonly Step[],
+): Promise<void> {
   const replicaAt = (at: number): OpenReplica => {
     const replica = site.replicas[at % site.replicas.length];
     if (replica === undefined) throw new Error('a site has a replica');
@@ -111,6 +121,9 @@ async function play(site: Site, collection: string, steps: readonly Step[]): Pro
       site.replicas[index] = await site.open(index);
     }
   }
+}
+
+async function checkCopies(site: Site, copies: readonly KeptCopy[]): Promise<void> {
   for (const replica of site.replicas) {
     for (const copy of copies) {
       await copy.readAll(replica, 2);
@@ -173,6 +186,74 @@ describe('changes', () => {
     expect([copy.has, copy.initial]).toEqual([copy.shouldHave(a), 1]);
   });
 
+  it('L57: send an evicted document again after a write to a hidden field', async () => {
+    await using redis = await startRedis();
+    await using a = await openOnRedis({ url: redis.url, name: 'a', path: undefined });
+    await using b = await openOnRedis({ url: redis.url, name: 'b', path: undefined });
+    const copy = new KeptCopy('cars', undefined, restricted);
+    await commit(a, 'cars', [{ kind: 'upsert', id: 'a', n: 1 }]);
+    await commit(a, 'cars', [{ kind: 'evict', id: 'a' }]);
+    await copy.readAll(a, 10);
+    await commit(a, 'cars', [{ kind: 'upsert', id: 'b', n: 1 }]);
+    await copy.readAll(a, 10);
+    expect([copy.has, copy.initial]).toEqual([{ b: '{"n":1}' }, 1]);
+    await b.replica.waitFor(a.replica.token, 5_000);
+    await commit(b, 'cars', [{ kind: 'increment', id: 'a' }]);
+    await a.replica.waitFor(b.replica.token, 5_000);
+    await copy.readAll(a, 1);
+    expect(copy.has).toEqual({ a: '{"n":1}', b: '{"n":1}' });
+  });
+
+  it('L52, L57: lead there a client that pages at random moments while its replica is cut off, and afterwards', async () => {
+    await using redis = await startRedis();
+    await using proxy = await startProxy(redis);
+    await using folder = await temporaryFolder();
+    await using a = await openOnRedis({ url: `redis://127.0.0.1:${proxy.port}`, name: 'a', path: folder.path });
+    const site = { replicas: [a], open: () => Promise.reject(new Error('no replica restarts')) };
+    const steps = fc.array(
+      step.filter(({ kind }) => kind !== 'restart'),
+      { minLength: 5, maxLength: 15 },
+    );
+    // Many histories share one cut, as a replica needs a second to notice it.
+    const histories = fc.array(fc.tuple(steps, steps, steps, steps), { minLength: 40, maxLength: 40 });
+    const property = fc.asyncProperty(histories, async (all) => {
+      const clients = all.map((parts, index) => ({ parts, name: `cars${index}`, copies: copiesOf(`cars${index}`) }));
+      for (const { parts, name, copies } of clients) await takeSteps(site, name, copies, parts[0]);
+      proxy.cut();
+      await eventually('a is cut off', () => !a.replica.status.connected);
+      for (const [index, { parts, name, copies }] of clients.entries()) {
+        await takeSteps(site, name, copies, parts[1]);
+        if (index % 2 === 0) await checkCopies(site, copies);
+        await takeSteps(site, name, copies, parts[2]);
+      }
+      proxy.heal();
+      await eventually('a has handed all on', () => a.replica.status.connected && a.replica.status.unsent === 0);
+      for (const { parts, name, copies } of clients) {
+        await checkCopies(site, copies);
+        await takeSteps(site, name, copies, parts[3]);
+        await checkCopies(site, copies);
+      }
+    });
+    await fc.assert(property, { numRuns: 1, endOnFailure: true });
+  }, 120_000);
+
+  it('L52, L57: send a journaled write that undoes another, and the removal of a journaled document', async () => {
+    await using redis = await startRedis();
+    await using proxy = await startProxy(redis);
+    await using folder = await temporaryFolder();
+    await using a = await openOnRedis({ url: `redis://127.0.0.1:${proxy.port}`, name: 'a', path: folder.path });
+    const copy = new KeptCopy('cars', undefined, restricted);
+    await commit(a, 'cars', [{ kind: 'upsert', id: 'a', n: 1 }]);
+    proxy.cut();
+    await eventually('a is cut off', () => !a.replica.status.connected);
+    for (const id of ['a', 'b']) await commit(a, 'cars', [{ kind: 'upsert', id, n: 2 }]);
+    await copy.readAll(a, 10);
+    await commit(a, 'cars', [{ kind: 'upsert', id: 'a', n: 1 }]);
+    await commit(a, 'cars', [{ kind: 'remove', id: 'b' }]);
+    await copy.readAll(a, 10);
+    expect([copy.has, copy.initial]).toEqual([{ a: '{"n":1}' }, 1]);
+  });
+
   it('L50, L51: lead there a client that switches between replicas, which restart from snapshots and disks', async () => {
     await using redis = await startRedis();
     await using folder = await temporaryFolder();
@@ -226,7 +307,7 @@ describe('changes', () => {
     await eventually('a has handed all on', () => a.replica.status.connected && a.replica.status.unsent === 0);
     await b.replica.waitFor(a.replica.token, 10_000);
     await check(b);
-    expect(copies.map(({ initial }) => initial)).toEqual([1, 1, 1, 1, 1]);
+    expect(copies.map(({ initial }) => initial)).toEqual([1, 1, 1, 2, 2]);
 
     await redis.wipe();
     const logOf = ({ replica }: OpenReplica) => replica.status.version[0]?.log;
@@ -237,6 +318,6 @@ describe('changes', () => {
     await commit(b, 'cars', [{ kind: 'remove', id: 'a' }]);
     await a.replica.waitFor(b.replica.token, 10_000);
     await check(a);
-    expect(copies.map(({ initial }) => initial)).toEqual([2, 2, 2, 2, 2]);
+    expect(copies.map(({ initial }) => initial)).toEqual([2, 2, 2, 3, 3]);
   }, 60_000);
 });
