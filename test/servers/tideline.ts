@@ -101,7 +101,13 @@ export function startServerProcess(environment: Environment, within: readonly st
   return startChild(command, rest, { cwd: root, env: { ...process.env, ...defaults, ...environment } });
 }
 
-const defaults: Environment = { PORT: '0', REPLICA_ID: 'test', LOG_LEVEL: 'silent' };
+const defaults: Environment = {
+  PORT: '0',
+  REPLICA_ID: 'test',
+  LOG_LEVEL: 'silent',
+  // Clients pay for processor time, so the usual budget would let the machine's speed decide what a test sees.
+  CLIENT_COST_PER_MINUTE: `${1e12}`,
+};
 
 function urlOf(child: Child): Promise<string> {
   let output = '';
