@@ -9,7 +9,7 @@ import type { DocumentState } from '../../replica/crdt/document-node.ts';
 import type { LiveQueryDefinition } from '../../replica/query/live/result-change.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { LiveEvent, Replica } from '../../replica/replica.ts';
-import { decodeToken } from '../../replica/token.ts';
+import { decodeToken, type Token } from '../../replica/token.ts';
 import type { View } from '../../replica/view.ts';
 import { FeedReader } from './feed-reader.ts';
 import { type EventFacts, factsOf, type Ledger } from './ledger.ts';
@@ -57,7 +57,11 @@ export class Observer {
   readonly #feeds = new Set<FeedReader>();
   #new: EventFacts[] = [];
   #changed = false;
+  /** By stamp, the number of shown events that wrote over it. */
+  readonly #superseded = new Map<string, number>();
   #position = 0;
+  /** The events of one transaction have the same token. */
+  #lastToken: { readonly text: string; readonly token: Token } | undefined;
   /** The last position shown of each log. */
   readonly #furthest = new Map<string, { readonly position: number; readonly mark: string }>();
 
@@ -196,6 +200,8 @@ export class Observer {
   #forget(id: string): void {
     const facts = this.#events.get(id);
     if (!this.#events.delete(id) || !facts) return;
+    // An event that was lost gives way to what it wrote over.
+    this.#countSuperseded(facts, -1);
     const { counter, by, serial } = facts;
     if (counter !== undefined) this.#sums.set(counter, (this.#sums.get(counter) ?? 0) - by);
     if (serial !== undefined) this.#serials.set(serial, (this.#serials.get(serial) ?? 0) - 1);
@@ -205,13 +211,19 @@ export class Observer {
     this.#parts.ledger.seen(facts.id);
     this.#events.set(facts.id, facts);
     this.#new.push(facts);
+    this.#countSuperseded(facts, 1);
     const { counter, by, serial } = facts;
     if (counter !== undefined) this.#sums.set(counter, (this.#sums.get(counter) ?? 0) + by);
     if (serial !== undefined) this.#serials.set(serial, (this.#serials.get(serial) ?? 0) + 1);
   }
 
-  #advance(token: string): void {
-    const { log, position, mark } = decodeToken(token, 'token');
+  #countSuperseded({ over }: EventFacts, change: 1 | -1): void {
+    for (const stamp of over) this.#superseded.set(stamp, (this.#superseded.get(stamp) ?? 0) + change);
+  }
+
+  #advance(text: string): void {
+    if (this.#lastToken?.text !== text) this.#lastToken = { text, token: decodeToken(text, 'token') };
+    const { log, position, mark } = this.#lastToken.token;
     const furthest = this.#furthest.get(log);
     const oracle = this.#parts.oracle();
     // After the log went back, two histories may have the same position.
@@ -239,10 +251,8 @@ export class Observer {
 
   #checkPairs(): void {
     const pairs = this.#documentsOf(pairCollection);
-    // An event that was lost gives way to what it wrote over.
-    const superseded = new Set([...this.#events.values()].flatMap(({ over }) => over));
     for (const { id, state } of pairs) {
-      const again = stampsOf(state).find((stamp) => superseded.has(stamp));
+      const again = stampsOf(state).find((stamp) => (this.#superseded.get(stamp) ?? 0) > 0);
       if (again !== undefined) this.#parts.violation(`${id} has the stamp ${again}, which a shown event wrote over`);
     }
     const stamps = new Map(pairs.map(({ id, state }) => [id, documentValue(state).stamp] as const));

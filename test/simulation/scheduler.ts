@@ -6,11 +6,24 @@
  * only for promises and events.
  */
 
-interface Event {
+class Event implements Disposable {
   readonly at: number;
   readonly sequence: number;
   call: (() => void) | undefined;
+
+  constructor(at: number, sequence: number, call: () => void) {
+    this.at = at;
+    this.sequence = sequence;
+    this.call = call;
+  }
+
+  [Symbol.dispose](): void {
+    this.call = undefined;
+  }
 }
+
+/** Immediates that wait at once. Node runs microtasks between them, too, and polls for I/O only once for all. */
+const immediates = 32;
 
 export class Scheduler {
   /** Milliseconds since the simulation began. */
@@ -27,38 +40,42 @@ export class Scheduler {
 
   /** Calls once after the given time, unless it is disposed before. */
   after(milliseconds: number, call: () => void): Disposable {
-    const event: Event = { at: this.now + Math.max(0, milliseconds), sequence: this.#made++, call };
+    const event = new Event(this.now + Math.max(0, milliseconds), this.#made++, call);
     this.#push(event);
-    return {
-      [Symbol.dispose]: () => {
-        event.call = undefined;
-      },
-    };
+    return event;
   }
 
   /** Runs events until `done` returns true, or until the given time has passed. @returns whether `done` returned true */
   run(done: () => boolean, milliseconds: number): Promise<boolean> {
     const end = this.now + milliseconds;
     return new Promise((resolve, reject) => {
+      let isOver = false;
       const step = () => {
+        if (isOver) return;
         try {
-          this.#afterEach();
-          if (done()) return resolve(true);
-          const event = this.#pop(end);
-          if (!event) {
-            this.now = end;
-            return resolve(false);
-          }
-          this.now = event.at;
-          this.events += 1;
-          event.call?.();
+          const outcome = this.#step(done, end);
+          isOver = outcome !== undefined;
+          if (outcome === undefined) setImmediate(step);
+          else resolve(outcome);
         } catch (error) {
-          return reject(error);
+          isOver = true;
+          reject(error);
         }
-        setImmediate(step);
       };
-      setImmediate(step);
+      for (let count = 0; count < immediates; count += 1) setImmediate(step);
     });
+  }
+
+  /** Runs one event. @returns the outcome of the run if it is over instead */
+  #step(done: () => boolean, end: number): boolean | undefined {
+    this.#afterEach();
+    if (done()) return true;
+    const event = this.#pop(end);
+    this.now = event?.at ?? end;
+    if (!event) return false;
+    this.events += 1;
+    event.call?.();
+    return undefined;
   }
 
   /** The next event that is not disposed. */

@@ -336,13 +336,16 @@ function contentsOf(view: View): ReadonlyMap<string, string> {
   const contents = new Map<string, string>();
   for (const collection of view.collections())
     for (const { id, state } of view.all(collection))
-      contents.set(`${collection} ${id}`, JSON.stringify(documentValue(state), spelled));
+      contents.set(`${collection} ${id}`, spelled(documentValue(state)));
   return contents;
 }
 
 /** Sorts keys: their order has no meaning, and differs after a state was loaded from a chunk. */
-function spelled(_: string, value: unknown): unknown {
+function spelled(value: unknown): string {
   if (typeof value === 'bigint') return `${value}n`;
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
-  return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)));
+  if (typeof value === 'string') return `"${value}"`;
+  if (typeof value !== 'object' || value === null) return String(value);
+  if (Array.isArray(value)) return `[${value.map(spelled).join()}]`;
+  const keys = Object.keys(value).sort();
+  return `{${keys.map((key) => `${key}:${spelled(Reflect.get(value, key))}`).join()}}`;
 }
