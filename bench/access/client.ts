@@ -20,16 +20,17 @@ const fail = (problem: string): never => {
 const refused = Buffer.from('RATE_LIMITED');
 let delays: number[] = [];
 let refusals = 0;
+let sent = 0;
 let timer: NodeJS.Timeout | undefined;
 let all: readonly HttpConnection[] = [];
 
 answerQuestions({
   send: (sending) => send(sending as Sending),
-  /** Stops. @returns the milliseconds that each answer took, and how many of them were refusals */
+  /** Stops. @returns the milliseconds that each answer took, and the numbers of refusals and of requests */
   stop: () => {
     clearInterval(timer);
     for (const connection of all) connection.close();
-    const counted = { delays, refusals };
+    const counted = { delays, refusals, sent };
     delays = [];
     refusals = 0;
     return counted;
@@ -42,11 +43,11 @@ function send({ port, tokens, query, variables, perSecond, connections }: Sendin
   all = Array.from({ length: connections }, () => new HttpConnection(port, fail, true));
   const free = [...all];
   const begun = performance.now();
-  let due = 0;
+  sent = 0;
   timer = setInterval(() => {
-    for (const until = ((performance.now() - begun) / 1_000) * perSecond; due < until; due++) {
+    for (const until = ((performance.now() - begun) / 1_000) * perSecond; sent < until; sent++) {
       const connection = free.shift();
-      const request = requests[due % requests.length];
+      const request = requests[sent % requests.length];
       if (connection === undefined || request === undefined) return;
       const sentAt = performance.now();
       connection.send(request, (body) => {

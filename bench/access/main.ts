@@ -69,7 +69,7 @@ if (isAsked('rules')) {
 }
 
 if (isAsked('neighbours')) {
-  const { alone, beside, ratios, refused } = await measureNeighbours(compiled, definitions, seconds);
+  const { alone, beside, ratios, refused, asked } = await measureNeighbours(compiled, definitions, seconds);
   const work = 'p95 of a page of 20 documents';
   const change = 100 * (median(ratios) - 1);
   report(work, 'milliseconds', { alone: alone.p95, 'beside a busy client': beside.p95 });
@@ -86,7 +86,7 @@ if (isAsked('neighbours')) {
       ['processor time of the server (%)', ...[alone, beside].map(({ processor }) => formatNumber(100 * processor))],
     ]),
     `The p95 changes by ${change.toFixed(0)} %. The ratios of the rounds were ${ratios.map((ratio) => ratio.toFixed(2)).join(', ')}.`,
-    `The server refused ${(100 * refused).toFixed(1)} % of the other client's requests.`,
+    `The other client asked for ${asked.toFixed(0)} times its budget, and the server refused ${(100 * refused).toFixed(1)} % of its requests.`,
     '',
   );
 }
@@ -100,7 +100,8 @@ const page = [
   `The two servers of a comparison take turns in ${rounds} rounds, and ${pairsOfServers} pairs of servers follow each other; with subscribers, one pair does.`,
   'Times and ratios are medians; a ratio is of two times of one round. Each subscriber has a socket and a `sub` of its own.',
   `In each of ${neighbourRounds} rounds, clients are measured for ${seconds} seconds alone, and for as long beside the busy one.`,
-  'The server has one processor, and has answered both kinds of requests before; all clients share another processor.',
+  'The server has one processor, and has answered both kinds of requests before; all clients share another processor,',
+  'on which the busy client has the lowest priority.',
   '',
   `The load average was ${formatNumber(loadBefore)} before the start, on ${cpus().length} processors. If it is well above 0, other programs were`,
   'running: compare only numbers within one table.',

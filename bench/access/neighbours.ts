@@ -1,11 +1,12 @@
 /** What clients notice while another one asks for a hundred times what it may. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { z } from 'zod';
 import { limits } from '../../limits.ts';
 import type { Compiled } from '../children.ts';
 import { startFlags } from '../children.ts';
 import { median } from '../results.ts';
 import { Child } from '../site/child.ts';
-import { runOn } from '../site/processors.ts';
+import { runOn, runWhenIdle } from '../site/processors.ts';
 import type { Sending } from './client.ts';
 
 export interface Felt {
@@ -22,6 +23,8 @@ export interface Neighbours {
   readonly ratios: readonly number[];
   /** The part of the busy client's requests that the server refused. */
   readonly refused: number;
+  /** What the busy client asked for, as a multiple of its budget. */
+  readonly asked: number;
 }
 
 /** They keep the server as busy as it is in use: an idle process answers more slowly. */
@@ -48,6 +51,8 @@ export async function measureNeighbours(compiled: Compiled, definitions: string,
   const port = await server.askNumber('port');
   runOn(0, server.processId);
   for (const { processId } of [quiet, busy]) runOn(1, processId);
+  // The busy client must delay the others through the server alone, as it would from another machine.
+  runWhenIdle(busy.processId);
   const tokenOf = async (subject: string) => String(await server.ask('token', subject));
   await write(port, await tokenOf('writer'));
 
@@ -77,10 +82,11 @@ export async function measureNeighbours(compiled: Compiled, definitions: string,
   const measureBeside = async (duration: number) => {
     await busy.ask('send', ofBusy satisfies Sending);
     const felt = await measure(duration);
-    const { delays, refusals } = await stop(busy);
+    const { delays, refusals, sent } = await stop(busy);
     // The requests that the server has slowed down must not count for the next turn.
     await sleep(limits.longestSlowdownMilliseconds);
-    return { ...felt, refused: refusals / delays.length };
+    const asked = (sent * cost) / ((limits.clientCostPerMinute * duration) / 60);
+    return { ...felt, refused: refusals / delays.length, asked };
   };
   // V8 compiles what is hot first, and once more when it meets large pages.
   await measureBeside(warmUpSeconds);
@@ -92,6 +98,7 @@ export async function measureNeighbours(compiled: Compiled, definitions: string,
     beside: medianOf(all.map(({ beside }) => beside)),
     ratios: all.map(({ alone, beside }) => beside.p95 / alone.p95),
     refused: median(all.map(({ beside }) => beside.refused)),
+    asked: Math.min(...all.map(({ beside }) => beside.asked)),
   };
 }
 
@@ -116,15 +123,9 @@ async function write(port: number, token: string): Promise<void> {
   if (text.includes('"errors"')) throw new Error(text);
 }
 
-async function stop(client: Child): Promise<{ readonly delays: readonly number[]; readonly refusals: number }> {
-  const counted = await client.ask('stop');
-  if (typeof counted !== 'object' || counted === null || !('delays' in counted) || !('refusals' in counted))
-    throw new Error('a client reported nothing');
-  return {
-    delays: Array.isArray(counted.delays) ? counted.delays.map(Number) : [],
-    refusals: Number(counted.refusals),
-  };
-}
+const counted = z.object({ delays: z.array(z.number()), refusals: z.number(), sent: z.number() });
+
+const stop = async (client: Child) => counted.parse(await client.ask('stop'));
 
 function percentile95(delays: readonly number[]): number {
   const sorted = [...delays].sort((one, other) => one - other);

@@ -1,36 +1,21 @@
 /** One embedded replica. It is closed, with the default limits, unless the environment in JSON says otherwise. */
-import { mkdtempSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { readConfiguration } from '../../server/configuration.ts';
 import { openIdentity } from '../../server/identity/identity.ts';
 import { signToken } from '../../server/identity/sign-token.ts';
-import { serve } from '../../server/server.ts';
-import { openSystem } from '../../server/system.ts';
+import { openServer } from '../open-server.ts';
 import { answerQuestions, cpuMicroseconds } from '../site/child.ts';
 
 const [definitions = '', environment = '{}'] = process.argv.slice(2);
 const secret = 'only for measurements, 32 characters';
-const configuration = readConfiguration(
-  {
-    PORT: '0',
-    DATA_DIR: mkdtempSync(join(tmpdir(), 'tideline-bench-')),
-    COLLECTIONS: definitions,
-    JWT_SECRET: secret,
-    // As in production: a server for its developer alone looks for names that do not exist.
-    PUBLIC_URL: 'https://api.example.org',
-    LOG_LEVEL: 'warn',
-    ...JSON.parse(environment),
-  },
-  'bench',
-  process.cwd(),
-);
-const system = openSystem(configuration.logLevel);
-const tideline = await serve(configuration, system);
-await tideline.ready;
+const { configuration, system, port } = await openServer({
+  COLLECTIONS: definitions,
+  JWT_SECRET: secret,
+  // As in production: a server for its developer alone looks for names that do not exist.
+  PUBLIC_URL: 'https://api.example.org',
+  ...JSON.parse(environment),
+});
 
 answerQuestions({
-  port: () => Number(new URL(tideline.url).port),
+  port: () => port,
   cpu: cpuMicroseconds,
   /** A token for a subject, who has the role of the same name. */
   token: (subject) => signToken({ subject: String(subject), roles: [String(subject)], secret }, configuration.identity),

@@ -9,3 +9,8 @@ export function runOn(processor: number, processId: number): boolean {
   const { status } = spawnSync('taskset', ['--all-tasks', '--cpu-list', '--pid', `${processor}`, `${processId}`]);
   return status === 0;
 }
+
+/** Lets a process run only while no other wants its processor. It does nothing if the system lacks Linux' chrt. */
+export function runWhenIdle(processId: number): void {
+  spawnSync('chrt', ['--all-tasks', '--idle', '--pid', '0', `${processId}`]);
+}
