@@ -1,14 +1,24 @@
 /**
  * Slows down clients that go on although they were refused. A refusal takes the server as long as a small query, so a client
  * that sends hundreds a second would slow down the others. Each request waits behind the others of its client, but for
- * limits.longestSlowdownMilliseconds at most.
+ * limits.longestSlowdownMilliseconds at most. Requests go on in batches: a refusal that follows another takes a fraction of
+ * the time of one for which the process wakes up.
  */
 import { limits } from '../../limits.ts';
 import type { ClientBudget } from './client-budget.ts';
 
+interface WaitingRequest {
+  readonly client: string;
+  readonly proceed: () => void;
+}
+
+const mostBatches = limits.longestSlowdownMilliseconds / limits.slowdownMilliseconds;
+
 export class Slowdown {
   readonly #budget: Pick<ClientBudget, 'secondsSinceRefusal'>;
   readonly #waitingByClient = new Map<string, number>();
+  /** The first goes on at the next tick. */
+  readonly #batches: WaitingRequest[][] = [];
   #waiting = 0;
 
   constructor(budget: Pick<ClientBudget, 'secondsSinceRefusal'>) {
@@ -20,14 +30,20 @@ export class Slowdown {
     if (client === undefined || this.#budget.secondsSinceRefusal(client) >= 1) return undefined;
     // One connection can send many requests at once. Beyond this number, refusing them costs less memory.
     if (this.#waiting >= limits.slowedRequests) return undefined;
-    const waiting = this.#count(client, 1);
-    const milliseconds = Math.min(waiting * limits.slowdownMilliseconds, limits.longestSlowdownMilliseconds);
-    return new Promise((resolve) => {
-      setTimeout(() => {
+    if (this.#batches.length === 0) this.#scheduleTick();
+    const ticks = Math.min(this.#count(client, 1), mostBatches);
+    while (this.#batches.length < ticks) this.#batches.push([]);
+    return new Promise((proceed) => this.#batches[ticks - 1]?.push({ client, proceed }));
+  }
+
+  #scheduleTick(): void {
+    setTimeout(() => {
+      for (const { client, proceed } of this.#batches.shift() ?? []) {
         this.#count(client, -1);
-        resolve();
-      }, milliseconds);
-    });
+        proceed();
+      }
+      if (this.#batches.length > 0) this.#scheduleTick();
+    }, limits.slowdownMilliseconds);
   }
 
   /** @returns how many requests of the client wait now */

@@ -37,6 +37,15 @@ it('lets the requests of a client go on one after the other, and all of them in 
   expect(passed).toHaveLength(102);
 });
 
+it('lets requests go on together that came at different times', async () => {
+  const slowdown = openSlowdown();
+  const first = slowdown.before('ada')?.then(Date.now);
+  await vi.advanceTimersByTimeAsync(limits.slowdownMilliseconds / 2);
+  const second = slowdown.before('adam')?.then(Date.now);
+  await vi.runAllTimersAsync();
+  expect([await first, await second]).toEqual([Date.now(), Date.now()]);
+});
+
 it('keeps a limited number of requests waiting', async () => {
   const slowdown = openSlowdown();
   for (let request = 0; request < limits.slowedRequests; request += 1) expect(slowdown.before('ada')).toBeDefined();
