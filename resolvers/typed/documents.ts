@@ -65,7 +65,8 @@ export function typedReads(definition: CollectionDefinition) {
       context: Context,
       info: GraphQLResolveInfo,
     ): MaybePromise<Connection> {
-      return connection(context, { ...query(args, context), ...checkPage(args) }, info);
+      const { filter, order } = query(args, context);
+      return connection(context, { collection, filter, order, ...checkPage(args) }, info);
     },
 
     /** The documents that refer to one by the keypath. */
@@ -76,10 +77,10 @@ export function typedReads(definition: CollectionDefinition) {
       context: Context,
       info: GraphQLResolveInfo,
     ): MaybePromise<Connection> {
-      const { filter, ...rest } = query(args, context);
+      const { filter, order } = query(args, context);
       const refers: Filter = { kind: 'eq', path, value: id };
       const both = filter === undefined ? refers : { kind: 'and' as const, filters: [refers, filter] };
-      return connection(context, { ...rest, filter: both, ...checkPage(args) }, info);
+      return connection(context, { collection, filter: both, order, ...checkPage(args) }, info);
     },
 
     live(
