@@ -7,6 +7,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createYoga, type GraphQLParams, type Plugin } from 'graphql-yoga';
 import type { Principal } from '../../access/principal.ts';
 import { BadUserInputError } from '../../errors.ts';
+import { limits } from '../../limits.ts';
 import type { Logger } from '../../replica/environment/logger.ts';
 import { checkIntegers, jsonProblem } from '../../replica/values/json-text.ts';
 import { type HasRoom, isForm } from '../../uploads/form.ts';
@@ -21,7 +22,7 @@ import type { Result } from '../operation/result.ts';
 import type { ByteBudget, Claim } from '../traffic/byte-budget.ts';
 import type { ClientBudget } from '../traffic/client-budget.ts';
 import type { Sender } from '../traffic/clients.ts';
-import { roughBytes } from '../traffic/json-pieces.ts';
+import { roughBytesInTurns } from '../traffic/json-pieces.ts';
 import type { SocketBuffers } from '../traffic/socket-buffers.ts';
 import { withoutQualities } from './accept.ts';
 import { type HeaderList, setHeaders } from './access.ts';
@@ -277,7 +278,7 @@ function operations(options: GraphQLHandlerOptions, streams: Set<ServerResponse>
             return {};
           }
           if (!answer.hasWritten) return { errors: [withStatus(requestError(notStreamed, 'NOT_ACCEPTABLE'))] };
-          budget.claim(res).mustHold(roughBytes(result));
+          budget.claim(res).mustHold(await roughBytesInTurns(result, limits.largeAnswerBytes));
         }
         if (token !== undefined) res.setHeader('Causality-Token', token);
         return yogaResult(result);

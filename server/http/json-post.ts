@@ -11,7 +11,7 @@ import { clientError } from '../operation/graphql-errors.ts';
 import { type OperationRequest, Prepared } from '../operation/request.ts';
 import type { Answer, Result } from '../operation/result.ts';
 import type { ByteBudget } from '../traffic/byte-budget.ts';
-import { jsonPieces, roughBytes } from '../traffic/json-pieces.ts';
+import { jsonPieces, roughBytes, roughBytesInTurns } from '../traffic/json-pieces.ts';
 import type { HeaderList } from './access.ts';
 import { headersOf, statusOf } from './graphql-status.ts';
 
@@ -131,24 +131,11 @@ export function send(
   sent: Sent,
   budget: ByteBudget,
 ): Promise<void> | undefined {
-  const { mediaType, status, json: value, errors, token, hasWritten = false } = sent;
-  const responseHeaders = [...headers, 'Cache-Control', 'no-store', 'Content-Type', contentTypes[mediaType]];
-  if (isLarge(value)) {
-    const claim = budget.claim(response);
-    // The result is in memory already, so one that is larger than the budget may pass if nothing else is in flight.
-    const bytes = Math.min(roughBytes(value), budget.maximumBytes);
-    if (hasWritten) claim.mustHold(bytes);
-    else if (!claim.holds(bytes)) {
-      const refused = [publicServerBusy()];
-      return send(response, headers, { ...sent, status: 503, json: { errors: refused }, errors: refused }, budget);
-    }
-    if (token !== undefined) responseHeaders.push('Causality-Token', token);
-    response.writeHead(status, responseHeaders);
-    return writePieces(response, jsonPieces(value, limits.answerPieceCharacters));
-  }
+  const { status, json: value, errors } = sent;
+  if (isLarge(value)) return sendLarge(response, headers, sent, budget);
   const body = JSON.stringify(value);
+  const responseHeaders = headersFor(sent, headers);
   responseHeaders.push('Content-Length', String(Buffer.byteLength(body)));
-  if (token !== undefined) responseHeaders.push('Causality-Token', token);
   if (status !== 200)
     for (const error of errors ?? []) responseHeaders.push(...Object.entries(headersOf(error) ?? {}).flat());
   // All headers in one call, as setHeader is slower. The body is text, so Node sends it together with the head.
@@ -158,6 +145,25 @@ export function send(
   response.socket?.uncork();
   response.end();
   return undefined;
+}
+
+async function sendLarge(response: ServerResponse, headers: HeaderList, sent: Sent, budget: ByteBudget): Promise<void> {
+  // The result is in memory already, so one that is larger than the budget may pass if nothing else is in flight.
+  const bytes = Math.min(await roughBytesInTurns(sent.json, limits.largeAnswerBytes), budget.maximumBytes);
+  const claim = budget.claim(response);
+  if (sent.hasWritten) claim.mustHold(bytes);
+  else if (!claim.holds(bytes)) {
+    const errors = [publicServerBusy()];
+    return await send(response, headers, { ...sent, status: 503, json: { errors }, errors }, budget);
+  }
+  response.writeHead(sent.status, headersFor(sent, headers));
+  await writePieces(response, jsonPieces(sent.json, limits.answerPieceCharacters));
+}
+
+function headersFor({ mediaType, token }: Sent, headers: HeaderList): string[] {
+  const all = [...headers, 'Cache-Control', 'no-store', 'Content-Type', contentTypes[mediaType]];
+  if (token !== undefined) all.push('Causality-Token', token);
+  return all;
 }
 
 const publicServerBusy = () => {

@@ -6,21 +6,37 @@ import type { Steps } from '../../replica/environment/turns.ts';
 const valueBytes = 16;
 
 /** The approximate size of a value in memory and as JSON. @param enough stops counting above this */
-export function roughBytes(value: unknown, enough = Number.POSITIVE_INFINITY): number {
+export function roughBytes(value: unknown, enough: number): number {
   let bytes = 0;
   const unseen: unknown[] = [value];
   while (unseen.length > 0 && bytes <= enough) {
     const next = unseen.pop();
-    bytes += valueBytes;
-    if (typeof next === 'string') bytes += next.length;
-    else if (Array.isArray(next)) {
-      if (bytes + next.length * valueBytes > enough) return bytes + next.length * valueBytes;
-      for (const element of next) unseen.push(element);
-    } else if (typeof next === 'object' && next !== null) {
-      for (const key in next) {
-        bytes += key.length;
-        unseen.push(Reflect.get(next, key));
-      }
+    if (Array.isArray(next) && bytes + next.length * valueBytes > enough) return bytes + next.length * valueBytes;
+    bytes += ownBytes(next, unseen);
+  }
+  return bytes;
+}
+
+/** Like `roughBytes`, for a value of any size. @param turnBytes about how much is counted in one turn */
+export async function roughBytesInTurns(value: unknown, turnBytes: number): Promise<number> {
+  let bytes = 0;
+  const unseen: unknown[] = [value];
+  while (unseen.length > 0) {
+    await new Promise(setImmediate);
+    for (const end = bytes + turnBytes; unseen.length > 0 && bytes < end; ) bytes += ownBytes(unseen.pop(), unseen);
+  }
+  return bytes;
+}
+
+/** The size of a value without its members. @param unseen takes the members */
+function ownBytes(value: unknown, unseen: unknown[]): number {
+  let bytes = valueBytes;
+  if (typeof value === 'string') bytes += value.length;
+  else if (Array.isArray(value)) for (const element of value) unseen.push(element);
+  else if (typeof value === 'object' && value !== null) {
+    for (const key in value) {
+      bytes += key.length;
+      unseen.push(Reflect.get(value, key));
     }
   }
   return bytes;

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { jsonPieces, roughBytes } from '../../../server/traffic/json-pieces.ts';
+import { jsonPieces, roughBytes, roughBytesInTurns } from '../../../server/traffic/json-pieces.ts';
 
 const values = fc.anything({
   key: fc.string({ unit: 'binary' }),
@@ -36,8 +36,21 @@ describe('JSON that is written in pieces', () => {
 });
 
 describe('the estimated size of a value', () => {
+  it('is computed in several turns if it is large', async () => {
+    let seen = 0;
+    const rows = Array.from({ length: 1_000 }, () => ({
+      get number() {
+        return ++seen;
+      },
+    }));
+    const bytes = roughBytesInTurns(rows, 1_000);
+    await new Promise(setImmediate);
+    expect(seen).toBeLessThan(100);
+    expect(await bytes).toBe(16 + 1_000 * (2 * 16 + 'number'.length));
+  });
+
   it('is computed only as far as it matters', () => {
-    expect(roughBytes(['x'.repeat(100), 1])).toBe(100 + 3 * 16);
+    expect(roughBytes(['x'.repeat(100), 1], 1_000)).toBe(100 + 3 * 16);
     const untouched = Array.from({ length: 1_000 }, () => ({
       get seen(): never {
         throw new Error('it was looked at');
