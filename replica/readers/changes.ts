@@ -83,6 +83,7 @@ export class Changes {
     invariant(changes !== undefined, 'recent history knows what changed since now');
     const page = new PageOfChanges(changes);
     const more = yield* this.#fill(page, from, collection, first);
+    // A write between two steps may have ended an eviction.
     if (resumed && token && !this.#knowsCopy(request, token)) return yield* this.read({ ...request, after: undefined });
     const journaled = resumed && token && isRestricted(request) ? token.journaled : noNumbers;
     if (more === undefined) this.#addUnlogged(page, collection, from.evictions, journaled);
