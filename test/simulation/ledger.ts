@@ -201,14 +201,14 @@ export class Ledger {
 
   /**
    * Whether a replica can still reach a token: no journaled transaction that the token names was lost with a disk, or with a
-   * log while another attempt of its write counts.
+   * log.
    */
   isReachable({ token, events }: GivenToken): boolean {
     const { journaled } = decodeToken(token, 'token');
     if (journaled.size > 0 && events.some((event) => this.#lostEvents.has(event))) return false;
     return [...journaled].every(
       ([origin, number]) =>
-        this.#numberOf(origin) >= number || !(this.#lostUpTo(origin, number) || this.#countsElsewhere(origin, number)),
+        this.#numberOf(origin) >= number || !(this.#lostUpTo(origin, number) || this.#lostWithLog(origin, number)),
     );
   }
 
@@ -225,10 +225,10 @@ export class Ledger {
     return Math.max(0, ...this.#oracles().map((oracle) => oracle.numberOf(origin)));
   }
 
-  /** @param number above those of the origin in the log */
-  #countsElsewhere(origin: Origin, number: number): boolean {
+  /** Its event is lost as well, unless another attempt of the write counts. @param number above those of the origin in the log */
+  #lostWithLog(origin: Origin, number: number): boolean {
     const event = this.#byName.get(origin)?.get(number);
-    return event !== undefined && this.isLogged(event);
+    return event !== undefined && (this.isLost(event) || this.isLogged(event));
   }
 
   #lostUpTo(origin: Origin, number: number): boolean {

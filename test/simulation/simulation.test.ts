@@ -172,6 +172,10 @@ describe('random schedules', () => {
     },
   );
 
+  it('P50: do not wait for the token of a repeated write, if it names other writes that were lost with a master', async () => {
+    expect((await runSchedule(62_758, false)).problem).toBeUndefined();
+  });
+
   it('of every kind are the same each time', async () => {
     const seen = new Set<string>();
     for (let seed = 1; seed <= 2 * kinds.length; seed += 1) {
