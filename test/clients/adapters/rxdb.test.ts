@@ -48,10 +48,10 @@ describe('a copy in RxDB', () => {
     await shows(browser, ['a', 'b']);
     const remove = async () => (await browser.notes.findOne('a').exec())?.incrementalRemove();
     browser.network = 'offline';
-    // What comes after this edit is not sent before there is an answer to it.
+    // Nothing more is sent while a request has no answer: the push of this edit, or a pull that began before it.
     const sent = vi.spyOn(browser, 'send');
     await (await browser.notes.findOne('b').exec())?.incrementalPatch({ text: 'edited' });
-    await eventually('the edit is on its way', () => sent.mock.calls.some(([path]) => path.endsWith('push')));
+    await eventually('a request is on its way', () => sent.mock.calls.length > 0);
     await remove();
     await browser.notes.insert({ _id: 'a', text: 'again' });
     await remove();
