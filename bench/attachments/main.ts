@@ -122,7 +122,7 @@ const page = [
   `Each file has ${formatNumber(bytes / 1e6)} MB. The other servers do less: \`nginx\` sends the same file, with the settings that Debian gives it. \`multer\` is`,
   'its own disk storage, which hashes the file besides. `@tus/server` has its own store for files, and does not hash them. The Redis stream',
   'has chunks as large as those between replicas, which nobody reads from a disk, verifies or stores. Only Tideline flushes files to the disk.',
-  'The bucket is that of s3rver, on the same machine.',
+  'The bucket is that of SeaweedFS, on the same machine.',
   '',
   ...text,
   barsOf(rows),

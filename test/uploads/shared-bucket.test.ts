@@ -84,6 +84,14 @@ describe('a server with BLOB_REDIRECT', () => {
     expect(response.headers.get('content-disposition')).toMatch(/^attachment; filename="?page.html/);
   });
 
+  it('attack: gives a URL that the bucket refuses once it is altered', async () => {
+    const signed = (await fetch(url, { redirect: 'manual', headers: admin })).headers.get('location') ?? '';
+    const statusOf = async (address: string) => (await fetch(address)).status;
+    expect(await statusOf(signed)).toBe(200);
+    expect(await statusOf(signed.replace('disposition=attachment', 'disposition=inline'))).toBe(403);
+    expect(await statusOf(signed.replace(/\?.*/, ''))).toBe(403);
+  });
+
   it('gives no URL to somebody who may not read the file, and lets no cache keep one', async () => {
     const refused = await fetch(url, { redirect: 'manual' });
     expect([refused.status, refused.headers.get('location')]).toEqual([404, null]);
