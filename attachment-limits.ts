@@ -30,6 +30,8 @@ export const attachmentLimits = {
   /** What downloads share when there are many, and what each of them has at least. */
   downloadMemoryBytes: 32 * mebibyte,
   smallestDownloadPieceBytes: 128 * kibibyte,
+  /** The most that one call of sendfile sends: it occupies one of Node's four threads for files meanwhile. */
+  sendfileBytes: 16 * mebibyte,
   /** Ranges in one request for an attachment; more are answered with the whole. Programs for PDF ask for a few at once. */
   ranges: 32,
   /** The longest side of a resized image in pixels: that of the largest screens. */
@@ -89,6 +91,8 @@ export const attachmentLimits = {
   /** Connections to a bucket: each download holds one, as long as its client reads. */
   bucketSockets: 2_000,
   bucketConnectMilliseconds: 5_000,
+  /** A request to a bucket fails after this time without a byte. A client that reads a download too slowly is cut off sooner. */
+  bucketSilenceMilliseconds: 40_000,
   /** The age at which a blob is sent to a bucket again if its content is uploaded again. It is part of a grace of weeks. */
   bucketRenewMilliseconds: 24 * 60 * 60 * 1_000,
   /** The interval at which a replica looks for unused attachments, and the delay of the first time after its start. */

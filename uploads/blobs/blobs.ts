@@ -92,6 +92,9 @@ export interface BlobStore {
   delete(sha256: Sha256, keptBefore?: number): Promise<boolean>;
   /** All blobs, in arbitrary order. Blobs that are kept or deleted meanwhile may be missing. */
   list(): AsyncIterable<StoredBlob>;
-  /** Deletes the partials of a name that nobody continued for limits.partialKeepMilliseconds. @param now milliseconds since 1970 */
+  /**
+   * Deletes what nobody continued for limits.partialKeepMilliseconds: partials of a name, and the rest of an interrupted `keep`.
+   * @param now milliseconds since 1970
+   */
   prune(now: number): Promise<void>;
 }

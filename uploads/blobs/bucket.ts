@@ -29,12 +29,14 @@ import {
 } from './blobs.ts';
 import type { BucketAddress } from './bucket-address.ts';
 import { Partials } from './partials.ts';
-import { type ObjectName, sendToBucket } from './send-parts.ts';
+import { abortAbandoned, type ObjectName, sendToBucket } from './send-parts.ts';
 
 export interface BucketBlobsOptions {
   readonly address: BucketAddress;
   /** Whether clients download from the bucket itself. */
   readonly redirects?: boolean;
+  /** How long the bucket may leave a request without any byte; limits.bucketSilenceMilliseconds by default. */
+  readonly silenceMilliseconds?: number;
   /** A folder for partials. */
   readonly partialFolder: string;
   /** Wall-clock time, to judge the age of partials. */
@@ -57,7 +59,7 @@ class BucketBlobs implements BlobStore, Disposable {
   readonly #partials: Partials;
   readonly #logger: Logger;
 
-  constructor({ address, redirects = false, partialFolder, logger }: BucketBlobsOptions) {
+  constructor({ address, redirects = false, silenceMilliseconds, partialFolder, logger }: BucketBlobsOptions) {
     this.#address = address;
     this.#redirects = redirects;
     this.#logger = logger;
@@ -68,6 +70,7 @@ class BucketBlobs implements BlobStore, Disposable {
       ...(endpoint === undefined ? {} : { endpoint, forcePathStyle: true }),
       requestHandler: {
         connectionTimeout: limits.bucketConnectMilliseconds,
+        socketTimeout: silenceMilliseconds ?? limits.bucketSilenceMilliseconds,
         httpAgent: { maxSockets: limits.bucketSockets },
         httpsAgent: { maxSockets: limits.bucketSockets },
       },
@@ -148,16 +151,22 @@ class BucketBlobs implements BlobStore, Disposable {
       const page = new ListObjectsV2Command({ Bucket, Prefix, ...(ContinuationToken && { ContinuationToken }) });
       const found = await whereThere(() => this.#client.send(page));
       for (const { Key = '', Size: size = 0, LastModified } of found?.Contents ?? []) {
-        const sha256 = Key.slice(Key.lastIndexOf('/') + 1);
-        const isBlob = isSha256(sha256) && Key === this.#object(sha256).Key;
-        if (isBlob && LastModified) yield { sha256, size, keptAt: LastModified.getTime() };
+        const sha256 = this.#contentAt(Key);
+        if (sha256 && LastModified) yield { sha256, size, keptAt: LastModified.getTime() };
       }
       ContinuationToken = found?.NextContinuationToken;
     } while (ContinuationToken !== undefined);
   }
 
-  prune(now: number): Promise<void> {
-    return this.#partials.prune(now);
+  async prune(now: number): Promise<void> {
+    await this.#partials.prune(now);
+    const isBlob = (key: string) => this.#contentAt(key) !== undefined;
+    try {
+      await abortAbandoned(this.#client, this.#address, isBlob, now - limits.partialKeepMilliseconds);
+    } catch (err) {
+      // This takes permissions that nothing else needs, so the collector goes on without it.
+      this.#logger.warn({ err }, 'the parts of interrupted uploads could not be deleted from the bucket');
+    }
   }
 
   [Symbol.dispose](): void {
@@ -179,6 +188,12 @@ class BucketBlobs implements BlobStore, Disposable {
     const object = this.#object(sha256);
     const found = await whereThere(() => this.#client.send(new HeadObjectCommand(object)));
     return found && { sha256, size: found.ContentLength ?? 0, keptAt: found.LastModified?.getTime() ?? 0 };
+  }
+
+  /** Undefined for the keys of other programs. */
+  #contentAt(key: string): Sha256 | undefined {
+    const sha256 = key.slice(key.lastIndexOf('/') + 1);
+    return isSha256(sha256) && key === this.#object(sha256).Key ? sha256 : undefined;
   }
 
   #object(sha256: Sha256): ObjectName {

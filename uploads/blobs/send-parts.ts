@@ -8,11 +8,14 @@ import {
   type CompletedPart,
   CompleteMultipartUploadCommand,
   CreateMultipartUploadCommand,
+  ListMultipartUploadsCommand,
+  ListPartsCommand,
   PutObjectCommand,
   type S3Client,
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
 import { limits } from '../../limits.ts';
+import type { BucketAddress } from './bucket-address.ts';
 import { fill } from './fill.ts';
 
 export interface ObjectName {
@@ -64,6 +67,31 @@ async function sendParts(
     next = Number.POSITIVE_INFINITY;
     await client.send(new AbortMultipartUploadCommand({ ...object, UploadId })).catch(() => {});
     throw error;
+  }
+}
+
+/**
+ * U5. Deletes the parts that stay in a bucket if a process is killed while it sends them.
+ * @param isOwn whether Tideline writes this key
+ * @param begunBefore milliseconds since 1970: spares the uploads that began at this time or later
+ */
+export async function abortAbandoned(
+  client: S3Client,
+  { name: Bucket, prefix: Prefix }: BucketAddress,
+  isOwn: (key: string) => boolean,
+  begunBefore: number,
+): Promise<void> {
+  for (let list = new ListMultipartUploadsCommand({ Bucket, Prefix }); ; ) {
+    const { Uploads = [], IsTruncated, NextKeyMarker: KeyMarker, NextUploadIdMarker } = await client.send(list);
+    for (const { Key = '', UploadId, Initiated } of Uploads) {
+      if (!isOwn(Key)) continue;
+      const upload = { Bucket, Key, UploadId };
+      // SeaweedFS does not say when an upload began.
+      const begun = Initiated ?? (await client.send(new ListPartsCommand(upload))).Parts?.[0]?.LastModified;
+      if (begun && begun.getTime() < begunBefore) await client.send(new AbortMultipartUploadCommand(upload));
+    }
+    if (!IsTruncated || !KeyMarker) return;
+    list = new ListMultipartUploadsCommand({ Bucket, Prefix, KeyMarker, UploadIdMarker: NextUploadIdMarker });
   }
 }
 

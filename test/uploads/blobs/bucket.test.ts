@@ -2,9 +2,10 @@ import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
+import { CreateMultipartUploadCommand, UploadPartCommand } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { limits } from '../../../limits.ts';
-import { openBucketBlobs } from '../../../uploads/blobs/bucket.ts';
+import { type BucketBlobsOptions, openBucketBlobs } from '../../../uploads/blobs/bucket.ts';
 import { parseBucketAddress } from '../../../uploads/blobs/bucket-address.ts';
 import { type BucketServer, startBucket } from '../../servers/bucket.ts';
 import { silentLogger } from '../../servers/silent-logger.ts';
@@ -25,12 +26,13 @@ afterAll(async () => {
 let opened = 0;
 
 /** Opens a store with a prefix of its own. */
-async function open() {
+async function open(options: Partial<BucketBlobsOptions> = {}) {
   opened += 1;
   const prefix = `site${opened}/`;
   const address = { ...parseBucketAddress(server.environment.BLOB_STORE, server.environment), prefix };
   const partialFolder = await mkdtemp(join(tmpdir(), 'tideline-partials-'));
-  const reopen = () => openBucketBlobs({ address, partialFolder, nowMilliseconds: Date.now(), logger: silentLogger });
+  const reopen = () =>
+    openBucketBlobs({ address, partialFolder, nowMilliseconds: Date.now(), logger: silentLogger, ...options });
   return {
     blobs: await reopen(),
     reopen,
@@ -66,6 +68,42 @@ it('says that it is unavailable while the server of the bucket is away', async (
   await server.restart();
 
   expect(await store.blobs.size(hash)).toBe(10);
+});
+
+it('says that it is unavailable while the server of the bucket answers nothing', async () => {
+  await using store = await open({ silenceMilliseconds: 2_000 });
+  const hash = sha256(patterned(10));
+  using _paused = server.pause();
+
+  await expect(store.blobs.size(hash)).rejects.toMatchObject({ code: 'STORE_UNAVAILABLE' });
+});
+
+it('U5: deletes the parts that a crash left in the bucket after a week, and none of other programs', async () => {
+  await using store = await open();
+  const hash = sha256(patterned(10));
+  const own = `${store.prefix}${hash.slice(0, 2)}/${hash}`;
+  const foreign = `${store.prefix}film.mp4`;
+  for (const Key of [own, foreign]) {
+    const object = { Bucket: server.name, Key };
+    const { UploadId } = await server.client.send(new CreateMultipartUploadCommand(object));
+    await server.client.send(new UploadPartCommand({ ...object, UploadId, PartNumber: 1, Body: patterned(10) }));
+  }
+
+  await store.blobs.prune(Date.now() + limits.partialKeepMilliseconds - 600_000);
+  expect(new Set(await server.unfinishedKeys())).toEqual(new Set([own, foreign]));
+
+  await store.blobs.prune(Date.now() + limits.partialKeepMilliseconds + 600_000);
+  expect(await server.unfinishedKeys()).toEqual([foreign]);
+});
+
+it('U5: prunes its folder while the bucket does not list its parts', async () => {
+  const address = parseBucketAddress('s3://no-such-bucket', server.environment);
+  await using store = await open({ address });
+  await (await store.blobs.openPartial(sha256(patterned(10))))[Symbol.asyncDispose]();
+
+  await store.blobs.prune(Date.now() + limits.partialKeepMilliseconds + 600_000);
+
+  expect(await readdir(store.partialFolder)).toEqual([]);
 });
 
 it('takes the address of a bucket with the server and region that all AWS tools use', () => {
