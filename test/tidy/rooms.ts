@@ -106,6 +106,7 @@ export const keptTo: Readonly<Record<string, readonly string[]>> = {
   lmdb: ['replica/lmdb/'],
   jose: ['server/identity/'],
   multer: ['uploads/'],
+  koffi: ['uploads/zero-copy.ts'],
   '@pothos/core': ['schema/', 'definitions/extension.ts'],
 };
 
