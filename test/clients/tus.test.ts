@@ -13,6 +13,8 @@ import { patterned } from '../uploads/fixtures.ts';
 
 const content = patterned(96 * 1024 * 1024);
 const retryDelays = Array.from({ length: 200 }, () => 500);
+/** The parts of the file after whose last byte the server is killed. */
+const placesOfDeath = [0.1, 0.5, 1];
 
 /** A server that can be killed again and again. */
 async function startMortalServer() {
@@ -47,8 +49,7 @@ async function startMortalServer() {
 
 it('tus-js-client resumes an upload after kill -9 of the server, at its beginning, its middle and its end', async () => {
   await using server = await startMortalServer();
-  /** The parts of the file after whose last byte the server is killed. */
-  const deaths = [0.1, 0.5, 1];
+  const deaths = [...placesOfDeath];
   const offsets: number[] = [];
   const upload = await new Promise<Upload>((resolve, reject) => {
     const upload: Upload = new Upload(Buffer.from(content), {
@@ -75,21 +76,22 @@ it('tus-js-client resumes an upload after kill -9 of the server, at its beginnin
   await server.expectContent(upload.url);
 }, 180_000);
 
-it('Uppy resumes an upload after kill -9 of the server', async () => {
+it('Uppy resumes an upload after kill -9 of the server, at the same three places', async () => {
   await using server = await startMortalServer();
   const uppy = new Uppy().use(Tus, { endpoint: server.endpoint, retryDelays });
   // Its types ask for what browsers have. In Node, tus-js-client takes a Buffer.
   const file = { name: 'film.mp4', type: 'video/mp4', data: Buffer.from(content) };
   Reflect.apply(uppy.addFile, uppy, [file]);
-  let isKilled = false;
+  const deaths = [...placesOfDeath];
   uppy.on('upload-progress', (_, { bytesUploaded }) => {
-    if (isKilled || bytesUploaded < content.length / 2) return;
-    isKilled = true;
+    const [next] = deaths;
+    if (next === undefined || bytesUploaded < next * content.length) return;
+    deaths.shift();
     server.restart();
   });
 
   const { successful = [] } = (await uppy.upload()) ?? {};
 
-  expect([isKilled, successful.length]).toEqual([true, 1]);
+  expect([deaths, successful.length]).toEqual([[], 1]);
   await server.expectContent(successful[0]?.uploadURL);
 }, 180_000);
