@@ -1,6 +1,8 @@
 /** Downloads, uploads and transfers of large files: of Tideline, and of others that do a part of the same. */
 import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { limits } from '../../limits.ts';
 import { startBucket } from '../../test/servers/bucket.ts';
 import { type Compiled, startFlags } from '../children.ts';
 import { Child } from '../site/child.ts';
@@ -8,6 +10,7 @@ import type { Site } from '../site/site.ts';
 import type { Download, Upload } from './client.ts';
 import { type Cost, costOf } from './costs.ts';
 import { startNginx } from './nginx.ts';
+import { peakMegabytes, resetPeaks } from './processes.ts';
 
 export const works = [
   'download',
@@ -23,6 +26,15 @@ export interface StoredFile {
   readonly id: string;
   readonly sha256: string;
 }
+
+/** Megabytes of a server that has had no request: the peak of its start, and what it has a minute later. */
+export interface IdleMemory {
+  readonly atStart: number;
+  readonly settled: number;
+}
+
+/** V8 returns the memory that a start needed after about half of this time. */
+const settleMilliseconds = 60_000;
 
 /** One client, and the site that it uses. */
 export class Files implements AsyncDisposable {
@@ -99,25 +111,39 @@ export class Files implements AsyncDisposable {
   async transfers(rounds: number, record: Record): Promise<void> {
     const replicas = [await this.#replica(0), await this.#replica(1)].map(({ processId }) => processId);
     const { url } = this.#site.redis;
-    await using sender = new Child(this.#compiled.start('bench/attachments/servers/stream', [url]));
-    await using receiver = new Child(this.#compiled.start('bench/attachments/servers/stream', [url]));
-    for (const end of [sender, receiver]) await end.ask('ready');
+    const endOfStream = (...args: string[]) =>
+      new Child(this.#compiled.start('bench/attachments/servers/stream', [url, ...args]));
+    const file = join(this.#folder, 'streamed');
+    await using sender = endOfStream();
+    await using bare = endOfStream();
+    await using storing = endOfStream(file);
+    for (const end of [sender, bare, storing]) await end.ask('ready');
+    const receivers = { 'a Redis stream': bare, 'a Redis stream, hashed and stored': storing };
     for (let round = 0; round < rounds; round += 1) {
       const { id } = await this.upload();
+      // A fetch is slow for so long after a write, and the upload was one.
+      await sleep(limits.quietMilliseconds);
       record('replica to replica', 'tideline', await costOf(replicas, this.#bytes, () => this.fetch(id)));
-      const pass = () => Promise.all([receiver.ask('receive', this.#bytes), sender.ask('send', this.#bytes)]);
-      const ends = [sender.processId, receiver.processId];
-      record('replica to replica', 'a Redis stream', await costOf(ends, this.#bytes, pass));
+      await this.#evict(id);
+      for (const [subject, receiver] of Object.entries(receivers)) {
+        const pass = () => Promise.all([receiver.ask('receive', this.#bytes), sender.ask('send', this.#bytes)]);
+        record('replica to replica', subject, await costOf([sender.processId, receiver.processId], this.#bytes, pass));
+      }
+      rmSync(file);
     }
   }
 
-  /** Sends files through a server to its bucket, and back. */
-  async throughBucket(rounds: number, record: Record): Promise<void> {
+  /** Sends files through a server to its bucket, and back. @returns the server's memory before the first file */
+  async throughBucket(rounds: number, record: Record): Promise<IdleMemory> {
     await using bucket = await startBucket();
     await using server = new Child(
       this.#compiled.start('bench/attachments/servers/bucket', [], startFlags, bucket.environment),
     );
     const port = await server.askNumber('port');
+    const atStart = peakMegabytes([server.processId]);
+    await sleep(settleMilliseconds);
+    resetPeaks([server.processId]);
+    const settled = peakMegabytes([server.processId]);
     const cost = (pass: () => Promise<unknown>) => costOf([server.processId], this.#bytes, pass);
     for (let round = 0; round < rounds; round += 1) {
       let path = '';
@@ -128,6 +154,7 @@ export class Files implements AsyncDisposable {
       record('with a bucket', 'tideline, upload', await cost(upload));
       record('with a bucket', 'tideline, download', await cost(download));
     }
+    return { atStart, settled };
   }
 
   /** Fetches a file from the first replica to the second. */

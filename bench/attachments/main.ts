@@ -14,7 +14,7 @@ import { type Delays, Site } from '../site/site.ts';
 import { markdownTable } from '../table.ts';
 import { barsOf } from './bars.ts';
 import type { Cost } from './costs.ts';
-import { Files, type Work, works } from './files.ts';
+import { Files, type IdleMemory, type Work, works } from './files.ts';
 import { measurePropagation, type Situation, writesPerSecond } from './propagation.ts';
 
 const { values: options } = parseArgs({
@@ -73,6 +73,16 @@ function reportCosts(work: Work, ofWork: ReadonlyMap<string, readonly Cost[]>): 
   );
 }
 
+function reportIdle({ atStart, settled }: IdleMemory): void {
+  report('with a bucket: memory without any file', 'megabytes', [
+    ['at the start', atStart],
+    ['a minute later', settled],
+  ]);
+  text.push(
+    `The server with the bucket needs ${formatNumber(atStart)} MB at its start. A minute later it has ${formatNumber(settled)} MB, and gets its first file.\n`,
+  );
+}
+
 function recordDelays(situation: Situation, measured: Delays): void {
   delays.set(situation, [...(delays.get(situation) ?? []), measured]);
   console.error(`${situation}: p50 ${formatNumber(measured.p50)}, p99 ${formatNumber(measured.p99)} milliseconds`);
@@ -103,11 +113,12 @@ try {
   if (isAsked('downloads')) await files.downloads(rounds, record);
   if (isAsked('uploads')) await files.uploads(rounds, record);
   if (isAsked('transfers')) await files.transfers(rounds, record);
-  if (isAsked('bucket')) await files.throughBucket(rounds, record);
+  const idle = isAsked('bucket') ? await files.throughBucket(rounds, record) : undefined;
   for (const work of works) {
     const ofWork = costs.get(work);
     if (ofWork) reportCosts(work, ofWork);
   }
+  if (idle) reportIdle(idle);
   if (isAsked('propagation')) {
     await measurePropagation(site, files, rounds, seconds, recordDelays);
     reportDelays();
@@ -121,8 +132,8 @@ const page = [
   '',
   `Each file has ${formatNumber(bytes / 1e6)} MB. The other servers do less: \`nginx\` sends the same file, with the settings that Debian gives it. \`multer\` is`,
   'its own disk storage, which hashes the file besides. `@tus/server` has its own store for files, and does not hash them. The Redis stream',
-  'has chunks as large as those between replicas, which nobody reads from a disk, verifies or stores. Only Tideline flushes files to the disk.',
-  'The bucket is that of SeaweedFS, on the same machine.',
+  'has chunks as large as those between replicas, which nobody reads from a disk, verifies or stores. A second receiver of this stream hashes the',
+  'chunks and stores them, as a replica must. Only it and Tideline flush files to the disk. The bucket is that of SeaweedFS, on the same machine.',
   '',
   ...text,
   barsOf(rows),

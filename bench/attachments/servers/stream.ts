@@ -1,11 +1,12 @@
-/** One end of a bare Redis stream: it sends chunks, or receives them, and does nothing else with them. */
-import { randomFillSync } from 'node:crypto';
+/** One end of a bare Redis stream: it sends chunks, or receives them. A receiver with a file also hashes and stores them. */
+import { createHash, randomFillSync } from 'node:crypto';
+import { open } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 import { limits } from '../../../limits.ts';
 import { answerQuestions } from '../../site/child.ts';
 
-const [redisUrl = ''] = process.argv.slice(2);
+const [redisUrl = '', path] = process.argv.slice(2);
 const redis = new Redis(redisUrl);
 const key = 'chunks';
 const { transferChunkBytes: chunkBytes, transferWindow: chunksAtOnce } = limits;
@@ -22,15 +23,22 @@ answerQuestions({
     }
   },
   receive: async (bytes) => {
+    await using file = path === undefined ? undefined : await open(path, 'w');
+    const hash = createHash('sha256');
     let last = '0-0';
     for (let received = 0; received < Number(bytes); ) {
       const [stream] = (await redis.xreadBuffer('COUNT', chunksAtOnce, 'BLOCK', 0, 'STREAMS', key, last)) ?? [];
       for (const [id, [, chunk]] of stream?.[1] ?? []) {
         last = String(id);
         received += chunk?.length ?? 0;
+        if (file === undefined || chunk === undefined) continue;
+        const written = file.write(chunk);
+        hash.update(chunk);
+        await written;
       }
       await redis.xtrim(key, 'MINID', last);
     }
+    await file?.sync();
     await redis.del(key);
   },
 });
