@@ -32,6 +32,8 @@ export const attachmentLimits = {
   smallestDownloadPieceBytes: 128 * kibibyte,
   /** The most that one call of sendfile sends: it occupies one of Node's four threads for files meanwhile. */
   sendfileBytes: 16 * mebibyte,
+  /** The bytes of files that pass through the server between two collections of their buffers. One takes about a millisecond. */
+  uncollectedFileBytes: 2 * mebibyte,
   /** Ranges in one request for an attachment; more are answered with the whole. Programs for PDF ask for a few at once. */
   ranges: 32,
   /** The longest side of a resized image in pixels: that of the largest screens. */

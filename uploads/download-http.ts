@@ -10,6 +10,7 @@ import { AttachmentNotFoundError, AttachmentUnavailableError } from '../errors.t
 import { answerError } from './answers.ts';
 import { type AttachmentRecord, findAttachment } from './attachments.ts';
 import type { ByteRange } from './blobs/blobs.ts';
+import { countGarbage } from './blobs/garbage.ts';
 import { bodyOf, streamOf } from './body.ts';
 import type { AttachmentsHandlerOptions } from './handler-options.ts';
 import { imageBoxIn, parametersOf } from './image-box.ts';
@@ -102,7 +103,7 @@ export class DownloadHandler {
 
 async function sendTo(response: ServerResponse, bytes: Readable): Promise<void> {
   try {
-    await pipeline(bytes, response);
+    await pipeline(bytes.on('data', countGarbage), response);
   } catch (error) {
     // A client may disconnect midway, for example while playing a film: that is not an error.
     if (!(error instanceof Error && 'code' in error && error.code === 'ERR_STREAM_PREMATURE_CLOSE')) throw error;

@@ -7,6 +7,7 @@ import type { Readable } from 'node:stream';
 import { PayloadTooLargeError, StoreUnavailableError } from '../errors.ts';
 import { UploadedFile } from './attachments.ts';
 import type { BlobStore, PartialBlob } from './blobs/blobs.ts';
+import { countGarbage } from './blobs/garbage.ts';
 import { Examination } from './examination.ts';
 import type { Holds } from './holds.ts';
 
@@ -115,6 +116,7 @@ export class UploadSession implements AsyncDisposable {
         throw new PayloadTooLargeError(`the file ${field}`, undefined, this.maximumFileBytes);
       }
       this.#charge(chunk.length);
+      countGarbage(chunk);
       added(chunk);
       this.storedBytes += chunk.length;
       await stored(partial.append(chunk));
@@ -130,7 +132,10 @@ export class UploadSession implements AsyncDisposable {
   ): Promise<UploadedFile> {
     try {
       const examination = new Examination();
-      for await (const bytes of partial.read()) examination.add(bytes);
+      for await (const bytes of partial.read()) {
+        countGarbage(bytes);
+        examination.add(bytes);
+      }
       return await this.#examined(field, partial, filename, examination.end(claimedType));
     } catch (error) {
       await partial[Symbol.asyncDispose]();

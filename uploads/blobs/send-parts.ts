@@ -17,6 +17,7 @@ import {
 import { limits } from '../../limits.ts';
 import type { BucketAddress } from './bucket-address.ts';
 import { fill } from './fill.ts';
+import { countGarbage } from './garbage.ts';
 
 export interface ObjectName {
   readonly Bucket: string;
@@ -58,6 +59,8 @@ async function sendParts(
       const Body = await filled(memory.subarray(0, Math.min(partBytes, size - start)), file, start);
       const sent = await client.send(new UploadPartCommand({ ...object, UploadId, PartNumber, Body }));
       parts[PartNumber - 1] = { PartNumber, ETag: sent.ETag, ChecksumCRC32: sent.ChecksumCRC32 };
+      // The objects of a thousand requests would fill all of the young generation.
+      countGarbage(Body);
     }
   };
   try {
