@@ -35,6 +35,8 @@ export interface ReplicaStatus {
   readonly documentCount: number;
   /** Documents that were evicted here, and not written to since. */
   readonly evictedCount: number;
+  /** Documents that an index lacks which is being built. */
+  readonly unindexedCount: number;
   readonly lastWriteAtMilliseconds: number | undefined;
   readonly peers: readonly PeerStatus[];
 }
@@ -60,8 +62,6 @@ export interface ReplicaCounters {
   readonly queriesByScan: number;
   /** Indexes in the table that were damaged, and built again. */
   readonly damagedIndexes: number;
-  /** Documents that an index lacks which is being built. */
-  readonly unindexedDocuments: number;
   readonly liveQueries: number;
   readonly liveReaders: number;
 }

@@ -17,6 +17,10 @@ function* countAll(reader: GuardedReader): Steps<number> {
   return count;
 }
 
+/** Null under rules: the number includes documents that the principal may not see. */
+export const unindexedCount = (status: ReplicaStatus, _: unknown, { reader }: Context): number | null =>
+  reader.isUnlimited ? status.unindexedCount : null;
+
 export const liveStatus = (_: unknown, __: unknown, { replica }: Context): Source<ReplicaStatus> =>
   new Source(undefined, ({ next }) => {
     const watching = replica.watchStatus(() => next(replica.status));

@@ -76,7 +76,8 @@ export class RunningReplica implements Replica {
     this.#startedAtMilliseconds = timers.now();
     this.#statusWatch = new StatusWatch(timers, limits.statusMilliseconds);
     this.#waiters = new Waiters(timers);
-    this.#tableWriter = new TableWriter({ tables, timers, logger, intervalMilliseconds });
+    const indexed = () => this.#statusWatch.later();
+    this.#tableWriter = new TableWriter({ tables, timers, logger, intervalMilliseconds, indexed });
     this.#link = new Link(this.#statusWatch);
     this.#participation = new Participation({
       options,
@@ -118,6 +119,7 @@ export class RunningReplica implements Replica {
       unsent: isEmbedded ? 0 : this.#participation.unsent,
       documentCount,
       evictedCount: parts?.state.evictions.size ?? 0,
+      unindexedCount: parts?.state.prefix.documents.indexes.lacking(parts.state.counts) ?? 0,
       lastWriteAtMilliseconds: parts?.applier.lastWriteAtMilliseconds,
       peers: head ? this.#participation.peers.status(head) : [],
     };
@@ -141,7 +143,6 @@ export class RunningReplica implements Replica {
       queriesByIndex: parts?.state.queries.index ?? 0,
       queriesByScan: parts?.state.queries.scan ?? 0,
       damagedIndexes: this.#tableWriter.indexBuilder.damaged,
-      unindexedDocuments: parts?.state.prefix.documents.indexes.lacking(parts.state.counts) ?? 0,
       liveQueries: queries,
       liveReaders: readers,
     };

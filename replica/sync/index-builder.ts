@@ -6,12 +6,15 @@ import type { PrefixDocuments } from '../state/prefix-documents.ts';
 export class IndexBuilder {
   readonly #timers: Timers;
   readonly #logger: Logger;
+  readonly #advanced: () => void;
   /** The documents whose indexes are being built. */
   #documents: PrefixDocuments | undefined;
   /** How many indexes turned out to be damaged. */
   damaged = 0;
 
-  constructor(timers: Timers, logger: Logger) {
+  /** @param advanced called after each step of a build */
+  constructor(timers: Timers, logger: Logger, advanced: () => void = () => {}) {
+    this.#advanced = advanced;
     this.#timers = timers;
     this.#logger = logger;
   }
@@ -31,6 +34,7 @@ export class IndexBuilder {
     try {
       while (!indexes.isBuilt && this.#documents === documents) {
         indexes.build(documents);
+        this.#advanced();
         if (indexes.store.excess > 0) await makeRoom();
         // The disk does not take them now.
         if (indexes.store.excess > 0) break;

@@ -26,6 +26,8 @@ export interface TableWriterOptions {
   /** Between two writes. */
   readonly intervalMilliseconds: number;
   readonly tables: Pick<Tables, 'keepEntries'>;
+  /** Called when the build of an index has advanced. */
+  readonly indexed?: () => void;
 }
 
 /** Between two tries to write all of a prefix to a disk that did not take it. */
@@ -56,7 +58,7 @@ export class TableWriter {
 
   constructor(options: TableWriterOptions) {
     this.#options = options;
-    this.indexBuilder = new IndexBuilder(options.timers, options.logger);
+    this.indexBuilder = new IndexBuilder(options.timers, options.logger, options.indexed);
   }
 
   /** Writes this prefix from now on. @param isWhole whether its table is whole, and lacks only what changed in it since */

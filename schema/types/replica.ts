@@ -62,6 +62,12 @@ export function addReplica(builder: Builder): void {
         description: 'The number of documents in all collections.',
         resolve: replica.documentCount,
       }),
+      unindexedCount: t.int({
+        nullable: true,
+        description:
+          'The number of documents that a new index still lacks; until it is 0, queries cannot use that index. On a server with keys, null for all but the admin.',
+        resolve: replica.unindexedCount,
+      }),
       lastWriteAt: t.expose('lastWriteAtMilliseconds', {
         type: 'DateTime',
         nullable: true,

@@ -172,7 +172,7 @@ function addReplicaMetrics(
   gauge(
     'tideline_unindexed_documents',
     'Documents that an index still lacks while it is being built.',
-    () => replica.counters.unindexedDocuments,
+    () => replica.status.unindexedCount,
   );
   gauge(
     'tideline_unsent_transactions',
