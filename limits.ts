@@ -1,12 +1,14 @@
 /** Every limit, with the reason for its value. Units are bytes, milliseconds or counts, as the names say. */
 
 import { attachmentLimits } from './attachment-limits.ts';
+import { commandLimits } from './command-limits.ts';
 
 const kibibyte = 1024;
 const mebibyte = 1024 * kibibyte;
 
 export const limits = {
   ...attachmentLimits,
+  ...commandLimits,
 
   /** Part of the API: `_id`s are strings of 1 to 256 bytes. */
   idBytes: 256,
@@ -27,6 +29,11 @@ export const limits = {
   transactionDocuments: 10_000,
   /** P93. The most documents of a log entry that is applied in one turn, which takes some ten milliseconds with a few indexes. */
   appliedDocuments: 1_000,
+  /**
+   * P95. The most documents that a swap of the state lists as changes. They take one turn, of up to half a second, and some 40 MB; a
+   * swap without such a list ends the operations that are reading.
+   */
+  swappedDocuments: 20_000,
   /** One transaction in memory, in its wire form: several documents of the maximum size. */
   transactionMemoryBytes: 256 * mebibyte,
   /**
@@ -367,22 +374,6 @@ export const limits = {
   embeddedLogBytes: 256 * mebibyte,
   /** A remote clock that is further ahead than this does not advance the local one. */
   clockDriftMilliseconds: 60_000,
-
-  /**
-   * The clients in scripts/: documents, and bytes of JSON, in one request of an import. Each is a transaction, small
-   * enough not to block others.
-   */
-  importDocuments: 500,
-  importBytes: 4 * mebibyte,
-  /** The target size of a page of an export. The server retains the version of its documents meanwhile. */
-  exportPageBytes: 4 * mebibyte,
-  /** Bytes read from the beginning of a file to detect its format. */
-  importPeekBytes: 64 * kibibyte,
-  /** The name of an exported file without its extension: file systems allow 255 bytes with all suffixes. */
-  exportNameBytes: 200,
-  /** How long a client waits for a response, and how long it retries without one: a server restarts in less. */
-  clientRequestMilliseconds: 30_000,
-  clientPatienceMilliseconds: 60_000,
 
   /** GraphiQL's first retry when the server is away, doubled up to the second limit: about the time of a restart. */
   pageRetryMilliseconds: 250,

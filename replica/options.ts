@@ -24,6 +24,8 @@ export interface ReplicaTiming {
   readonly chunkDocuments: number;
   /** The most documents of a log entry that is applied in one turn. */
   readonly appliedDocuments: number;
+  /** The most documents that a swap of the state lists as changes. */
+  readonly swappedDocuments: number;
   /** The interval of writes of the table. */
   readonly keepMilliseconds: number;
   /** How long a replica with a checkpoint waits for its site before it serves. */

@@ -30,6 +30,10 @@ export class Readers implements StateWatcher {
     this.#statusWatch.later();
   }
 
+  replaced(changes: readonly DocumentChange[]): void {
+    this.live.replace(changes);
+  }
+
   applied(transaction: PreparedTransaction, at: Head): void {
     this.feed.applied(transaction, at);
   }

@@ -5,6 +5,7 @@
  */
 
 import type { Origin } from '../crdt/version.ts';
+import type { Steps } from '../environment/turns.ts';
 import type { KeptTransaction } from '../history/kept-entries.ts';
 import { type FormatRange, readableFormats } from '../log/formats.ts';
 import { noGeneration } from '../log/ids.ts';
@@ -19,7 +20,7 @@ import type { Link } from '../sync/link.ts';
 import { Peers, type PeersHost } from '../sync/peers.ts';
 import type { StartHost } from '../sync/start/start-from-disk.ts';
 import type { TableWriter } from '../sync/table-writer.ts';
-import { swapPrefix } from './swap.ts';
+import { prepareSwap, swapPrefix } from './swap.ts';
 import type { Parts } from './wiring.ts';
 
 export interface ParticipationOptions {
@@ -92,6 +93,7 @@ export class Participation implements PeersHost, LogObserver, RejoinHost, StartH
       heartbeatMilliseconds: timing.heartbeatMilliseconds,
       leaseMilliseconds: timing.leaseMilliseconds,
       chunkKeepMilliseconds: timing.chunkKeepMilliseconds,
+      swappedDocuments: timing.swappedDocuments,
       state: parts.state,
       peers: this.peers,
       host: this,
@@ -190,9 +192,13 @@ export class Participation implements PeersHost, LogObserver, RejoinHost, StartH
     this.#open?.parts.outbox.reconnect();
   }
 
+  *prepareSwap(prefix: Prefix): Steps<void> {
+    if (this.#open) yield* prepareSwap(this.#open.parts, prefix);
+  }
+
   swap(
     prefix: Prefix,
-    changed: readonly (readonly [collection: string, id: string])[],
+    changed: readonly (readonly [collection: string, id: string])[] | undefined,
     lacking: readonly KeptTransaction[],
   ): void {
     if (!this.#open) return;

@@ -44,6 +44,7 @@ const defaultTiming: ReplicaTiming = {
   chunkKeepMilliseconds: limits.chunkKeepMilliseconds,
   chunkDocuments: limits.chunkDocuments,
   appliedDocuments: limits.appliedDocuments,
+  swappedDocuments: limits.swappedDocuments,
   keepMilliseconds: limits.keepMilliseconds,
   siteMilliseconds: limits.siteMilliseconds,
 };

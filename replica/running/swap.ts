@@ -1,21 +1,30 @@
 /** Replaces the state by a prefix that was loaded beside it. docs/internals/protocol.md, P31 and P48. */
 import { HistoryUnavailableError } from '../../errors.ts';
+import type { Steps } from '../environment/turns.ts';
 import type { KeptTransaction } from '../history/kept-entries.ts';
 import { recut, stagedAgain } from '../history/staged.ts';
 import type { Prefix } from '../state/prefix.ts';
+import { ReplicaState } from '../state/state.ts';
 import type { Parts } from './wiring.ts';
+
+/** P95. Reads the results of all live queries from a prefix that differs too much for a list of changes. */
+export function prepareSwap({ readers }: Parts, prefix: Prefix): Steps<void> {
+  // Nobody opens a view of it, so it needs no clock.
+  const { durable } = new ReplicaState({ prefix, now: () => 0, viewMilliseconds: 0 });
+  return readers.live.readSuccessors(durable);
+}
 
 /**
  * P31, P48. Replaces the state in one turn, and follows the log from the new position. Transactions that were applied,
  * journaled or staged here and that the new prefix lacks are sent again. They stay visible if everything that they saw
  * is here.
- * @param changed documents that differ between the two prefixes
+ * @param changed documents that differ between the two prefixes; undefined after `prepareSwap`
  * @param lacking transactions that were applied here and that the new prefix lacks
  */
 export function swapPrefix(
   { state, applier, unsent, outbox, readers, follower, seen }: Parts,
   prefix: Prefix,
-  changed: readonly (readonly [collection: string, id: string])[],
+  changed: readonly (readonly [collection: string, id: string])[] | undefined,
   lacking: readonly KeptTransaction[],
 ): void {
   const { prefix: former } = state;

@@ -3,7 +3,7 @@
 import { documentExists, showsSame } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import type { Position } from '../crdt/version.ts';
-import type { DocumentReader } from '../query/access/document-reader.ts';
+import type { DocumentKey, DocumentReader } from '../query/access/document-reader.ts';
 import type { DocumentChange } from '../query/live/result-change.ts';
 import { storedDocument } from '../query/stored-document.ts';
 import type { Evictions } from './evictions.ts';
@@ -41,4 +41,17 @@ export function changesSince(
     if (!formers.has(id)) compare(id, [prefix.state(collection, id)]);
   }
   return changes;
+}
+
+/** The changes from the log's present state to what readers see. @param keys at least all documents that differ */
+export function changesOverLog(
+  { prefix, journaled, durable }: Omit<Present, 'evictions'>,
+  keys: readonly DocumentKey[],
+): readonly DocumentChange[] {
+  return keys.flatMap(({ collection, id }) => {
+    const before = storedDocument(collection, id, prefix.state(collection, id));
+    const after = durable.get(collection, id);
+    const evicted = after === undefined && documentExists(journaled.state(collection, id));
+    return before?.state === after?.state && !evicted ? [] : { collection, id, before, after, evicted };
+  });
 }

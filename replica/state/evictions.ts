@@ -86,6 +86,11 @@ export class Evictions {
     return mark;
   }
 
+  /** The documents that have a mark, or await one. */
+  *keys(): Generator<readonly [collection: string, id: string]> {
+    for (const marks of [this.#marks, this.#awaited]) for (const [collection, id] of marks) yield [collection, id];
+  }
+
   ofCollection(collection: string): Iterable<string> {
     return this.#marks.idsOf(collection);
   }

@@ -49,6 +49,11 @@ export interface OwnWrites {
 export interface StateWatcher {
   /** The durable state changed. `changes` is empty if readers see no difference. */
   changed?(changes: readonly DocumentChange[]): void;
+  /**
+   * P95. Another prefix has replaced the former one, and nobody has listed the documents that differ. `changed` follows, without any.
+   * @param changes from the new prefix to the durable state
+   */
+  replaced?(changes: readonly DocumentChange[]): void;
   /** A transaction of the log was applied. */
   applied?(transaction: PreparedTransaction, at: Head): void;
   /** An evicted document was written to again. Its mark may be deleted once that write is on disk. */

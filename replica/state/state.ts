@@ -14,7 +14,7 @@ import type { DocumentChange } from '../query/live/result-change.ts';
 import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
 import { type CopyProgress, encodeToken, tokenMarkDigits } from '../token.ts';
 import { shownChanges } from './changes-ahead.ts';
-import { changesSince } from './changes-since.ts';
+import { changesOverLog, changesSince } from './changes-since.ts';
 import { DocumentCounts } from './document-counts.ts';
 import { Evictions } from './evictions.ts';
 import { JournaledNumbers, noNumbers } from './journaled-numbers.ts';
@@ -50,7 +50,7 @@ export class ReplicaState implements LogPlace, Shown {
   #token: string | undefined;
   /** The numbers of transactions that are visible here and not in the log yet. */
   readonly #journaledNumbers = new JournaledNumbers();
-  readonly #counts: DocumentCounts;
+  #counts: DocumentCounts;
   readonly #indexes: ShownIndexes;
   /** The number of queries so far, by how they found their documents. */
   readonly queries = { index: 0, scan: 0 };
@@ -181,7 +181,7 @@ export class ReplicaState implements LogPlace, Shown {
   }
 
   stage(transaction: StagedTransaction): void {
-    this.#keepStaged(transaction.delta.operations);
+    this.stagingViews.keep(transaction.delta.operations);
     this.stagedKeys.add(transaction);
     this.#pending.add(transaction);
     this.stagingVersion += 1;
@@ -189,7 +189,7 @@ export class ReplicaState implements LogPlace, Shown {
 
   /** Removes a refused transaction, which readers never saw. */
   unstage(transaction: StagedTransaction): void {
-    this.#keepStaged(transaction.delta.operations);
+    this.stagingViews.keep(transaction.delta.operations);
     this.stagedKeys.delete(transaction);
     this.#pending.remove(transaction);
     this.stagingVersion += 1;
@@ -202,7 +202,7 @@ export class ReplicaState implements LogPlace, Shown {
       return;
     }
     const { operations } = transaction.delta;
-    this.#keepStaged(operations);
+    this.stagingViews.keep(operations);
     this.#change(operations, this.prefix.head, () => {
       this.#journaledNumbers.delete(transaction.origin, transaction.number);
       this.stagedKeys.delete(transaction);
@@ -255,7 +255,7 @@ export class ReplicaState implements LogPlace, Shown {
   ): Missing {
     let missing: Missing = [];
     const touched = unstaged ?? transaction.after;
-    if (unstaged) this.#keepStaged(unstaged);
+    if (unstaged) this.stagingViews.keep(unstaged);
     const showsLog = this.#journaled.isEmpty && this.#evictions.isEmpty;
     if (touched === transaction.after && showsLog) missing = this.#putShown(transaction, at, own);
     else
@@ -274,7 +274,7 @@ export class ReplicaState implements LogPlace, Shown {
   /** Like `#change`, while readers see the log's states: what changes is known already. */
   #putShown(transaction: PreparedTransaction, at: Head, own: StagedTransaction | undefined): Missing {
     const { after, ahead } = transaction;
-    for (const { collection, id } of after) this.durableViews.keep(collection, id);
+    this.durableViews.keep(after);
     const missing = this.prefix.put(transaction);
     if (own) this.#comeBack(own);
     for (const { collection, id } of after) this.#pending.invalidate(collection, id);
@@ -284,24 +284,24 @@ export class ReplicaState implements LogPlace, Shown {
     return missing;
   }
 
-  #keepStaged(keys: readonly DocumentKey[]): void {
-    for (const { collection, id } of keys) this.stagingViews.keep(collection, id);
-  }
-
   /**
    * P31. Replaces the prefix, and the transactions over it.
-   * @param changed at least all documents that differ between the two prefixes
+   * @param changed at least all documents that differ between the two prefixes; undefined if they are too many to list (P95)
    * @param journaled durable transactions that the new prefix lacks @param pending transactions staged over those
    */
   swap(
     prefix: Prefix,
-    changed: Iterable<readonly [collection: string, id: string]>,
+    changed: Iterable<readonly [collection: string, id: string]> | undefined,
     journaled: readonly StagedTransaction[],
     pending: readonly StagedTransaction[],
   ): void {
-    const changing = keysOf([changed, this.#journaled.keys(), this.#pending.keys()], journaled);
-    this.#keepStaged(changing);
-    this.#change(changing, prefix.head, () => {
+    if (changed === undefined) for (const views of [this.durableViews, this.stagingViews]) views.abandonAll();
+    const changing = keysOf(
+      [changed ?? this.#evictions.keys(), this.#journaled.keys(), this.#pending.keys()],
+      journaled,
+    );
+    this.stagingViews.keep(changing);
+    const changes = this.#changesBy(changing, () => {
       this.#prefix = prefix;
       this.stagedKeys.clear();
       for (const transaction of [...journaled, ...pending]) this.stagedKeys.add(transaction);
@@ -310,7 +310,18 @@ export class ReplicaState implements LogPlace, Shown {
       this.#journaledNumbers.clear();
       for (const transaction of journaled) this.#journaledNumbers.add(transaction.origin, transaction.number);
     });
+    if (changed === undefined) this.#replaced(changing);
+    this.#notify(changed === undefined ? [] : changes, prefix.head);
     this.stagingVersion += 1;
+  }
+
+  /** @param keys at least all documents that readers see otherwise than the prefix has them */
+  #replaced(keys: readonly DocumentKey[]): void {
+    const { prefix, durable } = this;
+    this.#counts = new DocumentCounts(durable, this.#journaled.collections());
+    [this.#shownAt, this.#token] = [prefix.head, undefined];
+    const changes = changesOverLog({ prefix, durable, journaled: this.#journaled }, keys);
+    for (const watcher of this.#watchers) watcher.replaced?.(changes);
   }
 
   /** Like `evict`, but waits for the write that the mark names, if it is not here yet. */
@@ -323,7 +334,7 @@ export class ReplicaState implements LogPlace, Shown {
   evict(marks: readonly Eviction[]): void {
     const valid = marks.filter((mark) => this.#evictions.isCurrent(mark));
     if (valid.length === 0) return;
-    this.#keepStaged(valid);
+    this.stagingViews.keep(valid);
     this.#change(valid, this.prefix.head, () => this.#evictions.add(valid), true);
     this.stagingVersion += 1;
   }
@@ -350,10 +361,12 @@ export class ReplicaState implements LogPlace, Shown {
   }
 
   #change(keys: readonly DocumentKey[], at: Head, make: () => void, evicted = false): void {
-    const before = keys.map(({ collection, id }) => {
-      this.durableViews.keep(collection, id);
-      return this.durable.get(collection, id);
-    });
+    this.#notify(this.#changesBy(keys, make, evicted), at);
+  }
+
+  #changesBy(keys: readonly DocumentKey[], make: () => void, evicted = false): readonly DocumentChange[] {
+    this.durableViews.keep(keys);
+    const before = keys.map(({ collection, id }) => this.durable.get(collection, id));
     make();
     const changes: DocumentChange[] = [];
     keys.forEach(({ collection, id }, index) => {
@@ -367,7 +380,7 @@ export class ReplicaState implements LogPlace, Shown {
       if (former && after && showsSame(former.state, after.state)) return;
       changes.push({ collection, id, before: former, after, evicted: evicted || arrived });
     });
-    this.#notify(changes, at);
+    return changes;
   }
 
   #notify(changes: readonly DocumentChange[], at: Head): void {

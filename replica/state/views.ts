@@ -2,7 +2,7 @@
  * Read views. While a view is open, it keeps the former state of each document that changes. A view that is open for
  * too long is closed, because it takes memory.
  */
-import { HistoryUnavailableError } from '../../errors.ts';
+import { HistoryUnavailableError, StoreUnavailableError } from '../../errors.ts';
 import { documentExists } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import type { DocumentKey, DocumentReader } from '../query/access/document-reader.ts';
@@ -155,14 +155,20 @@ export class Views {
     return this.#open.size;
   }
 
-  /** Saves a document for open views. Call it before the document changes, in the same turn. */
-  keep(collection: string, id: string): void {
-    if (this.#open.size === 0) return;
+  /** P95. Closes all views, because nobody can tell them what changes. Whoever reads one gets a StoreUnavailableError. */
+  abandonAll(): void {
+    for (const view of [...this.#open]) view.abandon();
+  }
+
+  /** Saves documents for open views. Call it before the documents change, in the same turn. */
+  keep(keys: readonly DocumentKey[]): void {
+    if (this.#open.size === 0 || keys.length === 0) return;
     const oldest = this.#now() - this.#maximumMilliseconds;
-    let former: FormerState | undefined;
-    for (const view of this.#open) {
-      if (view.openedAtMilliseconds < oldest) view.close();
-      else if (!view.kept.has(collection, id)) {
+    for (const view of this.#open) if (view.openedAtMilliseconds < oldest) view.close();
+    for (const { collection, id } of keys) {
+      let former: FormerState | undefined;
+      for (const view of this.#open) {
+        if (view.kept.has(collection, id)) continue;
         former ??= this.#current.former(collection, id);
         view.kept.set(collection, id, former);
       }
@@ -176,7 +182,7 @@ export class OpenView implements View {
   readonly kept = new DocumentMap<FormerState>();
   readonly #current: CurrentReader;
   readonly #closed: () => void;
-  #isOpen = true;
+  #state: 'open' | 'closed' | 'abandoned' = 'open';
 
   constructor(current: CurrentReader, token: string, openedAtMilliseconds: number, closed: () => void) {
     this.#current = current;
@@ -243,8 +249,13 @@ export class OpenView implements View {
   }
 
   close(): void {
-    this.#isOpen = false;
+    this.#state = 'closed';
     this.#closed();
+  }
+
+  abandon(): void {
+    this.close();
+    this.#state = 'abandoned';
   }
 
   [Symbol.dispose](): void {
@@ -252,7 +263,9 @@ export class OpenView implements View {
   }
 
   #check(): void {
-    if (!this.#isOpen)
-      throw new HistoryUnavailableError('this operation took too long, and the version it read is gone');
+    if (this.#state === 'open') return;
+    throw this.#state === 'abandoned'
+      ? new StoreUnavailableError('this replica has loaded the site anew while the operation ran', {}, 'read')
+      : new HistoryUnavailableError('this operation took too long, and the version it read is gone');
   }
 }

@@ -24,6 +24,7 @@ const copied = [
   'invariant.ts',
   'limits.ts',
   'attachment-limits.ts',
+  'command-limits.ts',
   'package.json',
   'vitest.config.ts',
 ];

@@ -48,7 +48,10 @@ describe('replicas on one Redis, with snapshots', () => {
     expect(listed).toEqual(expect.arrayContaining(chunks.map((key) => key.split(':').at(-2))));
   });
 
-  it('P31: load the snapshot after an absence longer than the log, with one event for each live query', async () => {
+  it.each([
+    ['P31: load the snapshot after an absence longer than the log, with one event for each live query', timing],
+    ['P95: do so as well if too many documents differ to list them', { ...timing, swappedDocuments: 0 }],
+  ])('%s', async (_, timing) => {
     await using redis = await startRedis();
     await using proxy = await startProxy(redis);
     await using folder = await temporaryFolder();

@@ -20,6 +20,7 @@ import { Random } from './random.ts';
 import type { ReaderThatLeft } from './returning-reader.ts';
 import { Scheduler } from './scheduler.ts';
 import { type SavedServer, Server } from './server.ts';
+import { type Sizes, sizesOf } from './sizes.ts';
 import { Trace } from './trace.ts';
 import { indexedPaths } from './workload.ts';
 
@@ -40,6 +41,7 @@ export type SnapshotTiming = Partial<
     | 'leaseMilliseconds'
     | 'chunkKeepMilliseconds'
     | 'chunkDocuments'
+    | 'swappedDocuments'
     | 'keepMilliseconds'
     | 'siteMilliseconds'
   >
@@ -90,16 +92,12 @@ export class World {
   onReady: (machine: Machine) => void = () => {};
   /** Whether the log was wiped or set back. */
   wentBack = false;
-  /** In half of all worlds nearly every read is of the table. In two of five, indexes are deep. */
-  readonly #documentsOptions: { readonly recentDocumentBytes: number; readonly pageEntries: number | undefined };
-  /** In most worlds, entries of more than one or two documents are applied in several turns. */
-  readonly #appliedDocuments: number;
+  readonly sizes: Sizes;
   #violations: string[] = [];
 
   constructor({ seed, isTraced }: WorldOptions) {
     this.random = new Random(seed);
-    this.#documentsOptions = { recentDocumentBytes: seed % 2 === 0 ? 0 : 1_000_000, pageEntries: [3, 8][seed % 5] };
-    this.#appliedDocuments = seed % 3 === 0 ? limits.appliedDocuments : seed % 3;
+    this.sizes = sizesOf(seed);
     this.scheduler = new Scheduler(() => this.#check());
     this.trace = new Trace(isTraced, () => this.scheduler.now);
     this.ledger = new Ledger(
@@ -147,10 +145,12 @@ export class World {
       random: (bytes) => random.bytes(bytes),
       logger: this.#loggerOf(machine, process),
       indexes: indexedPaths,
-      ...this.#documentsOptions,
+      ...this.sizes.documents,
       timing: {
-        ...{ heartbeatMilliseconds, contextMilliseconds: this.contextMilliseconds },
-        ...{ appliedDocuments: this.#appliedDocuments, ...this.snapshotTiming },
+        heartbeatMilliseconds,
+        contextMilliseconds: this.contextMilliseconds,
+        ...this.sizes.timing,
+        ...this.snapshotTiming,
       },
     });
     const observer = new Observer({

@@ -80,7 +80,8 @@ export class LiveAggregate implements LiveQuery<Groups, GroupsChange> {
    * @throws {BadUserInputError} there are too many groups
    * @throws {PayloadTooLargeError} they take too much memory, or more documents match than the definition allows
    */
-  static *read(definition: LiveAggregateDefinition, { reader, missed }: FirstVersion): Steps<LiveAggregate> {
+  static *read(definition: LiveAggregateDefinition, first: FirstVersion): Steps<LiveAggregate> {
+    const { reader, missed, hasReaders } = first;
     const { collection, filter } = definition;
     const grouping = new Grouping(definition.grouping, true);
     let matches = 0;
@@ -91,13 +92,15 @@ export class LiveAggregate implements LiveQuery<Groups, GroupsChange> {
         grouping.add(document);
       }
       matches += documents.length;
-      checkMatches(definition, matches);
-      checkSizes(grouping.size, grouping.bytes);
+      if (!hasReaders) {
+        checkMatches(definition, matches);
+        checkSizes(grouping.size, grouping.bytes);
+      }
       yield;
     }
     const aggregate = new LiveAggregate(filter, grouping);
     aggregate.apply(yield* missed.take((changes) => aggregate.apply(changes)));
-    checkSize(aggregate.result);
+    if (!hasReaders) checkSize(aggregate.result);
     return aggregate;
   }
 

@@ -1,18 +1,31 @@
 /** All live queries of a replica: sorted results, and aggregates. */
+import type { Steps } from '../../environment/turns.ts';
+import { textOfKey } from '../access/attachment-index.ts';
 import type { DocumentReader } from '../access/document-reader.ts';
+import { compileFilter } from '../filters/filter.ts';
 import { spellFilter } from '../filters/spelling.ts';
+import { changeBetween } from './change-between.ts';
 import type { DocumentList } from './document-list.ts';
-import { type Groups, type GroupsChange, LiveAggregate, type LiveAggregateDefinition } from './live-aggregate.ts';
-import { openLiveQuery } from './live-query.ts';
+import {
+  type Groups,
+  type GroupsChange,
+  groupsBetween,
+  LiveAggregate,
+  type LiveAggregateDefinition,
+} from './live-aggregate.ts';
+import { countChange, openLiveQuery } from './live-query.ts';
+import type { RemovalReason } from './removal-reason.ts';
 import type { DocumentChange, LiveQueryDefinition, ResultChange } from './result-change.ts';
 import { SharedResults } from './shared-results.ts';
 
 export class LiveQueries {
   readonly documents: SharedResults<LiveQueryDefinition, DocumentList, ResultChange>;
   readonly aggregates: SharedResults<LiveAggregateDefinition, Groups, GroupsChange>;
+  readonly #reader: DocumentReader;
 
   /** @param reader the durable state @param slack see openLiveQuery */
   constructor(reader: DocumentReader, slack?: number) {
+    this.#reader = reader;
     this.documents = new SharedResults(reader, {
       keyOf: keyOfQuery,
       read: (definition, first) => openLiveQuery(definition, reader, first, slack),
@@ -23,6 +36,35 @@ export class LiveQueries {
   /** Applies all changes of one turn at once, and notifies the readers (L12); `reader` must already show them. */
   apply(changes: readonly DocumentChange[]): void {
     const notifications = [this.documents.apply(changes), this.aggregates.apply(changes)];
+    for (const notify of notifications) notify();
+  }
+
+  /** P95. Prepares `replace`. @see SharedResults.readSuccessors */
+  *readSuccessors(next: DocumentReader, ownSteps?: number): Steps<void> {
+    yield* this.documents.readSuccessors(next, ownSteps);
+    yield* this.aggregates.readSuccessors(next, ownSteps);
+  }
+
+  /**
+   * P95. Like `apply`, after the state was replaced by the one of `readSuccessors`.
+   * @param changes from that state to what `reader` shows
+   */
+  replace(changes: readonly DocumentChange[]): void {
+    const evicted = new Set(changes.filter((change) => change.evicted).map(textOfKey));
+    const between = (definition: LiveQueryDefinition, before: DocumentList, after: DocumentList) => {
+      const { collection, visible } = definition;
+      const isVisible = compileFilter(visible);
+      const reasonOf = (id: string): RemovalReason => {
+        const document = this.#reader.get(collection, id);
+        if (document !== undefined) return isVisible(document) ? 'LEFT_RESULT' : 'ACCESS_LOST';
+        return evicted.has(textOfKey({ collection, id })) ? 'EVICTED' : 'REMOVED';
+      };
+      return changeBetween(before, after, reasonOf) ?? countChange(definition, before, after);
+    };
+    const notifications = [
+      this.documents.replace(changes, between),
+      this.aggregates.replace(changes, (_, before, after) => groupsBetween(before, after)),
+    ];
     for (const notify of notifications) notify();
   }
 

@@ -40,10 +40,11 @@ export class Matches {
     definition: LiveQueryDefinition,
     reader: DocumentReader,
     slack: number,
-    { reader: first, missed, most }: FirstVersion,
+    { reader: first, missed, most, hasReaders }: FirstVersion,
   ): Steps<Matches> {
     const matches = new Matches(definition, reader, slack);
     yield* matches.#read(first, matches.#first + slack, most);
+    if (matches.#isCount && !hasReaders) checkMatches(definition, matches.#total);
     const last = yield* missed.take((changes) => matches.#edit(changes));
     // Only now it may read more matches, because the reader shows all of these changes.
     matches.apply(last);
@@ -111,7 +112,6 @@ export class Matches {
     if (length >= wanted) return;
     if (this.#isCount) {
       this.#total = yield* (yield* readPage(reader, { collection, filter, order, first: 0 })).totalCount();
-      checkMatches(this.#definition, this.#total);
       return;
     }
     const isLimited = wanted < Number.POSITIVE_INFINITY;

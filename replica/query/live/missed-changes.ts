@@ -11,6 +11,8 @@ export interface FirstVersion {
   readonly missed: MissedChanges;
   /** How many documents may be in memory. */
   readonly most: number;
+  /** Whether it is read again for its readers. Then no limit refuses it: they learn of its size as they do after a change. */
+  readonly hasReaders?: boolean;
 }
 
 /** Missed changes that are applied in one step: a millisecond. */

@@ -5,6 +5,7 @@
  *      after all results have reached the new version; a closed reader is not notified any more, and one that was
  *      opened meanwhile is not notified of changes that its result already shows.
  * L67. A large result is read in several turns, over a view. What changes meanwhile is applied before its first reader gets it.
+ * P95. If nobody lists the changes to another state, each result is read from that state beforehand, and takes the place of the present one.
  */
 import { limits } from '../../../limits.ts';
 import { atOnce, SharedSteps, type Steps } from '../../environment/turns.ts';
@@ -13,6 +14,7 @@ import type { DocumentList } from './document-list.ts';
 import { type FirstVersion, MissedChanges } from './missed-changes.ts';
 import { QueryIndex } from './query-index.ts';
 import type { DocumentChange, LiveQuery, ResultChange, Watched } from './result-change.ts';
+import { readSuccessors } from './successors.ts';
 
 export interface LiveReader<Result = DocumentList, Change = ResultChange> {
   readonly result: Result;
@@ -30,8 +32,9 @@ export interface ResultKind<Definition, Result, Change> {
 }
 
 /** A live query and its readers. */
-interface SharedQuery<Result, Change> {
-  readonly query: LiveQuery<Result, Change>;
+interface SharedQuery<Result, Change, Definition = unknown> {
+  readonly definition: Definition;
+  query: LiveQuery<Result, Change>;
   readonly readers: Set<Reader<Result, Change>>;
 }
 
@@ -41,15 +44,25 @@ interface Notification<Result, Change> {
   readonly readers: readonly Reader<Result, Change>[];
 }
 
+/**
+ * Each pass reads the successors of the queries that were opened during the one before. Clients may open queries without end, so those
+ * that are opened during the last pass are read in the turn of `replace`.
+ */
+const passes = 4;
+
 export class SharedResults<Definition extends Watched, Result, Change> {
   readonly #reader: DocumentReader;
   readonly #kind: ResultKind<Definition, Result, Change>;
-  readonly #sharedByKey = new Map<string, SharedQuery<Result, Change>>();
+  readonly #sharedByKey = new Map<string, SharedQuery<Result, Change, Definition>>();
   /** The queries that are being read in several turns, for all who wait for them. */
   readonly #readings = new Map<string, SharedSteps<void>>();
   /** Who hears of changes: live queries, and those that are still being read. */
   readonly #index = new QueryIndex<SharedQuery<Result, Change> | MissedChanges>();
   #readers = 0;
+  /** The same queries over the next state, by key. */
+  readonly #successors = new Map<string, LiveQuery<Result, Change>>();
+  /** How often the state was replaced. */
+  #replacements = 0;
 
   /** @param reader the durable state */
   constructor(reader: DocumentReader, kind: ResultKind<Definition, Result, Change>) {
@@ -99,9 +112,46 @@ export class SharedResults<Definition extends Watched, Result, Change> {
         const change = concerned.query.apply(concerning);
         if (change !== undefined) notifications.push({ change, readers: [...concerned.readers] });
       }
-    return () => {
-      for (const { change, readers } of notifications) for (const reader of readers) reader.notify(change);
-    };
+    return () => notifyAll(notifications);
+  }
+
+  /**
+   * Reads all results from the state that `replace` will bring.
+   * @param next that state, which does not change meanwhile @param ownSteps see successors.ts
+   */
+  *readSuccessors(next: DocumentReader, ownSteps?: number): Steps<void> {
+    this.#successors.clear();
+    const read = (definition: Definition, reader: DocumentReader) => this.#kind.read(definition, again(reader));
+    for (let pass = 0; pass < passes; pass += 1) {
+      const unread = new Map<string, Definition>();
+      for (const [key, { definition }] of this.#sharedByKey)
+        if (!this.#successors.has(key)) unread.set(key, definition);
+      for (const [key, query] of yield* readSuccessors(unread, next, read, ownSteps)) this.#successors.set(key, query);
+    }
+  }
+
+  /**
+   * Like `apply`, after the state was replaced by the one of `readSuccessors`.
+   * @param changes from that state to what the reader shows
+   * @param between the change from one result of a definition to another; undefined if they are equal
+   */
+  replace(
+    changes: readonly DocumentChange[],
+    between: (definition: Definition, before: Result, after: Result) => Change | undefined,
+  ): () => void {
+    this.#replacements += 1;
+    const concerning = new Map(this.#index.concerned(changes));
+    const notifications: Notification<Result, Change>[] = [];
+    for (const [key, shared] of this.#sharedByKey) {
+      const { definition, query: former } = shared;
+      const successor = this.#successors.get(key);
+      successor?.apply(concerning.get(shared) ?? []);
+      shared.query = successor ?? atOnce(this.#kind.read(definition, again(this.#reader)));
+      const change = between(definition, former.result, shared.query.result);
+      if (change !== undefined) notifications.push({ change, readers: [...shared.readers] });
+    }
+    this.#successors.clear();
+    return () => notifyAll(notifications);
   }
 
   /** The number of distinct live queries, and of their readers. */
@@ -122,7 +172,9 @@ export class SharedResults<Definition extends Watched, Result, Change> {
     try {
       using view = openView();
       this.#index.add(missed, collection, filter);
-      yield* this.#read(key, definition, { reader: view, missed, most: limits.liveDocuments });
+      const steps = this.#read(key, definition, { reader: view, missed, most: limits.liveDocuments });
+      // Nobody tells it what differs in a state that replaces this one, so `prepare` begins again then.
+      for (const begun = this.#replacements; begun === this.#replacements && !steps.next().done; ) yield;
     } finally {
       this.#index.delete(missed, collection);
       this.#readings.delete(key);
@@ -132,7 +184,7 @@ export class SharedResults<Definition extends Watched, Result, Change> {
   *#read(key: string, definition: Definition, first: FirstVersion): Steps<SharedQuery<Result, Change>> {
     const query = yield* this.#kind.read(definition, first);
     // Somebody else may have opened it meanwhile, in one turn.
-    const shared: SharedQuery<Result, Change> = this.#sharedByKey.get(key) ?? { query, readers: new Set() };
+    const shared = this.#sharedByKey.get(key) ?? { definition, query, readers: new Set() };
     if (shared.query === query) {
       this.#sharedByKey.set(key, shared);
       this.#index.add(shared, definition.collection, definition.filter);
@@ -147,6 +199,12 @@ const presentOf = (reader: DocumentReader): FirstVersion => ({
   missed: new MissedChanges(),
   most: Number.POSITIVE_INFINITY,
 });
+
+const again = (reader: DocumentReader): FirstVersion => ({ ...presentOf(reader), hasReaders: true });
+
+function notifyAll<Result, Change>(notifications: readonly Notification<Result, Change>[]): void {
+  for (const { change, readers } of notifications) for (const reader of readers) reader.notify(change);
+}
 
 class Reader<Result, Change> implements LiveReader<Result, Change> {
   readonly #shared: SharedQuery<Result, Change>;

@@ -9,6 +9,7 @@ import { limits } from '../../../limits.ts';
 import { showsSame } from '../../crdt/document.ts';
 import type { Head } from '../../crdt/version.ts';
 import { pause, type Timers, turn } from '../../environment/timers.ts';
+import type { Steps } from '../../environment/turns.ts';
 import type { KeptTransaction } from '../../history/kept-entries.ts';
 import { checkFormat, type FormatRange } from '../../log/formats.ts';
 import { noGeneration } from '../../log/ids.ts';
@@ -25,6 +26,8 @@ type Key = readonly [collection: string, id: string];
 export interface RejoinOptions extends Omit<HealParts, 'snapshots'>, Omit<LoadParts, 'snapshots'> {
   readonly snapshots: HealParts['snapshots'] | undefined;
   readonly heartbeatMilliseconds: number;
+  /** P95. The most documents that a swap lists as changes. */
+  readonly swappedDocuments: number;
   readonly state: { readonly prefix: Prefix };
   readonly peers: Pick<Peers, 'ownCandidate' | 'healers'>;
   readonly host: RejoinHost;
@@ -40,8 +43,10 @@ export interface RejoinHost {
   pause(problem: string): void;
   /** The log continues at this replica's head after all. */
   goOn(): void;
-  /** Replaces the prefix, and follows the log again. @param changed documents that differ */
-  swap(prefix: Prefix, changed: readonly Key[], lacking: readonly KeptTransaction[]): void;
+  /** P95. Prepares a swap without a list of the documents that differ. */
+  prepareSwap(prefix: Prefix): Steps<void>;
+  /** Replaces the prefix, and follows the log again. @param changed documents that differ; undefined after `prepareSwap` */
+  swap(prefix: Prefix, changed: readonly Key[] | undefined, lacking: readonly KeptTransaction[]): void;
   /** The replica can neither load nor heal now. It keeps looking. */
   stopped(problem: string): void;
   learned(manifest: Manifest | undefined): void;
@@ -197,7 +202,7 @@ export class Rejoin {
 
   /** @returns whether the state was swapped */
   async #loadAndSwap(head: Head): Promise<boolean> {
-    const { log, timers, state, host, signal } = this.#options;
+    const { log, timers, state, host, signal, swappedDocuments } = this.#options;
     const own = state.prefix;
     // Do not load everything again until this replica can append what the log lacks.
     if (this.#lacks && !own.kept.lackingFrom(await log.origins())) return false;
@@ -210,7 +215,12 @@ export class Rejoin {
       host.stopped('the current log lacks transactions that this replica no longer keeps one by one');
       return false;
     }
-    const changed = await differences(own, loaded.prefix, timers);
+    const changed = await differences(own, loaded.prefix, timers, swappedDocuments);
+    if (changed === undefined)
+      for (const _ of host.prepareSwap(loaded.prefix)) {
+        await turn(timers);
+        if (signal.aborted) break;
+      }
     if (!signal.aborted) host.swap(loaded.prefix, changed, lacking);
     return true;
   }
@@ -220,8 +230,16 @@ export class Rejoin {
 const isPassing = (error: unknown): boolean =>
   error instanceof LoadInterrupted || error instanceof LogUnavailableError || error instanceof LogReplacedError;
 
-/** Documents that differ between two prefixes. Neither prefix changes meanwhile, so the search may take many turns. */
-async function differences(before: Prefix, after: Prefix, timers: Timers): Promise<readonly Key[]> {
+/**
+ * Documents that differ between two prefixes; undefined if they are more than `most`. Neither prefix changes meanwhile, so the search
+ * may take many turns.
+ */
+async function differences(
+  before: Prefix,
+  after: Prefix,
+  timers: Timers,
+  most: number,
+): Promise<readonly Key[] | undefined> {
   const changed: Key[] = [];
   let left: number = limits.keysPerTurn;
   const compare = async ([collection, id]: Key) => {
@@ -238,7 +256,14 @@ async function differences(before: Prefix, after: Prefix, timers: Timers): Promi
     await turn(timers);
     left = limits.keysPerTurn;
   };
-  for (const key of after.keys()) await compare(key);
-  for (const key of before.keys()) if (!after.state(...key)) await compare(key);
+  for (const key of keysOfBoth(before, after)) {
+    await compare(key);
+    if (changed.length > most) return undefined;
+  }
   return changed;
+}
+
+function* keysOfBoth(before: Prefix, after: Prefix): Generator<Key> {
+  yield* after.keys();
+  for (const key of before.keys()) if (!after.state(...key)) yield key;
 }

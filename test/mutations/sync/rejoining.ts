@@ -54,7 +54,7 @@ export const ofRejoining: readonly Mutation[] = [
     {
       rule: 'P31',
       what: 'documents that only the former state had stay visible',
-      find: '  for (const key of before.keys()) if (!after.state(...key)) await compare(key);\n',
+      find: '  for (const key of before.keys()) if (!after.state(...key)) yield key;\n',
       replacement: '',
     },
     {

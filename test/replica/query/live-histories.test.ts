@@ -41,6 +41,14 @@ const steps: fc.Arbitrary<Step> = fc.oneof(
   { weight: 4, arbitrary: fc.constant<Step>({ kind: 'send' }) },
   { weight: 5, arbitrary: fc.record({ kind: fc.constant('follow'), entries: fc.integer({ min: 1, max: 3 }) }) },
   { weight: 1, arbitrary: fc.record({ kind: fc.constantFrom('cutOff', 'reach', 'refuse', 'load', 'close') }) },
+  {
+    weight: 3,
+    arbitrary: fc.record({
+      kind: fc.constant('replace'),
+      steps: fc.constantFrom(1, 3, 100),
+      ownSteps: fc.constantFrom(0, 2, 8),
+    }),
+  },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant('keep'), isWritten: fc.boolean() }) },
   { weight: 2, arbitrary: fc.record({ kind: fc.constantFrom('open', 'ask'), question: questions }) },
   { weight: 3, arbitrary: fc.record({ kind: fc.constant('prepare'), question: questions }) },
@@ -93,7 +101,7 @@ describe('live queries and indexes', () => {
   });
 
   it(
-    'L1, L2, L4, L12, L19, L20, L21: equal a fresh query after every turn, with one minimal event each',
+    'L1, L2, L4, L12, L19, L20, L21, P95: equal a fresh query after every turn, with one minimal event each',
     () => assertHistories(property),
     historiesMilliseconds,
   );

@@ -1,6 +1,8 @@
 /**
  * Two replicas of one site. After every turn, each live query, open view and reader is compared with a full scan.
  */
+import { expect } from 'vitest';
+import { StoreUnavailableError } from '../../../errors.ts';
 import type { UpdateOperation } from '../../../replica/crdt/writes.ts';
 import type { Steps } from '../../../replica/environment/turns.ts';
 import type { DocumentReader } from '../../../replica/query/access/document-reader.ts';
@@ -8,7 +10,7 @@ import { LiveQueries } from '../../../replica/query/live/live-queries.ts';
 import type { DocumentChange, LiveQueryDefinition, ResultChange } from '../../../replica/query/live/result-change.ts';
 import type { LiveReader } from '../../../replica/query/live/shared-results.ts';
 import type { StoredDocument } from '../../../replica/query/stored-document.ts';
-import type { ReplicaState } from '../../../replica/state/state.ts';
+import { ReplicaState } from '../../../replica/state/state.ts';
 import type { OpenView } from '../../../replica/state/views.ts';
 import type { PrivateView } from '../../../replica/transactions/private-view.ts';
 import { objectFromJson } from '../../../replica/values/json.ts';
@@ -26,6 +28,8 @@ export type Step =
   | { readonly kind: 'open' | 'ask'; readonly question: Question }
   /** Does the next step of a live query that is read in steps, and opens it after the last; if there is none, begins with one. */
   | { readonly kind: 'prepare'; readonly question: Question }
+  /** P95. Does some steps of a swap without a list of changes, and swaps after the last; if there is none, begins with one. */
+  | { readonly kind: 'replace'; readonly steps: number; readonly ownSteps: number }
   | { readonly kind: 'close' }
   | { readonly kind: 'view'; readonly isStaging: boolean };
 
@@ -69,12 +73,16 @@ class LiveReplica {
   readonly #watchers: Watcher[] = [];
   readonly #views: Viewed[] = [];
   #preparing: { readonly question: Question; readonly steps: Steps<Disposable> } | undefined;
+  #replacing: Steps<void> | undefined;
   #question: Question | undefined;
 
   constructor(site: Site, origin: string) {
     this.#replica = new SiteReplica(site, origin, options);
     this.#state = this.#replica.state;
-    this.#state.watch({ changed: (changes) => this.#changed(changes) });
+    this.#state.watch({
+      changed: (changes) => this.#changed(changes),
+      replaced: (changes) => this.#live.replace(changes),
+    });
     // One replica reads the next match whenever one has left.
     this.#live = new LiveQueries(this.#state.durable, origin === 'a.aaaaaaaa' ? 0 : 2);
   }
@@ -89,6 +97,11 @@ class LiveReplica {
         break;
       case 'prepare':
         this.#prepare(step.question);
+        break;
+      case 'replace':
+        this.#replacing ??= this.#replace(step.ownSteps);
+        for (let left = step.steps; left > 0 && this.#replacing; left -= 1)
+          if (this.#replacing.next().done) this.#replacing = undefined;
         break;
       case 'close': {
         const watcher = this.#watchers.shift();
@@ -109,6 +122,8 @@ class LiveReplica {
         this.#question = step.question;
         break;
       default:
+        // A replica that loads a state follows no log.
+        if (step.kind === 'follow' || step.kind === 'load') this.#replacing = undefined;
         this.#replica.step(step);
     }
     this.#checkReaders();
@@ -153,6 +168,15 @@ class LiveReplica {
         groups[Symbol.dispose]();
       },
     };
+  }
+
+  *#replace(ownSteps: number): Steps<void> {
+    const { prefix, swap } = this.#replica.loadBeside();
+    yield* this.#live.readSuccessors(new ReplicaState({ prefix, now: () => 0, viewMilliseconds: 1 }).durable, ownSteps);
+    // Queries that are opened now have no successor.
+    yield;
+    swap(false);
+    for (const { view } of this.#views.splice(0)) expect(() => view.count('things')).toThrow(StoreUnavailableError);
   }
 
   /** Ends a turn in which the durable state may have changed. Each live query gets at most one event. */

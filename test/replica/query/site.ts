@@ -8,6 +8,7 @@ import type { StagedTransaction } from '../../../replica/history/staged.ts';
 import { batchOf } from '../../../replica/log/batch.ts';
 import { makeEntry, markAtStart } from '../../../replica/log/entry.ts';
 import type { LogEntry } from '../../../replica/log/log.ts';
+import type { Prefix } from '../../../replica/state/prefix.ts';
 import type { PrefixDocuments } from '../../../replica/state/prefix-documents.ts';
 import { ReplicaState } from '../../../replica/state/state.ts';
 import type { TableChange } from '../../../replica/table/table.ts';
@@ -84,7 +85,7 @@ export class SiteReplica {
         this.#unsent = this.#unsent.filter((unsent) => !isRefusable(unsent));
         break;
       case 'load':
-        this.#load();
+        this.loadBeside().swap(true);
         break;
       case 'keep':
         this.#keep(step.isWritten);
@@ -161,7 +162,8 @@ export class SiteReplica {
     return own;
   }
 
-  #load(): void {
+  /** Loads the state at the end of the log. `swap` replaces the present one by it, with or without a list of the changes. */
+  loadBeside(): { readonly prefix: Prefix; swap(isListed: boolean): void } {
     const { position } = this.state.prefix.head;
     const loaded = prefixAt(start, this.#contents);
     const changed: [string, string][] = [];
@@ -173,6 +175,10 @@ export class SiteReplica {
       }
       loaded.advance(entry);
     }
+    return { prefix: loaded, swap: (isListed) => this.#swap(loaded, isListed ? changed : undefined) };
+  }
+
+  #swap(loaded: Prefix, changed: readonly [string, string][] | undefined): void {
     const last = loaded.origins.get(this.#origin) ?? 0;
     this.#unsent = this.#unsent.filter(({ transaction }) => transaction.number > last);
     const waiting = (isJournaled: boolean) =>

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import type { Steps } from '../../../../replica/environment/turns.ts';
 import type { KeptTransaction } from '../../../../replica/history/kept-entries.ts';
 import { readableFormats } from '../../../../replica/log/formats.ts';
 import { isGrown, newSecret } from '../../../../replica/log/ids.ts';
@@ -28,7 +29,11 @@ function counting(): (bytes: number) => Uint8Array {
 class Host implements RejoinHost {
   readonly did: string[] = [];
   swapped:
-    | { readonly prefix: Prefix; readonly changed: readonly string[]; readonly lacking: readonly KeptTransaction[] }
+    | {
+        readonly prefix: Prefix;
+        readonly changed: readonly string[] | undefined;
+        readonly lacking: readonly KeptTransaction[];
+      }
     | undefined;
 
   pause(): void {
@@ -37,9 +42,17 @@ class Host implements RejoinHost {
   goOn(): void {
     this.did.push('go on');
   }
-  swap(prefix: Prefix, changed: readonly (readonly [string, string])[], lacking: readonly KeptTransaction[]): void {
+  *prepareSwap(): Steps<void> {
+    yield;
+    this.did.push('prepare');
+  }
+  swap(
+    prefix: Prefix,
+    changed: readonly (readonly [string, string])[] | undefined,
+    lacking: readonly KeptTransaction[],
+  ): void {
     this.did.push('swap');
-    this.swapped = { prefix, changed: changed.map(([, id]) => id), lacking };
+    this.swapped = { prefix, changed: changed?.map(([, id]) => id), lacking };
   }
   stopped(problem: string): void {
     this.did.push(`stopped: ${problem}`);
@@ -51,7 +64,7 @@ class Host implements RejoinHost {
 }
 
 /** A replica at the end of the log, with all that it needs to rejoin. */
-async function standing(count = 2) {
+async function standing(count = 2, swappedDocuments = 100) {
   const site = new TestSite();
   const inside = new Inside(site).open();
   for (let number = 1; number <= count; number += 1) site.append(write(other, number));
@@ -76,6 +89,7 @@ async function standing(count = 2) {
       reads: readableFormats,
     },
     ...{ leaseMilliseconds: 60_000, chunkKeepMilliseconds: 60_000, heartbeatMilliseconds: 1_000, ...inMemory },
+    swappedDocuments,
     state: inside.state,
     signal: closes.signal,
     peers: {
@@ -120,8 +134,11 @@ describe('a replica that rejoins', () => {
     await expect.poll(() => host.did).toEqual(['pause', 'go on']);
   });
 
-  it('P31: loads a state beside its own if the log was trimmed past it, and swaps them', async () => {
-    const { site, host, rejoin } = await standing(1);
+  it.each([
+    ['P31: loads a state beside its own if the log was trimmed past it, and swaps them', 2, ['swap'], ['bmw', 'vw']],
+    ['P95: prepares that swap, and lists no documents, if too many differ', 1, ['prepare', 'swap'], undefined],
+  ])('%s', async (_, most, steps, changed) => {
+    const { site, host, rejoin } = await standing(1, most);
     const ahead = new Inside(site, { origin: 'c.cccccccc' }).open();
     site.append(write(other, 2), write(other, 3, { id: 'bmw' }));
     await ahead.follower.catchUp();
@@ -133,9 +150,9 @@ describe('a replica that rejoins', () => {
         site.timers.advance(1);
         return host.did;
       })
-      .toEqual(['pause', 'swap']);
+      .toEqual(['pause', ...steps]);
     expect(host.swapped?.prefix.head).toEqual(site.head);
-    expect([host.swapped?.changed, host.swapped?.lacking]).toEqual([['bmw', 'vw'], []]);
+    expect([host.swapped?.changed, host.swapped?.lacking]).toEqual([changed, []]);
   });
 
   it('P48: appends the transactions that it had applied and that the current log lacks', async () => {

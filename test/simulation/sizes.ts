@@ -1,0 +1,23 @@
+/** The sizes of caches, pages and turns in a world. Most are so small that a few documents take the ways of millions. */
+import { limits } from '../../limits.ts';
+import type { ReplicaOptions, ReplicaTiming } from '../../replica/options.ts';
+
+export interface Sizes {
+  readonly documents: Pick<ReplicaOptions, 'recentDocumentBytes' | 'pageEntries'>;
+  readonly timing: Pick<ReplicaTiming, 'appliedDocuments' | 'swappedDocuments'>;
+}
+
+export const sizesOf = (seed: number): Sizes => ({
+  documents: {
+    // In half of all worlds, nearly every read is of the table.
+    recentDocumentBytes: seed % 2 === 0 ? 0 : 1_000_000,
+    // In two of five, indexes are deep.
+    pageEntries: [3, 8][seed % 5],
+  },
+  timing: {
+    // In two of three, entries of more than one or two documents are applied in several turns.
+    appliedDocuments: seed % 3 === 0 ? limits.appliedDocuments : seed % 3,
+    // In three of seven, most swaps of the state have no list of changes (P95).
+    swappedDocuments: [0, 0, 5][seed % 7] ?? limits.swappedDocuments,
+  },
+});
