@@ -47,7 +47,7 @@ async function writeTable(parts: MoveInParts, head: Head): Promise<void> {
   const tableWriter = new TableWriter({ tables, timers, logger, intervalMilliseconds });
   const load = { ...parts, log: embedded.log, snapshots: undefined, tableWriter };
   const kept = await loadKept(load);
-  if (kept) await readTail(load.log, kept);
+  if (kept) await readTail(load, kept);
   else tableWriter.begin((await loadStored(load, head)).prefix, false);
   await tableWriter.rest();
   await tableWriter.stop();

@@ -67,6 +67,8 @@ export class Follower {
   readonly #early = new Map<Position, Waiting>();
   #reading: Promise<void> | undefined;
   #readAgain = false;
+  /** The number of documents in all entries that were applied at once. */
+  #documents = 0;
   gapsRepaired = 0;
 
   constructor(options: FollowerOptions) {
@@ -114,9 +116,7 @@ export class Follower {
 
   /** P93. Whether deltas write to more documents than one turn should deal with. */
   isLarge(deltas: readonly Delta[]): boolean {
-    let documents = 0;
-    for (const { operations } of deltas) documents += operations.length;
-    return documents > this.#options.appliedDocuments;
+    return documentsOf(deltas) > this.#options.appliedDocuments;
   }
 
   readInBackground(): void {
@@ -178,7 +178,13 @@ export class Follower {
       throw error;
     }
     if (!this.#isFollowing) return false;
+    let begun = this.#documents;
     for (const entry of entries) {
+      if (this.#isTurnFull(begun)) {
+        await turn(this.#options.timers);
+        if (!this.#isFollowing) return false;
+        begun = this.#documents;
+      }
       const head = this.#options.place.head;
       if (entry.last <= head.position) {
         const known = this.#options.place.markAt(entry.last);
@@ -209,10 +215,19 @@ export class Follower {
       throw new LogReplacedError(`position ${from.position} has another chain hash now`);
   }
 
+  /** P96. Whether enough was applied for one turn. @param begun `#documents` at its beginning */
+  #isTurnFull(begun: number): boolean {
+    return this.#documents - begun > this.#options.appliedDocuments;
+  }
+
   #applyEarly(): void {
-    for (;;) {
+    for (const begun = this.#documents; ; ) {
       const head = this.#options.place.head;
       const next = this.#early.get(head.position + 1);
+      if (next && this.#isTurnFull(begun)) {
+        this.readInBackground();
+        break;
+      }
       this.#early.delete(head.position + 1);
       if (!next || !this.#isFollowing) break;
       if (next.entry.before !== head.mark) {
@@ -234,6 +249,7 @@ export class Follower {
         return false;
       }
       this.#options.applier.apply(entry, decoded);
+      this.#documents += documentsOf(decoded);
     } catch (error) {
       if (!isUndecodable(error)) throw error;
       this.#block(error);
@@ -285,4 +301,10 @@ export class Follower {
     this.#early.clear();
     this.#options.observer.logReplaced(problem);
   }
+}
+
+function documentsOf(deltas: readonly Delta[]): number {
+  let documents = 0;
+  for (const { operations } of deltas) documents += operations.length;
+  return documents;
 }

@@ -6,11 +6,11 @@ import { isUndecodable, LogReplacedError, StoreUnavailableError, UnknownFormatEr
 import { limits } from '../../../limits.ts';
 import type { Head, Position } from '../../crdt/version.ts';
 import type { Logger } from '../../environment/logger.ts';
-import type { Timers } from '../../environment/timers.ts';
+import { type Timers, turn } from '../../environment/timers.ts';
 import { type Chunk, decodeStoredChunk } from '../../log/chunk.ts';
 import { markAtStart } from '../../log/entry.ts';
 import { isGrown, noGeneration } from '../../log/ids.ts';
-import type { Log } from '../../log/log.ts';
+import type { Log, LogEntry } from '../../log/log.ts';
 import type { ClosedLog, Generation, GenerationName, Manifest, Snapshots } from '../../log/snapshots.ts';
 import { Prefix } from '../../state/prefix.ts';
 import { type DocumentsOptions, PrefixDocuments } from '../../state/prefix-documents.ts';
@@ -69,7 +69,7 @@ export async function loadStored(parts: LoadParts, { log: id }: Head): Promise<L
   if (isGrown(id)) throw new LoadInterrupted('the snapshot that the log began with is gone', missing ?? noGeneration);
   const head = { log: id, position: 0, mark: markAtStart(id) };
   const prefix = new Prefix(head, closedLogs, newDocuments(parts), new Map());
-  await follow(parts.log, prefix, missing ?? noGeneration, undefined, () => putAway(parts, prefix));
+  await follow(parts, prefix, missing ?? noGeneration, undefined, () => putAway(parts, prefix));
   return { prefix, manifest, missing, isReached: true };
 }
 
@@ -109,7 +109,7 @@ async function loadGeneration(
     }
     await putAway(parts, prefix);
   }
-  await follow(parts.log, prefix, name, labels, () => putAway(parts, prefix));
+  await follow(parts, prefix, name, labels, () => putAway(parts, prefix));
   // A chunk from after the log's end would show effects without their causes.
   return labels.newest > prefix.head.position ? undefined : prefix;
 }
@@ -152,14 +152,29 @@ async function readChunk(
 
 /** Brings a prefix up to the log's end. @param followed called now and then */
 async function follow(
-  log: Log,
+  { log, timers }: Pick<LoadParts, 'log' | 'timers'>,
   prefix: Prefix,
   missing: GenerationName | undefined,
   labels?: ChunkLabels,
   followed?: () => Promise<void>,
 ): Promise<void> {
   try {
-    while (await followSome(log, prefix, labels)) await followed?.();
+    for (
+      let entries = await readNext(log, prefix.head);
+      entries.length > 0;
+      entries = await readNext(log, prefix.head)
+    ) {
+      let documents = 0;
+      for (const entry of entries) {
+        documents += apply(prefix, entry, labels);
+        if (documents <= limits.appliedDocuments) continue;
+        // P96. The replica may be serving its former state.
+        await turn(timers);
+        await followed?.();
+        documents = 0;
+      }
+      await followed?.();
+    }
   } catch (error) {
     if (error instanceof LogReplacedError) throw new LoadInterrupted(error.message, missing);
     if (!isUndecodable(error)) throw error;
@@ -171,22 +186,29 @@ async function follow(
  * @throws {LoadInterrupted} the log does not continue at the prefix's head
  * @throws {LogUnavailableError}
  */
-export const readTail = (log: Log, prefix: Prefix): Promise<void> => follow(log, prefix, undefined);
+export const readTail = (parts: Pick<LoadParts, 'log' | 'timers'>, prefix: Prefix): Promise<void> =>
+  follow(parts, prefix, undefined);
 
-/** @returns whether there may be more entries */
-async function followSome(log: Log, prefix: Prefix, labels: ChunkLabels | undefined): Promise<boolean> {
-  const { log: id, position } = prefix.head;
-  const entries = await log.read(id, position, limits.readEntries);
-  if (entries.length === 0) await checkEnd(log, prefix.head);
-  for (const entry of entries) {
-    if (entry.first !== prefix.head.position + 1 || entry.before !== prefix.head.mark)
-      throw new LogReplacedError(`nothing follows on position ${prefix.head.position}`);
-    for (const transaction of prefix.prepare(entry, labels).transactions) prefix.put(transaction);
-    prefix.advance(entry);
-    // The chunks already had a part of this entry, so the former states of its documents are unknown.
-    if (labels && entry.last <= labels.newest) prefix.recent.restart(entry.last);
+/** Some entries after a head; none at the log's end. */
+async function readNext(log: Log, head: Head): Promise<readonly LogEntry[]> {
+  const entries = await log.read(head.log, head.position, limits.readEntries);
+  if (entries.length === 0) await checkEnd(log, head);
+  return entries;
+}
+
+/** @returns the number of documents that the entry writes to */
+function apply(prefix: Prefix, entry: LogEntry, labels: ChunkLabels | undefined): number {
+  if (entry.first !== prefix.head.position + 1 || entry.before !== prefix.head.mark)
+    throw new LogReplacedError(`nothing follows on position ${prefix.head.position}`);
+  let documents = 0;
+  for (const transaction of prefix.prepare(entry, labels).transactions) {
+    prefix.put(transaction);
+    documents += transaction.delta.operations.length;
   }
-  return entries.length > 0;
+  prefix.advance(entry);
+  // The chunks already had a part of this entry, so the former states of its documents are unknown.
+  if (labels && entry.last <= labels.newest) prefix.recent.restart(entry.last);
+  return documents;
 }
 
 async function checkEnd(log: Log, at: Head): Promise<void> {

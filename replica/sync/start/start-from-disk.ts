@@ -61,7 +61,7 @@ export async function startFromDisk(parts: DiskStartParts): Promise<LoadedPrefix
     try {
       const manifest = await readManifest(parts);
       try {
-        await readTail(log, prefix);
+        await readTail(parts, prefix);
         checkFormat(log.format, parts.reads);
       } catch (error) {
         if (!(error instanceof LoadInterrupted)) throw error;

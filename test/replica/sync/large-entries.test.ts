@@ -1,9 +1,11 @@
-/** Entries that are too large for one turn: here that is each entry. */
+/** Entries that are too large for one turn, or too many. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { limits } from '../../../limits.ts';
 import { documentValue } from '../../../replica/crdt/document.ts';
 import type { LogEntry } from '../../../replica/log/log.ts';
+import { readTail } from '../../../replica/sync/snapshots/load.ts';
 import { prefixAt } from '../prefixes.ts';
 import { Inside, TestSite, write } from './inside.ts';
 
@@ -150,3 +152,53 @@ function contentsOf({ state }: Inside) {
     of: state.counts,
   };
 }
+
+describe('P96: many entries that a replica has missed', () => {
+  const appendMany = (site: TestSite, count: number) =>
+    Array.from({ length: count }, (_, at) => site.append(write(other, at + 1))).flat();
+
+  /** Lets turns pass until the last position is reached. @returns the most entries that were applied in one of them */
+  async function mostInOneTurn(site: TestSite, position: () => number): Promise<number> {
+    let most = 0;
+    for (let before = 0; before < site.head.position; before = position()) {
+      await pass(site);
+      most = Math.max(most, position() - before);
+    }
+    return most;
+  }
+
+  it('are read from the log and applied in several turns', async () => {
+    const site = new TestSite();
+    const inside = new Inside(site, { appliedDocuments: 4 }).open();
+    appendMany(site, 30);
+
+    inside.follower.readInBackground();
+
+    expect(await mostInOneTurn(site, () => inside.state.head.position)).toBe(5);
+  });
+
+  it('are applied in several turns if they have waited for an earlier one', async () => {
+    const site = new TestSite();
+    const inside = new Inside(site, { appliedDocuments: 4 }).open();
+    const entries = appendMany(site, 30);
+
+    for (const entry of entries.toReversed()) inside.follower.offer(entry);
+
+    expect(inside.state.head.position).toBe(6);
+    await settled(site, inside.follower.catchUp());
+    expect([inside.state.head, inside.applier.applied]).toEqual([site.head, 30]);
+  });
+
+  it('are loaded in several turns', async () => {
+    const site = new TestSite();
+    const prefix = prefixAt(site.head);
+    const [entries, documentsEach] = [12, limits.appliedDocuments / 2];
+    for (let entry = 0; entry < entries; entry += 1)
+      site.append(...Array.from({ length: documentsEach }, (_, at) => write(other, entry * documentsEach + at + 1)));
+
+    const loading = readTail(site, prefix);
+
+    expect(await mostInOneTurn(site, () => prefix.head.position)).toBe(3 * documentsEach);
+    await settled(site, loading);
+  });
+});
