@@ -127,8 +127,8 @@ export async function restore(
 }
 
 async function readDescription(folder: string): Promise<z.output<typeof descriptionType>> {
-  const text = await readFile(join(folder, descriptionFile), 'utf8').catch(() => '{}');
-  const { data } = descriptionType.safeParse(JSON.parse(text));
+  const json = readFile(join(folder, descriptionFile), 'utf8').then(JSON.parse);
+  const { data } = descriptionType.safeParse(await json.catch(() => undefined));
   if (data !== undefined) return data;
   throw new ConfigurationError([`${folder} has no complete backup that this version can read: see ${descriptionFile}`]);
 }

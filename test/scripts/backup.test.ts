@@ -1,5 +1,5 @@
 /** `npx tideline backup` and `npx tideline restore` against running servers. */
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -63,6 +63,15 @@ describe('a backup', { timeout: 180_000 }, () => {
     expect(await contentOf(restored)).toEqual(content);
     const refused = await run('restore', [backup], { DATA_DIR });
     expect(refused).toMatchObject({ code: 1, output: expect.stringContaining('not empty') });
+  });
+
+  it('whose description is cut short is refused with the name of that file', async () => {
+    await using folders = await temporaryFolder();
+    await writeFile(join(folders.path, 'backup.json'), '{ "format": 1, "sto');
+
+    const refused = await run('restore', [folders.path], { DATA_DIR: join(folders.path, 'data') });
+
+    expect(refused).toMatchObject({ code: 1, output: expect.stringMatching(/no complete backup .* see backup\.json/) });
   });
 
   it('of a site in Redis restores into an empty Redis, and not beside running replicas', async () => {
