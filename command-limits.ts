@@ -4,10 +4,7 @@ const kibibyte = 1024;
 const mebibyte = 1024 * kibibyte;
 
 export const commandLimits = {
-  /**
-   * Documents, and bytes of JSON, in one request of an import. Each is a transaction, small
-   * enough not to block others.
-   */
+  /** Documents, and bytes of JSON, in one request of an import. Each is a transaction, small enough not to block others. */
   importDocuments: 500,
   importBytes: 4 * mebibyte,
   /** The target size of a page of an export. The server retains the version of its documents meanwhile. */

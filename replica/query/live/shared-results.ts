@@ -46,7 +46,7 @@ interface Notification<Result, Change> {
 
 /**
  * Each pass reads the successors of the queries that were opened during the one before. Clients may open queries without end, so those
- * that are opened during the last pass are read in the turn of `replace`.
+ * that are opened later are read in the turn of `replace`.
  */
 const passes = 4;
 
@@ -140,7 +140,7 @@ export class SharedResults<Definition extends Watched, Result, Change> {
     between: (definition: Definition, before: Result, after: Result) => Change | undefined,
   ): () => void {
     this.#replacements += 1;
-    const concerning = new Map(this.#index.concerned(changes));
+    const concerning = this.#index.concerned(changes);
     const notifications: Notification<Result, Change>[] = [];
     for (const [key, shared] of this.#sharedByKey) {
       const { definition, query: former } = shared;
