@@ -25,9 +25,9 @@ export const limits = {
   documentMemoryBytes: 64 * mebibyte,
   /** One encoded transaction. Redis runs its append in one go, during which all other clients wait. */
   transactionBytes: 32 * mebibyte,
-  /** Documents that one transaction writes to. To commit them takes one turn, of up to a tenth of a second. */
+  /** Documents that one transaction writes to. To put them in place takes one turn, of some tens of milliseconds. */
   transactionDocuments: 10_000,
-  /** P93. The most documents of a log entry that is applied in one turn, which takes some ten milliseconds with a few indexes. */
+  /** P93, P97. The most documents that are committed or applied in one turn, which takes some ten milliseconds with a few indexes. */
   appliedDocuments: 1_000,
   /**
    * P95. The most documents that a swap of the state lists as changes. They take one turn, of up to half a second, and some 40 MB; a
@@ -344,6 +344,8 @@ export const limits = {
   recentIndexShare: 0.25,
   /** How long large reads go on in one turn of the event loop: other requests wait so long at most, and hardly slow them down. */
   turnMilliseconds: 5,
+  /** L70. Items of lists that all operations together have promised for later turns; each takes some two kilobytes. */
+  promisedItems: 25_000,
   /** Document keys visited per turn of the event loop when all are walked through. */
   keysPerTurn: 2_000,
   /** What is encoded for the disk in one turn: some hundred small log entries or documents, or one large one. */

@@ -2,14 +2,16 @@
  * The turns of one operation. A small one ends in the turn in which it began. One that reads many documents, in whatever fields,
  * gives way to other requests.
  */
-import type { MaybePromise, Meter, Steps, Turns } from '../replica/environment/turns.ts';
+import { each, type MaybePromise, type Meter, type Steps, type Turns } from '../replica/environment/turns.ts';
 
 /** What one read costs besides its documents, in documents. */
 const costOfRead = 16;
 /** An operation that costs no more, in documents, does not look at the clock: it takes some milliseconds. */
 const smallCost = 256;
-/** Promised items of a list that are completed before the clock is looked at. */
+/** Items of a list that are completed before the clock is looked at. */
 const itemsAtOnce = 16;
+
+const ignore = () => {};
 
 export class OperationTurns {
   readonly #turns: Turns;
@@ -26,21 +28,49 @@ export class OperationTurns {
   run<Result>(steps: Steps<Result>): MaybePromise<Result> {
     this.#cost += costOfRead;
     const mustWait = this.#cost > smallCost && this.#turns.isOver;
-    const running = mustWait
-      ? this.#turns.later().then(() => this.#turns.run(steps, this.#meter))
-      : this.#turns.run(steps, this.#meter);
+    const running = mustWait ? this.#turns.runLater(steps, this.#meter) : this.#turns.run(steps, this.#meter);
     // The other fields of the operation may be as large.
     if (running instanceof Promise) this.#cost = Number.POSITIVE_INFINITY;
     return running;
   }
 
-  /** The items of a list, to be read one after the other. Those for which the turn has no time are promised for later ones. */
-  list<Item>(items: readonly Item[]): Iterable<Item | Promise<Item>> {
+  /** The items of a list, to be completed one after the other. Returns a promise only if the list has to wait (L70). */
+  list<Item>(items: readonly Item[]): MaybePromise<readonly Item[] | PacedList<Item>> {
     this.#cost += items.length;
-    return this.#cost > smallCost ? this.#paced(items) : items;
+    if (this.#cost <= smallCost) return items;
+    const list = new PacedList(items, this.#turns, this.#meter);
+    const admitted = isLong(items) ? this.#turns.backlog.admission(items.length) : undefined;
+    return admitted ? admitted.then(() => list) : list;
+  }
+}
+
+/** A short list is most often part of an item that the backlog counts already. */
+const isLong = (items: readonly unknown[]): boolean => items.length > smallCost;
+
+/** A list whose items are completed in as many turns as they need. */
+export class PacedList<Item> implements Iterable<Item | Promise<Item>> {
+  readonly #items: readonly Item[];
+  readonly #turns: Turns;
+  readonly #meter: Meter | undefined;
+
+  constructor(items: readonly Item[], turns: Turns, meter: Meter | undefined) {
+    this.#items = items;
+    this.#turns = turns;
+    this.#meter = meter;
+    // Own code may return promises, and one may reject before its turn has come.
+    for (const item of items) if (item instanceof Promise) item.catch(ignore);
   }
 
-  *#paced<Item>(items: readonly Item[]): Generator<Item | Promise<Item>> {
+  /** Calls a function with each item. Returns a promise only if that does not end in this turn. */
+  completeEach(complete: (item: Item) => void): MaybePromise<void> {
+    const steps = each(this.#items, complete, itemsAtOnce);
+    const running = this.#turns.isOver ? this.#turns.runLater(steps, this.#meter) : this.#turns.run(steps, this.#meter);
+    if (running instanceof Promise) this.#countUntil(running.catch(ignore));
+    return running;
+  }
+
+  /** For graphql-js, which takes a list at once: the items for which this turn has no time are promised for later ones. */
+  *[Symbol.iterator](): Generator<Item | Promise<Item>> {
     let begun: number | undefined;
     const later = async () => {
       if (begun !== undefined) this.#meter?.took(begun);
@@ -49,10 +79,15 @@ export class OperationTurns {
     };
     /** Undefined for the items of the present turn. */
     let turn: Promise<void> | undefined;
-    for (const [index, item] of items.entries()) {
+    for (const [index, item] of this.#items.entries()) {
       if (turn === undefined) turn = this.#turns.isOver ? later() : undefined;
       else if (index % itemsAtOnce === 0) turn = turn.then(() => (this.#turns.isOver ? later() : undefined));
       yield turn === undefined ? item : turn.then(() => item);
     }
+    if (turn !== undefined) this.#countUntil(turn);
+  }
+
+  #countUntil(ended: Promise<void>): void {
+    if (isLong(this.#items)) this.#turns.backlog.add(this.#items.length, ended);
   }
 }

@@ -3,6 +3,8 @@
  * L65. Work that turns out to be large gives way after some milliseconds, and goes on in a later turn. Small work runs to its end
  *      at once, and does not even look at the clock.
  */
+import { limits } from '../../limits.ts';
+import { Backlog } from './backlog.ts';
 
 /** Work that may be interrupted wherever it yields, which it does after some tenths of a millisecond. */
 export type Steps<Result> = Generator<undefined, Result, undefined>;
@@ -32,6 +34,25 @@ export function* mapped<Item, Result>(
   const results: Result[] = [];
   for (const item of items) if (results.push(convert(item, results.length)) % itemsAtOnce === 0) yield;
   return results;
+}
+
+/** Calls a function with each item. It pauses only if an item is left. @param itemsAtOnce that are taken in one step */
+export function* each<Item>(items: Iterable<Item>, take: (item: Item) => void, itemsAtOnce: number): Steps<void> {
+  let taken = 0;
+  for (const item of items) {
+    if (taken > 0 && taken % itemsAtOnce === 0) yield;
+    take(item);
+    taken += 1;
+  }
+}
+
+/** The same work in longer steps. @param stepsAtOnce that become one */
+export function* joined<Result>(steps: Steps<Result>, stepsAtOnce: number): Steps<Result> {
+  for (let count = 1; ; count += 1) {
+    const step = steps.next();
+    if (step.done) return step.value;
+    if (count % stepsAtOnce === 0) yield;
+  }
 }
 
 /** Steps that several callers need: each of them does the next one, until there is none left. */
@@ -81,6 +102,8 @@ export interface TurnsOptions {
 }
 
 export class Turns {
+  /** The items of lists that are promised for later turns. */
+  readonly backlog = new Backlog(limits.promisedItems, () => this.later());
   readonly #options: TurnsOptions;
   /** Each call lets some work go on. One is made in each turn, in this order. */
   readonly #waiting = new Set<() => void>();
@@ -110,16 +133,19 @@ export class Turns {
     let step = steps.next();
     while (!step.done) {
       step = steps.next();
-      if (!step.done && this.isOver) return this.later().then(() => this.#goOn(steps, meter));
+      if (!step.done && this.isOver) return this.runLater(steps, meter);
     }
     return step.value;
   }
 
-  #goOn<Result>(steps: Steps<Result>, meter: Meter | undefined): MaybePromise<Result> {
-    const begun = meter?.begin();
-    const result = this.run(steps, meter);
-    if (begun !== undefined) meter?.took(begun);
-    return result;
+  /** Like `run`, from a later turn on. */
+  runLater<Result>(steps: Steps<Result>, meter?: Meter): Promise<Result> {
+    return this.later().then(() => {
+      const begun = meter?.begin();
+      const result = this.run(steps, meter);
+      if (begun !== undefined) meter?.took(begun);
+      return result;
+    });
   }
 
   #begin(now: number): number {

@@ -36,6 +36,7 @@ import {
   TypeMetaFieldDef,
   visit,
 } from 'graphql';
+import { PacedList } from '../../../resolvers/operation-turns.ts';
 import { planArguments, planVariables, refuse, type Variables } from './input.ts';
 import { Promised } from './promised.ts';
 
@@ -246,17 +247,23 @@ export class Plan {
     return (value, info, prev, run) => {
       if (!isIterable(value)) return refuse();
       const items: unknown[] = [];
+      const add = (item: unknown) => {
+        const key = items.length;
+        const path = { prev, key, typename: undefined };
+        if (isPromise(item)) {
+          items.push(null);
+          promisedOf(run, item).add(item, (come) => {
+            items[key] = complete(come, info, path, run);
+          });
+        } else items.push(complete(item, info, path, run));
+      };
+      if (value instanceof PacedList) {
+        const completed = value.completeEach(add);
+        if (isPromise(completed)) promisedOf(run, completed).add(completed, () => {});
+        return items;
+      }
       try {
-        for (const item of value) {
-          const key = items.length;
-          const path = { prev, key, typename: undefined };
-          if (isPromise(item)) {
-            items.push(null);
-            promisedOf(run, item).add(item, (come) => {
-              items[key] = complete(come, info, path, run);
-            });
-          } else items.push(complete(item, info, path, run));
-        }
+        for (const item of value) add(item);
       } catch (error) {
         for (const item of value) if (isPromise(item)) ignore(item);
         throw error;

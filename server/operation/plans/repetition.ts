@@ -1,6 +1,7 @@
 /**
  * Executes a repeated operation by a plan from its second time on, if the first execution succeeded. Introspection of a large
- * schema has a plan at once: it always succeeds, and takes a multiple of the time without one.
+ * schema has a plan at once: it always succeeds, and takes a multiple of the time without one. So has a subscription,
+ * which is there to be repeated.
  */
 import type { DocumentNode, ExecutionResult, GraphQLSchema, OperationDefinitionNode } from 'graphql';
 import type { Variables } from './input.ts';
@@ -26,7 +27,7 @@ export class Repetition {
     this.#document = document;
     this.#definition = definition;
     this.#room = room;
-    this.#state = isIntrospection ? 'to plan' : 'untried';
+    this.#state = isIntrospection || definition.operation === 'subscription' ? 'to plan' : 'untried';
   }
 
   /** Whether there is a plan: only then should a caller prepare anything for execute(). */
