@@ -16,14 +16,16 @@ export function shownValue(node: DocumentNode): Value | undefined {
 
 export function mapValue(map: MapNode | undefined): ValueObject {
   const object: Record<string, Value> = Object.create(null);
-  map?.forEach(
-    (key, child) => {
-      const value = shownValue(child);
-      if (value !== undefined) object[key] = value;
-    },
-    (key, value) => {
-      object[key] = value;
-    },
-  );
+  forEachShown(map, (key, value) => {
+    object[key] = value;
+  });
   return object;
+}
+
+/** Calls a function with each key of a map that shows a value. */
+export function forEachShown(map: MapNode | undefined, take: (key: string, value: Value) => void): void {
+  map?.forEach((key, child) => {
+    const value = shownValue(child);
+    if (value !== undefined) take(key, value);
+  }, take);
 }
