@@ -138,6 +138,8 @@ export class Views {
   readonly #maximumMilliseconds: number;
   /** Almost always one, because most views open and close in the same turn. */
   readonly #open = new SmallSet<OpenView>();
+  /** The former states for views of the present version: none yet. All views of one version share theirs. */
+  #kept = new DocumentMap<FormerState>();
 
   constructor(current: CurrentReader, now: () => number, maximumMilliseconds: number) {
     this.#current = current;
@@ -146,7 +148,7 @@ export class Views {
   }
 
   open(token: string): OpenView {
-    const view = new OpenView(this.#current, token, this.#now(), () => this.#open.delete(view));
+    const view = new OpenView(this.#current, this.#kept, token, this.#now(), () => this.#open.delete(view));
     this.#open.add(view);
     return view;
   }
@@ -164,13 +166,17 @@ export class Views {
   keep(keys: readonly DocumentKey[]): void {
     if (this.#open.size === 0 || keys.length === 0) return;
     const oldest = this.#now() - this.#maximumMilliseconds;
-    for (const view of this.#open) if (view.openedAtMilliseconds < oldest) view.close();
+    const versions: DocumentMap<FormerState>[] = [];
+    for (const view of this.#open)
+      if (view.openedAtMilliseconds < oldest) view.close();
+      else if (view.kept !== versions.at(-1)) versions.push(view.kept);
+    if (versions.at(-1) === this.#kept) this.#kept = new DocumentMap();
     for (const { collection, id } of keys) {
       let former: FormerState | undefined;
-      for (const view of this.#open) {
-        if (view.kept.has(collection, id)) continue;
+      for (const kept of versions) {
+        if (kept.has(collection, id)) continue;
         former ??= this.#current.former(collection, id);
-        view.kept.set(collection, id, former);
+        kept.set(collection, id, former);
       }
     }
   }
@@ -179,13 +185,20 @@ export class Views {
 export class OpenView implements View {
   readonly token: string;
   readonly openedAtMilliseconds: number;
-  readonly kept = new DocumentMap<FormerState>();
+  readonly kept: DocumentMap<FormerState>;
   readonly #current: CurrentReader;
   readonly #closed: () => void;
   #state: 'open' | 'closed' | 'abandoned' = 'open';
 
-  constructor(current: CurrentReader, token: string, openedAtMilliseconds: number, closed: () => void) {
+  constructor(
+    current: CurrentReader,
+    kept: DocumentMap<FormerState>,
+    token: string,
+    openedAtMilliseconds: number,
+    closed: () => void,
+  ) {
     this.#current = current;
+    this.kept = kept;
     this.token = token;
     this.openedAtMilliseconds = openedAtMilliseconds;
     this.#closed = closed;
