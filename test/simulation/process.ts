@@ -25,8 +25,11 @@ export class Process {
   #callsLeft = Number.POSITIVE_INFINITY;
   #lastGoesOut = false;
 
-  /** @param died called in the same turn if the process dies at a call of its own */
-  constructor(name: string, scheduler: Scheduler, clock: Clock, died: () => void) {
+  /**
+   * @param died called in the same turn if the process dies at a call of its own
+   * @param turnMilliseconds the delay of a timer without one
+   */
+  constructor(name: string, scheduler: Scheduler, clock: Clock, died: () => void, turnMilliseconds = 0) {
     this.name = name;
     this.#scheduler = scheduler;
     this.#died = died;
@@ -34,7 +37,8 @@ export class Process {
       now: () => clock.now(),
       after: (milliseconds, call) => {
         let isOn = true;
-        const timer = scheduler.after(milliseconds / clock.rate, () => this.deliver(() => isOn && call()));
+        const delay = milliseconds === 0 ? turnMilliseconds : milliseconds / clock.rate;
+        const timer = scheduler.after(delay, () => this.deliver(() => isOn && call()));
         return {
           [Symbol.dispose]: () => {
             isOn = false;

@@ -5,6 +5,8 @@ import type { ReplicaOptions, ReplicaTiming } from '../../replica/options.ts';
 export interface Sizes {
   readonly documents: Pick<ReplicaOptions, 'recentDocumentBytes' | 'pageEntries'>;
   readonly timing: Pick<ReplicaTiming, 'appliedDocuments' | 'swappedDocuments'>;
+  /** How long work waits that gives way until the next turn of the event loop. */
+  readonly turnMilliseconds: number;
 }
 
 export const sizesOf = (seed: number): Sizes => ({
@@ -15,9 +17,11 @@ export const sizesOf = (seed: number): Sizes => ({
     pageEntries: [3, 8][seed % 5],
   },
   timing: {
-    // In two of three, entries of more than one or two documents are applied in several turns.
+    // In two of three, entries of more than one or two documents are committed and applied in several turns.
     appliedDocuments: seed % 3 === 0 ? limits.appliedDocuments : seed % 3,
     // In three of seven, most swaps of the state have no list of changes (P95).
     swappedDocuments: [0, 0, 5][seed % 7] ?? limits.swappedDocuments,
   },
+  // In six of thirteen, answers, messages and faults arrive between the turns of such work.
+  turnMilliseconds: [1, 1, 3, 3, 10, 10][seed % 13] ?? 0,
 });

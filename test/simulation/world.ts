@@ -129,10 +129,10 @@ export class World {
 
   start(machine: Machine): Running {
     if (machine.running) throw new Error(`${machine.name} runs already`);
-    const { scheduler, random, ledger } = this;
-    const { link } = machine;
+    const { scheduler, random, ledger, sizes } = this;
+    const { link, name, clock } = machine;
     machine.generation += 1;
-    const process = new Process(machine.name, scheduler, machine.clock, () => this.#died(machine, running));
+    const process = new Process(name, scheduler, clock, () => this.#died(machine, running), sizes.turnMilliseconds);
     const connection = new Connection({ scheduler, random, link, process });
     const journal =
       machine.disk && new SimulatedJournal(machine.disk, process, scheduler, random, () => this.#checkDisks());
@@ -145,11 +145,11 @@ export class World {
       random: (bytes) => random.bytes(bytes),
       logger: this.#loggerOf(machine, process),
       indexes: indexedPaths,
-      ...this.sizes.documents,
+      ...sizes.documents,
       timing: {
         heartbeatMilliseconds,
         contextMilliseconds: this.contextMilliseconds,
-        ...this.sizes.timing,
+        ...sizes.timing,
         ...this.snapshotTiming,
       },
     });
