@@ -22,7 +22,7 @@ export interface ReplicaTiming {
   readonly leaseMilliseconds: number;
   readonly chunkKeepMilliseconds: number;
   readonly chunkDocuments: number;
-  /** The most documents of a log entry that is applied in one turn. */
+  /** The most documents that are committed or applied in one turn. */
   readonly appliedDocuments: number;
   /** The most documents that a swap of the state lists as changes. */
   readonly swappedDocuments: number;

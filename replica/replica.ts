@@ -128,7 +128,7 @@ export interface Replica {
    * Resolves once the transaction is durable and visible here.
    * @throws {TransactionConflictError} the requests failed in the run at commit; nothing was written
    * @param author 16 hex digits: a hash of the principal; undefined if nobody is signed in
-   * @param check judges the changes in the turn in which they are committed
+   * @param check judges each change, as the run at commit leaves it
    * @throws {PayloadTooLargeError} @throws {StoreUnavailableError} @throws {OutcomeUnknownError}
    */
   commit(transaction: Transaction, author?: string, check?: CommitCheck): Promise<Committed>;

@@ -49,8 +49,8 @@ export interface DocumentChange {
   readonly after: StoredDocument | undefined;
 }
 
-/** Judges the changes of a transaction just before they are committed. Whatever it throws refuses the transaction. */
-export type CommitCheck = (changes: Iterable<DocumentChange>) => void;
+/** Judges each change of a transaction just before the commit. Whatever it throws refuses the transaction. */
+export type CommitCheck = (change: DocumentChange) => void;
 
 /** The requests of a transaction. */
 export type Requests = Pick<Transaction, 'request' | 'requestInSteps' | 'requestMany'>;
@@ -85,7 +85,7 @@ export interface Transaction {
    * recorded at commit, in the order of the calls.
    */
   request<Result extends RequestResult>(run: Request<Result>): Result;
-  /** Like `request`, but in steps. The run at commit is in one turn. */
+  /** Like `request`, but in steps. */
   requestInSteps<Result extends RequestResult>(run: RequestInSteps<Result>): Steps<Result>;
   /**
    * Like `requestInSteps`, about the documents that match a filter.

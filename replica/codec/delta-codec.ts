@@ -13,6 +13,7 @@ import {
   type Position,
   type Time,
 } from '../crdt/version.ts';
+import { atOnce, each, type Steps } from '../environment/turns.ts';
 import { ByteReader, checkFormat } from './byte-reader.ts';
 import { ByteWriter } from './byte-writer.ts';
 import { readIdempotency, writeIdempotency } from './idempotency-codec.ts';
@@ -98,22 +99,41 @@ export const isKeyed = ({ idempotency, author }: Delta): boolean => idempotency 
  */
 const runsWithTable = 8;
 
-/** Reused by every call: no two encodings overlap. */
-const strings = new StringTable('SECOND_USE');
-const frames = new ByteWriter(strings);
-const whole = new ByteWriter(strings);
+class Output {
+  readonly strings = new StringTable('SECOND_USE');
+  readonly frames = new ByteWriter(this.strings);
+  readonly whole = new ByteWriter(this.strings);
+}
+
+/** For encodings that end in the step in which they begin, so that no two of them overlap. */
+const reused = new Output();
 
 /**
  * @param log the log to which the deltas are appended
  * @param batchFormat the lowest format; deltas with idempotency keys need the one that has keys
  */
-export function encodeBatch(log: LogId, deltas: readonly Delta[], batchFormat: BatchFormat = format): EncodedBatch {
+export const encodeBatch = (log: LogId, deltas: readonly Delta[], batchFormat: BatchFormat = format): EncodedBatch =>
+  atOnce(encodeBatchInSteps(log, deltas, batchFormat, Number.POSITIVE_INFINITY));
+
+/** Like `encodeBatch`. @param documentsAtOnce of one delta that are encoded in one step */
+export function* encodeBatchInSteps(
+  log: LogId,
+  deltas: readonly Delta[],
+  batchFormat: BatchFormat,
+  documentsAtOnce: number,
+): Steps<EncodedBatch> {
+  const output = deltas.some(({ operations }) => operations.length > documentsAtOnce) ? new Output() : reused;
+  const { strings, frames, whole } = output;
   strings.clear(runsOf(deltas) > runsWithTable);
   const base = baseOf(deltas);
   frames.clear();
-  const starts = deltas.map((delta) => writeFrame(delta, log, base));
-  whole.clear();
-  writeShared(base, deltas.some(isKeyed) ? keyedFormat : batchFormat);
+  const starts: number[] = [];
+  for (const delta of deltas) {
+    starts.push(frames.length);
+    if (output === reused) writeFrame(frames, delta, log, base);
+    else yield* writeFrameInSteps(frames, delta, log, base, documentsAtOnce);
+  }
+  writeShared(output, base, deltas.some(isKeyed) ? keyedFormat : batchFormat);
   const framesStart = whole.length;
   whole.copyOf(frames);
   return new EncodedBatch(whole.take(), framesStart, starts);
@@ -143,14 +163,19 @@ export function decodeBatch(entry: EntryFacts, body: Uint8Array): readonly Delta
 }
 
 /** Encodes one delta in full. */
-export function encodeDelta(delta: Delta): Uint8Array {
-  const { origin, number, context, time } = delta;
+export const encodeDelta = (delta: Delta): Uint8Array => atOnce(encodeDeltaInSteps(delta, Number.POSITIVE_INFINITY));
+
+/** Like `encodeDelta`. @param documentsAtOnce that are encoded in one step */
+export function* encodeDeltaInSteps(delta: Delta, documentsAtOnce: number): Steps<Uint8Array> {
+  const { origin, number, context, time, operations } = delta;
+  const output = operations.length > documentsAtOnce ? new Output() : reused;
+  const { strings, frames, whole } = output;
   const base = { time, position: context.position };
   strings.clear();
   frames.clear();
-  writeFrame(delta, context.log, base);
-  whole.clear();
-  writeShared(base, isKeyed(delta) ? keyedFormat : format);
+  if (output === reused) writeFrame(frames, delta, context.log, base);
+  else yield* writeFrameInSteps(frames, delta, context.log, base, documentsAtOnce);
+  writeShared(output, base, isKeyed(delta) ? keyedFormat : format);
   whole.text(origin);
   whole.varint(number);
   whole.text(context.log);
@@ -191,8 +216,9 @@ function baseOf(deltas: readonly Delta[]): Base {
   return { time, position };
 }
 
-function writeShared({ time, position }: Base, batchFormat: BatchFormat): void {
+function writeShared({ strings, whole }: Output, { time, position }: Base, batchFormat: BatchFormat): void {
   const { table } = strings;
+  whole.clear();
   whole.byte(batchFormat);
   whole.varint(time);
   whole.varint(position);
@@ -209,10 +235,21 @@ function readShared(reader: ByteReader, batchFormat: number | undefined): ReadBa
   return { time, position, allFlags: batchFormat === keyedFormat ? allKeyedFlags : allFlags };
 }
 
-/** @returns the index at which the frame begins */
-function writeFrame(delta: Delta, log: LogId, base: Base): number {
+function writeFrame(frames: ByteWriter, delta: Delta, log: LogId, base: Base): void {
+  const begun = beginFrame(frames, delta, log, base);
+  for (const touched of delta.operations) writeDocument(frames, touched);
+  endFrame(frames, delta, begun);
+}
+
+function* writeFrameInSteps(frames: ByteWriter, delta: Delta, log: LogId, base: Base, documents: number): Steps<void> {
+  const begun = beginFrame(frames, delta, log, base);
+  yield* each(delta.operations, (touched) => writeDocument(frames, touched), documents);
+  endFrame(frames, delta, begun);
+}
+
+/** Writes all that comes before the documents. @returns the argument for `endFrame` */
+function beginFrame(frames: ByteWriter, delta: Delta, log: LogId, base: Base): number {
   const { number, context, time, operations, placed, idempotency, author } = delta;
-  const start = frames.length;
   const gap = number - context.numberBefore;
   const hasOthers = context.others.size > 0;
   const begun = frames.beginSized();
@@ -230,20 +267,22 @@ function writeFrame(delta: Delta, log: LogId, base: Base): number {
   if (gap !== 1) frames.varint(gap);
   if (context.position !== base.position) frames.varint(context.position - base.position);
   if (context.log !== log) frames.string(context.log);
-  if (hasOthers) writeOthers(context.others);
+  if (hasOthers) writeOthers(frames, context.others);
   if (placed !== undefined) {
     frames.string(placed.log);
     frames.varint(placed.position);
   }
   if (operations.length !== 1) frames.varint(operations.length);
-  for (const touched of operations) writeDocument(frames, touched);
+  return begun;
+}
+
+function endFrame(frames: ByteWriter, { idempotency, author }: Delta, begun: number): void {
   if (idempotency !== undefined) writeIdempotency(frames, idempotency);
   if (author !== undefined) frames.hex(author);
   frames.endSized(begun);
-  return start;
 }
 
-function writeOthers(others: Context['others']): void {
+function writeOthers(frames: ByteWriter, others: Context['others']): void {
   frames.varint(others.size);
   for (const [origin, number] of [...others].sort(([a], [b]) => (a < b ? -1 : 1))) {
     frames.string(origin);

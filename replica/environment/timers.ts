@@ -1,4 +1,5 @@
 /** The clock and timers that the replica is given: tests and the simulation pass virtual ones. */
+import type { Steps } from './turns.ts';
 
 export interface Timers {
   /** Wall-clock milliseconds since 1970. */
@@ -17,6 +18,14 @@ export const pause = (timers: Timers, milliseconds: number): Promise<void> =>
  * meantime.
  */
 export const turn = (timers: Timers): Promise<void> => pause(timers, 0);
+
+/** Does the first step now, and each further one in a turn of its own. */
+export async function inTurns<Result>(steps: Steps<Result>, timers: Timers): Promise<Result> {
+  for (let step = steps.next(); ; step = steps.next()) {
+    if (step.done) return step.value;
+    await turn(timers);
+  }
+}
 
 /** Exponential backoff: the delay before the next attempt, doubled each time. */
 export class Backoff {

@@ -144,6 +144,8 @@ export class LmdbTables implements Tables {
       writes.push([this.#meta, place.wholeKey, encodeWhole(whole)]);
       if (other) writes.push([this.#meta, other.wholeKey, undefined]);
     }
+    // To hand so many to LMDB takes a turn of its own.
+    if (writes.length > limits.keysPerTurn) await setImmediate();
     return writes;
   }
 }

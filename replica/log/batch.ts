@@ -1,9 +1,10 @@
 /** Prepares transactions for a log: encodes their deltas together, and adds what admission needs. */
 
 import { invariant } from '../../invariant.ts';
-import { encodeBatch } from '../codec/delta-codec.ts';
+import { encodeBatchInSteps } from '../codec/delta-codec.ts';
 import type { Delta } from '../crdt/delta.ts';
 import type { LogId, Origin } from '../crdt/version.ts';
+import { atOnce, type Steps } from '../environment/turns.ts';
 import { batchFormatOf, firstFormat } from './formats.ts';
 import type { Batch, LogEntry, OfferedTransaction } from './log.ts';
 
@@ -13,12 +14,18 @@ export interface Offer {
 }
 
 /** @param log the log to append to @param format the site's format */
-export function batchOf(log: LogId, offers: readonly Offer[], format = firstFormat): Batch {
-  const { shared, frames } = encodeBatch(
-    log,
-    offers.map(({ delta }) => delta),
-    batchFormatOf(format),
-  );
+export const batchOf = (log: LogId, offers: readonly Offer[], format = firstFormat): Batch =>
+  atOnce(batchInSteps(log, offers, format, Number.POSITIVE_INFINITY));
+
+/** Like `batchOf`. @param documentsAtOnce of one transaction that are encoded in one step */
+export function* batchInSteps(
+  log: LogId,
+  offers: readonly Offer[],
+  format: number,
+  documentsAtOnce: number,
+): Steps<Batch> {
+  const deltas = offers.map(({ delta }) => delta);
+  const { shared, frames } = yield* encodeBatchInSteps(log, deltas, batchFormatOf(format), documentsAtOnce);
   const transactions = offers.map(({ delta, isOverdue }, index): OfferedTransaction => {
     const { origin, number, context } = delta;
     const frame = frames[index];

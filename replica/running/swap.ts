@@ -41,12 +41,10 @@ export function swapPrefix(
   const cut = seen.cutterFor(prefix.history);
   outbox.rebase(resent, (transaction) => recut(transaction, cut));
   prefix.kept.goOnFrom(former.kept);
-  state.swap(
-    prefix,
-    changed,
-    unsent.reveal(prefix.origins),
-    Array.from(unsent.pending(), ({ transaction }) => transaction),
-  );
+  const pending = Array.from(unsent.pending(), ({ transaction }) => transaction);
+  const next = { prefix, journaled: unsent.reveal(prefix.origins), pending };
+  if (changed === undefined) state.replace(next);
+  else state.swap(next, changed);
   readers.feed.end(new HistoryUnavailableError('the log does not continue where this replica stopped reading'));
   follower.resume();
 }

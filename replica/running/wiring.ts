@@ -82,8 +82,9 @@ export function putTogether(given: WiringOptions): Parts {
   link.watch(outbox);
   const idempotent = new IdempotentRequests({ state, log, waiters, hidden: unsent });
   const transactions = new Transactions({
-    ...{ state, journal, clock, random, origin, lastNumber, idempotent },
+    ...{ state, journal, clock, random, origin, lastNumber, idempotent, timers },
     queue: outbox,
+    documentsAtOnce: timing.appliedDocuments,
   });
 
   const standing = new Standing(state, link);

@@ -71,6 +71,11 @@ export class DocumentMap<Value> {
     return this.#collections?.get(collection) ?? nothing;
   }
 
+  /** A copy of all values, which takes a fraction of the time of an iteration. */
+  values(): readonly Value[] {
+    return Array.from(this.#collections?.values() ?? [], (values) => [...values.values()]).flat();
+  }
+
   *[Symbol.iterator](): Iterator<readonly [string, string, Value]> {
     for (const [collection, values] of this.#collections ?? nothing)
       for (const [id, value] of values) yield [collection, id, value];

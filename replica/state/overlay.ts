@@ -132,14 +132,15 @@ export class Overlay implements States {
 
   remove(transaction: StagedTransaction): void {
     const { origin, number, operations } = transaction.delta;
+    const isIt = ({ writer }: Laid) => writer.origin === origin && writer.number === number;
     for (const { collection, id } of operations) {
       const layer = this.#layers.get(collection, id);
       if (!layer) continue;
-      const at = layer.transactions.findIndex(({ writer }) => writer.origin === origin && writer.number === number);
+      const at = layer.transactions.findIndex(isIt);
       if (at < 0) continue;
-      layer.transactions.splice(at, 1);
+      if (layer.transactions.length === 1) this.#delete(collection, id);
+      else layer.transactions.splice(at, 1);
       discard(layer);
-      if (layer.transactions.length === 0) this.#delete(collection, id);
     }
   }
 

@@ -7,7 +7,7 @@ import { MalformedBytesError, UnknownFormatError } from '../../errors.ts';
 import { limits } from '../../limits.ts';
 import { checkDocumentFormat, decodeDocument } from '../codec/document-codec.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
-import type { Steps } from '../environment/turns.ts';
+import { each, type Steps } from '../environment/turns.ts';
 import type { DocumentKey, DocumentRecord, RemovedDocument } from '../log/log.ts';
 import type { IndexedPath } from '../query/access/sorted-index.ts';
 import type { DocumentTable, RecordsByDocument } from '../table/table.ts';
@@ -208,7 +208,7 @@ export class PrefixDocuments implements States {
   }
 
   /**
-   * Gives documents to the table: all that changed, or so many of them. `written` or `notWritten` has to be called before this is
+   * Gives documents to the table: all that changed, or so many of them. `written` or `notWritten` has to end before this is
    * called again.
    */
   give(limit = Number.POSITIVE_INFINITY): readonly KeptRecord[] {
@@ -225,12 +225,13 @@ export class PrefixDocuments implements States {
       this.#changed = new DocumentMap();
       this.#changedCount = 0;
     }
-    return Array.from(this.#given, ([, , record]) => record);
+    return this.#given.values();
   }
 
   /** The table shows what was given. */
-  written(): void {
-    for (const [collection, id, { state }] of this.#given) this.#recent.set(collection, id, state);
+  *written(): Steps<void> {
+    const keep = ({ collection, id, state }: KeptRecord) => this.#recent.set(collection, id, state);
+    yield* each(this.#given.values(), keep, limits.keysPerTurn);
     this.#given = new DocumentMap();
     this.#sortedIds = undefined;
   }

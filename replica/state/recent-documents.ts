@@ -1,6 +1,8 @@
 /** A bounded number of states that were read or written lately. */
+import { invariant } from '../../invariant.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import { sizeOfDocument } from '../crdt/memory.ts';
+import { codeUnitAt } from '../values/code-units.ts';
 import { DocumentMap } from './document-map.ts';
 
 /** A state, or that there is none. */
@@ -20,11 +22,38 @@ const keptOf = (state: DocumentState | undefined): Kept => ({
   memoryBytes: bytesOfId + (state ? sizeOfDocument(state).memoryBytes : 0),
 });
 
+/** A power of two. */
+const shards = 16;
+
+/** Documents in several maps: V8 copies a map when it grows, which blocks for tens of milliseconds with 100,000 ids. */
+class Generation {
+  readonly #shards = Array.from({ length: shards }, () => new DocumentMap<Kept>());
+
+  get(collection: string, id: string): Kept | undefined {
+    return this.#shardOf(id).get(collection, id);
+  }
+
+  set(collection: string, id: string, kept: Kept): void {
+    this.#shardOf(id).set(collection, id, kept);
+  }
+
+  *ofCollection(collection: string): Generator<readonly [id: string, kept: Kept]> {
+    for (const shard of this.#shards) yield* shard.ofCollection(collection);
+  }
+
+  /** Most ids differ at their end, and some only at their beginning. */
+  #shardOf(id: string): DocumentMap<Kept> {
+    const shard = this.#shards[(codeUnitAt(id, 0) + codeUnitAt(id, id.length - 1)) & (shards - 1)];
+    invariant(shard !== undefined, 'each id has a shard');
+    return shard;
+  }
+}
+
 /** Two generations: once the younger one has half of the limit, it becomes the older one, and what only that one had is forgotten. */
 export class RecentDocuments {
   readonly #maximumBytes: number;
-  #younger = new DocumentMap<Kept>();
-  #older = new DocumentMap<Kept>();
+  #younger = new Generation();
+  #older = new Generation();
   #youngerBytes = 0;
   #olderBytes = 0;
   /** How often documents were forgotten. */
@@ -65,7 +94,7 @@ export class RecentDocuments {
   *ofCollection(collection: string): Generator<readonly [id: string, state: KnownState]> {
     const [younger, older] = [this.#younger, this.#older];
     for (const [id, old] of older.ofCollection(collection)) yield [id, younger.get(collection, id) ?? old];
-    for (const [id, young] of younger.ofCollection(collection)) if (!older.has(collection, id)) yield [id, young];
+    for (const [id, young] of younger.ofCollection(collection)) if (!older.get(collection, id)) yield [id, young];
   }
 
   #keep(collection: string, id: string, kept: Kept): void {
@@ -74,7 +103,7 @@ export class RecentDocuments {
     if (this.#youngerBytes <= this.#maximumBytes / 2) return;
     this.#older = this.#younger;
     this.#olderBytes = this.#youngerBytes;
-    this.#younger = new DocumentMap();
+    this.#younger = new Generation();
     this.#youngerBytes = 0;
     this.forgotten += 1;
   }

@@ -32,6 +32,13 @@ export interface StateOptions {
   readonly viewMilliseconds: number;
 }
 
+/** A prefix that was loaded beside the present one, with the durable transactions that it lacks, and those staged over them. */
+interface NextState {
+  readonly prefix: Prefix;
+  readonly journaled: readonly StagedTransaction[];
+  readonly pending: readonly StagedTransaction[];
+}
+
 export class ReplicaState implements LogPlace, Shown {
   readonly durable: CurrentReader;
   readonly staging: CurrentReader;
@@ -284,44 +291,38 @@ export class ReplicaState implements LogPlace, Shown {
     return missing;
   }
 
-  /**
-   * P31. Replaces the prefix, and the transactions over it.
-   * @param changed at least all documents that differ between the two prefixes; undefined if they are too many to list (P95)
-   * @param journaled durable transactions that the new prefix lacks @param pending transactions staged over those
-   */
-  swap(
-    prefix: Prefix,
-    changed: Iterable<readonly [collection: string, id: string]> | undefined,
-    journaled: readonly StagedTransaction[],
-    pending: readonly StagedTransaction[],
-  ): void {
-    if (changed === undefined) for (const views of [this.durableViews, this.stagingViews]) views.abandonAll();
-    const changing = keysOf(
-      [changed ?? this.#evictions.keys(), this.#journaled.keys(), this.#pending.keys()],
-      journaled,
-    );
-    this.stagingViews.keep(changing);
-    const changes = this.#changesBy(changing, () => {
-      this.#prefix = prefix;
-      this.stagedKeys.clear();
-      for (const transaction of [...journaled, ...pending]) this.stagedKeys.add(transaction);
-      this.#journaled.rebase(prefix, prefix.ancestry, journaled);
-      this.#pending.rebase(this.#journaled, prefix.ancestry, pending);
-      this.#journaledNumbers.clear();
-      for (const transaction of journaled) this.#journaledNumbers.add(transaction.origin, transaction.number);
-    });
-    if (changed === undefined) this.#replaced(changing);
-    this.#notify(changed === undefined ? [] : changes, prefix.head);
+  /** P31. Replaces the prefix, and the transactions over it. @param changed at least all documents that differ between the two prefixes */
+  swap(next: NextState, changed: Iterable<readonly [collection: string, id: string]>): void {
+    const keys = keysOf([changed, this.#journaled.keys(), this.#pending.keys()], next.journaled);
+    this.stagingViews.keep(keys);
+    this.#change(keys, next.prefix.head, () => this.#rebase(next));
     this.stagingVersion += 1;
   }
 
-  /** @param keys at least all documents that readers see otherwise than the prefix has them */
-  #replaced(keys: readonly DocumentKey[]): void {
-    const { prefix, durable } = this;
+  /** P95. Like `swap`, if too many documents differ to list them. */
+  replace(next: NextState): void {
+    for (const views of [this.durableViews, this.stagingViews]) views.abandonAll();
+    const { prefix } = next;
+    const { durable } = this;
+    // These are all documents that readers may see otherwise than the prefix has them.
+    const keys = keysOf([this.#evictions.keys(), this.#journaled.keys(), this.#pending.keys()], next.journaled);
+    this.#changesBy(keys, () => this.#rebase(next));
     this.#counts = new DocumentCounts(durable, this.#journaled.collections());
     [this.#shownAt, this.#token] = [prefix.head, undefined];
     const changes = changesOverLog({ prefix, durable, journaled: this.#journaled }, keys);
     for (const watcher of this.#watchers) watcher.replaced?.(changes);
+    this.#notify([], prefix.head);
+    this.stagingVersion += 1;
+  }
+
+  #rebase({ prefix, journaled, pending }: NextState): void {
+    this.#prefix = prefix;
+    this.stagedKeys.clear();
+    for (const transaction of [...journaled, ...pending]) this.stagedKeys.add(transaction);
+    this.#journaled.rebase(prefix, prefix.ancestry, journaled);
+    this.#pending.rebase(this.#journaled, prefix.ancestry, pending);
+    this.#journaledNumbers.clear();
+    for (const transaction of journaled) this.#journaledNumbers.add(transaction.origin, transaction.number);
   }
 
   /** Like `evict`, but waits for the write that the mark names, if it is not here yet. */

@@ -10,7 +10,7 @@ import { encodeDocument, newestDocumentFormat } from '../codec/document-codec.ts
 import { encodeIndexRecord } from '../codec/index-codec.ts';
 import type { Origin, Position } from '../crdt/version.ts';
 import type { Logger } from '../environment/logger.ts';
-import { type Timers, turn } from '../environment/timers.ts';
+import { inTurns, type Timers, turn } from '../environment/timers.ts';
 import { bytesOf } from '../log/entry.ts';
 import type { LogEntry } from '../log/log.ts';
 import { encodeRun } from '../log/run.ts';
@@ -73,8 +73,9 @@ export class TableWriter {
     this.#keysFrom = isWhole ? prefix.idempotencyKeys.newest : 0;
     this.#watch = prefix.watch({
       put: () => {
-        // Under many writes sooner than else: what is written at once holds others up.
-        if (prefix.documents.changedCount === limits.checkpointDocuments) void this.flush();
+        // A smaller checkpoint blocks other work for a shorter time. This turn has enough to do with applying.
+        if (prefix.documents.changedCount === limits.checkpointDocuments)
+          this.#options.timers.after(0, () => void this.flush());
       },
       raised: (origin, number) => this.#changedOrigins.set(origin, number),
     });
@@ -328,13 +329,13 @@ async function writeGiven(
       if (isTurnOver(bytes)) await turn(timers);
     }
     await documents.table.write({ documents: encoded, indexRecords, ...(await beside()) });
-    documents.written();
-    documents.indexes.store.written();
   } catch (error) {
     documents.notWritten();
     documents.indexes.store.notWritten();
     throw error;
   }
+  documents.indexes.store.written();
+  await inTurns(documents.written(), timers);
 }
 
 /** Encoded as they are asked for: each is as much as a turn may take. */

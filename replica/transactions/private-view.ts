@@ -5,6 +5,7 @@ import { documentExists } from '../crdt/document.ts';
 import type { Time, Writer } from '../crdt/version.ts';
 import { DraftWriter } from '../crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation, type WriteStrategy } from '../crdt/writes.ts';
+import type { Steps } from '../environment/turns.ts';
 import type { Eviction } from '../log/journal.ts';
 import type { DocumentKey } from '../query/access/document-reader.ts';
 import type { SortedIndex } from '../query/access/sorted-index.ts';
@@ -47,12 +48,22 @@ export class PrivateView implements DocumentWriter {
     return this.#writer.number;
   }
 
-  /** The operations of the transaction, as its delta has them. */
-  operations(): readonly DocumentOperations[] {
+  /**
+   * Checks each document that the transaction changes.
+   * @param documentsAtOnce that are checked in one step
+   * @returns the operations of the transaction, as its delta has them
+   * @throws {PayloadTooLargeError} the transaction, or a document that it changes, is too large
+   */
+  *checkedOperations(documentsAtOnce: number): Steps<readonly DocumentOperations[]> {
+    const sizes = new SizeCheck();
     const touched: DocumentOperations[] = [];
     for (const collection of this.#drafts.collections())
-      for (const [id, { draft }] of this.#drafts.ofCollection(collection))
-        if (draft.operations.length > 0) touched.push({ collection, id, operations: draft.operations });
+      for (const [id, { draft }] of this.#drafts.ofCollection(collection)) {
+        if (draft.operations.length === 0) continue;
+        if (touched.length > 0 && touched.length % documentsAtOnce === 0) yield;
+        sizes.add(collection, id, draft);
+        touched.push({ collection, id, operations: draft.operations });
+      }
     return touched;
   }
 
@@ -64,13 +75,6 @@ export class PrivateView implements DocumentWriter {
         const [before, after] = [former, state].map((each) => storedDocument(collection, id, each));
         yield { collection, before, after };
       }
-  }
-
-  /** @throws {PayloadTooLargeError} the transaction, or a document that it changes, is too large */
-  checkSizes(): void {
-    const check = new SizeCheck();
-    for (const collection of this.#drafts.collections())
-      for (const [id, { draft }] of this.#drafts.ofCollection(collection)) check.add(collection, id, draft);
   }
 
   evictions(): readonly Eviction[] {

@@ -3,7 +3,7 @@
  * L66. The documents that a filter selects are found in steps. The run at commit looks only at these, and at what changed since.
  */
 import { showsSame } from '../crdt/document.ts';
-import { atOnce, done, type Steps } from '../environment/turns.ts';
+import { atOnce, done, each, type Steps } from '../environment/turns.ts';
 import type { DocumentReader } from '../query/access/document-reader.ts';
 import { matching } from '../query/access/query-plan.ts';
 import { compileFilter, type Filter } from '../query/filters/filter.ts';
@@ -19,15 +19,17 @@ import {
   type Transaction,
 } from '../transaction.ts';
 import { sorted } from '../values/merge-sort.ts';
-import { compareStrings, sortStrings } from '../values/value.ts';
+import { compareStrings } from '../values/value.ts';
 import type { Claim } from './idempotent-requests.ts';
 import type { PrivateView } from './private-view.ts';
 
 /** Documents that are written in one step: a millisecond. */
-const writtenAtOnce = 64;
+export const writtenAtOnce = 64;
+/** Documents that are only read and compared in one step. */
+const comparedAtOnce = 256;
 
 interface RunRequest {
-  readonly run: (view: PrivateView, newId: () => string) => RequestResult;
+  readonly run: (view: PrivateView, newId: () => string) => Steps<RequestResult>;
   /** Ids of new documents, in the order of the calls. The first run makes them, and the second run uses them again. */
   readonly ids: string[];
   result: RequestResult;
@@ -70,14 +72,14 @@ export class RequestTransaction implements Transaction {
     if (this.#committed) throw new Error('a transaction takes no more requests once it is committed');
     const ids: string[] = [];
     const result = run(this.view, () => this.#newId(ids));
-    this.#requests.push({ run, ids, result });
+    this.#requests.push({ run: (view, newId) => done(run(view, newId)), ids, result });
     return result;
   }
 
   *requestInSteps<Result extends RequestResult>(run: RequestInSteps<Result>): Steps<Result> {
     const ids: string[] = [];
     const result = yield* run(this.view, () => this.#newId(ids));
-    this.#requests.push({ run: (view, newId) => atOnce(run(view, newId)), ids, result });
+    this.#requests.push({ run, ids, result });
     return result;
   }
 
@@ -87,47 +89,18 @@ export class RequestTransaction implements Transaction {
     run: RequestOfMany<Item>,
   ): Steps<readonly Item[]> {
     const filter = filterIn(this.view);
-    const found: string[] = [];
-    for (const matches of matching(this.view, collection, filter)) {
-      for (const { id } of matches) found.push(id);
-      checkDocumentCount(found.length);
-      yield;
-    }
-    // Sorted, so that each run does the same.
-    const ids = yield* sorted(found, compareStrings);
-    const write = run(this.view);
-    const result: Item[] = [];
-    for (const [index, id] of ids.entries()) {
-      const item = write(id);
-      if (item !== undefined) result.push(item);
-      if (index % writtenAtOnce === writtenAtOnce - 1) yield;
-    }
-    const again = (view: PrivateView): readonly Item[] => {
+    const ids = yield* idsMatching(this.view, collection, filter);
+    const result = yield* writeEach(ids, run(this.view));
+    const first = { view: this.view, filter, ids };
+    function* again(view: PrivateView): Steps<readonly Item[]> {
       const filterNow = filterIn(view);
-      const selected = sameFilter(filter, filterNow)
-        ? this.#stillMatching(view, collection, filterNow, ids)
-        : Array.from(matching(view, collection, filterNow), idsOf).flat();
-      checkDocumentCount(selected.length);
-      const writeAgain = run(view);
-      return sortStrings([...selected]).flatMap((id) => writeAgain(id) ?? []);
-    };
+      const idsNow = yield* sameFilter(filter, filterNow)
+        ? idsStillMatching(view, collection, first)
+        : idsMatching(view, collection, filterNow);
+      return yield* writeEach(idsNow, run(view));
+    }
     this.#requests.push({ run: again, ids: [], result });
     return result;
-  }
-
-  /** The documents that match in a later version. @param ids those that matched in the first */
-  #stillMatching(
-    view: PrivateView,
-    collection: string,
-    filter: Filter | undefined,
-    ids: readonly string[],
-  ): readonly string[] {
-    const isMatch = compileFilter(filter);
-    const candidates = new Set([...ids, ...this.view.changedIds(collection), ...view.changedIds(collection)]);
-    return [...candidates].filter((id) => {
-      const document = view.get(collection, id);
-      return document !== undefined && isMatch(document);
-    });
   }
 
   /** From now on, `request` throws. */
@@ -136,14 +109,15 @@ export class RequestTransaction implements Transaction {
   }
 
   /** Runs all requests over another view. @returns their results, and whether they equal those of the first run */
-  runAgain(view: PrivateView): { readonly results: readonly RequestResult[]; readonly same: boolean } {
+  *runAgain(view: PrivateView): Steps<{ readonly results: readonly RequestResult[]; readonly same: boolean }> {
     let same = true;
-    const results = this.#requests.map(({ run, ids, result }) => {
+    const results: RequestResult[] = [];
+    for (const { run, ids, result } of this.#requests) {
       let given = 0;
-      const again = run(view, () => ids[given++] ?? this.#newId(ids));
-      same &&= sameResult(result, again);
-      return again;
-    });
+      const again = yield* run(view, () => ids[given++] ?? this.#newId(ids));
+      same &&= isMany(result) && isMany(again) ? yield* sameMembers(result, again) : sameSingle(result, again);
+      results.push(again);
+    }
     return { results, same };
   }
 
@@ -193,14 +167,62 @@ export class RecordedTransaction implements Transaction {
   }
 }
 
-const idsOf = (documents: readonly StoredDocument[]): readonly string[] => documents.map(({ id }) => id);
-
-function sameResult(a: RequestResult, b: RequestResult): boolean {
-  if (isMany(a) && isMany(b)) return a.length === b.length && a.every((member, index) => sameMember(member, b[index]));
-  return !isMany(a) && !isMany(b) && sameMember(a, b);
+/** The ids are sorted, so that each run does the same. @throws {PayloadTooLargeError} */
+function* idsMatching(view: PrivateView, collection: string, filter: Filter | undefined): Steps<readonly string[]> {
+  const found: string[] = [];
+  for (const matches of matching(view, collection, filter)) {
+    for (const { id } of matches) found.push(id);
+    checkDocumentCount(found.length);
+    yield;
+  }
+  return yield* sorted(found, compareStrings);
 }
 
-const isMany = (result: RequestResult): result is readonly (StoredDocument | string)[] => Array.isArray(result);
+/** What a filter selected in the first run. */
+interface Selection {
+  readonly view: PrivateView;
+  readonly filter: Filter | undefined;
+  readonly ids: readonly string[];
+}
+
+/** Like `idsMatching`, in a later version. */
+function* idsStillMatching(view: PrivateView, collection: string, first: Selection): Steps<readonly string[]> {
+  const isMatch = compileFilter(first.filter);
+  const candidates = new Set([...first.ids, ...first.view.changedIds(collection), ...view.changedIds(collection)]);
+  const found: string[] = [];
+  const keepIfMatch = (id: string) => {
+    const document = view.get(collection, id);
+    if (document !== undefined && isMatch(document)) found.push(id);
+  };
+  yield* each(candidates, keepIfMatch, comparedAtOnce);
+  checkDocumentCount(found.length);
+  return yield* sorted(found, compareStrings);
+}
+
+function* writeEach<Item>(ids: readonly string[], write: (id: string) => Item | undefined): Steps<readonly Item[]> {
+  const items: Item[] = [];
+  const writeOne = (id: string) => {
+    const item = write(id);
+    if (item !== undefined) items.push(item);
+  };
+  yield* each(ids, writeOne, writtenAtOnce);
+  return items;
+}
+
+type Members = readonly (StoredDocument | string)[];
+
+function* sameMembers(some: Members, others: Members): Steps<boolean> {
+  if (some.length !== others.length) return false;
+  for (const [index, member] of some.entries()) {
+    if (!sameMember(member, others[index])) return false;
+    if (index % comparedAtOnce === comparedAtOnce - 1) yield;
+  }
+  return true;
+}
+
+const sameSingle = (a: RequestResult, b: RequestResult): boolean => !isMany(a) && !isMany(b) && sameMember(a, b);
+
+const isMany = (result: RequestResult): result is Members => Array.isArray(result);
 
 function sameMember(a: StoredDocument | string, b: StoredDocument | string | undefined): boolean {
   if (typeof a === 'string' || typeof b === 'string' || b === undefined) return a === b;

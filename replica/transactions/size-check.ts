@@ -18,7 +18,6 @@ export class SizeCheck {
    * @throws {PayloadTooLargeError}
    */
   add(collection: string, id: string, { operations, former, state }: DocumentDraft): void {
-    if (operations.length === 0) return;
     for (const operation of operations) {
       this.#tally.memoryBytes += memoryOf.operation;
       if (operation.kind === 'assign') this.#tally.addValue(operation.value);

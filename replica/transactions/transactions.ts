@@ -1,30 +1,54 @@
 /**
  * Begins and commits transactions. If staging has changed since the beginning, commit runs the requests once more. It
- * makes the delta in the same turn, and then awaits the answer.
+ * makes the delta of that version, and then awaits the answer. A large transaction takes several turns for that (P97).
  */
-import { OutcomeUnknownError, PayloadTooLargeError, TidelineError, TransactionConflictError } from '../../errors.ts';
+import {
+  OutcomeUnknownError,
+  PayloadTooLargeError,
+  StoreUnavailableError,
+  TidelineError,
+  TransactionConflictError,
+} from '../../errors.ts';
 import { limits } from '../../limits.ts';
-import { encodeDelta } from '../codec/delta-codec.ts';
+import { encodeDeltaInSteps } from '../codec/delta-codec.ts';
 import type { KeyedTransaction } from '../codec/idempotency-codec.ts';
 import type { HybridClock } from '../crdt/clock.ts';
 import type { Delta } from '../crdt/delta.ts';
 import { type Context, noOthers, type Origin } from '../crdt/version.ts';
 import type { Random } from '../environment/random.ts';
+import type { Timers } from '../environment/timers.ts';
+import { each, joined, type Steps } from '../environment/turns.ts';
 import type { StagedTransaction } from '../history/staged.ts';
 import { newDocumentId, repeatableDocumentId } from '../log/ids.ts';
 import type { Eviction, Journal } from '../log/journal.ts';
 import type { Committed, IdempotencyKey } from '../replica.ts';
 import type { ReplicaState } from '../state/state.ts';
+import type { OpenView } from '../state/views.ts';
 import type { CommitCheck, RequestResult, Transaction } from '../transaction.ts';
+import { CommitLine } from './commit-line.ts';
 import type { Claim, IdempotentRequests } from './idempotent-requests.ts';
 import { PrivateView } from './private-view.ts';
 import { recorded } from './recorded-results.ts';
-import { RecordedTransaction, RequestTransaction } from './requests.ts';
+import { RecordedTransaction, RequestTransaction, writtenAtOnce } from './requests.ts';
 
 interface Run {
   readonly view: PrivateView;
   readonly results: readonly RequestResult[];
+  /** Undefined if the results are those of the first run. */
   readonly again: Transaction | undefined;
+}
+
+/** A transaction that is ready to be staged. */
+interface Prepared extends Omit<Run, 'results'> {
+  /** Undefined if it has no effect. */
+  readonly staged: StagedTransaction | undefined;
+}
+
+/** The arguments of a commit. */
+interface Commit {
+  readonly transaction: RequestTransaction;
+  readonly principal: string | undefined;
+  readonly check: CommitCheck | undefined;
 }
 
 /** Takes committed transactions. The outbox implements it. */
@@ -33,6 +57,8 @@ export interface CommitQueue {
   readonly numbers: ReadonlyMap<Origin, number>;
   /** The highest number that was ever pushed. */
   readonly lastNumber: number;
+  /** The number of transactions that it took, and that will never be in the log. */
+  readonly withdrawnCount: number;
   /** @throws {StoreUnavailableError} the queue takes no transactions now */
   checkOpen(): void;
   push(transaction: StagedTransaction): Promise<string>;
@@ -49,15 +75,20 @@ export interface TransactionsOptions {
   /** The highest number of this origin that may be in use. */
   readonly lastNumber: number;
   readonly idempotent: IdempotentRequests;
+  readonly timers: Timers;
+  /** The most documents that a commit checks or encodes in one turn. */
+  readonly documentsAtOnce: number;
 }
 
 export class Transactions {
   readonly #options: TransactionsOptions;
+  readonly #line: CommitLine;
   /** Transactions that are durable. */
   committed = 0;
 
   constructor(options: TransactionsOptions) {
     this.#options = options;
+    this.#line = new CommitLine(options.timers);
   }
 
   /** @param claim of a request with an idempotency key */
@@ -82,46 +113,110 @@ export class Transactions {
   }
 
   /**
-   * Does everything but the answer in this turn. Not async, so that the transaction does not stay in memory until the
-   * answer comes.
+   * Does everything but the answer in this turn, unless this transaction or an earlier one is large. Not async, so that
+   * the transaction does not stay in memory until the answer comes.
    * @returns rejects with a TransactionConflictError, PayloadTooLargeError, StoreUnavailableError or
    * OutcomeUnknownError
    */
-  commit(transaction: Transaction, author?: string, check?: CommitCheck): Promise<Committed> {
-    const claim = transaction instanceof RequestTransaction ? transaction.claim : undefined;
-    const committed = this.#tryCommit(transaction, author, check);
+  commit(transaction: Transaction, principal?: string, check?: CommitCheck): Promise<Committed> {
+    if (!(transaction instanceof RequestTransaction)) {
+      transaction.close();
+      return Promise.reject(new Error('only a transaction that was begun is committed'));
+    }
+    const { claim } = transaction;
+    transaction.seal();
+    const committed = this.#line.run(this.#commit({ transaction, principal, check }));
     return claim ? committed.finally(() => claim.release()) : committed;
   }
 
-  #tryCommit(transaction: Transaction, author: string | undefined, check: CommitCheck | undefined): Promise<Committed> {
+  *#commit(commit: Commit): Steps<Promise<Committed>> {
+    let prepared: Prepared | undefined;
     try {
-      return this.#commit(transaction, author, check);
-    } catch (error) {
-      return Promise.reject(error);
+      while (prepared === undefined) prepared = yield* this.#tryToPrepare(commit);
     } finally {
-      transaction.close();
+      // Close the view before the transaction is staged: an open view keeps former document states in memory.
+      commit.transaction.close();
+    }
+    return this.#handOn(prepared);
+  }
+
+  /**
+   * P97. What the log brings meanwhile is concurrent with the transaction, as if it had come just after the commit.
+   * @returns undefined if something that the transaction saw was taken back meanwhile
+   */
+  *#tryToPrepare(commit: Commit): Steps<Prepared | undefined> {
+    const { state, queue } = this.#options;
+    queue.checkOpen();
+    const [{ prefix }, { withdrawnCount }, number] = [state, queue, this.#nextNumber()];
+    const steps: Steps<Prepared | undefined> = this.#prepare(commit);
+    try {
+      for (let step = steps.next(); ; step = steps.next()) {
+        if (step.done) return step.value;
+        yield;
+        queue.checkOpen();
+        if (state.prefix !== prefix || queue.withdrawnCount !== withdrawnCount || this.#nextNumber() !== number)
+          return undefined;
+      }
+    } finally {
+      steps.return(undefined);
     }
   }
 
-  #commit(transaction: Transaction, principal: string | undefined, check: CommitCheck | undefined): Promise<Committed> {
+  /** Makes the delta over staging as it is in the first step. */
+  *#prepare({ transaction, principal, check }: Commit): Steps<Prepared> {
+    const { state, queue, origin, idempotent, documentsAtOnce } = this.#options;
+    const { head, origins } = state.prefix;
+    const numberBefore = queue.numbers.get(origin) ?? origins.get(origin) ?? 0;
+    const context = { log: head.log, position: head.position, numberBefore, others: othersOf(origin, queue.numbers) };
+    const base = transaction.stagingVersion === state.stagingVersion ? undefined : state.stagingViews.open('');
+    let prepared: Prepared | undefined;
+    try {
+      const { view, results, again } = base ? yield* this.#runAgain(transaction, base, check) : firstRunOf(transaction);
+      if (check && !base) yield* each(view.changes(), check, documentsAtOnce);
+      const operations = yield* view.checkedOperations(documentsAtOnce);
+      const { claim } = transaction;
+      const idempotency = claim && { key: claim.key, fingerprint: claim.fingerprint, results: recorded(results) };
+      const author = idempotent.hasKeys ? principal : undefined;
+      const { number, time } = view;
+      const delta: Delta = { origin, number, context, time, operations, idempotency, author };
+      // A key is recorded even if nothing was written: a later repetition must not write either.
+      const hasEffect = operations.length > 0 || idempotency !== undefined;
+      const bytes = hasEffect ? yield* encodeDeltaInSteps(delta, documentsAtOnce) : undefined;
+      if (bytes && bytes.length > limits.transactionBytes)
+        throw new PayloadTooLargeError('what this operation writes', bytes.length, limits.transactionBytes);
+      prepared = { view, again, staged: bytes && { origin, number, numberBefore, bytes, context: head, delta } };
+      return prepared;
+    } finally {
+      if (prepared?.again === undefined) base?.close();
+    }
+  }
+
+  /** @param base a view of staging @throws {TransactionConflictError} */
+  *#runAgain(transaction: RequestTransaction, base: OpenView, check: CommitCheck | undefined): Steps<Run> {
+    const { origin, clock, documentsAtOnce } = this.#options;
+    const view = new PrivateView(base, { origin, number: this.#nextNumber(), time: clock.tick() });
+    try {
+      // To write a document takes twice as long as to check or encode it.
+      const stepsAtOnce = Math.ceil(documentsAtOnce / writtenAtOnce / 2);
+      const { results, same } = yield* joined(transaction.runAgain(view), stepsAtOnce);
+      if (check) yield* each(view.changes(), check, documentsAtOnce);
+      return { view, results, again: same ? undefined : new RecordedTransaction(view, results, () => base.close()) };
+    } catch (error) {
+      if (!(error instanceof TidelineError) || error instanceof StoreUnavailableError) throw error;
+      throw new TransactionConflictError(
+        `what this operation read has changed meanwhile (${error.message}): send it again`,
+        { cause: error },
+      );
+    }
+  }
+
+  /** Stages a transaction, and awaits its answer. */
+  #handOn({ view, again, staged }: Prepared): Promise<Committed> {
     const { queue, state, idempotent } = this.#options;
-    queue.checkOpen();
-    if (!(transaction instanceof RequestTransaction)) throw new Error('only a transaction that was begun is committed');
-    transaction.seal();
-    const { view, again, results } = this.#finalRun(transaction, check);
-    view.checkSizes();
-    const operations = view.operations();
     const evictions = view.evictions();
-    // Close the view now: an open view keeps former document states in memory.
-    transaction.close();
-    const { claim } = transaction;
-    const idempotency = claim && { key: claim.key, fingerprint: claim.fingerprint, results: recorded(results) };
-    // A key is recorded even if nothing was written: a later repetition must not write either.
-    const author = idempotent.hasKeys ? principal : undefined;
-    const hasEffect = operations.length > 0 || idempotency !== undefined;
-    const staged = hasEffect ? this.#stage(view, { operations, idempotency, author }) : undefined;
+    if (staged) state.stage(staged);
     const answered = staged ? queue.push(staged) : queue.settled();
-    const write = operations.length > 0 && staged ? nameOf(staged) : undefined;
+    const write = staged && staged.delta.operations.length > 0 ? nameOf(staged) : undefined;
     const done = (token = state.token): Committed => {
       this.committed += 1;
       const counted = staged && idempotent.countedFor(staged);
@@ -152,54 +247,13 @@ export class Transactions {
     state.evict(evictions);
   }
 
-  /** Runs the requests for the delta. The caller makes the delta in the same turn. */
-  #finalRun(transaction: RequestTransaction, check: CommitCheck | undefined): Run {
-    const { state, origin, clock } = this.#options;
-    if (transaction.stagingVersion === state.stagingVersion) {
-      const { view, results } = transaction;
-      check?.(view.changes());
-      return { view, results, again: undefined };
-    }
-    const base = state.stagingViews.open('');
-    const view = new PrivateView(base, { origin, number: this.#nextNumber(), time: clock.tick() });
-    let results: readonly RequestResult[];
-    try {
-      const again = transaction.runAgain(view);
-      results = again.results;
-      check?.(view.changes());
-      if (!again.same) return { view, results, again: new RecordedTransaction(view, results, () => base.close()) };
-    } catch (error) {
-      base.close();
-      if (!(error instanceof TidelineError)) throw error;
-      throw new TransactionConflictError(
-        `what this operation read has changed meanwhile (${error.message}): send it again`,
-        { cause: error },
-      );
-    }
-    base.close();
-    return { view, results, again: undefined };
-  }
-
-  #stage(view: PrivateView, written: Pick<Delta, 'operations' | 'idempotency' | 'author'>): StagedTransaction {
-    const { state, queue, origin } = this.#options;
-    const { head, origins } = state.prefix;
-    const numberBefore = queue.numbers.get(origin) ?? origins.get(origin) ?? 0;
-    const context = { log: head.log, position: head.position, numberBefore, others: othersOf(origin, queue.numbers) };
-    const { number, time } = view;
-    const delta: Delta = { origin, number, context, time, ...written };
-    const bytes = encodeDelta(delta);
-    if (bytes.length > limits.transactionBytes)
-      throw new PayloadTooLargeError('what this operation writes', bytes.length, limits.transactionBytes);
-    const staged: StagedTransaction = { origin, number, numberBefore, bytes, context: head, delta };
-    state.stage(staged);
-    return staged;
-  }
-
   #nextNumber(): number {
     const { state, queue, origin, lastNumber } = this.#options;
     return Math.max(lastNumber, queue.lastNumber, state.prefix.origins.get(origin) ?? 0) + 1;
   }
 }
+
+const firstRunOf = ({ view, results }: RequestTransaction): Run => ({ view, results, again: undefined });
 
 const nameOf = ({ origin, number }: { readonly origin: Origin; readonly number: number }): string =>
   `${origin}:${number}`;

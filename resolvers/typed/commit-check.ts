@@ -9,14 +9,12 @@ import { ownDocument } from './own-documents.ts';
 /** Undefined if no definition judges changes. */
 export function commitCheck(definitions: Definitions): CommitCheck | undefined {
   if (definitions.collections.every(({ beforeCommit }) => beforeCommit === undefined)) return undefined;
-  return (changes) => {
-    for (const { collection, before, after } of changes) {
-      const definition = definitions.get(collection);
-      if (definition?.beforeCommit === undefined) continue;
-      const own = (document: StoredDocument | undefined) => document && ownDocument({ definition, document });
-      const refusal = definition.beforeCommit({ before: own(before), after: own(after) });
-      if (refusal !== undefined) throw errorFor(refusal, definition);
-    }
+  return ({ collection, before, after }) => {
+    const definition = definitions.get(collection);
+    if (definition?.beforeCommit === undefined) return;
+    const own = (document: StoredDocument | undefined) => document && ownDocument({ definition, document });
+    const refusal = definition.beforeCommit({ before: own(before), after: own(after) });
+    if (refusal !== undefined) throw errorFor(refusal, definition);
   };
 }
 

@@ -1,7 +1,9 @@
 /** Prefixes for tests, with documents in memory. */
+
 import { encodeDocument } from '../../replica/codec/document-codec.ts';
 import { encodeIndexRecord } from '../../replica/codec/index-codec.ts';
 import type { Head, Origin } from '../../replica/crdt/version.ts';
+import { atOnce } from '../../replica/environment/turns.ts';
 import type { DocumentRecord } from '../../replica/log/log.ts';
 import type { ClosedLog } from '../../replica/log/snapshots.ts';
 import { Prefix } from '../../replica/state/prefix.ts';
@@ -33,10 +35,10 @@ export function giveAll(documents: PrefixDocuments): TableChange {
 
 /** The table took what it was given, or did not. */
 export function settle(documents: PrefixDocuments, isWritten: boolean): void {
-  for (const part of [documents, documents.indexes.store]) {
-    if (isWritten) part.written();
-    else part.notWritten();
-  }
+  if (isWritten) {
+    documents.indexes.store.written();
+    atOnce(documents.written());
+  } else for (const part of [documents, documents.indexes.store]) part.notWritten();
 }
 
 /** Writes all that changed to a table in memory, which shows it at once. */

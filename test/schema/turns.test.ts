@@ -116,3 +116,25 @@ describe('large requests', () => {
     );
   });
 });
+
+describe('a large mutation', () => {
+  const operations = 'operations: [{ increment: { path: "visits", by: 1 } }]';
+  const visitAll = `mutation { updateMany(collection: "people", where: { path: "age", gte: 0 }, ${operations}) { documents { _id } } }`;
+  const visitOne = `mutation { upsert(collection: "others", document: {}) { __typename } }`;
+  const visited = `{ documents(collection: "people", where: { path: "visits", eq: 2 }, first: 0) { totalCount } }`;
+
+  it('P97: is shown as a whole or not at all, beside another one and small ones', async () => {
+    const everybody = await api.run('{ documents(collection: "people", first: 0) { totalCount } }');
+    const nobody = { documents: { totalCount: 0 } };
+    let isOver = false;
+    const both = Promise.all([api.run(visitAll), api.run(visitAll)]).finally(() => {
+      isOver = true;
+    });
+    while (!isOver) {
+      const [shown] = await Promise.all([api.run(visited), api.run(visitOne)]);
+      expect([nobody, everybody]).toContainEqual(shown);
+    }
+    await both;
+    expect(await api.run(visited)).toEqual(everybody);
+  });
+});

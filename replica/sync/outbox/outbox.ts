@@ -10,12 +10,12 @@ import { limits } from '../../../limits.ts';
 import { isKeyed } from '../../codec/delta-codec.ts';
 import type { Head, Origin } from '../../crdt/version.ts';
 import type { Logger } from '../../environment/logger.ts';
-import { Backoff, type Timers, turn } from '../../environment/timers.ts';
+import { Backoff, inTurns, type Timers, turn } from '../../environment/timers.ts';
 import type { StagedTransaction } from '../../history/staged.ts';
-import { batchOf, offeredIn } from '../../log/batch.ts';
+import { batchInSteps, batchOf, offeredIn } from '../../log/batch.ts';
 import { type FormatRange, keyedFormat } from '../../log/formats.ts';
 import type { Journal } from '../../log/journal.ts';
-import type { Log } from '../../log/log.ts';
+import type { Batch, Log } from '../../log/log.ts';
 import type { LogPlace, Shown } from '../../state/roles.ts';
 import type { Follower } from '../follower.ts';
 import type { Link, LinkKind, LinkWatcher } from '../link.ts';
@@ -75,6 +75,11 @@ export class Outbox implements LinkWatcher {
   /** The last number by origin of the visible transactions in the outbox. */
   get numbers(): ReadonlyMap<Origin, number> {
     return this.#unsent.numbers;
+  }
+
+  /** The number of transactions that were refused, or came too late for the log. */
+  get withdrawnCount(): number {
+    return this.#unsent.refusedCount + this.#unsent.lateCount;
   }
 
   /** @throws {StoreUnavailableError} the outbox takes no transactions now */
@@ -209,14 +214,19 @@ export class Outbox implements LinkWatcher {
     const { log, state, secret, follower, timers } = this.#options;
     const offers = batch.map(({ transaction: { delta }, context }) => ({ delta, isOverdue: context === 'overdue' }));
     const seen = state.head;
-    // The commit has taken most of this turn.
-    if (follower.isLarge(offers.map(({ delta }) => delta))) await turn(timers);
+    const isLarge = follower.isLarge(offers.map(({ delta }) => delta));
+    // The commit has taken much of this turn.
+    if (isLarge) await turn(timers);
     this.appends += 1;
     const { format } = log;
     // P89. The site was in the format of keys when the replica accepted them, but Redis may have been lost since.
     if (format < keyedFormat && offers.some(({ delta }) => isKeyed(delta)))
       await log.raiseFormat(seen.log, keyedFormat);
-    const send = () => log.append(batchOf(seen.log, offers, log.format), seen, secret);
+    const append = (encoded: Batch) => log.append(encoded, seen, secret);
+    const send = () =>
+      isLarge
+        ? inTurns(batchInSteps(seen.log, offers, log.format, limits.appliedDocuments), timers).then(append)
+        : append(batchOf(seen.log, offers, log.format));
     const entries = await send().catch((error: unknown) => {
       // P82. The log refused the append because the site's format has changed. Send it again in the new one.
       const [from, to] = this.#options.reads;

@@ -2,8 +2,10 @@
  * Replicas of one site without I/O: the real states, and an array as the log. Every kind of change to a replica's state occurs
  * here.
  */
+
 import { TidelineError } from '../../../errors.ts';
 import { type Head, noOthers } from '../../../replica/crdt/version.ts';
+import { atOnce } from '../../../replica/environment/turns.ts';
 import type { StagedTransaction } from '../../../replica/history/staged.ts';
 import { batchOf } from '../../../replica/log/batch.ts';
 import { makeEntry, markAtStart } from '../../../replica/log/entry.ts';
@@ -108,7 +110,7 @@ export class SiteReplica {
       base.close();
       return;
     }
-    const [operations, evictions] = [view.operations(), view.evictions()];
+    const [operations, evictions] = [atOnce(view.checkedOperations(1)), view.evictions()];
     base.close();
     if (operations.length > 0) {
       const { head, origins } = this.state.prefix;
@@ -183,7 +185,9 @@ export class SiteReplica {
     this.#unsent = this.#unsent.filter(({ transaction }) => transaction.number > last);
     const waiting = (isJournaled: boolean) =>
       this.#unsent.filter((unsent) => unsent.isJournaled === isJournaled).map(({ transaction }) => transaction);
-    this.state.swap(loaded, changed, waiting(true), waiting(false));
+    const next = { prefix: loaded, journaled: waiting(true), pending: waiting(false) };
+    if (changed === undefined) this.state.replace(next);
+    else this.state.swap(next, changed);
   }
 
   #keep(isWritten: boolean): void {

@@ -5,6 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { encodeDocument } from '../../../replica/codec/document-codec.ts';
 import { applyOperations, documentValue } from '../../../replica/crdt/document.ts';
 import type { DocumentState } from '../../../replica/crdt/document-node.ts';
+import { atOnce } from '../../../replica/environment/turns.ts';
 import type { DocumentRecord } from '../../../replica/log/log.ts';
 import { PrefixDocuments } from '../../../replica/state/prefix-documents.ts';
 import { memoryTables } from '../../../replica/table/memory.ts';
@@ -37,7 +38,7 @@ async function settle(documents: PrefixDocuments, given: readonly DocumentRecord
     removed: undefined,
   }));
   await documents.table.write({ documents: written, origins: new Map(), runs: [], whole: undefined });
-  documents.written();
+  atOnce(documents.written());
 }
 
 describe('P85: the documents of a prefix', () => {

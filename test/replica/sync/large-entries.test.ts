@@ -89,7 +89,7 @@ describe('P93: an entry that is too large for one turn', () => {
     inside.follower.offer(appendAll(site));
     const { state } = inside;
     const loaded = prefixAt(site.head, { origins: new Map([[other, 3]]) });
-    state.swap(loaded, [], [], []);
+    state.swap({ prefix: loaded, journaled: [], pending: [] }, []);
     appendAll(site, 4);
     await settled(site, inside.follower.catchUp());
     expect([numbers(inside), inside.applier.applied, inside.found]).toEqual([[4, 5, 6], 3, []]);

@@ -1,0 +1,135 @@
+/** Commits that are too large for one turn. */
+import { describe, expect, it } from 'vitest';
+import { decodeDelta } from '../../../replica/codec/delta-codec.ts';
+import { documentValue } from '../../../replica/crdt/document.ts';
+import { atOnce } from '../../../replica/environment/turns.ts';
+import type { DocumentWriter } from '../../../replica/transaction.ts';
+import { objectFromJson } from '../../../replica/values/json.ts';
+import { prefixAt } from '../prefixes.ts';
+import { write } from '../sync/inside.ts';
+import { me, noCounter, other, setUp } from './set-up.ts';
+
+const ids = ['audi', 'bmw', 'vw'];
+
+function raise(writer: DocumentWriter, id: string) {
+  const document = writer.get('cars', id);
+  const n = Number(document ? documentValue(document.state).n : 0) + 1;
+  return writer.upsert('cars', id, objectFromJson({ n }, 'document'), 'MERGE', noCounter);
+}
+
+function large() {
+  const parts = setUp({ documentsAtOnce: 1 });
+  const { site, transactions } = parts;
+  /** Begins a transaction that reads a number of each document, and writes the next one. */
+  const raising = (raised: readonly string[]) => {
+    const transaction = transactions.begin();
+    for (const id of raised) transaction.request((writer) => raise(writer, id));
+    return transaction;
+  };
+  const finish = () => {
+    while (site.timers.pending > 0) site.timers.advance(0);
+  };
+  return { ...parts, raising, finish };
+}
+
+describe('P97: a transaction that is too large for one turn', () => {
+  it('is staged as a whole, in a later turn', async () => {
+    const { inside, queue, transactions, raising, finish } = large();
+    const committed = transactions.commit(raising(ids));
+    expect([queue.pushed, ids.map((id) => inside.staged(id))]).toEqual([[], [undefined, undefined, undefined]]);
+    finish();
+    expect((await committed).write).toBe(`${me}:1`);
+    expect([ids.map((id) => inside.staged(id)), inside.state.stagingViews.size]).toEqual([[1, 1, 1], 0]);
+  });
+
+  it('is encoded like any other, while others are encoded between its turns', async () => {
+    const [one, another] = [large(), large()];
+    const committed = [one.transactions.commit(one.raising(ids))];
+    for (let turn = 0; one.queue.pushed.length === 0; turn += 1) {
+      committed.push(another.transactions.commit(another.upsert(turn)));
+      one.site.timers.advance(0);
+    }
+    await Promise.all(committed);
+    for (const { bytes, delta } of one.queue.pushed) expect(decodeDelta(bytes)).toEqual(delta);
+  });
+
+  it('comes before the commits that follow it, which see its writes', async () => {
+    const { inside, queue, transactions, raising, finish } = large();
+    const committed = [ids, ['vw'], ids, ['vw']].map((raised) => transactions.commit(raising(raised)));
+    expect(queue.pushed).toEqual([]);
+    finish();
+    expect((await Promise.all(committed)).map(({ write }) => write)).toEqual([1, 2, 3, 4].map((n) => `${me}:${n}`));
+    expect(ids.map((id) => inside.staged(id))).toEqual([2, 2, 4]);
+  });
+
+  it('does not hold up the commits that follow it if it fails', async () => {
+    const { inside, transactions, raising, finish } = large();
+    const refused = transactions.commit(raising(ids), undefined, ({ after }) => {
+      if (after?.id === 'vw') throw new Error('not this one');
+    });
+    const committed = transactions.commit(raising(['audi']));
+    finish();
+    await expect(refused).rejects.toThrow('not this one');
+    expect([(await committed).write, inside.staged('audi'), inside.staged('bmw')]).toEqual([`${me}:1`, 1, undefined]);
+  });
+
+  it('is concurrent with what the log brings meanwhile', async () => {
+    const { site, inside, queue, transactions, raising, finish } = large();
+    const committed = transactions.commit(raising(ids));
+    for (const entry of site.append(write(other, 1, { id: 'fiat' }))) inside.follower.offer(entry);
+    finish();
+    await committed;
+    expect([inside.state.head.position, queue.pushed[0]?.delta.context.position]).toEqual([1, 0]);
+  });
+
+  it('runs again if a transaction that it saw is refused meanwhile', async () => {
+    const { inside, queue, transactions, raising, finish, stage } = large();
+    stage(7);
+    const committed = transactions.commit(raising(ids));
+    for (const refused of queue.pushed.splice(0)) inside.state.unstage(refused);
+    queue.numbers.clear();
+    queue.withdrawnCount += 1;
+    finish();
+    (await committed).again?.close();
+    expect([inside.staged('vw'), queue.pushed[0]?.numberBefore, inside.state.stagingViews.size]).toEqual([1, 0, 0]);
+  });
+
+  it('runs again if the state is swapped meanwhile', async () => {
+    const { site, inside, queue, transactions, raising, finish, stage } = large();
+    const transaction = raising(ids);
+    stage(7);
+    const committed = transactions.commit(transaction);
+    site.append(write(other, 1, { id: 'fiat' }));
+    inside.state.replace({ prefix: prefixAt(site.head), journaled: [], pending: [] });
+    finish();
+    (await committed).again?.close();
+    const context = queue.pushed.at(-1)?.delta.context;
+    expect([inside.staged('vw'), context?.position, inside.state.stagingViews.size]).toEqual([1, 1, 0]);
+  });
+
+  it('writes nothing if the replica stops meanwhile', async () => {
+    const { inside, queue, transactions, raising, finish, stage } = large();
+    const transaction = raising(ids);
+    stage(7);
+    const committed = transactions.commit(transaction);
+    queue.isOpen = false;
+    finish();
+    await expect(committed).rejects.toMatchObject({ code: 'STORE_UNAVAILABLE' });
+    expect([queue.pushed.length, inside.state.stagingViews.size]).toEqual([1, 0]);
+  });
+});
+
+it('P95: a mutation that found its documents before a swap without a list fails with STORE_UNAVAILABLE', async () => {
+  const { site, inside, queue, transactions } = setUp();
+  const transaction = transactions.begin();
+  atOnce(
+    transaction.requestMany(
+      'cars',
+      () => undefined,
+      (writer) => (id) => raise(writer, id),
+    ),
+  );
+  inside.state.replace({ prefix: prefixAt(site.head), journaled: [], pending: [] });
+  await expect(transactions.commit(transaction)).rejects.toMatchObject({ code: 'STORE_UNAVAILABLE' });
+  expect(queue.pushed).toEqual([]);
+});

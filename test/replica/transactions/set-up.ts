@@ -1,0 +1,83 @@
+import { StoreUnavailableError } from '../../../errors.ts';
+import { HybridClock } from '../../../replica/crdt/clock.ts';
+import type { StagedTransaction } from '../../../replica/history/staged.ts';
+import type { Eviction } from '../../../replica/log/journal.ts';
+import { IdempotentRequests } from '../../../replica/transactions/idempotent-requests.ts';
+import { type CommitQueue, Transactions } from '../../../replica/transactions/transactions.ts';
+import { objectFromJson } from '../../../replica/values/json.ts';
+import { Inside, TestJournal, TestSite, write } from '../sync/inside.ts';
+
+export const me = 'a.aaaaaaaa';
+export const other = 'b.bbbbbbbb';
+
+/** A commit queue that answers when the test says so. */
+class Queue implements CommitQueue {
+  numbers = new Map<string, number>();
+  lastNumber = 0;
+  withdrawnCount = 0;
+  readonly pushed: StagedTransaction[] = [];
+  isOpen = true;
+  answers = 0;
+  fails: Error | undefined;
+
+  checkOpen(): void {
+    if (!this.isOpen) throw new StoreUnavailableError('this replica is stopping');
+  }
+  async push(transaction: StagedTransaction): Promise<string> {
+    this.pushed.push(transaction);
+    this.lastNumber = transaction.number;
+    if (this.fails !== undefined) throw this.fails;
+    this.answers += 1;
+    return `answer ${this.answers}`;
+  }
+  async settled(): Promise<string | undefined> {
+    return this.pushed.length > 0 ? 'settled' : undefined;
+  }
+}
+
+class EvictingJournal extends TestJournal {
+  readonly saved: Eviction[] = [];
+  override async saveEvictions(added: readonly Eviction[]): Promise<void> {
+    if (this.isFull) throw new StoreUnavailableError('no space left on device');
+    this.saved.push(...added);
+  }
+}
+
+export function setUp({ lastNumber = 0, documentsAtOnce = 1_000 } = {}) {
+  const site = new TestSite();
+  const inside = new Inside(site).open();
+  const queue = new Queue();
+  const journal = new EvictingJournal();
+  const clock = new HybridClock(() => site.timers.now(), 60_000);
+  const { state } = inside;
+  const random = (bytes: number) => Buffer.alloc(bytes, 7);
+  const waiters = { wait: async () => {} };
+  const idempotent = new IdempotentRequests({
+    state,
+    log: site.log,
+    waiters,
+    hidden: inside.unsent,
+  });
+  const transactions = new Transactions({
+    ...{ state, queue, journal, clock, random, lastNumber, idempotent, documentsAtOnce },
+    origin: me,
+    timers: site.timers,
+  });
+  /** Begins a transaction that writes `n` of a document. */
+  const upsert = (n: number, id = 'vw') => {
+    const transaction = transactions.begin();
+    transaction.request((writer) => writer.upsert('cars', id, objectFromJson({ n }, 'document'), 'MERGE', noCounter));
+    return transaction;
+  };
+  /** Stages another write of this replica. */
+  const stage = (n: number, id = 'vw') => {
+    const staged = write(me, n, { id });
+    inside.state.stage(staged);
+    queue.pushed.push(staged);
+    queue.lastNumber = n;
+    queue.numbers.set(me, n);
+  };
+  return { site, inside, queue, journal, transactions, upsert, stage };
+}
+
+export const noCounter = () => false;
