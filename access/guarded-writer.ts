@@ -8,7 +8,7 @@ import { AttachmentNotFoundError, DocumentNotFoundError } from '../errors.ts';
 import { invariant } from '../invariant.ts';
 import { DraftWriter } from '../replica/crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation, type WriteStrategy } from '../replica/crdt/writes.ts';
-import type { Steps } from '../replica/environment/turns.ts';
+import { converted, type Steps } from '../replica/environment/turns.ts';
 import type { DocumentKey } from '../replica/query/access/document-reader.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
@@ -219,14 +219,14 @@ export class GuardedTransaction {
   /** @see Transaction.requestMany @throws {BadUserInputError} the filter names a hidden field */
   requestMany<Item extends StoredDocument | string>(
     collection: string,
-    filterIn: (reader: GuardedReader) => Filter | undefined,
+    filterIn: (reader: GuardedReader) => Steps<Filter | undefined>,
     run: (writer: GuardedWriter) => (id: string) => Item | undefined,
   ): Steps<readonly Item[]> {
     return this.#transaction.requestMany(
       collection,
       (writer) => {
         const guarded = this.#guarded(writer);
-        return guarded.visibleFilter(collection, filterIn(guarded));
+        return converted(filterIn(guarded), (filter) => guarded.visibleFilter(collection, filter));
       },
       (writer) => run(this.#guarded(writer)),
     );

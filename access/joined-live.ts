@@ -16,6 +16,9 @@ export interface ReadFrom {
   readonly filter: Filter | undefined;
 }
 
+/** The live query that watches these documents. */
+export const watching = (source: ReadFrom): LiveQueryDefinition => ({ ...source, order: [], first: undefined });
+
 /** A filter as of one version. */
 export interface JoinedFilter {
   readonly filter: Filter | undefined;
@@ -89,7 +92,7 @@ export class JoinedLiveQuery<Definition, Change extends Following> implements Op
     // First, as it may be refused: nothing else must then stay open.
     const live = open(definition, changed);
     const opened = sources.map((source) => {
-      const watched = watch({ ...source, order: [], first: undefined }, changed);
+      const watched = watch(watching(source), changed);
       return { live: watched, seen: watched.first() };
     });
     return { sources: opened, live };

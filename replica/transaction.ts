@@ -93,7 +93,7 @@ export interface Transaction {
    */
   requestMany<Item extends StoredDocument | string>(
     collection: string,
-    filterIn: (writer: DocumentWriter) => Filter | undefined,
+    filterIn: (writer: DocumentWriter) => Steps<Filter | undefined>,
     run: RequestOfMany<Item>,
   ): Steps<readonly Item[]>;
   /**

@@ -1,7 +1,7 @@
 /** Resolvers of `aggregate`: groups of documents, as a query and live. */
 
 import type { GuardedReader } from '../access/guarded-reader.ts';
-import { type JoinedFilter, JoinedLiveQuery } from '../access/joined-live.ts';
+import { type JoinedFilter, JoinedLiveQuery, type ReadFrom } from '../access/joined-live.ts';
 import { BadUserInputError } from '../errors.ts';
 import { limits } from '../limits.ts';
 import type { MaybePromise, Steps } from '../replica/environment/turns.ts';
@@ -20,7 +20,7 @@ import { parseKeypath } from '../replica/values/keypath.ts';
 import { checkCollection, checkPageSize } from './arguments.ts';
 import type { Context } from './context.ts';
 import { checkFilter, type FilterInput } from './filters.ts';
-import { OpenLiveSource, waitForAfter } from './live.ts';
+import { OpenLiveSource, preparedWith, waitForAfter } from './live.ts';
 import { Source } from './streams.ts';
 
 /** Exactly one member is set, as the schema declares it @oneOf. */
@@ -41,13 +41,15 @@ export interface AggregateShape {
 }
 
 export const aggregate = (_: unknown, args: AggregateArguments, context: Context): MaybePromise<AggregateShape> =>
-  aggregateOf(context, checkQuery(args, context));
+  context.turns.run(grouped(context.reader, checkQuery(args, context)));
 
 export interface AggregateQuery {
   readonly collection: string;
   readonly filter: Filter | undefined;
   /** Reads the filter again, if it depends on other documents. */
   readonly readFilter?: (() => JoinedFilter) | undefined;
+  /** The documents that the filter was read from. */
+  readonly sources?: readonly ReadFrom[];
   readonly definition: GroupingDefinition;
   /** The maximum number of groups that the client gets. */
   readonly first: number | undefined;
@@ -61,10 +63,7 @@ function checkQuery(args: AggregateArguments, { warnings }: Context): AggregateQ
 }
 
 /** @throws {BadUserInputError} there are too many groups, or a keypath is hidden from the principal */
-export const aggregateOf = ({ reader, turns }: Context, query: AggregateQuery): MaybePromise<AggregateShape> =>
-  turns.run(grouped(reader, query));
-
-function* grouped(reader: GuardedReader, query: AggregateQuery): Steps<AggregateShape> {
+export function* grouped(reader: GuardedReader, query: AggregateQuery): Steps<AggregateShape> {
   const grouping = new Grouping(query.definition, false);
   for (const documents of reader.matching(query.collection, query.filter, readPaths(query.definition))) {
     for (const document of documents) grouping.add(document);
@@ -98,7 +97,7 @@ export async function openLiveAggregate(
   after: string | null | undefined,
 ): Promise<Source<LiveAggregateShape>> {
   await waitForAfter(replica, after);
-  const { readFilter } = query;
+  const { readFilter, sources = [] } = query;
   const definitionBy = (filter: Filter | undefined): LiveAggregateDefinition => ({
     collection: query.collection,
     filter,
@@ -106,7 +105,7 @@ export async function openLiveAggregate(
     most: readFilter && limits.liveDocuments,
   });
   const definition = definitionBy(query.filter);
-  const prepared = await turns.run(replica.prepareLiveAggregate(definition));
+  const prepared = await turns.run(preparedWith(replica, sources, replica.prepareLiveAggregate(definition)));
   const read = (joined: JoinedFilter) => ({ definition: definitionBy(joined.filter), sources: joined.sources });
   const shape = (event: LiveEvent<GroupsChange>, merged: number): LiveAggregateShape => ({ ...event, merged, query });
   return new Source(

@@ -51,17 +51,15 @@ export function page(
     ...checkPage(args),
   };
   context.warnings?.query(request);
-  return connection(context, request, info);
+  return context.turns.run(countedPage(context, request, info));
 }
 
 /** @param info of the field that shows the page */
-export const connection = (
-  context: Context,
+export function* countedPage(
+  { reader, memory }: Context,
   request: PageRequest,
   info: GraphQLResolveInfo,
-): MaybePromise<Connection> => context.turns.run(countedPage(context, request, info));
-
-function* countedPage({ reader, memory }: Context, request: PageRequest, info: GraphQLResolveInfo): Steps<Connection> {
+): Steps<Connection> {
   const page = yield* reader.page(request);
   memory.retainList(page.documents.length, info);
   return page;

@@ -2,8 +2,10 @@
 import type { GraphQLResolveInfo } from 'graphql';
 import { authorOf } from '../access/author.ts';
 import type { GuardedReplica } from '../access/guarded-replica.ts';
+import { type ReadFrom, watching } from '../access/joined-live.ts';
 import { TokenUnreachableError } from '../errors.ts';
 import { limits } from '../limits.ts';
+import type { Steps } from '../replica/environment/turns.ts';
 import type { LiveQueryDefinition, ResultChange } from '../replica/query/live/result-change.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { LiveEvent, OpenLiveQuery } from '../replica/replica.ts';
@@ -57,6 +59,7 @@ export type OpenLive = (next: (event: LiveEvent) => void, ended: (error: Error) 
  * Waits until this replica has reached the version of `after`. The first event is then the change from there to now, or
  * the whole result.
  * @param definition the query that `open` opens, as of now
+ * @param sources the documents that its filter was read from
  * @throws {BadUserInputError} if `after` is not a token @throws {ReplicaBehindError}
  * @throws {PayloadTooLargeError} the query would keep too many documents in memory
  */
@@ -65,9 +68,10 @@ export async function openLiveBy(
   { replica, turns }: Pick<Context, 'replica' | 'turns'>,
   definition: LiveQueryDefinition,
   after: string | null | undefined,
+  sources: readonly ReadFrom[] = [],
 ): Promise<Source<LiveResult>> {
   await waitForAfter(replica, after);
-  const prepared = await turns.run(replica.prepareLive(definition));
+  const prepared = await turns.run(preparedWith(replica, sources, replica.prepareLive(definition)));
   const { collection } = definition;
   const shape = (event: LiveEvent, merged: number): LiveResult => ({ ...event, collection, merged });
   return new Source(
@@ -75,6 +79,25 @@ export async function openLiveBy(
     ({ next, ended }) => new OpenLiveSource(shape, next, (notify) => open(notify, ended)),
     prepared,
   );
+}
+
+/** L67. Prepares a live result, and the live queries that watch what its filter was read from. */
+export function* preparedWith(
+  replica: GuardedReplica,
+  sources: readonly ReadFrom[],
+  preparing: Steps<Disposable>,
+): Steps<Disposable> {
+  const all = [yield* preparing];
+  const dispose = () => {
+    for (const prepared of all) prepared[Symbol.dispose]();
+  };
+  try {
+    for (const source of sources) all.push(yield* replica.prepareLive(watching(source)));
+  } catch (error) {
+    dispose();
+    throw error;
+  }
+  return { [Symbol.dispose]: dispose };
 }
 
 /** @see openLiveBy */

@@ -2,11 +2,12 @@
  * Resolvers that write documents. Arguments are checked first; the write itself is a request of the operation's
  * transaction.
  */
+
 import type { GuardedReader } from '../access/guarded-reader.ts';
 import type { GuardedTransaction, GuardedWriter } from '../access/guarded-writer.ts';
 import { TypeMismatchError } from '../errors.ts';
 import type { WriteStrategy } from '../replica/crdt/writes.ts';
-import { type MaybePromise, mapped, type Steps } from '../replica/environment/turns.ts';
+import { converted, done, type MaybePromise, mapped, type Steps } from '../replica/environment/turns.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { checkDocumentCount } from '../replica/transaction.ts';
@@ -174,14 +175,14 @@ function checkUpdate(collection: string, inputs: readonly UpdateOperationInput[]
 export interface Selection {
   readonly collection: string;
   /** The filter, which may depend on what is read; undefined for all documents. */
-  readonly filterIn: (reader: GuardedReader) => Filter | undefined;
+  readonly filterIn: (reader: GuardedReader) => Steps<Filter | undefined>;
 }
 
 function checkMany(args: ManyArguments, context: Context): Selection {
   const collection = checkCollection(args.collection);
   const filter = checkManyFilter(args);
   context.warnings?.query({ collection, filter });
-  return { collection, filterIn: () => filter };
+  return { collection, filterIn: () => done(filter) };
 }
 
 /** @param write see Transaction.requestMany @param payloadOf converts the results */
@@ -193,13 +194,6 @@ export function writeMany<Item extends StoredDocument | string, Payload>(
 ): MaybePromise<Payload> {
   const written = transactionOf(context).requestMany(collection, filterIn, write);
   return context.turns.run(converted(written, payloadOf));
-}
-
-export function* converted<Result, Payload>(
-  result: Steps<Result>,
-  convert: (result: Result) => Payload,
-): Steps<Payload> {
-  return convert(yield* result);
 }
 
 /** @returns whether the document was there */

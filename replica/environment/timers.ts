@@ -27,6 +27,17 @@ export async function inTurns<Result>(steps: Steps<Result>, timers: Timers): Pro
   }
 }
 
+/** The same work in longer steps, each of about so many milliseconds. */
+export function* joinedSteps<Result>(steps: Steps<Result>, timers: Timers, milliseconds: number): Steps<Result> {
+  for (let begun = timers.now(), step = steps.next(); ; step = steps.next()) {
+    if (step.done) return step.value;
+    // The clock may be set back.
+    if (Math.abs(timers.now() - begun) < milliseconds) continue;
+    yield;
+    begun = timers.now();
+  }
+}
+
 /** Exponential backoff: the delay before the next attempt, doubled each time. */
 export class Backoff {
   readonly #first: number;

@@ -25,6 +25,11 @@ export function* done<Result>(result: Result): Steps<Result> {
   return result;
 }
 
+/** The same steps with another result. */
+export function* converted<Result, Other>(steps: Steps<Result>, convert: (result: Result) => Other): Steps<Other> {
+  return convert(yield* steps);
+}
+
 /** Like Array.map. @param itemsAtOnce that are converted in one step */
 export function* mapped<Item, Result>(
   items: readonly Item[],
@@ -43,15 +48,6 @@ export function* each<Item>(items: Iterable<Item>, take: (item: Item) => void, i
     if (taken > 0 && taken % itemsAtOnce === 0) yield;
     take(item);
     taken += 1;
-  }
-}
-
-/** The same work in longer steps. @param stepsAtOnce that become one */
-export function* joined<Result>(steps: Steps<Result>, stepsAtOnce: number): Steps<Result> {
-  for (let count = 1; ; count += 1) {
-    const step = steps.next();
-    if (step.done) return step.value;
-    if (count % stepsAtOnce === 0) yield;
   }
 }
 

@@ -24,7 +24,7 @@ import type { Claim } from './idempotent-requests.ts';
 import type { PrivateView } from './private-view.ts';
 
 /** Documents that are written in one step: a millisecond. */
-export const writtenAtOnce = 64;
+const writtenAtOnce = 64;
 /** Documents that are only read and compared in one step. */
 const comparedAtOnce = 256;
 
@@ -85,15 +85,15 @@ export class RequestTransaction implements Transaction {
 
   *requestMany<Item extends StoredDocument | string>(
     collection: string,
-    filterIn: (writer: DocumentWriter) => Filter | undefined,
+    filterIn: (writer: DocumentWriter) => Steps<Filter | undefined>,
     run: RequestOfMany<Item>,
   ): Steps<readonly Item[]> {
-    const filter = filterIn(this.view);
+    const filter = yield* filterIn(this.view);
     const ids = yield* idsMatching(this.view, collection, filter);
     const result = yield* writeEach(ids, run(this.view));
     const first = { view: this.view, filter, ids };
     function* again(view: PrivateView): Steps<readonly Item[]> {
-      const filterNow = filterIn(view);
+      const filterNow = yield* filterIn(view);
       const idsNow = yield* sameFilter(filter, filterNow)
         ? idsStillMatching(view, collection, first)
         : idsMatching(view, collection, filterNow);

@@ -16,8 +16,8 @@ import type { HybridClock } from '../crdt/clock.ts';
 import type { Delta } from '../crdt/delta.ts';
 import { type Context, noOthers, type Origin } from '../crdt/version.ts';
 import type { Random } from '../environment/random.ts';
-import type { Timers } from '../environment/timers.ts';
-import { each, joined, type Steps } from '../environment/turns.ts';
+import { joinedSteps, type Timers } from '../environment/timers.ts';
+import { each, type Steps } from '../environment/turns.ts';
 import type { StagedTransaction } from '../history/staged.ts';
 import { newDocumentId, repeatableDocumentId } from '../log/ids.ts';
 import type { Eviction, Journal } from '../log/journal.ts';
@@ -29,7 +29,7 @@ import { CommitLine } from './commit-line.ts';
 import type { Claim, IdempotentRequests } from './idempotent-requests.ts';
 import { PrivateView } from './private-view.ts';
 import { recorded } from './recorded-results.ts';
-import { RecordedTransaction, RequestTransaction, writtenAtOnce } from './requests.ts';
+import { RecordedTransaction, RequestTransaction } from './requests.ts';
 
 interface Run {
   readonly view: PrivateView;
@@ -193,12 +193,10 @@ export class Transactions {
 
   /** @param base a view of staging @throws {TransactionConflictError} */
   *#runAgain(transaction: RequestTransaction, base: OpenView, check: CommitCheck | undefined): Steps<Run> {
-    const { origin, clock, documentsAtOnce } = this.#options;
+    const { origin, clock, timers, documentsAtOnce } = this.#options;
     const view = new PrivateView(base, { origin, number: this.#nextNumber(), time: clock.tick() });
     try {
-      // To write a document takes twice as long as to check or encode it.
-      const stepsAtOnce = Math.ceil(documentsAtOnce / writtenAtOnce / 2);
-      const { results, same } = yield* joined(transaction.runAgain(view), stepsAtOnce);
+      const { results, same } = yield* joinedSteps(transaction.runAgain(view), timers, limits.turnMilliseconds);
       if (check) yield* each(view.changes(), check, documentsAtOnce);
       return { view, results, again: same ? undefined : new RecordedTransaction(view, results, () => base.close()) };
     } catch (error) {

@@ -1,17 +1,16 @@
 /** Resolvers of a defined collection's aggregates, translated into those of the generic API. */
 import type { GraphQLResolveInfo } from 'graphql';
-import type { GuardedReader } from '../../access/guarded-reader.ts';
 import type { CollectionDefinition, FieldDefinition } from '../../definitions/definitions.ts';
 import { shownNames } from '../../definitions/names.ts';
 import { fitsField } from '../../definitions/values.ts';
-import type { MaybePromise } from '../../replica/environment/turns.ts';
+import type { MaybePromise, Steps } from '../../replica/environment/turns.ts';
 import type { Computation, Group, GroupingDefinition } from '../../replica/query/aggregates/grouping.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import type { Value } from '../../replica/values/value.ts';
 import {
   type AggregateQuery,
   type AggregateShape,
-  aggregateOf,
+  grouped,
   type LiveAggregateShape,
   openLiveAggregate,
 } from '../aggregates.ts';
@@ -19,7 +18,8 @@ import { checkPageSize } from '../arguments.ts';
 import type { Context } from '../context.ts';
 import { isSelected, selectedFields } from '../selection.ts';
 import type { Source } from '../streams.ts';
-import { joinedFilter, type TypedInput, typedFilter } from './filters.ts';
+import { type TypedInput, typedFilter } from './filters.ts';
+import { followedFilter } from './followed-filter.ts';
 
 const exactKinds: readonly string[] = ['int64', 'uint64', 'decimal'];
 const numericKinds: readonly string[] = ['int', 'float', 'counter', ...exactKinds];
@@ -70,6 +70,10 @@ export function typedAggregates(definition: CollectionDefinition) {
       compute: computationsIn(definition, info, lists),
     },
   });
+  function* groupsOf(args: TypedAggregateArguments, context: Context, info: GraphQLResolveInfo): Steps<AggregateShape> {
+    const filter = yield* typedFilter(definition, args.where, context);
+    return yield* grouped(context.reader, queryOf(args, info, ['groups'], filter));
+  }
   return {
     query(
       _: unknown,
@@ -77,32 +81,20 @@ export function typedAggregates(definition: CollectionDefinition) {
       context: Context,
       info: GraphQLResolveInfo,
     ): MaybePromise<AggregateShape> {
-      const filter = typedFilter(definition, args.where, context);
-      return aggregateOf(context, queryOf(args, info, ['groups'], filter));
+      return context.turns.run(groupsOf(args, context, info));
     },
 
-    live(
+    async live(
       _: unknown,
       args: TypedLiveAggregateArguments,
       context: Context,
       info: GraphQLResolveInfo,
     ): Promise<Source<LiveAggregateShape>> {
-      const { filter, readFilter } = followedFilter(definition, args.where, context);
-      const query = queryOf(args, info, ['groups', 'changed', 'removed'], filter);
-      return openLiveAggregate(context, { ...query, readFilter }, args.after);
+      const followed = await context.turns.run(followedFilter(definition, args.where, context));
+      const query = queryOf(args, info, ['groups', 'changed', 'removed'], followed.filter);
+      return openLiveAggregate(context, { ...query, ...followed }, args.after);
     },
   };
-}
-
-/** The filter as of now, and a function that reads it again if it follows references. */
-export function followedFilter(
-  definition: CollectionDefinition,
-  where: TypedInput | null | undefined,
-  { definitions, replica, reader: present }: Pick<Context, 'definitions' | 'replica' | 'reader'>,
-): Pick<AggregateQuery, 'filter' | 'readFilter'> {
-  const filterIn = (reader: GuardedReader) => joinedFilter(definition, where, { definitions, reader });
-  const { filter, sources } = filterIn(present);
-  return { filter, readFilter: sources.length === 0 ? undefined : () => replica.look(filterIn) };
 }
 
 const computations = ['sum', 'avg', 'min', 'max'] as const;

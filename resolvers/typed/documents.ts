@@ -1,12 +1,11 @@
 /** Resolvers of a defined collection's typed fields: reads and live queries. */
 
 import type { GraphQLResolveInfo } from 'graphql';
-import type { GuardedReader } from '../../access/guarded-reader.ts';
-import { JoinedLiveQuery } from '../../access/joined-live.ts';
+import { type JoinedDefinition, type JoinedFilter, JoinedLiveQuery } from '../../access/joined-live.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { singularField } from '../../definitions/names.ts';
 import { limits } from '../../limits.ts';
-import type { MaybePromise } from '../../replica/environment/turns.ts';
+import type { MaybePromise, Steps } from '../../replica/environment/turns.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import type { LiveQueryDefinition } from '../../replica/query/live/result-change.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
@@ -14,12 +13,13 @@ import type { Path } from '../../replica/values/keypath.ts';
 import { checkPage, checkPageSize, type PageArguments } from '../arguments.ts';
 import type { Context } from '../context.ts';
 import { checkName, liveQueryOf, namedId } from '../document-names.ts';
-import { type Connection, connection } from '../documents.ts';
+import { type Connection, countedPage } from '../documents.ts';
 import { encodeGlobalId } from '../global-ids.ts';
 import { asksForTotal, type LiveResult, type OpenLive, openLiveBy } from '../live.ts';
 import type { TypedDocument } from '../nodes.ts';
 import type { Source } from '../streams.ts';
-import { joinedFilter, type Sight, type TypedInput, typedFilter, typedOrder } from './filters.ts';
+import { type Sight, type TypedInput, typedFilter, typedOrder } from './filters.ts';
+import { followedFilter } from './followed-filter.ts';
 import { shownReferences, withReferences } from './shown-references.ts';
 
 export const globalId = ({ document: { collection, id } }: TypedDocument): string =>
@@ -44,11 +44,21 @@ export interface TypedLiveDocumentArguments {
 export function typedReads(definition: CollectionDefinition) {
   const { name: collection } = definition;
   const typed = (document: StoredDocument): TypedDocument => ({ definition, document });
-  const query = ({ where, orderBy }: TypedQueryArguments, sight: Sight) => ({
-    collection,
-    filter: typedFilter(definition, where, sight),
-    order: typedOrder(definition, orderBy),
-  });
+  function* query({ where, orderBy }: TypedQueryArguments, sight: Sight) {
+    return { collection, filter: yield* typedFilter(definition, where, sight), order: typedOrder(definition, orderBy) };
+  }
+  /** @param condition holds for the documents besides `where` */
+  function* pageBy(
+    condition: Filter | undefined,
+    args: TypedQueryArguments & PageArguments,
+    context: Context,
+    info: GraphQLResolveInfo,
+  ): Steps<Connection> {
+    const { filter, order } = yield* query(args, context);
+    const both: Filter | undefined =
+      condition && filter ? { kind: 'and', filters: [condition, filter] } : (condition ?? filter);
+    return yield* countedPage(context, { collection, filter: both, order, ...checkPage(args) }, info);
+  }
   return {
     typed,
     query,
@@ -65,8 +75,7 @@ export function typedReads(definition: CollectionDefinition) {
       context: Context,
       info: GraphQLResolveInfo,
     ): MaybePromise<Connection> {
-      const { filter, order } = query(args, context);
-      return connection(context, { collection, filter, order, ...checkPage(args) }, info);
+      return context.turns.run(pageBy(undefined, args, context, info));
     },
 
     /** The documents that refer to one by the keypath. */
@@ -77,21 +86,22 @@ export function typedReads(definition: CollectionDefinition) {
       context: Context,
       info: GraphQLResolveInfo,
     ): MaybePromise<Connection> {
-      const { filter, order } = query(args, context);
-      const refers: Filter = { kind: 'eq', path, value: id };
-      const both = filter === undefined ? refers : { kind: 'and' as const, filters: [refers, filter] };
-      return connection(context, { collection, filter: both, order, ...checkPage(args) }, info);
+      return context.turns.run(pageBy({ kind: 'eq', path, value: id }, args, context, info));
     },
 
-    live(
+    async live(
       _: unknown,
       args: TypedLiveArguments,
       context: Context,
       info: GraphQLResolveInfo,
     ): Promise<Source<LiveResult>> {
-      const { definition: present, open } = liveBy(definition, args, context, asksForTotal(info));
+      const {
+        definition: present,
+        sources,
+        open,
+      } = await context.turns.run(liveBy(definition, args, context, asksForTotal(info)));
       const shown = shownReferences(definition, info, [['nodes'], ['inserted', 'node'], ['updated', 'node']]);
-      return openLiveBy(withReferences(context.replica, shown, open), context, present, args.after);
+      return openLiveBy(withReferences(context.replica, shown, open), context, present, args.after, sources);
     },
 
     liveOne(
@@ -113,29 +123,27 @@ export function typedReads(definition: CollectionDefinition) {
  * @param isCounted whether the events have the number of all matches
  * @returns the live query as of now, and a function that opens it as of then
  */
-export function liveBy(
+export function* liveBy(
   definition: CollectionDefinition,
   args: TypedLiveArguments,
-  { definitions, replica, reader: present }: Pick<Context, 'definitions' | 'replica' | 'reader'>,
+  context: Pick<Context, 'definitions' | 'replica' | 'reader'>,
   isCounted: boolean,
-): { readonly definition: LiveQueryDefinition; readonly open: OpenLive } {
+): Steps<JoinedDefinition<LiveQueryDefinition> & { readonly open: OpenLive }> {
   const rest = {
     collection: definition.name,
     order: typedOrder(definition, args.orderBy),
     first: checkPageSize(args.first, 'first'),
     isCounted,
   };
-  const definitionIn = (reader: GuardedReader) => {
-    const { filter, sources } = joinedFilter(definition, args.where, { definitions, reader });
-    const most = sources.length === 0 ? undefined : limits.liveDocuments;
-    return { definition: { ...rest, filter, most }, sources };
-  };
-  const { definition: first, sources } = definitionIn(present);
-  const read = () => replica.look(definitionIn);
+  const { replica } = context;
+  const { readFilter, ...joined } = yield* followedFilter(definition, args.where, context);
+  const most = readFilter && limits.liveDocuments;
+  const definitionBy = ({ filter, sources }: JoinedFilter) => ({ definition: { ...rest, filter, most }, sources });
+  const present = definitionBy(joined);
   const open: OpenLive = (next, ended) => {
-    if (sources.length === 0) return replica.live(first, next, ended);
+    if (readFilter === undefined) return replica.live(present.definition, next, ended);
     const openNow = (query: LiveQueryDefinition, changed: () => void) => replica.live(query, changed, ended);
-    return new JoinedLiveQuery({ read, open: openNow, watch: openNow, next, ended });
+    return new JoinedLiveQuery({ read: () => definitionBy(readFilter()), open: openNow, watch: openNow, next, ended });
   };
-  return { definition: first, open };
+  return { ...present, open };
 }

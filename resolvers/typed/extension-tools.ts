@@ -42,7 +42,7 @@ const reader = (context: Context) => ({
   },
 
   async find(collection: string, query: OwnQuery = {}): Promise<readonly OwnDocument[]> {
-    const request = typedReads(definitionOf(context, collection)).query(query, context);
+    const request = await context.turns.run(typedReads(definitionOf(context, collection)).query(query, context));
     const page = context.reader.page({ ...request, ...checkPage({ first: query.first }) });
     return (await context.turns.run(page)).documents.map((document) => shown(document, context));
   },
@@ -82,9 +82,10 @@ function transaction(
   return 'state' in result ? shown(result, context) : result.map((document) => shown(document, context));
 }
 
-function live(context: Context, collection: string, query: TypedLiveArguments = {}): Promise<Source<LiveResult>> {
-  const { definition, open } = liveBy(definitionOf(context, collection), query, context, false);
-  return openLiveBy(open, context, definition, query.after);
+async function live(context: Context, collection: string, query: TypedLiveArguments = {}): Promise<Source<LiveResult>> {
+  const reading = liveBy(definitionOf(context, collection), query, context, false);
+  const { definition, sources, open } = await context.turns.run(reading);
+  return openLiveBy(open, context, definition, query.after, sources);
 }
 
 export const ownEvent = ({ initial, change, token }: LiveResult, context: Context): OwnEvent => ({

@@ -1,6 +1,6 @@
 /** Translates typed filters and orders (`PersonFilter`, `PersonOrder`) into those of the generic API. */
-import type { GuardedReader } from '../../access/guarded-reader.ts';
-import type { JoinedFilter, ReadFrom } from '../../access/joined-live.ts';
+
+import type { ReadFrom } from '../../access/joined-live.ts';
 import type {
   CollectionDefinition,
   Definitions,
@@ -14,6 +14,7 @@ import { fieldAt } from '../../definitions/values.ts';
 import { BadUserInputError } from '../../errors.ts';
 import { invariant } from '../../invariant.ts';
 import { limits } from '../../limits.ts';
+import type { Steps } from '../../replica/environment/turns.ts';
 import { fieldReader } from '../../replica/query/filters/fields.ts';
 import type { Comparison, Filter } from '../../replica/query/filters/filter.ts';
 import type { OrderField } from '../../replica/query/filters/order.ts';
@@ -33,7 +34,7 @@ type Fields = Readonly<Record<string, FieldDefinition>>;
 /** What a filter needs to follow references: the version that it is about. */
 export interface Sight {
   readonly definitions: Definitions;
-  readonly reader: GuardedReader;
+  readonly reader: { matching(collection: string, filter: Filter | undefined): Iterable<readonly StoredDocument[]> };
   /** Learns which documents the filter is read from. */
   readonly followed?: (source: ReadFrom) => void;
 }
@@ -48,49 +49,38 @@ interface Place {
   readonly sight: Sight;
 }
 
-/** Undefined if all documents match. @throws {BadUserInputError} */
-export function typedFilter(
+/** Undefined if all documents match. It pauses only while it follows a reference. @throws {BadUserInputError} */
+export function* typedFilter(
   definition: CollectionDefinition,
   input: TypedInput | null | undefined,
   sight: Sight,
-): Filter | undefined {
+): Steps<Filter | undefined> {
   if (input === null || input === undefined) return undefined;
   const place = { argument: 'where', path: [], depth: 1, budget: new FilterBudget(), references: 0, sight };
-  return documentFilter(definition, input, place);
-}
-
-/** @throws {BadUserInputError} */
-export function joinedFilter(
-  definition: CollectionDefinition,
-  input: TypedInput | null | undefined,
-  sight: Sight,
-): JoinedFilter {
-  const sources: ReadFrom[] = [];
-  const filter = typedFilter(definition, input, { ...sight, followed: (source) => sources.push(source) });
-  return { filter, sources };
+  return yield* documentFilter(definition, input, place);
 }
 
 /** Undefined for an empty filter. */
-function documentFilter(definition: CollectionDefinition, input: TypedInput, place: Place): Filter | undefined {
+function* documentFilter(definition: CollectionDefinition, input: TypedInput, place: Place): Steps<Filter | undefined> {
   place.budget.spend(place.depth, place.argument);
   const { and, or, not, ...conditions } = input;
-  const filters = fieldsFilter(definition, definition.fields, conditions, place);
-  for (const [kind, members] of Object.entries({ and, or })) {
-    if (members === undefined) continue;
+  const filters = yield* fieldsFilter(definition, definition.fields, conditions, place);
+  for (const [kind, given] of Object.entries({ and, or })) {
+    if (given === undefined) continue;
     const argument = `${place.argument}.${kind}`;
-    filters.push({
-      kind: kind === 'and' ? 'and' : 'or',
-      filters: filled(listOf(members, argument), argument).map((member, index) =>
-        memberFilter(definition, member, within(place, `${kind}.${index}`)),
-      ),
-    });
+    const members: Filter[] = [];
+    for (const [index, member] of filled(listOf(given, argument), argument).entries())
+      members.push(yield* memberFilter(definition, member, within(place, `${kind}.${index}`)));
+    filters.push({ kind: kind === 'and' ? 'and' : 'or', filters: members });
   }
-  if (not !== undefined) filters.push({ kind: 'not', filter: memberFilter(definition, not, within(place, 'not')) });
+  if (not !== undefined)
+    filters.push({ kind: 'not', filter: yield* memberFilter(definition, not, within(place, 'not')) });
   return allOf(filters);
 }
 
-const memberFilter = (definition: CollectionDefinition, member: unknown, place: Place): Filter =>
-  filled(documentFilter(definition, inputOf(member, place.argument), place), place.argument);
+function* memberFilter(definition: CollectionDefinition, member: unknown, place: Place): Steps<Filter> {
+  return filled(yield* documentFilter(definition, inputOf(member, place.argument), place), place.argument);
+}
 
 const within = (place: Place, member: string): Place => ({
   ...place,
@@ -98,21 +88,36 @@ const within = (place: Place, member: string): Place => ({
   depth: place.depth + 1,
 });
 
-function fieldsFilter(definition: CollectionDefinition, fields: Fields, input: TypedInput, place: Place): Filter[] {
-  return Object.entries(input).flatMap(([name, member]) => {
+function* fieldsFilter(
+  definition: CollectionDefinition,
+  fields: Fields,
+  input: TypedInput,
+  place: Place,
+): Steps<Filter[]> {
+  const filters: Filter[] = [];
+  for (const [name, member] of Object.entries(input)) {
     const argument = `${place.argument}.${name}`;
-    const conditions = inputOf(member, argument);
-    const key = storedKey(fields, name);
-    const path = [...place.path, referenceShownBy(fields, name) ?? key];
-    const at = { ...place, argument, path };
-    const field = fieldAt(fields, key);
-    if (field?.kind === 'map') return filled(fieldsFilter(definition, field.fields, conditions, at), argument);
-    if (field?.kind === 'reference') return filled(referenceFilter(field, conditions, at), argument);
-    const reverse = definition.referencedBy?.find((other) => other.name === name);
-    if (field === undefined && reverse !== undefined) return filled(reverseFilter(reverse, conditions, at), argument);
-    if (field?.kind === 'mapOf') return filled(memberComparisons(field.of, conditions, at), argument);
-    return filled(comparisons(field?.kind === 'list' ? field.of : field, conditions, at), argument);
-  });
+    const path = [...place.path, referenceShownBy(fields, name) ?? storedKey(fields, name)];
+    const ofField = fieldFilter(definition, fields, name, inputOf(member, argument), { ...place, argument, path });
+    filters.push(...filled(yield* ofField, argument));
+  }
+  return filters;
+}
+
+function* fieldFilter(
+  definition: CollectionDefinition,
+  fields: Fields,
+  name: string,
+  conditions: TypedInput,
+  place: Place,
+): Steps<Filter[]> {
+  const field = fieldAt(fields, storedKey(fields, name));
+  if (field?.kind === 'map') return yield* fieldsFilter(definition, field.fields, conditions, place);
+  if (field?.kind === 'reference') return yield* referenceFilter(field, conditions, place);
+  const reverse = definition.referencedBy?.find((other) => other.name === name);
+  if (field === undefined && reverse !== undefined) return yield* reverseFilter(reverse, conditions, place);
+  if (field?.kind === 'mapOf') return memberComparisons(field.of, conditions, place);
+  return comparisons(field?.kind === 'list' ? field.of : field, conditions, place);
 }
 
 /** @param field the field, or the items of a list */
@@ -131,11 +136,11 @@ function memberComparisons(member: FieldDefinition, { key, ...conditions }: Type
 }
 
 /** What holds for the document to which a reference leads, as a filter of the ids that the reference may have. */
-function referenceFilter({ to }: ReferenceDefinition, { is, exists }: TypedInput, place: Place): Filter[] {
+function* referenceFilter({ to }: ReferenceDefinition, { is, exists }: TypedInput, place: Place): Steps<Filter[]> {
   const { path, argument } = place;
   const filters: Filter[] = [];
   if (is !== undefined) {
-    const values = matchesBehind(to, is, within(place, 'is')).map(({ id }) => id);
+    const values = (yield* matchesBehind(to, is, within(place, 'is'))).map(({ id }) => id);
     filters.push({ kind: 'in', path, values });
   }
   if (exists !== undefined) filters.push(comparison('exists', path, exists, `${argument}.exists`));
@@ -143,32 +148,36 @@ function referenceFilter({ to }: ReferenceDefinition, { is, exists }: TypedInput
 }
 
 /** What holds for the documents that refer to this one, as a filter of ids. */
-function reverseFilter({ collection, path }: ReverseReference, conditions: TypedInput, place: Place): Filter[] {
+function* reverseFilter({ collection, path }: ReverseReference, conditions: TypedInput, place: Place): Steps<Filter[]> {
   const read = fieldReader(path);
-  return Object.entries(conditions).map(([kind, condition]): Filter => {
-    const ids = new Set(matchesBehind(collection, condition, within(place, kind)).map(read));
+  const filters: Filter[] = [];
+  for (const [kind, condition] of Object.entries(conditions)) {
+    const ids = new Set((yield* matchesBehind(collection, condition, within(place, kind))).map(read));
     const values = [...ids].filter((id) => typeof id === 'string');
     const some: Filter = { kind: 'in', path: ['_id'], values };
-    return kind === 'none' ? { kind: 'not', filter: some } : some;
-  });
+    filters.push(kind === 'none' ? { kind: 'not', filter: some } : some);
+  }
+  return filters;
 }
 
 /** The documents behind a reference for which a condition holds. An empty condition holds for all. */
-function matchesBehind(collection: string, condition: unknown, place: Place): readonly StoredDocument[] {
+function* matchesBehind(collection: string, condition: unknown, place: Place): Steps<readonly StoredDocument[]> {
   const { sight, argument } = place;
   const references = place.references + 1;
   if (references > limits.referenceDepth)
     throw new BadUserInputError(argument, `a filter may follow ${limits.referenceDepth} references in a row`);
   const definition = sight.definitions.get(collection);
   invariant(definition !== undefined, 'references lead to defined collections');
-  const filter = documentFilter(definition, inputOf(condition, argument), { ...place, path: [], references });
+  const filter = yield* documentFilter(definition, inputOf(condition, argument), { ...place, path: [], references });
   sight.followed?.({ collection, filter });
   const found: StoredDocument[] = [];
   for (const documents of sight.reader.matching(collection, filter)) {
     found.push(...documents);
-    if (found.length <= limits.pageSize) continue;
-    const problem = `holds for more than ${limits.pageSize} documents of ${collection}: add conditions`;
-    throw new BadUserInputError(argument, problem);
+    if (found.length > limits.pageSize) {
+      const problem = `holds for more than ${limits.pageSize} documents of ${collection}: add conditions`;
+      throw new BadUserInputError(argument, problem);
+    }
+    yield;
   }
   return found;
 }

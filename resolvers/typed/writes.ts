@@ -1,10 +1,12 @@
 /** Resolvers of a defined collection's typed fields: writes, translated into those of the generic API. */
+
 import type { GuardedWriter } from '../../access/guarded-writer.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { singularField, storedKey } from '../../definitions/names.ts';
 import { BadUserInputError } from '../../errors.ts';
 import type { UpdateOperation, WriteStrategy } from '../../replica/crdt/writes.ts';
 import type { MaybePromise } from '../../replica/environment/turns.ts';
+import { converted } from '../../replica/environment/turns.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
 import type { Context } from '../context.ts';
@@ -15,7 +17,6 @@ import type { TypedDocument } from '../nodes.ts';
 import { checkAttachments } from '../operations.ts';
 import {
   checkDefined,
-  converted,
   type IdsPayload,
   type Selection,
   takeAway,
@@ -59,7 +60,8 @@ export function typedWrites(definition: CollectionDefinition) {
   const typed = (document: StoredDocument): TypedDocument => ({ definition, document });
   const selectionIn = ({ where, all }: TypedSelection, { definitions }: Context): Selection => ({
     collection,
-    filterIn: (reader) => checkSelection(typedFilter(definition, where, { definitions, reader }), all),
+    filterIn: (reader) =>
+      converted(typedFilter(definition, where, { definitions, reader }), (filter) => checkSelection(filter, all)),
   });
   return {
     upsert(_: unknown, args: { readonly strategy: WriteStrategy }, context: Context): TypedDocument {

@@ -1,4 +1,5 @@
 /** Live queries and aggregates over references: random histories of a site, compared with fresh evaluations after every transaction. */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { GuardedReader } from '../../access/guarded-reader.ts';
@@ -7,7 +8,7 @@ import { allRights } from '../../access/rights.ts';
 import { rightsByRules } from '../../access/rules.ts';
 import { invariant } from '../../invariant.ts';
 import { limits } from '../../limits.ts';
-import { Turns } from '../../replica/environment/turns.ts';
+import { atOnce, Turns } from '../../replica/environment/turns.ts';
 import type { GroupingDefinition } from '../../replica/query/aggregates/grouping.ts';
 import { fieldReader } from '../../replica/query/filters/fields.ts';
 import { LiveQueries } from '../../replica/query/live/live-queries.ts';
@@ -17,8 +18,8 @@ import { objectFromJson } from '../../replica/values/json.ts';
 import { type LiveAggregateShape, openLiveAggregate } from '../../resolvers/aggregates.ts';
 import { type LiveResult, openLiveBy } from '../../resolvers/live.ts';
 import { OperationTurns } from '../../resolvers/operation-turns.ts';
-import { followedFilter } from '../../resolvers/typed/aggregates.ts';
 import { liveBy } from '../../resolvers/typed/documents.ts';
+import { followedFilter } from '../../resolvers/typed/followed-filter.ts';
 import { withReferences } from '../../resolvers/typed/shown-references.ts';
 import { person } from '../access/rights.ts';
 import { asClient, expectSame } from '../replica/query/clients.ts';
@@ -171,9 +172,9 @@ class Server {
       sightOf(durable, hasRules)[reference.to].find(({ id }) => id === reference.read(document));
     this.documents = {
       open: (after) => {
-        const { definition: present, open } = liveBy(definition, { where, first }, context(), false);
+        const { definition: present, sources, open } = atOnce(liveBy(definition, { where, first }, context(), false));
         const shown = selectsReference ? [reference] : [];
-        return openLiveBy(withReferences(replica, shown, open), context(), present, after);
+        return openLiveBy(withReferences(replica, shown, open), context(), present, after, sources);
       },
       nothing: { documents: [], behind: new Map() },
       apply: ({ documents, behind }, { change }) => {
@@ -196,7 +197,11 @@ class Server {
     this.groups = {
       open: (after) => {
         const query = { collection: name, definition: grouping[name], first: undefined };
-        return openLiveAggregate(context(), { ...query, ...followedFilter(definition, where, context()) }, after);
+        return openLiveAggregate(
+          context(),
+          { ...query, ...atOnce(followedFilter(definition, where, context())) },
+          after,
+        );
       },
       nothing: [],
       apply: (shown, { change }) => asClientOfGroups(shown, change),
@@ -266,7 +271,7 @@ describe('live queries and aggregates that follow references', () => {
     invariant(definition !== undefined, 'it is defined above');
     const reader = new GuardedReader(state.durable, allRights, undefined);
     const mostFor = (where: Where) =>
-      liveBy(definition, { where, first: 0 }, { definitions, replica, reader }, true).definition.most;
+      atOnce(liveBy(definition, { where, first: 0 }, { definitions, replica, reader }, true)).definition.most;
     expect(mostFor({ n: { lt: 1 } })).toBeUndefined();
     expect(mostFor({ project: { is: {} } })).toBe(limits.liveDocuments);
   });

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { decodeDelta } from '../../../replica/codec/delta-codec.ts';
 import { documentValue } from '../../../replica/crdt/document.ts';
-import { atOnce } from '../../../replica/environment/turns.ts';
+import { atOnce, done } from '../../../replica/environment/turns.ts';
 import type { DocumentWriter } from '../../../replica/transaction.ts';
 import { objectFromJson } from '../../../replica/values/json.ts';
 import { prefixAt } from '../prefixes.ts';
@@ -125,7 +125,7 @@ it('P95: a mutation that found its documents before a swap without a list fails 
   atOnce(
     transaction.requestMany(
       'cars',
-      () => undefined,
+      () => done(undefined),
       (writer) => (id) => raise(writer, id),
     ),
   );

@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { StoreUnavailableError } from '../../../errors.ts';
 import { documentValue } from '../../../replica/crdt/document.ts';
+import { done } from '../../../replica/environment/turns.ts';
 import type { Filter } from '../../../replica/query/filters/filter.ts';
 import { objectFromJson } from '../../../replica/values/json.ts';
 import { write } from '../sync/inside.ts';
@@ -118,7 +119,7 @@ describe('a commit', () => {
         const filter: Filter = { kind: 'gt', path: ['n'], value: 2 };
         const steps = transaction.requestMany(
           'cars',
-          () => filter,
+          () => done(filter),
           () => (id) => id,
         );
         let step = steps.next();

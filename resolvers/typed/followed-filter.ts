@@ -1,0 +1,52 @@
+/**
+ * The filter of a live query or a live aggregate, which may follow references.
+ * L63. Live queries watch the documents behind the references. The filter is read again from their results, so that a
+ *      change of one document causes no search among all.
+ */
+import type { GuardedReplica } from '../../access/guarded-replica.ts';
+import { type JoinedFilter, type ReadFrom, watching } from '../../access/joined-live.ts';
+import type { CollectionDefinition } from '../../definitions/definitions.ts';
+import { atOnce, type Steps } from '../../replica/environment/turns.ts';
+import { sameFilter } from '../../replica/query/filters/spelling.ts';
+import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import type { Context } from '../context.ts';
+import { type Sight, type TypedInput, typedFilter } from './filters.ts';
+
+export interface FollowedFilter extends JoinedFilter {
+  /** Reads the filter at the present version; undefined if it follows no references. */
+  readonly readFilter: (() => JoinedFilter) | undefined;
+}
+
+/** The filter as of the context's version. @throws {BadUserInputError} */
+export function* followedFilter(
+  definition: CollectionDefinition,
+  where: TypedInput | null | undefined,
+  { definitions, replica, reader }: Pick<Context, 'definitions' | 'replica' | 'reader'>,
+): Steps<FollowedFilter> {
+  function* filterIn(reader: Sight['reader']): Steps<JoinedFilter> {
+    const sources: ReadFrom[] = [];
+    const filter = yield* typedFilter(definition, where, { definitions, reader, followed: (one) => sources.push(one) });
+    return { filter, sources };
+  }
+  let last = yield* filterIn(reader);
+  const isWatched = ({ collection, filter }: ReadFrom) =>
+    last.sources.some((source) => source.collection === collection && sameFilter(source.filter, filter));
+  const readFilter = () =>
+    replica.look((present) => {
+      const matching: Sight['reader']['matching'] = (collection, filter) =>
+        isWatched({ collection, filter })
+          ? [watchedDocuments(replica, { collection, filter })]
+          : present.matching(collection, filter);
+      last = atOnce(filterIn({ matching }));
+      return last;
+    });
+  return { ...last, readFilter: last.sources.length === 0 ? undefined : readFilter };
+}
+
+const ignore = () => {};
+
+/** Equal live queries share their result, so this one reads nothing. */
+function watchedDocuments(replica: GuardedReplica, source: ReadFrom): readonly StoredDocument[] {
+  using live = replica.live(watching(source), ignore, ignore);
+  return [...live.first().change.after];
+}
