@@ -3,6 +3,7 @@
  * dropped.
  * A11. The rules judge each run of a request: the one at commit sees what others wrote meanwhile.
  */
+
 import type { Definitions } from '../definitions/definitions.ts';
 import { AttachmentNotFoundError, DocumentNotFoundError } from '../errors.ts';
 import { invariant } from '../invariant.ts';
@@ -10,9 +11,8 @@ import { DraftWriter } from '../replica/crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation, type WriteStrategy } from '../replica/crdt/writes.ts';
 import { converted, type Steps } from '../replica/environment/turns.ts';
 import type { DocumentKey } from '../replica/query/access/document-reader.ts';
-import type { Filter } from '../replica/query/filters/filter.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
-import type { CounterPaths, DocumentWriter, RequestResult, Requests } from '../replica/transaction.ts';
+import type { CounterPaths, DocumentWriter, FilterOfMany, RequestResult, Requests } from '../replica/transaction.ts';
 import { isSystemCollection } from '../replica/values/collections.ts';
 import { attachmentsIn, type Value, type ValueObject } from '../replica/values/value.ts';
 import { checkUploader, uploadId, uploadsCollection } from './attachments.ts';
@@ -219,14 +219,14 @@ export class GuardedTransaction {
   /** @see Transaction.requestMany @throws {BadUserInputError} the filter names a hidden field */
   requestMany<Item extends StoredDocument | string>(
     collection: string,
-    filterIn: (reader: GuardedReader) => Steps<Filter | undefined>,
+    filterIn: FilterOfMany<GuardedReader>,
     run: (writer: GuardedWriter) => (id: string) => Item | undefined,
   ): Steps<readonly Item[]> {
     return this.#transaction.requestMany(
       collection,
-      (writer) => {
+      (writer, changedIds) => {
         const guarded = this.#guarded(writer);
-        return converted(filterIn(guarded), (filter) => guarded.visibleFilter(collection, filter));
+        return converted(filterIn(guarded, changedIds), (filter) => guarded.visibleFilter(collection, filter));
       },
       (writer) => run(this.#guarded(writer)),
     );

@@ -76,6 +76,15 @@ export type RequestInSteps<Result extends RequestResult> = (
  */
 export type RequestOfMany<Item> = (writer: DocumentWriter) => (id: string) => Item | undefined;
 
+/** The ids of at least all documents of a collection that differ between the two runs of a request. */
+export type ChangedIds = (collection: string) => readonly string[];
+
+/**
+ * Reads the filter of a request about many documents; undefined for all documents. Called once in each run.
+ * @param changedIds undefined in the first run
+ */
+export type FilterOfMany<Reader> = (reader: Reader, changedIds: ChangedIds | undefined) => Steps<Filter | undefined>;
+
 export interface Transaction {
   /** Shows the staged state and the transaction's own writes. Selections of the response are read from it. */
   readonly reader: DocumentReader;
@@ -89,11 +98,10 @@ export interface Transaction {
   requestInSteps<Result extends RequestResult>(run: RequestInSteps<Result>): Steps<Result>;
   /**
    * Like `requestInSteps`, about the documents that match a filter.
-   * @param filterIn the filter, which may depend on what is read; undefined for all documents
    */
   requestMany<Item extends StoredDocument | string>(
     collection: string,
-    filterIn: (writer: DocumentWriter) => Steps<Filter | undefined>,
+    filterIn: FilterOfMany<DocumentWriter>,
     run: RequestOfMany<Item>,
   ): Steps<readonly Item[]>;
   /**

@@ -8,8 +8,8 @@ import type { GuardedTransaction, GuardedWriter } from '../access/guarded-writer
 import { TypeMismatchError } from '../errors.ts';
 import type { WriteStrategy } from '../replica/crdt/writes.ts';
 import { converted, done, type MaybePromise, mapped, type Steps } from '../replica/environment/turns.ts';
-import type { Filter } from '../replica/query/filters/filter.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
+import type { FilterOfMany } from '../replica/transaction.ts';
 import { checkDocumentCount } from '../replica/transaction.ts';
 import { formatKeypath } from '../replica/values/keypath.ts';
 import { type CheckedDocument, checkCollection, checkDocument } from './arguments.ts';
@@ -175,7 +175,7 @@ function checkUpdate(collection: string, inputs: readonly UpdateOperationInput[]
 export interface Selection {
   readonly collection: string;
   /** The filter, which may depend on what is read; undefined for all documents. */
-  readonly filterIn: (reader: GuardedReader) => Steps<Filter | undefined>;
+  readonly filterIn: FilterOfMany<GuardedReader>;
 }
 
 function checkMany(args: ManyArguments, context: Context): Selection {

@@ -12,6 +12,7 @@ import type { StoredDocument } from '../query/stored-document.ts';
 import {
   checkDocumentCount,
   type DocumentWriter,
+  type FilterOfMany,
   type Request,
   type RequestInSteps,
   type RequestOfMany,
@@ -85,17 +86,18 @@ export class RequestTransaction implements Transaction {
 
   *requestMany<Item extends StoredDocument | string>(
     collection: string,
-    filterIn: (writer: DocumentWriter) => Steps<Filter | undefined>,
+    filterIn: FilterOfMany<DocumentWriter>,
     run: RequestOfMany<Item>,
   ): Steps<readonly Item[]> {
-    const filter = yield* filterIn(this.view);
-    const ids = yield* idsMatching(this.view, collection, filter);
-    const result = yield* writeEach(ids, run(this.view));
-    const first = { view: this.view, filter, ids };
+    const first = this.view;
+    const filter = yield* filterIn(first, undefined);
+    const ids = yield* idsMatching(first, collection, filter);
+    const result = yield* writeEach(ids, run(first));
     function* again(view: PrivateView): Steps<readonly Item[]> {
-      const filterNow = yield* filterIn(view);
+      const changedIds = (collection: string) => [...first.changedIds(collection), ...view.changedIds(collection)];
+      const filterNow = yield* filterIn(view, changedIds);
       const idsNow = yield* sameFilter(filter, filterNow)
-        ? idsStillMatching(view, collection, first)
+        ? idsMatchingAmong(new Set([...ids, ...changedIds(collection)]), view, collection, filter)
         : idsMatching(view, collection, filterNow);
       return yield* writeEach(idsNow, run(view));
     }
@@ -178,17 +180,14 @@ function* idsMatching(view: PrivateView, collection: string, filter: Filter | un
   return yield* sorted(found, compareStrings);
 }
 
-/** What a filter selected in the first run. */
-interface Selection {
-  readonly view: PrivateView;
-  readonly filter: Filter | undefined;
-  readonly ids: readonly string[];
-}
-
-/** Like `idsMatching`, in a later version. */
-function* idsStillMatching(view: PrivateView, collection: string, first: Selection): Steps<readonly string[]> {
-  const isMatch = compileFilter(first.filter);
-  const candidates = new Set([...first.ids, ...first.view.changedIds(collection), ...view.changedIds(collection)]);
+/** Like `idsMatching`, but looks only at some documents. */
+function* idsMatchingAmong(
+  candidates: Iterable<string>,
+  view: PrivateView,
+  collection: string,
+  filter: Filter | undefined,
+): Steps<readonly string[]> {
+  const isMatch = compileFilter(filter);
   const found: string[] = [];
   const keepIfMatch = (id: string) => {
     const document = view.get(collection, id);

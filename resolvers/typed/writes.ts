@@ -12,7 +12,6 @@ import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
 import type { Context } from '../context.ts';
 import { DefinedWriter } from '../defined-writer.ts';
 import { checkName, writableId } from '../document-names.ts';
-import { checkSelection } from '../filters.ts';
 import type { TypedDocument } from '../nodes.ts';
 import { checkAttachments } from '../operations.ts';
 import {
@@ -26,8 +25,9 @@ import {
   upsertChecked,
   writeMany,
 } from '../writes.ts';
-import { isTypedInput, type TypedInput, typedFilter } from './filters.ts';
+import { isTypedInput, type TypedInput } from './filters.ts';
 import { incrementOperations, typedJson } from './inputs.ts';
+import { selectingFilter, type TypedSelection } from './selecting-filter.ts';
 
 export interface TypedChanges {
   readonly set?: TypedInput | null | undefined;
@@ -44,12 +44,6 @@ export interface TypedUpdateArguments extends TypedChanges {
   readonly id: string;
 }
 
-/** Documents that match `where`, or all of the collection. */
-export interface TypedSelection {
-  readonly where: TypedInput;
-  readonly all?: boolean | null | undefined;
-}
-
 export interface TypedUpdateManyArguments extends TypedSelection, TypedChanges {}
 
 /** The resolvers of a collection's root fields for mutations. */
@@ -58,10 +52,9 @@ export function typedWrites(definition: CollectionDefinition) {
   // The upsert's argument is named after the singular field.
   const argument = singularField(type);
   const typed = (document: StoredDocument): TypedDocument => ({ definition, document });
-  const selectionIn = ({ where, all }: TypedSelection, { definitions }: Context): Selection => ({
+  const selectionIn = (selection: TypedSelection, { definitions }: Context): Selection => ({
     collection,
-    filterIn: (reader) =>
-      converted(typedFilter(definition, where, { definitions, reader }), (filter) => checkSelection(filter, all)),
+    filterIn: selectingFilter(definition, selection, definitions),
   });
   return {
     upsert(_: unknown, args: { readonly strategy: WriteStrategy }, context: Context): TypedDocument {

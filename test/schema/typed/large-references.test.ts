@@ -6,7 +6,7 @@ import { collection, int, reference } from '../../../definitions/language.ts';
 import { type Api, openApi } from '../api.ts';
 
 const definitions = checkDefinitions({
-  notes: collection('Note', { n: int(), project: reference('projects') }),
+  notes: collection('Note', { n: int(), project: reference('projects', { index: true }) }),
   projects: collection('Project', { rank: int() }),
 });
 const projects = Array.from({ length: 8_000 }, (_, rank) => ({ _id: `p${rank}`, rank }));
@@ -55,5 +55,18 @@ describe('a filter that follows a reference', () => {
     await api.run('mutation { updateProject(id: "p2", set: { rank: 1 }) { __typename } }');
     expect(await watched.next()).toEqual({ notes: { nodes: [{ _id: 'one' }, { _id: 'two' }] } });
     expect(api.replica.counters.queriesByScan).toBe(queriesByScan);
+  });
+});
+
+describe('a mutation whose filter follows a reference', () => {
+  const rank = (id: string, rank: number) => `${id}: updateProject(id: "${id}", set: { rank: ${rank} }) { __typename }`;
+
+  it('L66: looks only at what it found and at what changed since, when it runs again at its commit', async () => {
+    await api.run(`mutation { ${rank('p1', 1)} ${rank('p2', 2)} }`);
+    const { queriesByScan } = api.replica.counters;
+    const updated = api.run(`mutation { updateNotes(${where}, set: { n: 2 }) { notes { _id } } }`);
+    await api.run(`mutation { ${rank('p1', 2)} ${rank('p2', 1)} }`);
+    expect(await updated).toEqual({ updateNotes: { notes: [{ _id: 'two' }] } });
+    expect(api.replica.counters.queriesByScan).toBe(queriesByScan + 1);
   });
 });

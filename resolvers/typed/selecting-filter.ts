@@ -1,0 +1,64 @@
+/**
+ * The filter of a mutation of many documents, which may follow references.
+ * L66. Other commits wait for the run at commit. So that run looks behind a reference only at the documents that the first
+ *      run found there, and at what changed since.
+ */
+import type { GuardedReader } from '../../access/guarded-reader.ts';
+import type { CollectionDefinition, Definitions } from '../../definitions/definitions.ts';
+import type { Filter } from '../../replica/query/filters/filter.ts';
+import { sameFilter } from '../../replica/query/filters/spelling.ts';
+import type { FilterOfMany } from '../../replica/transaction.ts';
+import { allOf, checkSelection } from '../filters.ts';
+import { type TypedInput, typedFilter } from './filters.ts';
+
+/** Documents that match `where`, or all of the collection. */
+export interface TypedSelection {
+  readonly where: TypedInput;
+  readonly all?: boolean | null | undefined;
+}
+
+/** What the first run found behind a reference. */
+interface Search {
+  readonly collection: string;
+  /** With the condition of the rules, which may be another one in the second run. */
+  readonly visibleFilter: Filter | undefined;
+  readonly ids: string[];
+}
+
+export function selectingFilter(
+  definition: CollectionDefinition,
+  { where, all }: TypedSelection,
+  definitions: Definitions,
+): FilterOfMany<GuardedReader> {
+  const searches: Search[] = [];
+
+  function* searchFirst(reader: GuardedReader, collection: string, filter: Filter | undefined) {
+    const ids: string[] = [];
+    for (const documents of reader.matching(collection, filter)) {
+      for (const { id } of documents) ids.push(id);
+      yield documents;
+    }
+    searches.push({ collection, visibleFilter: reader.visibleFilter(collection, filter), ids });
+  }
+
+  function searchAgain(
+    reader: GuardedReader,
+    collection: string,
+    filter: Filter | undefined,
+    changed: readonly string[],
+  ) {
+    const visibleFilter = reader.visibleFilter(collection, filter);
+    const first = searches.find((one) => one.collection === collection && sameFilter(one.visibleFilter, visibleFilter));
+    if (first === undefined) return reader.matching(collection, filter);
+    const among: Filter = { kind: 'in', path: ['_id'], values: [...new Set([...first.ids, ...changed])] };
+    return reader.matching(collection, allOf(filter ? [among, filter] : [among]));
+  }
+
+  return function* (reader, changedIds) {
+    const matching = (collection: string, filter: Filter | undefined) =>
+      changedIds
+        ? searchAgain(reader, collection, filter, changedIds(collection))
+        : searchFirst(reader, collection, filter);
+    return checkSelection(yield* typedFilter(definition, where, { definitions, reader: { matching } }), all);
+  };
+}
