@@ -3,13 +3,12 @@
  * Options: `--documents N,M` (such as 10000,1000000,10000000), `--only tideline|sqlite` (prints, and writes no files).
  */
 import { cpus, loadavg } from 'node:os';
-import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { Panel } from '../chart.ts';
 import { Compiled } from '../children.ts';
 import { formatNumber, type Row, writeResults } from '../results.ts';
 import { markdownTable } from '../table.ts';
-import { documentsOfLargeRequests, type Measured, measureScale, type Scale, type Subject } from './measure.ts';
+import { measureScale, type Scale, type Subject } from './measure.ts';
 
 const { values: options } = parseArgs({
   options: { documents: { type: 'string', default: '10000,1000000' }, only: { type: 'string' } },
@@ -17,7 +16,6 @@ const { values: options } = parseArgs({
 const counts = options.documents.split(',').map(Number);
 const all: readonly Subject[] = ['tideline', 'sqlite'];
 const subjects = all.filter((subject) => options.only === undefined || options.only === subject);
-const definitions = join(import.meta.dirname, 'collections.ts');
 
 interface Measure {
   readonly name: keyof Scale;
@@ -89,7 +87,7 @@ function startsSoon({ start }: Scale): boolean {
 interface Column {
   readonly subject: Subject;
   readonly key: string;
-  readonly scale: Measured;
+  readonly scale: Scale;
 }
 
 const [loadBefore = 0] = loadavg();
@@ -97,7 +95,7 @@ const columns: Column[] = [];
 using compiled = new Compiled();
 for (const documents of counts)
   for (const subject of subjects) {
-    const scale = await measureScale(compiled, subject, documents, definitions);
+    const scale = await measureScale(compiled, subject, documents);
     const key = `${formatNumber(documents)} documents`;
     columns.push({ subject, key, scale });
     const numbers = measures.map(({ name }) => `${name} ${formatNumber(scale[name])}`);
@@ -124,28 +122,6 @@ function barLines(): readonly (readonly string[])[] {
   );
 }
 
-const requests = columns.flatMap(({ scale }) => scale.requests);
-for (const { name, longestHold } of requests)
-  rows.push({
-    work: `longest block of the event loop: ${name}`,
-    subject: 'tideline',
-    value: longestHold,
-    unit: 'milliseconds',
-  });
-const requestLines = [
-  `Large requests on ${formatNumber(documentsOfLargeRequests)} documents, each for the first time since the start. We want no block of more than 50 ms:`,
-  '',
-  markdownTable([
-    ['milliseconds', 'until the answer', 'longest block of the event loop', 'met'],
-    ...requests.map(({ name, duration, longestHold }) => [
-      name,
-      formatNumber(duration),
-      formatNumber(longestHold),
-      longestHold <= 50 ? 'yes' : 'no',
-    ]),
-  ]),
-];
-
 const page = [
   '# Many documents',
   '',
@@ -162,7 +138,6 @@ const page = [
   `What we want of Tideline, and what it does with ${columns.at(-1)?.key}:`,
   '',
   markdownTable([['', 'wanted', 'measured', 'met'], ...barLines()], 'TEXT'),
-  ...(requests.length > 0 ? requestLines : []),
   '## How it was done',
   '',
   '`npx tideline import` fills Tideline over HTTP, in transactions of 500 documents; SQLite reads the same file in its own process, in as large',

@@ -10,7 +10,6 @@ import { collection } from '../crdt/workload.ts';
 import { median } from '../results.ts';
 import { Child } from '../site/child.ts';
 import { scatteredIds, writeFileOf } from './documents.ts';
-import { largeRequests } from './requests.ts';
 
 export type Subject = 'tideline' | 'sqlite';
 
@@ -34,19 +33,6 @@ export interface Scale {
   readonly heap: number;
 }
 
-/** A large request, in milliseconds: until its answer, and the longest delay of the server's event loop meanwhile. */
-export interface RequestTimes {
-  readonly name: string;
-  readonly duration: number;
-  readonly longestHold: number;
-}
-
-export interface Measured extends Scale {
-  readonly requests: readonly RequestTimes[];
-}
-
-export const documentsOfLargeRequests = 1_000_000;
-
 const documentsPerFile = 1_000_000;
 const readDocuments = 100_000;
 const operations = 1_000;
@@ -65,15 +51,15 @@ const mutation = `mutation ($id: ID!, $price: JSON!) {
   update(collection: "${collection}", id: $id, operations: [{ set: { path: "price", value: $price } }]) { __typename }
 }`;
 
-export async function measureScale(
-  compiled: Compiled,
-  subject: Subject,
-  documents: number,
-  definitions: string,
-): Promise<Measured> {
+const definitions = join(import.meta.dirname, 'collections.ts');
+
+/** Starts the process of a store on a folder. */
+export const openStore = (compiled: Compiled, subject: Subject, folder: string): Child =>
+  new Child(compiled.start(`bench/scale/${subject}`, [folder, definitions], [...startFlags, '--expose-gc']));
+
+export async function measureScale(compiled: Compiled, subject: Subject, documents: number): Promise<Scale> {
   const folder = await mkdtemp(join(tmpdir(), 'tideline-bench-'));
-  const open = () =>
-    new Child(compiled.start(`bench/scale/${subject}`, [folder, definitions], [...startFlags, '--expose-gc']));
+  const open = () => openStore(compiled, subject, folder);
   try {
     const imported = await measureImport(compiled, subject, open(), documents, join(folder, 'documents.ndjson'));
     await using server = open();
@@ -97,7 +83,6 @@ export async function measureScale(
       mutation: isOurs ? await time(mutation, writeOf) : Number.NaN,
       longestHold: isOurs ? await server.askNumber('longestDelay') : Number.NaN,
       heap: (await server.askNumber('heap')) / megabyte,
-      requests: isOurs && documents === documentsOfLargeRequests ? await measureRequests(server) : [],
     };
   } finally {
     await rm(folder, { recursive: true, force: true });
@@ -105,7 +90,7 @@ export async function measureScale(
 }
 
 /** Waits for the end of work in the background, such as the comparison of checksums after a start, or a checkpoint. */
-async function untilIdle(server: Child): Promise<void> {
+export async function untilIdle(server: Child): Promise<void> {
   const milliseconds = 500;
   for (let share = 1; share > 0.1; ) {
     const before = await server.askNumber('cpu');
@@ -114,21 +99,7 @@ async function untilIdle(server: Child): Promise<void> {
   }
 }
 
-async function measureRequests(server: Child): Promise<readonly RequestTimes[]> {
-  const url = `http://127.0.0.1:${await server.askNumber('port')}/graphql`;
-  const times: RequestTimes[] = [];
-  for (const [name, request] of Object.entries(largeRequests)) {
-    await server.ask('watchDelay');
-    const begun = performance.now();
-    await request(url);
-    const duration = performance.now() - begun;
-    await untilIdle(server);
-    times.push({ name, duration, longestHold: await server.askNumber('longestDelay') });
-  }
-  return times;
-}
-
-async function measureImport(
+export async function measureImport(
   compiled: Compiled,
   subject: Subject,
   opened: Child,

@@ -52,5 +52,7 @@ answerQuestions({
     delay.disable();
     return delay.max / millisecond;
   },
+  /** The delay that one in a thousand samples exceeded since `watchDelay`, in milliseconds. */
+  rareDelay: () => delay.percentile(99.9) / millisecond,
   close: () => tideline.close(),
 });

@@ -3,7 +3,7 @@ import { getIntrospectionQuery } from 'graphql';
 import { limits } from '../../limits.ts';
 import { collection, idOf } from '../crdt/workload.ts';
 
-/** @param url of a server with the documents of this benchmark */
+/** @param url of a server with the documents of `bench:scale` */
 export type LargeRequest = (url: string) => Promise<unknown>;
 
 function post(url: string, query: string, accept: string, signal?: AbortSignal): Promise<Response> {
@@ -34,6 +34,7 @@ const page = (more = '', first: number = limits.pageSize) =>
   `documents(${cars}, first: ${first} ${more}) { nodes { value } }`;
 const byMileage = (from: number) => `where: { path: "mileage", gte: ${from} }, orderBy: [{ path: "mileage" }]`;
 const firstDocuments = `where: { path: "_id", lt: "${idOf(limits.transactionDocuments)}" }`;
+const nextDocuments = `where: { path: "_id", gte: "${idOf(limits.transactionDocuments)}", lt: "${idOf(2 * limits.transactionDocuments)}" }`;
 const setTo = (path: string, value: number) => `operations: [{ set: { path: "${path}", value: ${value} } }]`;
 const writeOne = (year: number) =>
   ask(`mutation { update(${cars}, id: "${idOf(0)}", ${setTo('year', year)}) { __typename } }`);
@@ -65,7 +66,7 @@ async function updateBesideWriter(url: string): Promise<void> {
   await Promise.all([updated, write()]);
 }
 
-/** In this order: the last one removes documents. */
+/** In this order: the last two take documents away. */
 export const largeRequests: Readonly<Record<string, LargeRequest>> = {
   introspection: ask(getIntrospectionQuery()),
   '`totalCount` without an index': ask(
@@ -80,4 +81,5 @@ export const largeRequests: Readonly<Record<string, LargeRequest>> = {
   '`updateMany` of 10,000 beside another writer': updateBesideWriter,
   'the first page of `changes`': ask(`{ changes(${cars}, first: ${limits.pageSize}) { documents { value } } }`),
   '`removeMany` of 10,000': ask(`mutation { removeMany(${cars}, ${firstDocuments}) { __typename } }`),
+  '`evictMany` of 10,000': ask(`mutation { evictMany(${cars}, ${nextDocuments}) { __typename } }`),
 };
