@@ -4,6 +4,7 @@
  */
 import type { DocumentState } from '../crdt/document-node.ts';
 import type { Eviction } from '../log/journal.ts';
+import type { DocumentKey } from '../log/log.ts';
 import { DocumentMap } from './document-map.ts';
 import type { JournaledNumbers } from './journaled-numbers.ts';
 import type { States } from './overlay.ts';
@@ -35,9 +36,10 @@ export class Evictions {
     return this.#marks.size;
   }
 
-  /** Whether there is no mark, not even an awaited one. */
-  get isEmpty(): boolean {
-    return this.#marks.size + this.#awaited.size === 0;
+  /** Whether one of the documents has a mark, or awaits one. */
+  concerns(keys: readonly DocumentKey[]): boolean {
+    if (this.#marks.size + this.#awaited.size === 0) return false;
+    return keys.some(({ collection, id }) => this.#marks.has(collection, id) || this.#awaited.has(collection, id));
   }
 
   has(collection: string, id: string): boolean {

@@ -6,7 +6,7 @@ import type { Head, Mark, Origin, Position } from '../crdt/version.ts';
 import type { StagedTransaction } from '../history/staged.ts';
 import type { Eviction, KnownHistory } from '../log/journal.ts';
 import type { DocumentChange } from '../query/live/result-change.ts';
-import type { PreparedTransaction } from './prefix.ts';
+import type { Prefix, PreparedTransaction } from './prefix.ts';
 
 /** This replica's place in the log. ReplicaState implements it. */
 export interface LogPlace {
@@ -16,6 +16,13 @@ export interface LogPlace {
   markAt(position: Position): Mark | undefined;
   /** The history up to the head, for the journal. @param since the head up to which the journal has it */
   knownSince(since: Head | undefined): KnownHistory;
+}
+
+/** A prefix that was loaded beside the present one, with the durable transactions that it lacks, and those staged over them. */
+export interface NextState {
+  readonly prefix: Prefix;
+  readonly journaled: readonly StagedTransaction[];
+  readonly pending: readonly StagedTransaction[];
 }
 
 /** The state that readers see. ReplicaState implements it. */

@@ -3,35 +3,40 @@
  * because of journaled transactions and evictions. Its memory depends only on the number of these.
  */
 import type { DocumentState } from '../crdt/document-node.ts';
+import type { Steps } from '../environment/turns.ts';
 import { attachmentEntries, documentsIn, textOfKey } from '../query/access/attachment-index.ts';
-import type { DocumentKey } from '../query/access/document-reader.ts';
-import { type IndexEntry, KeptIndex, LaidOverIndex, type SortedIndex } from '../query/access/sorted-index.ts';
-import { type FieldReader, fieldReader } from '../query/filters/fields.ts';
+import type { DocumentKey, DocumentReader } from '../query/access/document-reader.ts';
+import { IndexOverlay, type SeenOtherwise } from '../query/access/index-overlay.ts';
+import { type IndexEntry, KeptIndex, type SortedIndex } from '../query/access/sorted-index.ts';
+import { fieldReader } from '../query/filters/fields.ts';
 import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
 import type { Path } from '../values/keypath.ts';
-import { equalValues } from '../values/value.ts';
 import type { Prefix } from './prefix.ts';
 
 const none: readonly IndexEntry[] = [];
 
+interface State {
+  readonly prefix: Prefix;
+  readonly durable: Pick<DocumentReader, 'get'>;
+}
+
 export class ShownIndexes {
-  readonly #state: { readonly prefix: Prefix };
+  readonly #state: State;
   /** By collection, then by keypath as text; only where there are any. */
-  readonly #differences = new Map<string, Map<string, Differences>>();
+  readonly #overlays = new Map<string, Map<string, IndexOverlay>>();
   /** The attachments that readers see and the prefix lacks. */
   readonly #attachments = new KeptIndex();
   /** Its entries, by the document's key as text. */
   readonly #attachmentsByDocument = new Map<string, readonly IndexEntry[]>();
 
-  constructor(state: { readonly prefix: Prefix }) {
+  constructor(state: State) {
     this.#state = state;
   }
 
   /** Undefined if there is no such index, or it is not whole. */
   get(collection: string, path: Path): SortedIndex | undefined {
     const index = this.#state.prefix.documents.indexes.get(collection, path);
-    const differences = this.#differences.get(collection)?.get(JSON.stringify(path));
-    return index && differences ? new LaidOverIndex(index, differences.gone, differences.come) : index;
+    return index && (this.#overlays.get(collection)?.get(JSON.stringify(path))?.over(index) ?? index);
   }
 
   /** @see DocumentReader.documentsWith */
@@ -50,18 +55,40 @@ export class ShownIndexes {
       shown === undefined || shown.state === state ? undefined : shown,
       state,
     );
-    const known = this.#differences.get(collection);
+    const known = this.#overlays.get(collection);
     if (known === undefined && state === shown?.state) return;
     const logged = storedDocument(collection, id, state);
     if (known === undefined && logged === undefined && shown === undefined) return;
-    const differences = known ?? differencesOn(prefix.documents.indexes.pathsOf(collection));
-    let size = 0;
-    for (const ofPath of differences.values()) {
-      ofPath.update(id, logged, shown);
-      size += ofPath.size;
+    let isEmpty = true;
+    for (const overlay of (known ?? this.#addOverlays(collection)).values()) {
+      overlay.update(id, [logged, shown]);
+      isEmpty &&= overlay.isEmpty;
     }
-    if (size > 0) this.#differences.set(collection, differences);
-    else this.#differences.delete(collection);
+    if (isEmpty) this.#overlays.delete(collection);
+  }
+
+  /** Like `settle` for a document that was evicted, but leaves the work to `refresh`, or to a query that comes before it. */
+  hide(collection: string, id: string): void {
+    this.#settleAttachments({ collection, id }, undefined, undefined);
+    const overlays = this.#overlays.get(collection) ?? this.#addOverlays(collection);
+    for (const overlay of overlays.values()) overlay.markStale(id);
+  }
+
+  /** Does the work that `hide` has left for these documents. */
+  *refresh(hidden: readonly DocumentKey[], documentsAtOnce: number): Steps<void> {
+    for (const collection of new Set(hidden.map((key) => key.collection)))
+      for (const overlay of this.#overlays.get(collection)?.values() ?? []) yield* overlay.refresh(documentsAtOnce);
+  }
+
+  #addOverlays(collection: string): ReadonlyMap<string, IndexOverlay> {
+    const seen = (id: string): SeenOtherwise => {
+      const { prefix, durable } = this.#state;
+      return [storedDocument(collection, id, prefix.state(collection, id)), durable.get(collection, id)];
+    };
+    const paths = this.#state.prefix.documents.indexes.pathsOf(collection);
+    const overlays = new Map(paths.map((path) => [JSON.stringify(path), new IndexOverlay(fieldReader(path), seen)]));
+    this.#overlays.set(collection, overlays);
+    return overlays;
   }
 
   /** @param shown undefined if it has no more attachments than the prefix's state */
@@ -79,40 +106,4 @@ export class ShownIndexes {
 function* joined<Item>(some: Iterable<Item>, others: Iterable<Item>): Generator<Item> {
   yield* some;
   yield* others;
-}
-
-const differencesOn = (paths: readonly Path[]): Map<string, Differences> =>
-  new Map(paths.map((path) => [JSON.stringify(path), new Differences(fieldReader(path))]));
-
-/** What readers see otherwise than an index has it. */
-class Differences {
-  /** Entries of the index that readers do not see, and entries that it lacks. */
-  readonly gone = new KeptIndex();
-  readonly come = new KeptIndex();
-  /** Both, by id. */
-  readonly #entries = new Map<string, readonly [gone: IndexEntry | undefined, come: IndexEntry | undefined]>();
-  readonly #read: FieldReader;
-
-  constructor(read: FieldReader) {
-    this.#read = read;
-  }
-
-  get size(): number {
-    return this.#entries.size;
-  }
-
-  update(id: string, logged: StoredDocument | undefined, shown: StoredDocument | undefined): void {
-    const [formerlyGone, formerlyCome] = this.#entries.get(id) ?? [];
-    if (formerlyGone) this.gone.delete(formerlyGone);
-    if (formerlyCome) this.come.delete(formerlyCome);
-    const gone = logged && { key: this.#read(logged), id };
-    const come = shown && { key: this.#read(shown), id };
-    if (gone && come ? equalValues(gone.key, come.key) : gone === come) {
-      this.#entries.delete(id);
-      return;
-    }
-    this.#entries.set(id, [gone, come]);
-    if (gone) this.gone.add(gone);
-    if (come) this.come.add(come);
-  }
 }

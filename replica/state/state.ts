@@ -7,9 +7,11 @@
 import type { Delta } from '../crdt/delta.ts';
 import { documentExists, showsSame } from '../crdt/document.ts';
 import type { Head, Mark, Origin, Position } from '../crdt/version.ts';
+import { atOnce, type Steps } from '../environment/turns.ts';
 import type { StagedTransaction } from '../history/staged.ts';
 import type { Eviction, KnownHistory } from '../log/journal.ts';
 import type { DocumentKey } from '../log/log.ts';
+import { OverlaidIndexes } from '../query/access/overlaid-indexes.ts';
 import type { DocumentChange } from '../query/live/result-change.ts';
 import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
 import { type CopyProgress, encodeToken, tokenMarkDigits } from '../token.ts';
@@ -21,22 +23,15 @@ import { JournaledNumbers, noNumbers } from './journaled-numbers.ts';
 import { Overlay } from './overlay.ts';
 import type { Missing, Prefix, PreparedTransaction } from './prefix.ts';
 import { RecentWrites } from './recent-writes.ts';
-import type { LogPlace, Shown, StateWatcher } from './roles.ts';
+import type { LogPlace, NextState, Shown, StateWatcher } from './roles.ts';
 import { ShownIndexes } from './shown-indexes.ts';
 import { keysOf, StagedKeys, touchedBy } from './staged-keys.ts';
-import { CurrentReader, countAbove, type Hides, indexAbove, Views } from './views.ts';
+import { CurrentReader, type Hides, Views } from './views.ts';
 
 export interface StateOptions {
   readonly prefix: Prefix;
   readonly now: () => number;
   readonly viewMilliseconds: number;
-}
-
-/** A prefix that was loaded beside the present one, with the durable transactions that it lacks, and those staged over them. */
-interface NextState {
-  readonly prefix: Prefix;
-  readonly journaled: readonly StagedTransaction[];
-  readonly pending: readonly StagedTransaction[];
 }
 
 export class ReplicaState implements LogPlace, Shown {
@@ -59,6 +54,7 @@ export class ReplicaState implements LogPlace, Shown {
   readonly #journaledNumbers = new JournaledNumbers();
   #counts: DocumentCounts;
   readonly #indexes: ShownIndexes;
+  readonly #stagingIndexes: OverlaidIndexes;
   /** The number of queries so far, by how they found their documents. */
   readonly queries = { index: 0, scan: 0 };
   /** Rises whenever staging changes. */
@@ -85,12 +81,12 @@ export class ReplicaState implements LogPlace, Shown {
       noteQuery,
     });
     this.staging = new CurrentReader(this.#pending, hides, {
-      count: (collection) => countAbove(this.durable, this.staging, this.#pending.touched(collection), collection),
-      index: (collection, path) =>
-        indexAbove(this.durable, this.staging, this.#pending.touched(collection), collection, path),
+      count: (collection) => this.#stagingIndexes.count(collection),
+      index: (collection, path) => this.#stagingIndexes.index(collection, path),
       documentsWith,
       noteQuery,
     });
+    this.#stagingIndexes = new OverlaidIndexes(this.durable, this.staging, (name) => this.#pending.touched(name));
     this.durableViews = new Views(this.durable, options.now, options.viewMilliseconds);
     this.stagingViews = new Views(this.staging, options.now, options.viewMilliseconds);
     this.#indexes = new ShownIndexes(this);
@@ -191,6 +187,7 @@ export class ReplicaState implements LogPlace, Shown {
     this.stagingViews.keep(transaction.delta.operations);
     this.stagedKeys.add(transaction);
     this.#pending.add(transaction);
+    this.#stagingIndexes.clear();
     this.stagingVersion += 1;
   }
 
@@ -199,6 +196,7 @@ export class ReplicaState implements LogPlace, Shown {
     this.stagingViews.keep(transaction.delta.operations);
     this.stagedKeys.delete(transaction);
     this.#pending.remove(transaction);
+    this.#stagingIndexes.clear();
     this.stagingVersion += 1;
   }
 
@@ -263,7 +261,7 @@ export class ReplicaState implements LogPlace, Shown {
     let missing: Missing = [];
     const touched = unstaged ?? transaction.after;
     if (unstaged) this.stagingViews.keep(unstaged);
-    const showsLog = this.#journaled.isEmpty && this.#evictions.isEmpty;
+    const showsLog = this.#journaled.isEmpty && !this.#evictions.concerns(touched);
     if (touched === transaction.after && showsLog) missing = this.#putShown(transaction, at, own);
     else
       this.#change(touched, at, () => {
@@ -327,17 +325,18 @@ export class ReplicaState implements LogPlace, Shown {
 
   /** Like `evict`, but waits for the write that the mark names, if it is not here yet. */
   expectEviction(mark: Eviction): void {
-    if (this.#evictions.isCurrent(mark)) this.evict([mark]);
+    if (this.#evictions.isCurrent(mark)) atOnce(this.evict([mark], 1));
     else this.#evictions.expect(mark);
   }
 
-  /** Hides documents in one change, each as long as its marked write is its last one. */
-  evict(marks: readonly Eviction[]): void {
+  /** Hides documents in one change, each as long as its marked write is its last one. Later steps only spare queries work. */
+  *evict(marks: readonly Eviction[], documentsAtOnce: number): Steps<void> {
     const valid = marks.filter((mark) => this.#evictions.isCurrent(mark));
     if (valid.length === 0) return;
     this.stagingViews.keep(valid);
     this.#change(valid, this.prefix.head, () => this.#evictions.add(valid), true);
     this.stagingVersion += 1;
+    yield* this.#indexes.refresh(valid, documentsAtOnce);
   }
 
   /** A journaled transaction came back: it moves from the overlay into the prefix, and readers see no change. */
@@ -375,7 +374,8 @@ export class ReplicaState implements LogPlace, Shown {
       const arrived = this.#evictions.addIfArrived(collection, id);
       const after = this.durable.get(collection, id);
       this.#counts.change(collection, former, after);
-      this.#indexes.settle(collection, id, after);
+      if (evicted && after === undefined) this.#indexes.hide(collection, id);
+      else this.#indexes.settle(collection, id, after);
       if (!evicted) this.#endEviction(collection, id);
       if (former === undefined && after === undefined) return;
       if (former && after && showsSame(former.state, after.state)) return;
@@ -387,6 +387,7 @@ export class ReplicaState implements LogPlace, Shown {
   #notify(changes: readonly DocumentChange[], at: Head): void {
     this.#shownAt = at;
     this.#token = undefined;
+    this.#stagingIndexes.clear();
     for (const watcher of this.#watchers) watcher.changed?.(changes);
   }
 

@@ -6,8 +6,8 @@ import { HistoryUnavailableError, StoreUnavailableError } from '../../errors.ts'
 import { documentExists } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import type { DocumentKey, DocumentReader } from '../query/access/document-reader.ts';
-import { layOver, type SeenOtherwise, type SortedIndex } from '../query/access/sorted-index.ts';
-import { fieldReader } from '../query/filters/fields.ts';
+import { OverlaidIndexes } from '../query/access/overlaid-indexes.ts';
+import type { SortedIndex } from '../query/access/sorted-index.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
 import { SmallSet } from '../query/structures/small-set.ts';
 import type { Path } from '../values/keypath.ts';
@@ -97,38 +97,22 @@ export class CurrentReader implements DocumentReader {
   }
 }
 
-/** The lower reader's count, corrected for the ids on which the upper reader may differ. */
-export function countAbove(
-  beneath: DocumentReader,
-  above: Pick<DocumentReader, 'get'>,
-  ids: Iterable<string>,
-  collection: string,
-): number {
-  let count = beneath.count(collection);
-  for (const id of ids)
-    count += Number(above.get(collection, id) !== undefined) - Number(beneath.get(collection, id) !== undefined);
-  return count;
-}
+/** A version of the documents. All its views share the former states, and the overlays over indexes. */
+class Version {
+  /** The documents that changed since. */
+  readonly kept = new DocumentMap<FormerState>();
+  readonly indexes: OverlaidIndexes;
+  readonly #current: CurrentReader;
 
-/** The lower reader's index, corrected for the ids on which the upper reader may differ. */
-export function indexAbove(
-  beneath: DocumentReader,
-  above: Pick<DocumentReader, 'get'>,
-  ids: Iterable<string>,
-  collection: string,
-  path: Path,
-): SortedIndex | undefined {
-  const index = beneath.index(collection, path);
-  return index && layOver(index, fieldReader(path), seenOtherwise(beneath, above, ids, collection));
-}
+  constructor(current: CurrentReader) {
+    this.#current = current;
+    this.indexes = new OverlaidIndexes(current, this, (collection) => this.kept.idsOf(collection));
+  }
 
-function* seenOtherwise(
-  beneath: DocumentReader,
-  above: Pick<DocumentReader, 'get'>,
-  ids: Iterable<string>,
-  collection: string,
-): Generator<SeenOtherwise> {
-  for (const id of ids) yield [beneath.get(collection, id), above.get(collection, id)];
+  get(collection: string, id: string): StoredDocument | undefined {
+    const kept = this.kept.get(collection, id);
+    return kept ? shown(collection, id, kept) : this.#current.get(collection, id);
+  }
 }
 
 /** The open views of one reader. */
@@ -138,17 +122,17 @@ export class Views {
   readonly #maximumMilliseconds: number;
   /** Almost always one, because most views open and close in the same turn. */
   readonly #open = new SmallSet<OpenView>();
-  /** The former states for views of the present version: none yet. All views of one version share theirs. */
-  #kept = new DocumentMap<FormerState>();
+  #present: Version;
 
   constructor(current: CurrentReader, now: () => number, maximumMilliseconds: number) {
     this.#current = current;
+    this.#present = new Version(current);
     this.#now = now;
     this.#maximumMilliseconds = maximumMilliseconds;
   }
 
   open(token: string): OpenView {
-    const view = new OpenView(this.#current, this.#kept, token, this.#now(), () => this.#open.delete(view));
+    const view = new OpenView(this.#current, this.#present, token, this.#now(), () => this.#open.delete(view));
     this.#open.add(view);
     return view;
   }
@@ -166,14 +150,15 @@ export class Views {
   keep(keys: readonly DocumentKey[]): void {
     if (this.#open.size === 0 || keys.length === 0) return;
     const oldest = this.#now() - this.#maximumMilliseconds;
-    const versions: DocumentMap<FormerState>[] = [];
+    const versions: Version[] = [];
     for (const view of this.#open)
       if (view.openedAtMilliseconds < oldest) view.close();
-      else if (view.kept !== versions.at(-1)) versions.push(view.kept);
-    if (versions.at(-1) === this.#kept) this.#kept = new DocumentMap();
+      else if (view.version !== versions.at(-1)) versions.push(view.version);
+    if (versions.at(-1) === this.#present) this.#present = new Version(this.#current);
     for (const { collection, id } of keys) {
       let former: FormerState | undefined;
-      for (const kept of versions) {
+      for (const { kept, indexes } of versions) {
+        indexes.markStale(collection, id);
         if (kept.has(collection, id)) continue;
         former ??= this.#current.former(collection, id);
         kept.set(collection, id, former);
@@ -185,20 +170,20 @@ export class Views {
 export class OpenView implements View {
   readonly token: string;
   readonly openedAtMilliseconds: number;
-  readonly kept: DocumentMap<FormerState>;
+  readonly version: Version;
   readonly #current: CurrentReader;
   readonly #closed: () => void;
   #state: 'open' | 'closed' | 'abandoned' = 'open';
 
   constructor(
     current: CurrentReader,
-    kept: DocumentMap<FormerState>,
+    version: Version,
     token: string,
     openedAtMilliseconds: number,
     closed: () => void,
   ) {
     this.#current = current;
-    this.kept = kept;
+    this.version = version;
     this.token = token;
     this.openedAtMilliseconds = openedAtMilliseconds;
     this.#closed = closed;
@@ -207,19 +192,18 @@ export class OpenView implements View {
   /** The document's state in this view, even if it is hidden. */
   former(collection: string, id: string): FormerState {
     this.#check();
-    return this.kept.get(collection, id) ?? this.#current.former(collection, id);
+    return this.version.kept.get(collection, id) ?? this.#current.former(collection, id);
   }
 
   get(collection: string, id: string): StoredDocument | undefined {
     this.#check();
-    const kept = this.kept.get(collection, id);
-    return kept ? shown(collection, id, kept) : this.#current.get(collection, id);
+    return this.version.get(collection, id);
   }
 
   /** The documents that changed since the view was opened. */
   changedIds(collection: string): Iterable<string> {
     this.#check();
-    return this.kept.idsOf(collection);
+    return this.version.kept.idsOf(collection);
   }
 
   /** An iteration may go on in later turns, as each range is read in one. */
@@ -227,8 +211,8 @@ export class OpenView implements View {
     for (let after: string | undefined = ''; after !== undefined; ) {
       this.#check();
       const { documents, last } = this.#current.range(collection, after);
-      const found = documents.filter(({ id }) => !this.kept.has(collection, id));
-      for (const [id, former] of this.kept.ofCollection(collection)) {
+      const found = documents.filter(({ id }) => !this.version.kept.has(collection, id));
+      for (const [id, former] of this.version.kept.ofCollection(collection)) {
         const document = isWithin(id, after, last) ? shown(collection, id, former) : undefined;
         if (document) found.push(document);
       }
@@ -239,18 +223,18 @@ export class OpenView implements View {
 
   *collections(): Iterable<string> {
     this.#check();
-    const names = new Set([...this.#current.collections(), ...this.kept.collections()]);
+    const names = new Set([...this.#current.collections(), ...this.version.kept.collections()]);
     for (const name of names) if (this.count(name) > 0) yield name;
   }
 
   count(collection: string): number {
     this.#check();
-    return countAbove(this.#current, this, this.kept.idsOf(collection), collection);
+    return this.version.indexes.count(collection);
   }
 
   index(collection: string, path: Path): SortedIndex | undefined {
     this.#check();
-    return indexAbove(this.#current, this, this.kept.idsOf(collection), collection, path);
+    return this.version.indexes.index(collection, path);
   }
 
   documentsWith(attachment: string): Iterable<DocumentKey> | undefined {

@@ -8,10 +8,11 @@ import { DocumentDraft, type UpdateOperation, type WriteStrategy } from '../crdt
 import type { Steps } from '../environment/turns.ts';
 import type { Eviction } from '../log/journal.ts';
 import type { DocumentKey } from '../query/access/document-reader.ts';
+import { OverlaidIndexes } from '../query/access/overlaid-indexes.ts';
 import type { SortedIndex } from '../query/access/sorted-index.ts';
 import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
 import { DocumentMap } from '../state/document-map.ts';
-import { countAbove, type FormerState, indexAbove, type OpenView, shown } from '../state/views.ts';
+import { type FormerState, type OpenView, shown } from '../state/views.ts';
 import { type CounterPaths, checkDocumentCount, type DocumentChange, type DocumentWriter } from '../transaction.ts';
 import type { Path } from '../values/keypath.ts';
 import type { ValueObject } from '../values/value.ts';
@@ -27,6 +28,7 @@ export class PrivateView implements DocumentWriter {
   readonly #base: OpenView;
   readonly #writer: Writer;
   readonly #drafts = new DocumentMap<Draft>();
+  readonly #indexes: OverlaidIndexes;
   #evictions: DocumentMap<Eviction> | undefined;
   #documentCount = 0;
   /** The document that was last read from the base: requests read the one that they write several times. */
@@ -37,6 +39,7 @@ export class PrivateView implements DocumentWriter {
   /** @param name the origin, number and time that the transaction gets, unless another one is committed first */
   constructor(base: OpenView, name: { readonly origin: string; readonly number: number; readonly time: Time }) {
     this.#base = base;
+    this.#indexes = new OverlaidIndexes(base, this, (collection) => this.#drafts.idsOf(collection));
     this.#writer = new DraftWriter(name.origin, name.number, name.time);
   }
 
@@ -115,11 +118,11 @@ export class PrivateView implements DocumentWriter {
   }
 
   count(collection: string): number {
-    return countAbove(this.#base, this, this.#drafts.idsOf(collection), collection);
+    return this.#indexes.count(collection);
   }
 
   index(collection: string, path: Path): SortedIndex | undefined {
-    return indexAbove(this.#base, this, this.#drafts.idsOf(collection), collection, path);
+    return this.#indexes.index(collection, path);
   }
 
   documentsWith(attachment: string): Iterable<DocumentKey> | undefined {
@@ -139,7 +142,9 @@ export class PrivateView implements DocumentWriter {
     return this.#lastFormer;
   }
 
+  /** The draft of a document that is about to be written. */
   #draft(collection: string, id: string): Draft {
+    this.#indexes.markStale(collection, id);
     const existing = this.#drafts.get(collection, id);
     if (existing) return existing;
     this.#countDocument();

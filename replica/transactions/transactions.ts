@@ -16,7 +16,7 @@ import type { HybridClock } from '../crdt/clock.ts';
 import type { Delta } from '../crdt/delta.ts';
 import { type Context, noOthers, type Origin } from '../crdt/version.ts';
 import type { Random } from '../environment/random.ts';
-import { joinedSteps, type Timers } from '../environment/timers.ts';
+import { inTurns, joinedSteps, type Timers } from '../environment/timers.ts';
 import { each, type Steps } from '../environment/turns.ts';
 import type { StagedTransaction } from '../history/staged.ts';
 import { newDocumentId, repeatableDocumentId } from '../log/ids.ts';
@@ -234,7 +234,7 @@ export class Transactions {
   }
 
   async #evict(answered: Promise<unknown>, evictions: readonly Eviction[], hasWritten: boolean): Promise<undefined> {
-    const { state, journal } = this.#options;
+    const { state, journal, timers, documentsAtOnce } = this.#options;
     await answered;
     try {
       await journal?.saveEvictions(evictions, []);
@@ -242,7 +242,7 @@ export class Transactions {
       // The transaction is durable. After any other error the client would send it again.
       throw hasWritten ? new OutcomeUnknownError() : error;
     }
-    state.evict(evictions);
+    await inTurns(state.evict(evictions, documentsAtOnce), timers);
   }
 
   #nextNumber(): number {

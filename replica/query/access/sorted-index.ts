@@ -7,9 +7,7 @@
 import { partitionPoint } from '../../values/binary-search.ts';
 import type { Path } from '../../values/keypath.ts';
 import { compareStrings, compareValues } from '../../values/value.ts';
-import type { FieldReader } from '../filters/fields.ts';
 import type { Key } from '../filters/key-set.ts';
-import type { StoredDocument } from '../stored-document.ts';
 import { CountedList } from '../structures/counted-list.ts';
 
 export interface SortedIndex {
@@ -50,15 +48,7 @@ const standsBefore =
 
 /** An index in memory. */
 export class KeptIndex implements SortedIndex {
-  readonly #entries: CountedList<string, Key>;
-
-  constructor(entries: Iterable<IndexEntry> = []) {
-    const sorted = [...entries].sort(compareEntries);
-    this.#entries = new CountedList(
-      sorted.map(({ id }) => id),
-      sorted.map(({ key }) => key),
-    );
-  }
+  readonly #entries = new CountedList<string, Key>([], []);
 
   get length(): number {
     return this.#entries.length;
@@ -88,23 +78,6 @@ export class KeptIndex implements SortedIndex {
   delete(entry: IndexEntry): void {
     this.#entries.deleteAt(this.countWhile(standsBefore(entry)));
   }
-}
-
-/** One document as the reader below the overlay and the reader above it see it. */
-export type SeenOtherwise = readonly [beneath: StoredDocument | undefined, above: StoredDocument | undefined];
-
-/** The index as the reader above the overlay sees it. */
-export function layOver(index: SortedIndex, read: FieldReader, documents: Iterable<SeenOtherwise>): SortedIndex {
-  const gone: IndexEntry[] = [];
-  const come: IndexEntry[] = [];
-  for (const [beneath, above] of documents) {
-    const was = beneath && { key: read(beneath), id: beneath.id };
-    const is = above && { key: read(above), id: above.id };
-    if (was !== undefined && is !== undefined && compareEntries(was, is) === 0) continue;
-    if (was !== undefined) gone.push(was);
-    if (is !== undefined) come.push(is);
-  }
-  return gone.length + come.length === 0 ? index : new LaidOverIndex(index, new KeptIndex(gone), new KeptIndex(come));
 }
 
 /** An index without some of its entries, and with others. It may be read until one of the three changes. */

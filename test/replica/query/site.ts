@@ -125,7 +125,8 @@ export class SiteReplica {
       this.#unsent.push(unsent);
       if (this.#isCutOff) this.#journal(unsent);
     }
-    this.state.evict(evictions);
+    // Only the first step: the indexes must be right without the others.
+    this.state.evict(evictions, 1).next();
   }
 
   #journal(unsent: Unsent): void {

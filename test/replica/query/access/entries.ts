@@ -1,6 +1,8 @@
 import { expect } from 'vitest';
 import { compareEntries, type IndexEntry, type SortedIndex } from '../../../../replica/query/access/sorted-index.ts';
+import { fieldReader } from '../../../../replica/query/filters/fields.ts';
 import type { Key } from '../../../../replica/query/filters/key-set.ts';
+import type { StoredDocument } from '../../../../replica/query/stored-document.ts';
 import { compareValues } from '../../../../replica/values/value.ts';
 
 /** Checks every method of an index that should have these entries. */
@@ -22,4 +24,10 @@ export function expectEntries(index: SortedIndex, entries: readonly IndexEntry[]
   };
   // A matcher would take most of the time in so many calls.
   if (JSON.stringify(found) !== JSON.stringify(wanted)) expect(found).toEqual(wanted);
+}
+
+/** The entries that an index on a keypath has for some documents. */
+export function entriesOf(documents: readonly StoredDocument[], path: readonly string[]): IndexEntry[] {
+  const read = fieldReader(path);
+  return documents.map((document) => ({ key: read(document), id: document.id })).sort(compareEntries);
 }

@@ -1,12 +1,11 @@
 import fc from 'fast-check';
 import { describe, it } from 'vitest';
-import { compareEntries, type IndexEntry, layOver } from '../../../../replica/query/access/sorted-index.ts';
+import { IndexOverlay } from '../../../../replica/query/access/index-overlay.ts';
 import { fieldReader } from '../../../../replica/query/filters/fields.ts';
-import type { StoredDocument } from '../../../../replica/query/stored-document.ts';
 import { assertProperty } from '../properties.ts';
 import { ids } from '../queries.ts';
 import { documentFields, paths, Store, things, values, type Write } from '../store.ts';
-import { expectEntries } from './entries.ts';
+import { entriesOf, expectEntries } from './entries.ts';
 
 const writes: fc.Arbitrary<Write> = fc.oneof(
   fc.record({ kind: fc.constant('upsert'), id: fc.constantFrom(...ids), fields: documentFields }),
@@ -14,11 +13,6 @@ const writes: fc.Arbitrary<Write> = fc.oneof(
 );
 const histories = fc.array(fc.array(writes, { minLength: 1, maxLength: 5 }), { maxLength: 6 });
 const indexedPaths = fc.oneof(paths, fc.constant(['_id']));
-
-function entriesOf(documents: readonly StoredDocument[], path: readonly string[]): IndexEntry[] {
-  const read = fieldReader(path);
-  return documents.map((document) => ({ key: read(document), id: document.id })).sort(compareEntries);
-}
 
 describe('a sorted index', () => {
   it('L19: has every visible document, sorted by key and then by id, after every change', () => {
@@ -60,8 +54,8 @@ describe('a sorted index', () => {
               else above.set(changed, document);
             }
             const beneath = shown;
-            const pairs = Object.keys(layer).map((name) => [beneath.get(name), above.get(name)] as const);
-            index = layOver(index, fieldReader(path), pairs);
+            const seen = (name: string) => [beneath.get(name), above.get(name)] as const;
+            index = new IndexOverlay(fieldReader(path), seen, Object.keys(layer)).over(index);
             expectEntries(index, entriesOf([...above.values()], path), key, id);
             shown = above;
           }

@@ -1,0 +1,77 @@
+/**
+ * L20. What one reader sees otherwise than an index has it. The overlay follows the documents that change, so each change costs once,
+ * however many queries follow.
+ */
+import { each, type Steps } from '../../environment/turns.ts';
+import { equalValues } from '../../values/value.ts';
+import type { FieldReader } from '../filters/fields.ts';
+import type { StoredDocument } from '../stored-document.ts';
+import { type IndexEntry, KeptIndex, LaidOverIndex, type SortedIndex } from './sorted-index.ts';
+
+/** One document as the index has it, and as the reader above the overlay sees it. */
+export type SeenOtherwise = readonly [beneath: StoredDocument | undefined, above: StoredDocument | undefined];
+
+export class IndexOverlay {
+  /** Entries of the index that the reader does not see, and entries that it lacks. */
+  readonly #gone = new KeptIndex();
+  readonly #come = new KeptIndex();
+  /** Both, by id. */
+  readonly #entries = new Map<string, readonly [gone: IndexEntry | undefined, come: IndexEntry | undefined]>();
+  /** Documents whose entries may be out of date. */
+  readonly #stale: Set<string>;
+  readonly #read: FieldReader;
+  readonly #seen: (id: string) => SeenOtherwise;
+
+  /** @param ids at least all documents that differ now */
+  constructor(read: FieldReader, seen: (id: string) => SeenOtherwise, ids: Iterable<string> = []) {
+    this.#read = read;
+    this.#seen = seen;
+    this.#stale = new Set(ids);
+  }
+
+  get isEmpty(): boolean {
+    return this.#entries.size + this.#stale.size === 0;
+  }
+
+  /** How many more documents the reader sees than the index has; negative for fewer. */
+  get surplus(): number {
+    this.#refreshNow();
+    return this.#come.length - this.#gone.length;
+  }
+
+  /** The index as the reader sees it. It may be read until a document changes. */
+  over(index: SortedIndex): SortedIndex {
+    this.#refreshNow();
+    return this.isEmpty ? index : new LaidOverIndex(index, this.#gone, this.#come);
+  }
+
+  /** Notes that a document changes, beneath or above. The overlay reads it when it is needed. */
+  markStale(id: string): void {
+    this.#stale.add(id);
+  }
+
+  /** Reads the stale documents before a query has to. */
+  refresh(documentsAtOnce: number): Steps<void> {
+    return each(this.#stale, (id) => this.update(id, this.#seen(id)), documentsAtOnce);
+  }
+
+  update(id: string, [beneath, above]: SeenOtherwise): void {
+    this.#stale.delete(id);
+    const [formerlyGone, formerlyCome] = this.#entries.get(id) ?? [];
+    if (formerlyGone) this.#gone.delete(formerlyGone);
+    if (formerlyCome) this.#come.delete(formerlyCome);
+    const gone = beneath && { key: this.#read(beneath), id };
+    const come = above && { key: this.#read(above), id };
+    if (gone && come ? equalValues(gone.key, come.key) : gone === come) {
+      this.#entries.delete(id);
+      return;
+    }
+    this.#entries.set(id, [gone, come]);
+    if (gone) this.#gone.add(gone);
+    if (come) this.#come.add(come);
+  }
+
+  #refreshNow(): void {
+    for (const id of this.#stale) this.update(id, this.#seen(id));
+  }
+}
