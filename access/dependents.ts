@@ -4,12 +4,14 @@
  * are hidden. SQL does the same: foreign keys bypass row security.
  */
 import type { Definitions } from '../definitions/definitions.ts';
+import type { Steps } from '../replica/environment/turns.ts';
 import type { DocumentKey } from '../replica/query/access/document-reader.ts';
 import { matching } from '../replica/query/access/query-plan.ts';
 import { checkDocumentCount, type DocumentWriter } from '../replica/transaction.ts';
 
 /**
- * @returns the documents that were changed or removed
+ * It pauses after each batch of a search and after each write (L65).
+ * @param onWrite is called before a document is changed or removed
  * @throws {PayloadTooLargeError} these are more than a transaction may write to
  * @throws {TransactionConflictError} this transaction has upserted a document that would be removed
  */
@@ -17,7 +19,8 @@ export function* followRemoval(
   writer: DocumentWriter,
   definitions: Pick<Definitions, 'get'>,
   removed: DocumentKey,
-): Generator<DocumentKey> {
+  onWrite: (collection: string, id: string) => void,
+): Steps<void> {
   const left = [removed];
   for (let key = left.pop(); key !== undefined; key = left.pop()) {
     const { id: value } = key;
@@ -27,11 +30,13 @@ export function* followRemoval(
       for (const documents of matching(writer, collection, { kind: 'eq', path, value })) {
         found.push(...documents.map(({ id }) => id));
         checkDocumentCount(found.length);
+        yield;
       }
       for (const id of found) {
-        yield { collection, id };
+        onWrite(collection, id);
         if (onRemove === 'clear') writer.update(collection, id, [{ kind: 'remove', path }], () => false);
         else if (writer.remove(collection, id)) left.push({ collection, id });
+        yield;
       }
     }
   }

@@ -12,7 +12,14 @@ import { DocumentDraft, type UpdateOperation, type WriteStrategy } from '../repl
 import { converted, type Steps } from '../replica/environment/turns.ts';
 import type { DocumentKey } from '../replica/query/access/document-reader.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
-import type { CounterPaths, DocumentWriter, FilterOfMany, RequestResult, Requests } from '../replica/transaction.ts';
+import type {
+  CounterPaths,
+  DocumentWriter,
+  FilterOfMany,
+  RequestOfMany,
+  RequestResult,
+  Requests,
+} from '../replica/transaction.ts';
 import { isSystemCollection } from '../replica/values/collections.ts';
 import { attachmentsIn, type Value, type ValueObject } from '../replica/values/value.ts';
 import { checkUploader, uploadId, uploadsCollection } from './attachments.ts';
@@ -100,14 +107,13 @@ export class GuardedWriter extends GuardedReader {
    * @throws {ForbiddenError} @throws {TransactionConflictError} this transaction has upserted it
    * @throws {PayloadTooLargeError} too many documents refer to it
    */
-  remove(collection: string, id: string, definitions: Pick<Definitions, 'get'>): boolean {
+  *removeInSteps(collection: string, id: string, definitions: Pick<Definitions, 'get'>): Steps<boolean> {
     this.#touched?.add(collection, id);
     const before = this.#visible(collection, id);
     if (before === undefined) return false;
     this.rights.checkRemove(before);
     const isRemoved = this.#writer.remove(collection, id);
-    for (const other of followRemoval(this.#writer, definitions, { collection, id }))
-      this.#touched?.add(other.collection, other.id);
+    yield* followRemoval(this.#writer, definitions, { collection, id }, (...other) => this.#touched?.add(...other));
     this.#written();
     return isRemoved;
   }
@@ -220,7 +226,7 @@ export class GuardedTransaction {
   requestMany<Item extends StoredDocument | string>(
     collection: string,
     filterIn: FilterOfMany<GuardedReader>,
-    run: (writer: GuardedWriter) => (id: string) => Item | undefined,
+    run: RequestOfMany<Item, GuardedWriter>,
   ): Steps<readonly Item[]> {
     return this.#transaction.requestMany(
       collection,
@@ -228,7 +234,7 @@ export class GuardedTransaction {
         const guarded = this.#guarded(writer);
         return converted(filterIn(guarded, changedIds), (filter) => guarded.visibleFilter(collection, filter));
       },
-      (writer) => run(this.#guarded(writer)),
+      (writer, ids) => run(this.#guarded(writer), ids),
     );
   }
 

@@ -70,11 +70,11 @@ export type RequestInSteps<Result extends RequestResult> = (
   newId: () => string,
 ) => Steps<Result>;
 
-/**
- * A request about each document that a filter selects. Called once in each run. The returned function gets the documents' ids, in
- * their order; what it returns is the result, without undefined.
- */
-export type RequestOfMany<Item> = (writer: DocumentWriter) => (id: string) => Item | undefined;
+/** A request about the documents that a filter selects. @param ids in their order */
+export type RequestOfMany<Item, Writer = DocumentWriter> = (
+  writer: Writer,
+  ids: readonly string[],
+) => Steps<readonly Item[]>;
 
 /** The ids of at least all documents of a collection that differ between the two runs of a request. */
 export type ChangedIds = (collection: string) => readonly string[];

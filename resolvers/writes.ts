@@ -157,7 +157,7 @@ export interface UpdateManyArguments extends ManyArguments {
 export function updateMany(_: unknown, args: UpdateManyArguments, context: Context): MaybePromise<DocumentsPayload> {
   const selection = checkMany(args, context);
   const updater = checkUpdate(selection.collection, args.operations, context);
-  return writeMany(context, selection, updater, (documents) => ({ documents }));
+  return updateSelected(context, selection, updater, (documents) => ({ documents }));
 }
 
 /** @returns a function that begins an update in a request, and returns the function that updates one document */
@@ -185,33 +185,38 @@ function checkMany(args: ManyArguments, context: Context): Selection {
   return { collection, filterIn: () => done(filter) };
 }
 
-/** @param write see Transaction.requestMany @param payloadOf converts the results */
-export function writeMany<Item extends StoredDocument | string, Payload>(
+/** Documents that are updated, removed or evicted in one step: a millisecond. */
+const writtenAtOnce = 64;
+
+/** @param updater begins an update in a request @param payloadOf converts the updated documents */
+export function updateSelected<Payload>(
   context: Context,
   { collection, filterIn }: Selection,
-  write: (writer: GuardedWriter) => (id: string) => Item | undefined,
-  payloadOf: (items: readonly Item[]) => Payload,
+  updater: (writer: GuardedWriter) => (id: string) => StoredDocument,
+  payloadOf: (documents: readonly StoredDocument[]) => Payload,
 ): MaybePromise<Payload> {
-  const written = transactionOf(context).requestMany(collection, filterIn, write);
-  return context.turns.run(converted(written, payloadOf));
+  const updated = transactionOf(context).requestMany(collection, filterIn, (writer, ids) =>
+    mapped(ids, updater(writer), writtenAtOnce),
+  );
+  return context.turns.run(converted(updated, payloadOf));
 }
 
 /** @returns whether the document was there */
-type TakeAway = (writer: GuardedWriter, id: string) => boolean;
+type TakeAway = (writer: GuardedWriter, id: string) => Steps<boolean>;
 
 /** How documents of a collection leave: for everybody, or only here. */
 const waysOut = (collection: string, { definitions }: Context): Readonly<Record<'remove' | 'evict', TakeAway>> => ({
-  remove: (writer, id) => writer.remove(collection, id, definitions),
-  evict: (writer, id) => writer.evict(collection, id),
+  remove: (writer, id) => writer.removeInSteps(collection, id, definitions),
+  evict: (writer, id) => done(writer.evict(collection, id)),
 });
 
-export const remove = (_: unknown, args: DocumentArguments, context: Context): IdsPayload =>
+export const remove = (_: unknown, args: DocumentArguments, context: Context): MaybePromise<IdsPayload> =>
   takeAway('remove', nameIn(args, context), 'document', context);
 
 export const removeMany = (_: unknown, args: ManyArguments, context: Context): MaybePromise<IdsPayload> =>
   takeAwayMany('remove', checkMany(args, context), 'document', context);
 
-export const evict = (_: unknown, args: DocumentArguments, context: Context): IdsPayload =>
+export const evict = (_: unknown, args: DocumentArguments, context: Context): MaybePromise<IdsPayload> =>
   takeAway('evict', nameIn(args, context), 'document', context);
 
 export const evictMany = (_: unknown, args: ManyArguments, context: Context): MaybePromise<IdsPayload> =>
@@ -226,11 +231,14 @@ export function takeAway(
   name: DocumentName,
   view: DocumentView,
   context: Context,
-): IdsPayload {
+): MaybePromise<IdsPayload> {
   const { collection } = name;
   const takeOne = waysOut(collection, context)[how];
-  const ids = transactionOf(context).request((writer) => [namedId(writer, name)].filter((id) => takeOne(writer, id)));
-  return { view, collection, ids };
+  const taken = transactionOf(context).requestInSteps((writer) => {
+    const id = namedId(writer, name);
+    return converted(takeOne(writer, id), (wasThere): readonly string[] => (wasThere ? [id] : []));
+  });
+  return context.turns.run(converted(taken, (ids) => ({ view, collection, ids })));
 }
 
 export function takeAwayMany(
@@ -239,12 +247,15 @@ export function takeAwayMany(
   view: DocumentView,
   context: Context,
 ): MaybePromise<IdsPayload> {
-  const { collection } = selection;
+  const { collection, filterIn } = selection;
   const takeOne = waysOut(collection, context)[how];
-  const take = (writer: GuardedWriter) => (id: string) => {
-    // False if the document referred to another one of them, and went with it.
-    takeOne(writer, id);
-    return id;
-  };
-  return writeMany(context, selection, take, (ids) => ({ view, collection, ids }));
+  const taken = transactionOf(context).requestMany(collection, filterIn, function* (writer, ids) {
+    for (const [index, id] of ids.entries()) {
+      if (index > 0 && index % writtenAtOnce === 0) yield;
+      // False if the document referred to another one of them, and went with it.
+      yield* takeOne(writer, id);
+    }
+    return ids;
+  });
+  return context.turns.run(converted(taken, (ids) => ({ view, collection, ids })));
 }

@@ -11,6 +11,7 @@ import { invariant } from '../invariant.ts';
 import { valueAt } from '../replica/crdt/document.ts';
 import { DraftWriter } from '../replica/crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation, type WriteStrategy } from '../replica/crdt/writes.ts';
+import { atOnce } from '../replica/environment/turns.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { CounterPaths, DocumentWriter } from '../replica/transaction.ts';
 import { formatKeypath, type Path } from '../replica/values/keypath.ts';
@@ -44,7 +45,7 @@ export function refusalOf(trial: Trial, definitions: Definitions, documents: Sam
     if (action.kind === 'create') writer.upsert(collection, id, action.fields, 'MERGE', isCounter, defaults);
     else if (seen === undefined) return 'no rule of read shows the document';
     else if (action.kind === 'update') writer.update(collection, id, action.operations, isCounter);
-    else if (action.kind === 'remove') writer.remove(collection, id, withoutDependents);
+    else if (action.kind === 'remove') atOnce(writer.removeInSteps(collection, id, withoutDependents));
     else if (action.field !== undefined && valueAt(seen.state, action.field) === undefined) {
       return `${formatKeypath(action.field)} is hidden`;
     }

@@ -24,8 +24,6 @@ import { compareStrings } from '../values/value.ts';
 import type { Claim } from './idempotent-requests.ts';
 import type { PrivateView } from './private-view.ts';
 
-/** Documents that are written in one step: a millisecond. */
-const writtenAtOnce = 64;
 /** Documents that are only read and compared in one step. */
 const comparedAtOnce = 256;
 
@@ -92,14 +90,14 @@ export class RequestTransaction implements Transaction {
     const first = this.view;
     const filter = yield* filterIn(first, undefined);
     const ids = yield* idsMatching(first, collection, filter);
-    const result = yield* writeEach(ids, run(first));
+    const result = yield* run(first, ids);
     function* again(view: PrivateView): Steps<readonly Item[]> {
       const changedIds = (collection: string) => [...first.changedIds(collection), ...view.changedIds(collection)];
       const filterNow = yield* filterIn(view, changedIds);
       const idsNow = yield* sameFilter(filter, filterNow)
         ? idsMatchingAmong(new Set([...ids, ...changedIds(collection)]), view, collection, filter)
         : idsMatching(view, collection, filterNow);
-      return yield* writeEach(idsNow, run(view));
+      return yield* run(view, idsNow);
     }
     this.#requests.push({ run: again, ids: [], result });
     return result;
@@ -196,16 +194,6 @@ function* idsMatchingAmong(
   yield* each(candidates, keepIfMatch, comparedAtOnce);
   checkDocumentCount(found.length);
   return yield* sorted(found, compareStrings);
-}
-
-function* writeEach<Item>(ids: readonly string[], write: (id: string) => Item | undefined): Steps<readonly Item[]> {
-  const items: Item[] = [];
-  const writeOne = (id: string) => {
-    const item = write(id);
-    if (item !== undefined) items.push(item);
-  };
-  yield* each(ids, writeOne, writtenAtOnce);
-  return items;
 }
 
 type Members = readonly (StoredDocument | string)[];

@@ -14,6 +14,7 @@ import { checkPage, checkPageSize, type PageArguments } from '../arguments.ts';
 import type { Context } from '../context.ts';
 import { checkName, liveQueryOf, namedId } from '../document-names.ts';
 import { type Connection, countedPage } from '../documents.ts';
+import { allOf } from '../filters.ts';
 import { encodeGlobalId } from '../global-ids.ts';
 import { asksForTotal, type LiveResult, type OpenLive, openLiveBy } from '../live.ts';
 import type { TypedDocument } from '../nodes.ts';
@@ -55,8 +56,7 @@ export function typedReads(definition: CollectionDefinition) {
     info: GraphQLResolveInfo,
   ): Steps<Connection> {
     const { filter, order } = yield* query(args, context);
-    const both: Filter | undefined =
-      condition && filter ? { kind: 'and', filters: [condition, filter] } : (condition ?? filter);
+    const both = allOf([condition, filter].filter((part) => part !== undefined));
     return yield* countedPage(context, { collection, filter: both, order, ...checkPage(args) }, info);
   }
   return {

@@ -4,6 +4,7 @@
  */
 import type { GuardedWriter } from '../../access/guarded-writer.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
+import { atOnce } from '../../replica/environment/turns.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { checkPage } from '../arguments.ts';
 import type { Context } from '../context.ts';
@@ -63,7 +64,8 @@ const writerOf = (context: Context, writer: GuardedWriter, newId: () => string) 
   },
 
   remove(collection: string, id: string): boolean {
-    return writer.remove(collection, namedId(writer, checkName(context, collection, id)), context.definitions);
+    const named = namedId(writer, checkName(context, collection, id));
+    return atOnce(writer.removeInSteps(collection, named, context.definitions));
   },
 });
 

@@ -21,9 +21,9 @@ import {
   takeAway,
   takeAwayMany,
   transactionOf,
+  updateSelected,
   upsertAll,
   upsertChecked,
-  writeMany,
 } from '../writes.ts';
 import { isTypedInput, type TypedInput } from './filters.ts';
 import { incrementOperations, typedJson } from './inputs.ts';
@@ -79,10 +79,10 @@ export function typedWrites(definition: CollectionDefinition) {
     updateMany(_: unknown, args: TypedUpdateManyArguments, context: Context): MaybePromise<readonly TypedDocument[]> {
       const selection = selectionIn(args, context);
       const updater = checkChanges(definition, args, context);
-      return writeMany(context, selection, updater, (documents) => documents.map(typed));
+      return updateSelected(context, selection, updater, (documents) => documents.map(typed));
     },
 
-    remove: (_: unknown, { id }: { readonly id: string }, context: Context): IdsPayload =>
+    remove: (_: unknown, { id }: { readonly id: string }, context: Context): MaybePromise<IdsPayload> =>
       takeAway('remove', checkName(context, collection, id), 'typed', context),
 
     removeMany: (_: unknown, args: TypedSelection, context: Context): MaybePromise<IdsPayload> =>

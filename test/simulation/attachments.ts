@@ -1,4 +1,5 @@
 /** Replicas with attachments, in virtual time: random uploads, fetches, evictions, collections, crashes and cuts. */
+
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { GuardedReader } from '../../access/guarded-reader.ts';
@@ -7,6 +8,7 @@ import { anonymous } from '../../access/principal.ts';
 import { allRights } from '../../access/rights.ts';
 import { AttachmentNotFoundError } from '../../errors.ts';
 import { namedAttachments } from '../../replica/crdt/attachments.ts';
+import { atOnce } from '../../replica/environment/turns.ts';
 import type { Channel } from '../../replica/gossip/channel.ts';
 import type { RequestResult } from '../../replica/transaction.ts';
 import { AttachmentToken } from '../../replica/values/value.ts';
@@ -283,7 +285,7 @@ async function act(site: Site, place: Place, serving: Serving): Promise<void> {
     case 'remove':
       begin(
         site.write(running.replica, (writer) =>
-          writer.remove(collection, document, undefinedCollections) ? ['removed'] : [],
+          atOnce(writer.removeInSteps(collection, document, undefinedCollections)) ? ['removed'] : [],
         ),
       );
       break;

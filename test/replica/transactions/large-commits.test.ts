@@ -119,6 +119,24 @@ describe('P97: a transaction that is too large for one turn', () => {
   });
 });
 
+it('L65: a large eviction is one change; the indexes follow in later turns, or as soon as a query needs them', async () => {
+  const { site, inside, transactions, finish } = large();
+  for (const [index, id] of [...ids, 'fiat'].entries()) site.append(write(other, index + 1, { id }));
+  await inside.follower.catchUp();
+  const transaction = transactions.begin();
+  transaction.request((writer) => ids.filter((id) => writer.evict('cars', id)));
+  const changed = new Promise((resolve) =>
+    inside.state.watch({ changed: (changes) => resolve(changes.map(({ id }) => id)) }),
+  );
+  const timers = site.timers.pending;
+  const committed = transactions.commit(transaction);
+  expect([await changed, site.timers.pending]).toEqual([ids, timers + 1]);
+  const index = inside.state.durable.index('cars', ['_id']);
+  expect([index?.length, index?.idAt(0)]).toEqual([1, 'fiat']);
+  finish();
+  await committed;
+});
+
 it('P95: a mutation that found its documents before a swap without a list fails with STORE_UNAVAILABLE', async () => {
   const { site, inside, queue, transactions } = setUp();
   const transaction = transactions.begin();
@@ -126,7 +144,7 @@ it('P95: a mutation that found its documents before a swap without a list fails 
     transaction.requestMany(
       'cars',
       () => done(undefined),
-      (writer) => (id) => raise(writer, id),
+      (writer, ids) => done(ids.map((id) => raise(writer, id))),
     ),
   );
   inside.state.replace({ prefix: prefixAt(site.head), journaled: [], pending: [] });

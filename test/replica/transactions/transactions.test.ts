@@ -120,7 +120,7 @@ describe('a commit', () => {
         const steps = transaction.requestMany(
           'cars',
           () => done(filter),
-          () => (id) => id,
+          (_, ids) => done(ids),
         );
         let step = steps.next();
         for (const [index, [id, isBetween]] of written.entries()) {

@@ -1,4 +1,5 @@
 /** What the removal of a document does to those that refer to it. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { rightsByRules } from '../../../access/rules.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
@@ -139,5 +140,34 @@ describe('onRemove', () => {
       project: { _id: 'p' },
       notes: { totalCount: limits.transactionDocuments + 3 },
     });
+  });
+});
+
+describe('a removal that takes thousands of documents along', () => {
+  const count = 2_000;
+
+  it.each([
+    ['one document', 'removeProject(id: "p")'],
+    ['a filter', 'removeProjects(where: { _id: { eq: "p" } })'],
+  ])('L65: gives way between its searches, and is seen as a whole: %s', async (_, removal) => {
+    await using paused = await openApi(definitions, { turnMilliseconds: 0 });
+    const chain = Array.from({ length: count }, (_, n) => ({
+      _id: `n${n}`,
+      ...(n === 0 ? { project: 'p' } : { parent: `n${n - 1}` }),
+    }));
+    await paused.run('mutation { upsertProject(project: { _id: "p" }) { __typename } }');
+    const write = 'mutation ($d: [JSON!]!) { upsertMany(collection: "notes", documents: $d) { __typename } }';
+    await paused.run(write, { d: chain });
+    const { replica } = paused;
+    const searches = new Set<number>();
+    const shown = new Set<number>();
+    const removed = paused.run(`mutation { ${removal} { ids } }`);
+    for (; !shown.has(0); await nextTurn()) {
+      searches.add(replica.counters.queriesByIndex);
+      shown.add(replica.status.documentCount);
+    }
+    expect(JSON.stringify(await removed)).toContain('{"ids":["p"]}');
+    expect([...shown]).toEqual([count + 1, 0]);
+    expect(searches.size).toBeGreaterThan(count / 100);
   });
 });
