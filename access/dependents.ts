@@ -7,11 +7,12 @@ import type { Definitions } from '../definitions/definitions.ts';
 import type { Steps } from '../replica/environment/turns.ts';
 import type { DocumentKey } from '../replica/query/access/document-reader.ts';
 import { matching } from '../replica/query/access/query-plan.ts';
+import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { checkDocumentCount, type DocumentWriter } from '../replica/transaction.ts';
 
 /**
  * It pauses after each batch of a search and after each write (L65).
- * @param onWrite is called before a document is changed or removed
+ * @param onWritten is called with each document that was changed or removed
  * @throws {PayloadTooLargeError} these are more than a transaction may write to
  * @throws {TransactionConflictError} this transaction has upserted a document that would be removed
  */
@@ -19,23 +20,24 @@ export function* followRemoval(
   writer: DocumentWriter,
   definitions: Pick<Definitions, 'get'>,
   removed: DocumentKey,
-  onWrite: (collection: string, id: string) => void,
+  onWritten: (before: StoredDocument, after: StoredDocument | undefined) => void,
 ): Steps<void> {
   const left = [removed];
   for (let key = left.pop(); key !== undefined; key = left.pop()) {
     const { id: value } = key;
     for (const { collection, path, onRemove } of definitions.get(key.collection)?.dependents ?? []) {
       // Writes change what is found, so all are found first.
-      const found: string[] = [];
+      const found: StoredDocument[] = [];
       for (const documents of matching(writer, collection, { kind: 'eq', path, value })) {
-        found.push(...documents.map(({ id }) => id));
+        found.push(...documents);
         checkDocumentCount(found.length);
         yield;
       }
-      for (const id of found) {
-        onWrite(collection, id);
+      for (const before of found) {
+        const { id } = before;
         if (onRemove === 'clear') writer.update(collection, id, [{ kind: 'remove', path }], () => false);
         else if (writer.remove(collection, id)) left.push({ collection, id });
+        onWritten(before, writer.get(collection, id));
         yield;
       }
     }

@@ -70,9 +70,12 @@ export class GuardedWriter extends GuardedReader {
       rights.checkUpsert(undefined, createdDocument(collection, id, fields, isCounter, defaults), fields);
       throw refusal('create', collection, id);
     }
+    const rules = before && rights.updateRulesFor(before);
+    // Rules do not find an evicted document, though an upsert merges with it.
+    const found = rights.followsReferences ? this.#writer.get(collection, id) : before;
     const after = this.#writer.upsert(collection, id, fields, strategy, isCounter, defaults);
-    rights.checkUpsert(before, after, fields);
-    this.#written();
+    this.#written(found, after);
+    this.rights.checkUpsert(before, after, fields, rules);
     return this.#shown(after);
   }
 
@@ -95,9 +98,10 @@ export class GuardedWriter extends GuardedReader {
     checkOperations(this.rights, collection, operations);
     const before = this.#visible(collection, id);
     if (before === undefined) throw new DocumentNotFoundError(collection, id);
+    const rules = this.rights.updateRulesFor(before);
     const after = this.#writer.update(collection, id, operations, isCounter);
-    this.rights.checkUpdate(before, after, operations);
-    this.#written();
+    this.#written(before, after);
+    this.rights.checkUpdate(before, after, operations, rules);
     return this.#shown(after);
   }
 
@@ -113,8 +117,11 @@ export class GuardedWriter extends GuardedReader {
     if (before === undefined) return false;
     this.rights.checkRemove(before);
     const isRemoved = this.#writer.remove(collection, id);
-    yield* followRemoval(this.#writer, definitions, { collection, id }, (...other) => this.#touched?.add(...other));
-    this.#written();
+    this.#written(before, undefined);
+    yield* followRemoval(this.#writer, definitions, { collection, id }, (former, after) => {
+      this.#touched?.add(former.collection, former.id);
+      this.#written(former, after);
+    });
     return isRemoved;
   }
 
@@ -158,8 +165,8 @@ export class GuardedWriter extends GuardedReader {
   }
 
   /** Rules may follow references to the document that was written. */
-  #written(): void {
-    this.rights = this.#given.at(this.#writer);
+  #written(before: StoredDocument | undefined, after: StoredDocument | undefined): void {
+    if (this.rights.areOutdatedBy(before, after)) this.rights = this.#given.at(this.#writer);
   }
 
   #visible(collection: string, id: string): StoredDocument | undefined {

@@ -20,7 +20,7 @@ import { formatKeypath, type Path } from '../replica/values/keypath.ts';
 import type { ValueObject } from '../replica/values/value.ts';
 import type { ReadFrom } from './joined-live.ts';
 import { anyOf, certainly, everything, type FindIds, pathOf } from './judgement.ts';
-import { type Rights, refusal } from './rights.ts';
+import { type Rights, refusal, type UpdateRules } from './rights.ts';
 import { isWithin } from './sight.ts';
 import { shortHash, textOf } from './text.ts';
 import { differences, type Write, writesOf } from './writes.ts';
@@ -62,6 +62,8 @@ export class RightsByRules implements Rights {
   readonly #name: string | undefined;
   readonly #findIds: FindIds | undefined;
   readonly sources: ReadFrom[] = [];
+  /** The compiled filters of `sources`, as far as a write has needed them. */
+  readonly #isSource = new Map<ReadFrom, Predicate>();
   #key: string | undefined;
 
   /**
@@ -119,7 +121,25 @@ export class RightsByRules implements Rights {
     return hidden;
   }
 
-  checkUpsert(before: StoredDocument | undefined, after: StoredDocument, fields: ValueObject): void {
+  areOutdatedBy(before: StoredDocument | undefined, after: StoredDocument | undefined): boolean {
+    return this.sources.some((source) => {
+      if (source.collection !== (before ?? after)?.collection) return false;
+      const isMatch = this.#isSource.get(source) ?? compileFilter(source.filter);
+      this.#isSource.set(source, isMatch);
+      return (before !== undefined && isMatch(before)) !== (after !== undefined && isMatch(after));
+    });
+  }
+
+  updateRulesFor(before: StoredDocument): UpdateRules {
+    return this.#judgesOf(before.collection).update.flatMap((judge, place) => (judge.before(before) ? place : []));
+  }
+
+  checkUpsert(
+    before: StoredDocument | undefined,
+    after: StoredDocument,
+    fields: ValueObject,
+    rules?: UpdateRules,
+  ): void {
     const judges = this.#judgesOf(after.collection);
     let writes: readonly Write[] | undefined;
     const changed = () => {
@@ -127,14 +147,19 @@ export class RightsByRules implements Rights {
       return writes;
     };
     if (judges.unwritable.length > 0) checkWritable(judges.unwritable, changed());
-    if (before !== undefined) checkUpdateBy(judges, before, after, changed);
+    if (before !== undefined) checkUpdateBy(judges, rules ?? this.updateRulesFor(before), after, changed);
     else if (!judges.create(after)) throw refusal('create', after.collection, after.id);
   }
 
-  checkUpdate(before: StoredDocument, after: StoredDocument, operations: readonly UpdateOperation[]): void {
+  checkUpdate(
+    before: StoredDocument,
+    after: StoredDocument,
+    operations: readonly UpdateOperation[],
+    rules?: UpdateRules,
+  ): void {
     const judges = this.#judgesOf(after.collection);
     if (judges.unwritable.length > 0) checkWritable(judges.unwritable, operations);
-    checkUpdateBy(judges, before, after, () => writesOf(operations));
+    checkUpdateBy(judges, rules ?? this.updateRulesFor(before), after, () => writesOf(operations));
   }
 
   checkRemove(before: StoredDocument): void {
@@ -224,13 +249,13 @@ function checkWritable(unwritable: readonly Path[], writes: readonly { readonly 
 /** @throws {ForbiddenError} */
 function checkUpdateBy(
   { update }: Judges,
-  before: StoredDocument,
+  rules: UpdateRules,
   after: StoredDocument,
   writes: () => readonly Write[],
 ): void {
   const isAllowed = update.some(
-    (judge) =>
-      judge.before(before) &&
+    (judge, place) =>
+      rules.includes(place) &&
       judge.after(after) &&
       (judge.only === undefined || writes().every((write) => allows(judge.only, write))),
   );

@@ -11,6 +11,9 @@ import type { Path } from '../replica/values/keypath.ts';
 import type { ValueObject } from '../replica/values/value.ts';
 import type { ReadFrom } from './joined-live.ts';
 
+/** Some of the rules of `update` that a principal has in a collection, by their places. */
+export type UpdateRules = readonly number[];
+
 export interface Rights {
   /** Equal for principals who see the same in every collection: their subscriptions share executions. */
   readonly key: string;
@@ -29,21 +32,36 @@ export interface Rights {
   visible(collection: string): Filter | undefined;
   /** The fields that are hidden in every document of a collection. */
   hidden(collection: string): readonly Path[];
+  /** Whether a write changes what the rules have found behind references. Then these rights are not valid any more. */
+  areOutdatedBy(before: StoredDocument | undefined, after: StoredDocument | undefined): boolean;
+  /** A13. The rules that allow to update a document as it is. Ask before the write: it may change what they find behind references. */
+  updateRulesFor(before: StoredDocument): UpdateRules;
   /**
    * Judges a new document by the rules of `create`, and an existing one by the rules of `update` and by the fields that differ.
    * @param before undefined if the upsert creates the document
    * @param fields the fields that the request gave: judging the difference alone would tell whether a guess at a hidden value is right
+   * @param rules from `updateRulesFor`; by default, these rights judge `before`, too
    * @throws {ForbiddenError} the rules refuse the write
    * @throws {BadUserInputError} a field is hidden: the answer is that for an unknown field
    */
-  checkUpsert(before: StoredDocument | undefined, after: StoredDocument, fields: ValueObject): void;
+  checkUpsert(
+    before: StoredDocument | undefined,
+    after: StoredDocument,
+    fields: ValueObject,
+    rules?: UpdateRules,
+  ): void;
   /** @throws {ForbiddenError} @throws {BadUserInputError} like checkUpsert */
-  checkUpdate(before: StoredDocument, after: StoredDocument, operations: readonly UpdateOperation[]): void;
+  checkUpdate(
+    before: StoredDocument,
+    after: StoredDocument,
+    operations: readonly UpdateOperation[],
+    rules?: UpdateRules,
+  ): void;
   /** @throws {ForbiddenError} the rules refuse the removal */
   checkRemove(before: StoredDocument): void;
 }
 
-const nothing: readonly Path[] = [];
+const nothing: readonly never[] = [];
 const allowed = (): void => {};
 
 /** Nothing is hidden, and nothing refused. */
@@ -57,6 +75,8 @@ export const allRights: Rights = {
   sources: [],
   visible: () => undefined,
   hidden: () => nothing,
+  areOutdatedBy: () => false,
+  updateRulesFor: () => nothing,
   checkUpsert: allowed,
   checkUpdate: allowed,
   checkRemove: allowed,
