@@ -67,10 +67,10 @@ export class GuardedWriter extends GuardedReader {
     checkFields(rights, collection, fields);
     const before = this.#writer.stored(collection, id);
     if (before !== undefined && !isVisible(rights, before)) {
-      rights.checkUpsert(undefined, createdDocument(collection, id, fields, isCounter, defaults), fields);
+      rights.checkUpsert(undefined, createdDocument(collection, id, fields, isCounter, defaults), fields, []);
       throw refusal('create', collection, id);
     }
-    const rules = before && rights.updateRulesFor(before);
+    const rules = before === undefined ? [] : rights.updateRulesFor(before);
     // Rules do not find an evicted document, though an upsert merges with it.
     const found = rights.followsReferences ? this.#writer.get(collection, id) : before;
     const after = this.#writer.upsert(collection, id, fields, strategy, isCounter, defaults);
@@ -101,7 +101,7 @@ export class GuardedWriter extends GuardedReader {
     const rules = this.rights.updateRulesFor(before);
     const after = this.#writer.update(collection, id, operations, isCounter);
     this.#written(before, after);
-    this.rights.checkUpdate(before, after, operations, rules);
+    this.rights.checkUpdate(after, operations, rules);
     return this.#shown(after);
   }
 

@@ -138,7 +138,7 @@ export class RightsByRules implements Rights {
     before: StoredDocument | undefined,
     after: StoredDocument,
     fields: ValueObject,
-    rules?: UpdateRules,
+    rules: UpdateRules,
   ): void {
     const judges = this.#judgesOf(after.collection);
     let writes: readonly Write[] | undefined;
@@ -147,19 +147,14 @@ export class RightsByRules implements Rights {
       return writes;
     };
     if (judges.unwritable.length > 0) checkWritable(judges.unwritable, changed());
-    if (before !== undefined) checkUpdateBy(judges, rules ?? this.updateRulesFor(before), after, changed);
+    if (before !== undefined) checkUpdateBy(judges, rules, after, changed);
     else if (!judges.create(after)) throw refusal('create', after.collection, after.id);
   }
 
-  checkUpdate(
-    before: StoredDocument,
-    after: StoredDocument,
-    operations: readonly UpdateOperation[],
-    rules?: UpdateRules,
-  ): void {
+  checkUpdate(after: StoredDocument, operations: readonly UpdateOperation[], rules: UpdateRules): void {
     const judges = this.#judgesOf(after.collection);
     if (judges.unwritable.length > 0) checkWritable(judges.unwritable, operations);
-    checkUpdateBy(judges, rules ?? this.updateRulesFor(before), after, () => writesOf(operations));
+    checkUpdateBy(judges, rules, after, () => writesOf(operations));
   }
 
   checkRemove(before: StoredDocument): void {

@@ -40,23 +40,16 @@ export interface Rights {
    * Judges a new document by the rules of `create`, and an existing one by the rules of `update` and by the fields that differ.
    * @param before undefined if the upsert creates the document
    * @param fields the fields that the request gave: judging the difference alone would tell whether a guess at a hidden value is right
-   * @param rules from `updateRulesFor`; by default, these rights judge `before`, too
+   * @param rules what `updateRulesFor` answered before the write; none for a new document
    * @throws {ForbiddenError} the rules refuse the write
    * @throws {BadUserInputError} a field is hidden: the answer is that for an unknown field
    */
-  checkUpsert(
-    before: StoredDocument | undefined,
-    after: StoredDocument,
-    fields: ValueObject,
-    rules?: UpdateRules,
-  ): void;
-  /** @throws {ForbiddenError} @throws {BadUserInputError} like checkUpsert */
-  checkUpdate(
-    before: StoredDocument,
-    after: StoredDocument,
-    operations: readonly UpdateOperation[],
-    rules?: UpdateRules,
-  ): void;
+  checkUpsert(before: StoredDocument | undefined, after: StoredDocument, fields: ValueObject, rules: UpdateRules): void;
+  /**
+   * @param rules what `updateRulesFor` answered before the write
+   * @throws {ForbiddenError} @throws {BadUserInputError} like checkUpsert
+   */
+  checkUpdate(after: StoredDocument, operations: readonly UpdateOperation[], rules: UpdateRules): void;
   /** @throws {ForbiddenError} the rules refuse the removal */
   checkRemove(before: StoredDocument): void;
 }

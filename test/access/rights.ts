@@ -1,9 +1,10 @@
 /** Rights made by hand, for tests of what enforces them. */
 import { anonymous, type Principal } from '../../access/principal.ts';
-import type { Rights } from '../../access/rights.ts';
+import type { Rights, UpdateRules } from '../../access/rights.ts';
 import { allRights } from '../../access/rights.ts';
 import { ForbiddenError } from '../../errors.ts';
 import { compileFilter, type Filter } from '../../replica/query/filters/filter.ts';
+import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { Path } from '../../replica/values/keypath.ts';
 
 /** Undefined: allowed for all documents. */
@@ -21,21 +22,23 @@ export const nobody: Filter = { kind: 'or', filters: [] };
 export function rightsBy(key: string, rules: Readonly<Record<string, RulesByHand>>): Rights {
   const closed = { read: nobody, create: nobody, update: nobody, remove: nobody };
   const of = (collection: string): RulesByHand => rules[collection] ?? closed;
-  const check = (rule: Filter | undefined, ...documents: Parameters<ReturnType<typeof compileFilter>>[0][]) => {
-    if (!documents.every(compileFilter(rule))) throw new ForbiddenError('the rules do not allow this');
+  const check = (rule: Filter | undefined, document: StoredDocument) => {
+    if (!compileFilter(rule)(document)) throw new ForbiddenError('the rules do not allow this');
   };
+  const checkUpdate = (after: StoredDocument, allowing: UpdateRules) =>
+    check(allowing.length > 0 ? of(after.collection).update : nobody, after);
   return {
     ...allRights,
     key,
     isUnlimited: false,
     visible: (collection) => of(collection).read,
     hidden: (collection) => of(collection).hidden ?? [],
-    checkUpsert(before, after) {
-      const { create, update } = of(after.collection);
-      if (before === undefined) check(create, after);
-      else check(update, before, after);
+    updateRulesFor: (before) => (compileFilter(of(before.collection).update)(before) ? [0] : []),
+    checkUpsert(before, after, _fields, allowing) {
+      if (before === undefined) check(of(after.collection).create, after);
+      else checkUpdate(after, allowing);
     },
-    checkUpdate: (before, after) => check(of(after.collection).update, before, after),
+    checkUpdate: (after, _operations, allowing) => checkUpdate(after, allowing),
     checkRemove: (before) => check(of(before.collection).remove, before),
   };
 }

@@ -105,7 +105,7 @@ describe('rules', () => {
     expect(sees(editor, 'plans', { name: 'a' })).toBe(false);
     expect(sees(ann, 'others', { name: 'a' })).toBe(false);
     expect(sees(editor, 'others', { name: 'a' })).toBe(true);
-    expect(() => rightsOf(editor).checkUpsert(undefined, writtenDocument('others', 'a', {}), {})).toThrow('create');
+    expect(() => rightsOf(editor).checkUpsert(undefined, writtenDocument('others', 'a', {}), {}, [])).toThrow('create');
     const admin = { ...anonymous, isAdmin: true };
     expect(sees(admin, 'plans', { name: 'a' })).toBe(true);
     rightsOf(admin).checkRemove(writtenDocument('plans', 'a', {}));
@@ -128,19 +128,18 @@ describe('rules', () => {
 
 describe('a write', () => {
   const draft = { status: 'DRAFT', owner: 'ann', title: 'a', rating: 3, address: { city: 'Ulm', floor: 2 } };
-  const upsert = (who: Principal, before: object | undefined, fields: ValueObject) => () =>
-    rightsOf(who).checkUpsert(
-      before && writtenDocument('notes', 'a', before),
-      writtenDocument('notes', 'a', { ...before, ...fields }),
-      fields,
-    );
+  const note = (fields: object) => writtenDocument('notes', 'a', fields);
+  const upsert = (who: Principal, before: object | undefined, fields: ValueObject) => () => {
+    const rules = before === undefined ? [] : rightsOf(who).updateRulesFor(note(before));
+    rightsOf(who).checkUpsert(before && note(before), note({ ...before, ...fields }), fields, rules);
+  };
   const increment = (text: string) => ({ kind: 'increment', path: parseKeypath(text, 'path'), by: 1 }) as const;
   const set = (text: string, value: string | number | boolean) =>
     ({ kind: 'set', path: parseKeypath(text, 'path'), value, as: undefined }) as const;
   const update =
-    (who: Principal, operations: Parameters<ReturnType<typeof rightsOf>['checkUpdate']>[2], after = draft) =>
+    (who: Principal, operations: Parameters<ReturnType<typeof rightsOf>['checkUpdate']>[1], after = draft) =>
     () =>
-      rightsOf(who).checkUpdate(writtenDocument('notes', 'a', draft), writtenDocument('notes', 'a', after), operations);
+      rightsOf(who).checkUpdate(note(after), operations, rightsOf(who).updateRulesFor(note(draft)));
 
   it('may create a document that a rule of `create` allows', () => {
     expect(upsert(ann, undefined, { owner: 'ann' })).not.toThrow();
