@@ -10,9 +10,9 @@ import type { DocumentState } from '../crdt/document-node.ts';
 import { each, type Steps } from '../environment/turns.ts';
 import type { DocumentKey, DocumentRecord, RemovedDocument } from '../log/log.ts';
 import type { IndexedPath } from '../query/access/sorted-index.ts';
+import { idPath } from '../query/filters/fields.ts';
 import type { DocumentTable, RecordsByDocument } from '../table/table.ts';
 import { partitionPoint } from '../values/binary-search.ts';
-import type { Path } from '../values/keypath.ts';
 import { compareStrings, sortStrings } from '../values/value.ts';
 import { DocumentMap } from './document-map.ts';
 import { isWithin, type States, type StatesRange } from './overlay.ts';
@@ -36,8 +36,6 @@ export interface DocumentsOptions {
   /** The most entries of a page of an index. */
   readonly pageEntries?: number;
 }
-
-const idPath: Path = ['_id'];
 
 /** All that a table keeps of a document. */
 export interface KeptRecord extends DocumentRecord {

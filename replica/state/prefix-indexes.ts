@@ -8,7 +8,7 @@ import type { DocumentState } from '../crdt/document-node.ts';
 import type { DocumentKey, DocumentRecord } from '../log/log.ts';
 import { documentsIn, keyOfText } from '../query/access/attachment-index.ts';
 import { type IndexedPath, KeptIndex, type SortedIndex } from '../query/access/sorted-index.ts';
-import { isIdPath } from '../query/filters/fields.ts';
+import { idPath, isIdPath } from '../query/filters/fields.ts';
 import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
 import type { DocumentTable } from '../table/table.ts';
 import type { Path } from '../values/keypath.ts';
@@ -32,7 +32,6 @@ type OfCollection = Map<string, StoredIndex>;
 
 /** The collection of the index by attachments: no collection has this name. */
 const everything = '';
-const idPath: Path = ['_id'];
 const textOf = (path: Path): string => JSON.stringify(path);
 const anywhereText = textOf(anywhere);
 const nothing = new KeptIndex();

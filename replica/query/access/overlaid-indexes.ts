@@ -1,6 +1,6 @@
 /** L20. The indexes and counts of a reader who sees some documents otherwise than the reader beneath. */
 import type { Path } from '../../values/keypath.ts';
-import { fieldReader } from '../filters/fields.ts';
+import { fieldReader, idPath } from '../filters/fields.ts';
 import type { DocumentReader } from './document-reader.ts';
 import { IndexOverlay, type SeenOtherwise } from './index-overlay.ts';
 import type { SortedIndex } from './sorted-index.ts';
@@ -8,8 +8,6 @@ import type { SortedIndex } from './sorted-index.ts';
 type Above = Pick<DocumentReader, 'get'>;
 /** At least all documents of a collection that the two readers see differently. */
 type DifferingIds = (collection: string) => Iterable<string>;
-
-const idPath: Path = ['_id'];
 
 export class OverlaidIndexes {
   readonly #beneath: DocumentReader;

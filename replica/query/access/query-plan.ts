@@ -7,7 +7,7 @@ import { HistoryUnavailableError, PayloadTooLargeError } from '../../../errors.t
 import type { Steps } from '../../environment/turns.ts';
 import { partitionPoint } from '../../values/binary-search.ts';
 import type { Path } from '../../values/keypath.ts';
-import { fieldReader, isIdPath } from '../filters/fields.ts';
+import { fieldReader, idPath, isIdPath } from '../filters/fields.ts';
 import { compileFilter, type Filter, type Predicate } from '../filters/filter.ts';
 import { keysOfFilter, type Piece } from '../filters/filter-keys.ts';
 import { holdsKey, isBefore, type Key, type KeySet, soleKeyOf } from '../filters/key-set.ts';
@@ -280,8 +280,6 @@ class Lookups {
     yield ids;
   }
 }
-
-const idPath = ['_id'];
 
 const isTie = ({ path, direction }: OrderField): boolean => isIdPath(path) && direction === 'ASC';
 

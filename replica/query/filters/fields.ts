@@ -9,6 +9,8 @@ import type { StoredDocument } from '../stored-document.ts';
 /** Undefined if the document has nothing at the keypath. */
 export type FieldReader = (document: StoredDocument) => Value | undefined;
 
+export const idPath: Path = ['_id'];
+
 export const isIdPath = (path: Path): boolean => path.length === 1 && path[0] === '_id';
 
 /**
