@@ -12,6 +12,7 @@ import { MapNode } from './map-node.ts';
 import { emptyNode, livenessOf, nodeOf } from './node.ts';
 import { dropEntries, dropStamps, replaceEntries, replaceStamps } from './stamp.ts';
 import { CounterNode, RegisterNode } from './tree.ts';
+import { hasReached } from './voided.ts';
 
 type Change = (node: DocumentNode) => DocumentNode | undefined;
 
@@ -87,8 +88,8 @@ function makeCounter(node: DocumentNode, { base, isDefault }: Of<'makeCounter'>,
 /** M6. Counts into a cell of the writer's origin. */
 function increment(node: DocumentNode, operation: Of<'increment'>, edit: Edit): DocumentNode | undefined {
   const { birth, before, after, isDefault } = operation;
-  if (node instanceof CounterNode && node.isOf(edit.writer.origin, birth) && edit.writer.covers(node))
-    return node.counted(edit.stamp(isDefault), after);
+  const isOwn = node instanceof CounterNode && node.isOf(edit.writer.origin, birth);
+  if (isOwn && edit.writer.covers(node) && hasReached(node, before)) return node.counted(edit.stamp(isDefault), after);
   if (node === emptyNode && (after.up > before.up || after.down > before.down))
     return CounterNode.begun(edit.stamp(isDefault), edit.writer.origin, birth, before, after);
   const { presence, bases, cells } = node.counter ?? emptyCounter;
@@ -128,8 +129,8 @@ export function applyVoidOperation(
   edit: Edit,
 ): DocumentNode | undefined {
   if (operation.kind === 'increment') {
-    const { path, birth, before, after } = operation;
-    return changeCells(root, path, edit, (cells) => countNothing(cells, edit.writer.origin, birth, before, after));
+    const { path, birth, after } = operation;
+    return changeCells(root, path, edit, (cells) => countNothing(cells, edit.writer.origin, birth, after));
   }
   if (operation.kind !== 'assign' && operation.kind !== 'remove') return root;
   let noted = root;

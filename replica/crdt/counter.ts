@@ -9,7 +9,7 @@
 import type { CellTotals, Totals } from './delta.ts';
 import { type Entry, type Stamp, sameStamp } from './stamp.ts';
 import type { Origin, Writer } from './version.ts';
-import { aboveFloor, noteReset, type Voided, voidCount, without } from './voided.ts';
+import { aboveFloor, noteReset, type Voided, voidUpTo, without } from './voided.ts';
 
 /** The count of one origin since one birth. Each floor is <= its total, and at least one is below it. */
 export interface Cell extends CellTotals {
@@ -56,7 +56,7 @@ const isSpent = ({ up, down, upFloor, downFloor }: CellTotals): boolean => up ==
 /** Whether a write that resets the counter must name this cell's floors. */
 export const aboveFloors = (cell: CellTotals): boolean => !isSpent(cell);
 
-/** M6. Applies an increment to the cells. */
+/** M6. Applies an increment to the cells. M28: if its cell is below `before`, the log lacks the increments between. */
 export function countInto(
   cells: readonly Cell[],
   origin: Origin,
@@ -65,7 +65,9 @@ export function countInto(
   after: Totals,
 ): readonly Cell[] {
   const here = cells.find((cell) => cell.origin === origin && cell.birth === birth);
-  const from = here ?? { origin, birth, up: before.up, down: before.down, upFloor: before.up, downFloor: before.down };
+  const from = here
+    ? voidUpTo(here, before)
+    : { origin, birth, up: before.up, down: before.down, upFloor: before.up, downFloor: before.down };
   return replaceCell(cells, { ...from, up: Math.max(from.up, after.up), down: Math.max(from.down, after.down) });
 }
 
@@ -88,15 +90,9 @@ function reset(cell: Cell, seen: Totals): Cell {
  * M26. Applies an increment of a void transaction. It does not count, but later increments of its origin continue from
  * `after`.
  */
-export function countNothing(
-  cells: readonly Cell[],
-  origin: Origin,
-  birth: number,
-  before: Totals,
-  after: Totals,
-): readonly Cell[] {
+export function countNothing(cells: readonly Cell[], origin: Origin, birth: number, after: Totals): readonly Cell[] {
   const here = cells.find((cell) => cell.origin === origin && cell.birth === birth);
-  return here === undefined ? cells : replaceCell(cells, aboveFloor(voidCount(here, before, after)));
+  return here === undefined ? cells : replaceCell(cells, voidUpTo(here, after));
 }
 
 /**

@@ -2,7 +2,7 @@
  * The traces of void transactions in a counter's cell. docs/internals/data-model.md, M26. An increment names the totals
  * of its origin before and after it. If an earlier increment is void, the totals of later ones include its amount,
  * which must not count. A void reset drops cells for its writer, so a later reset by that writer names no floors for
- * them.
+ * them. The amount of a transaction that the log went on without is void, too (M28).
  */
 import { limits } from '../../limits.ts';
 import type { CellTotals, Totals } from './delta.ts';
@@ -39,19 +39,19 @@ const sumOf = (counts: readonly VoidCount[]): number => counts.reduce((sum, { am
 /** The amount by which the totals of a cell are too high. */
 export const without = ({ up, down }: Voided): number => sumOf(up) - sumOf(down);
 
-/** Applies a void increment: raises the totals, and marks the difference as void. */
-export function voidCount<Cell extends VoidableCell>(cell: Cell, before: Totals, after: Totals): Cell {
+/** Whether a cell has counted up to these totals. */
+export const hasReached = (cell: Totals, { up, down }: Totals): boolean => cell.up >= up && cell.down >= down;
+
+/** M26, M28. Raises the totals of a cell, and marks the difference as void. */
+export function voidUpTo<Cell extends VoidableCell>(cell: Cell, totals: Totals): Cell {
+  if (hasReached(cell, totals)) return cell;
   const { up, down, resets } = cell.voided ?? nothing;
-  return {
+  return aboveFloor({
     ...cell,
-    up: Math.max(cell.up, after.up),
-    down: Math.max(cell.down, after.down),
-    voided: {
-      up: withCount(up, Math.max(cell.up, before.up), after.up),
-      down: withCount(down, Math.max(cell.down, before.down), after.down),
-      resets,
-    },
-  };
+    up: Math.max(cell.up, totals.up),
+    down: Math.max(cell.down, totals.down),
+    voided: { up: withCount(up, cell.up, totals.up), down: withCount(down, cell.down, totals.down), resets },
+  });
 }
 
 export function noteReset<Cell extends VoidableCell>(cell: Cell, reset: VoidReset): Cell {

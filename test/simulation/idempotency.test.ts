@@ -48,6 +48,28 @@ describe('a request with an idempotency key', () => {
     expect(third).toMatchObject({ names: first.names, isReplayed: true, write: second.write });
   });
 
+  it('M28: counts once though one attempt was lost with a log, and its replica went on counting', async () => {
+    const { a, b, world, pass, settle } = await simulate({ seed: 7, keepsPrefix: false });
+    await a.upsert('cars', { _id: 'vw' });
+    await b.waitFor(await a.increment('cars', 'vw', 100));
+    const saved = world.server.save();
+    await b.cutOff();
+    await world.until(order(a));
+    await a.cutOff();
+    await a.increment('cars', 'vw', 10);
+    a.crash();
+    // No machine has the first attempt any more.
+    world.goBack(saved);
+    b.mend();
+    await world.until(order(b));
+    a.mend();
+    a.start();
+    await pass(80_000);
+    await settle();
+
+    expect([a, b].map((one) => one.read('cars', 'vw'))).toEqual([{ n: 111 }, { n: 111 }]);
+  });
+
   it('P89: is carried out once at a time, and the others get its answer', async () => {
     const { a, b, world } = await simulate({ seed: 2 });
     await a.upsert('cars', { _id: 'vw' });

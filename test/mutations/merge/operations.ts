@@ -84,8 +84,8 @@ export const ofOperations: readonly Mutation[] = [
     {
       rule: 'M6',
       what: 'a further increment drops presence that its writer had not seen',
-      find: 'node.isOf(edit.writer.origin, birth) && edit.writer.covers(node))',
-      replacement: 'node.isOf(edit.writer.origin, birth))',
+      find: 'isOwn && edit.writer.covers(node) &&',
+      replacement: 'isOwn &&',
     },
     {
       rule: 'M8',

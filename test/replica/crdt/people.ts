@@ -62,6 +62,11 @@ export class Sight {
     return sight;
   }
 
+  /** The same, if the log went on without one deed (P41). */
+  skipping(name: string, number: number): Sight {
+    return nothing.and(new Sight(this.deeds.filter((deed) => deed.by !== name || deed.number !== number)));
+  }
+
   get json(): Json {
     return this.state ? jsonFromValue(documentValue(this.state)) : null;
   }

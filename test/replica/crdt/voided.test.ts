@@ -1,4 +1,5 @@
 /** Void transactions: another one with the same key came first in the log. docs/internals/data-model.md, M26. */
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { limits } from '../../../limits.ts';
 import { decodeDocument, encodeDocument } from '../../../replica/codec/document-codec.ts';
@@ -111,4 +112,40 @@ describe('a void increment that counts after the log went back', () => {
       expect(documentValue(there(ann.prefix.get('a'), 'a document'))).toEqual({ likes: 10 });
     },
   );
+});
+
+describe('a transaction that the log went on without', () => {
+  it('M28: is not counted by the increments that follow it', () => {
+    const both = counted
+      .by('Ann', 2, (pen) => pen.increment('likes', 5))
+      .by('Ann', 3, (pen) => pen.increment('likes', 3));
+    expect(both.skipping('Ann', 2).json).toEqual({ likes: 13 });
+  });
+
+  it('M28: never counts, whichever other increments are void or skipped, and whatever a reset had seen', () => {
+    const increment = fc.record({
+      by: fc.integer({ min: -5, max: 5 }),
+      fate: fc.constantFrom('counts', 'void', 'skipped'),
+    });
+    const place = fc.nat(12);
+    const property = fc.property(fc.array(increment, { maxLength: 12 }), place, place, (increments, one, other) => {
+      // Bob removes the counter after he has seen some increments, and more come before his removal in the log.
+      const [seen, arrived] = [Math.min(one, other), Math.max(one, other)];
+      const sights = [nothing];
+      for (const [index, { by }] of increments.entries())
+        sights.push(there(sights.at(-1), 'a sight').by('Ann', index + 1, (pen) => pen.increment('likes', by)));
+      const upTo = (count: number) => there(sights[Math.min(count, increments.length)], 'a sight');
+      const reset = upTo(seen).by('Bob', 20, (pen) => pen.remove('likes'));
+      let log = upTo(arrived).and(reset, upTo(increments.length));
+      for (const [index, { fate }] of increments.entries()) {
+        if (fate === 'void') log = log.without('Ann', index + 1);
+        if (fate === 'skipped') log = log.skipping('Ann', index + 1);
+      }
+
+      const left = increments.slice(seen).filter(({ fate }) => fate === 'counts');
+      const stored = log.state && decodeDocument(encodeDocument(log.state));
+      expect((stored && documentValue(stored).likes) ?? 0).toBe(left.reduce((sum, { by }) => sum + by, 0));
+    });
+    fc.assert(property, { numRuns: 2_000 });
+  });
 });
