@@ -50,7 +50,6 @@ function keyedWrite({ random, ledger }: World): Keyed {
   const counter = `c${random.below(2)}`;
   const by = random.pick([1, 2, -3]);
   const salt = random.below(1_000);
-  operation.counter = counter;
   const order = objectFromJson({ of: operation.id }, 'order');
   return {
     operation,

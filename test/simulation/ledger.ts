@@ -26,8 +26,7 @@ export interface Operation {
   /** M26. Whether the client sends it again under one key: several transactions may have its event, and one counts. */
   readonly isKeyed: boolean;
   outcome: Outcome;
-  /** The counter and the serial number that it raises. */
-  counter: string | undefined;
+  /** The serial number that it raises. */
   serial: string | undefined;
 }
 
@@ -80,7 +79,6 @@ export class Ledger {
       replica,
       isKeyed,
       outcome: 'open',
-      counter: undefined,
       serial: undefined,
     };
     this.operations.set(operation.id, operation);
@@ -142,15 +140,9 @@ export class Ledger {
     return this.#lostEvents.has(event);
   }
 
-  /** Counters and serial numbers that a lost event had raised. Later events may include its increment. */
-  get disturbed(): ReadonlySet<string> {
-    const names = new Set<string>();
-    for (const event of this.#lostEvents) {
-      const { counter, serial } = this.operations.get(event) ?? {};
-      if (counter !== undefined) names.add(counter);
-      if (serial !== undefined) names.add(serial);
-    }
-    return names;
+  /** The serial numbers that a lost event had raised. Later events may have gone on from its number. */
+  get disturbedSerials(): ReadonlySet<string> {
+    return new Set([...this.#lostEvents].flatMap((event) => this.operations.get(event)?.serial ?? []));
   }
 
   seen(event: string): void {

@@ -136,8 +136,9 @@ export class Observer {
       const missing = causes.find((cause) => !this.#events.has(cause) && !this.#parts.ledger.isLost(cause));
       if (missing !== undefined) this.#parts.violation(`${id} is shown without ${missing}, which it had seen`);
     }
+    // M28. Counters are exact even if events were lost.
     this.#checkNumbers(counterCollection, 'n', this.#sums);
-    this.#checkNumbers(serialCollection, 'value', this.#serials);
+    this.#checkNumbers(serialCollection, 'value', this.#serials, this.#parts.ledger.disturbedSerials);
     this.#checkPairs();
   }
 
@@ -238,13 +239,17 @@ export class Observer {
     return this.#results.find(({ definition }) => definition.collection === collection)?.documents ?? [];
   }
 
-  #checkNumbers(collection: string, field: string, sums: ReadonlyMap<string, number>): void {
+  #checkNumbers(
+    collection: string,
+    field: string,
+    sums: ReadonlyMap<string, number>,
+    exempt?: ReadonlySet<string>,
+  ): void {
     const shown = new Map(
       this.#documentsOf(collection).map(({ id, state }) => [id, documentValue(state)[field] ?? 0] as const),
     );
-    const { disturbed } = this.#parts.ledger;
     for (const id of new Set([...shown.keys(), ...sums.keys()])) {
-      if (shown.get(id) !== sums.get(id) && !disturbed.has(id))
+      if (shown.get(id) !== sums.get(id) && !exempt?.has(id))
         this.#parts.violation(`${collection} ${id} shows ${shown.get(id)}, and its events are ${sums.get(id)}`);
     }
   }

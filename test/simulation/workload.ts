@@ -88,7 +88,6 @@ export async function write(
   const { process, replica } = running;
   const operation = ledger.begin(replica.id);
   const { requests, facts, evicted } = planOf(world, machine, operation, replica.id, kind);
-  operation.counter = facts.counter;
   operation.serial = facts.serial;
   trace.add(machine.name, () => `begins ${operation.id} ${JSON.stringify(facts)}`);
   let transaction: Transaction | undefined;
