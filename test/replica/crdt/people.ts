@@ -55,7 +55,7 @@ export class Sight {
   }
 
   /** The same, if one deed is void. */
-  without(name: string, number: number): Sight {
+  voiding(name: string, number: number): Sight {
     let sight = nothing;
     for (const deed of this.deeds)
       sight = sight.#with(deed.by === name && deed.number === number ? { ...deed, isVoid: true } : deed);

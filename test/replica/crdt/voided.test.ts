@@ -1,4 +1,4 @@
-/** Void transactions: another one with the same key came first in the log. docs/internals/data-model.md, M26. */
+/** Transactions that do not count: void ones, and those that the log went on without. docs/internals/data-model.md, M26 to M28. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { limits } from '../../../limits.ts';
@@ -17,16 +17,16 @@ describe('a void transaction', () => {
       .by('Ann', 2, (pen) => pen.increment('likes', 5))
       .by('Ann', 3, (pen) => pen.increment('likes', 3));
     expect(both.json).toEqual({ likes: 18 });
-    expect(both.without('Ann', 2).json).toEqual({ likes: 13 });
+    expect(both.voiding('Ann', 2).json).toEqual({ likes: 13 });
     const more = both.by('Ann', 4, (pen) => pen.increment('likes', -4));
-    expect([more.without('Ann', 2).json, more.without('Ann', 3).json]).toEqual([{ likes: 9 }, { likes: 11 }]);
+    expect([more.voiding('Ann', 2).json, more.voiding('Ann', 3).json]).toEqual([{ likes: 9 }, { likes: 11 }]);
   });
 
   it('M26: that began a counter does not affect the increments that follow it', () => {
     const two = nothing
       .by('Ann', 1, (pen) => pen.increment('likes', 5))
       .by('Ann', 2, (pen) => pen.increment('likes', 3));
-    expect(two.without('Ann', 1).json).toEqual({ likes: 3 });
+    expect(two.voiding('Ann', 1).json).toEqual({ likes: 3 });
   });
 
   it('M26: does not affect resets, whatever part of the counter their writers had seen', () => {
@@ -40,16 +40,16 @@ describe('a void transaction', () => {
     for (const [seen, left] of resets) {
       const reset = seen.by('Bob', 9, (pen) => pen.remove('likes'));
       for (const sight of [three.and(reset), reset.and(three)])
-        expect(sight.without('Ann', 2).json).toEqual(left === undefined ? {} : { likes: left });
+        expect(sight.voiding('Ann', 2).json).toEqual(left === undefined ? {} : { likes: left });
     }
   });
 
   it('M26: that reset a counter leaves it as it was, until a writer who had seen that reset resets it, too', () => {
     const reset = counted.by('Bob', 2, (pen) => pen.remove('likes'));
-    expect(reset.without('Bob', 1).json).toEqual({ likes: 10 });
+    expect(reset.voiding('Bob', 1).json).toEqual({ likes: 10 });
     const twice = reset.by('Bob', 3, (pen) => pen.removeAll());
     const again = twice.by('Bob', 4, (pen) => pen.increment('likes', 1));
-    expect(again.without('Bob', 1).json).toEqual({ likes: 1 });
+    expect(again.voiding('Bob', 1).json).toEqual({ likes: 1 });
   });
 
   it('M26: changes no values, conflicts or times', () => {
@@ -59,7 +59,7 @@ describe('a void transaction', () => {
       pen.remove('owner');
       pen.increment('likes', 1);
     });
-    const sight = written.without('Bob', 1);
+    const sight = written.voiding('Bob', 1);
     const [before, after] = [there(car.state, 'a car'), there(sight.state, 'a car')];
     expect([sight.json, conflictsOf(after), updatedAt(after), after.lastWriter]).toEqual([
       car.json,
@@ -67,14 +67,14 @@ describe('a void transaction', () => {
       updatedAt(before),
       before.lastWriter,
     ]);
-    expect(nothing.by('Ann', 1, (pen) => pen.upsert({ name: 'Beetle' })).without('Ann', 1).state).toBeUndefined();
+    expect(nothing.by('Ann', 1, (pen) => pen.upsert({ name: 'Beetle' })).voiding('Ann', 1).state).toBeUndefined();
   });
 
   it('M26: is remembered in its cell up to a limit; older ones are merged, and still do not count', () => {
     let sight = counted;
     const steps = 3 * limits.voidsInCell;
     for (let step = 0; step < steps; step++) sight = sight.by('Ann', 2 + step, (pen) => pen.increment('likes', 1));
-    for (let number = 2; number <= steps; number += 2) sight = sight.without('Ann', number);
+    for (let number = 2; number <= steps; number += 2) sight = sight.voiding('Ann', number);
     expect(sight.json).toEqual({ likes: 10 + steps / 2 });
     const cells = there(sight.state?.root.map?.get('likes')?.counter?.cells, 'cells');
     expect(cells[0]?.voided?.up).toHaveLength(limits.voidsInCell);
@@ -138,7 +138,7 @@ describe('a transaction that the log went on without', () => {
       const reset = upTo(seen).by('Bob', 20, (pen) => pen.remove('likes'));
       let log = upTo(arrived).and(reset, upTo(increments.length));
       for (const [index, { fate }] of increments.entries()) {
-        if (fate === 'void') log = log.without('Ann', index + 1);
+        if (fate === 'void') log = log.voiding('Ann', index + 1);
         if (fate === 'skipped') log = log.skipping('Ann', index + 1);
       }
 
