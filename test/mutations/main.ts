@@ -42,7 +42,7 @@ interface Suite {
   stages(file: string): readonly (readonly string[])[];
 }
 
-const mergeTests = ['document', 'writes', 'version', 'clock', 'tree', 'rules'];
+const mergeTests = ['document', 'writes', 'version', 'clock', 'tree', 'rules', 'voided'];
 const syncTests = ['test/replica/sync', 'test/replica/readers/feed.test.ts', 'test/replica/transactions'];
 const suites: readonly Suite[] = [
   {
