@@ -24,6 +24,8 @@ export interface OrderedPlan {
   /** The same entries for a later turn, if the reader is a view. @throws {HistoryUnavailableError} the index is gone */
   readonly entriesNow: () => OrderedEntries;
   readonly isMatch: Predicate | undefined;
+  /** How many entries a page tests at most. From there on it is cheaper to find all matches by the filter's own indexes. */
+  readonly longestWalk: number;
 }
 
 /** Documents or ids that are read before a query may pause: some tenths of a millisecond. */
@@ -109,19 +111,21 @@ export function orderedPlan(
     const index = lookups.index(exactly.path);
     if (index !== undefined) {
       const segments = lookups.segments(exactly, index);
-      return planOf(reader, collection, exactly.path, index, segments, isFalling, undefined);
+      return planOf(reader, collection, exactly.path, index, segments, isFalling, undefined, index.length);
     }
   }
 
-  const count = reader.count(collection);
+  const allowed = keys.kind === 'some' ? keys.byPath.get(JSON.stringify(path)) : undefined;
+  if (allowed !== undefined && isById(allowed)) return undefined;
+  const count = Math.min(reader.count(collection), allowed ? lookups.costOf(allowed) : Number.POSITIVE_INFINITY);
   const candidates = keys.kind === 'some' ? (keys.cover?.cost ?? count) : count;
-  // In index order, one entry in count / candidates is a candidate, so finding `wanted` takes wanted * count /
-  // candidates steps.
+  // If the candidates are spread evenly over the order, finding `wanted` takes wanted * count / candidates steps.
   if (candidates < count && candidates * candidates < wanted * count) return undefined;
   const index = lookups.index(path);
   if (index === undefined) return undefined;
   const isMatch = keys.kind === 'all' ? undefined : compileFilter(filter);
-  return planOf(reader, collection, path, index, [[0, index.length]], isFalling, isMatch);
+  const segments: readonly Segment[] = allowed ? lookups.segments(allowed, index) : [[0, index.length]];
+  return planOf(reader, collection, path, index, segments, isFalling, isMatch, candidates);
 }
 
 const planOf = (
@@ -132,10 +136,12 @@ const planOf = (
   segments: readonly Segment[],
   isFalling: boolean,
   isMatch: Predicate | undefined,
+  longestWalk: number,
 ): OrderedPlan => ({
   entries: new OrderedEntries(index, segments, isFalling),
   entriesNow: () => new OrderedEntries(indexNow(reader, collection, path), segments, isFalling),
   isMatch,
+  longestWalk,
 });
 
 /** An index that was there when the query began. */

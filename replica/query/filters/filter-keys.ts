@@ -36,6 +36,8 @@ export type FilterKeys =
   | {
       readonly kind: 'some';
       readonly cover: Cover | undefined;
+      /** By keypath as JSON: no document matches that has any other key there. */
+      readonly byPath: ReadonlyMap<string, Piece>;
       /** Set if the filter holds exactly for the documents with these keys. */
       readonly exactly: Piece | undefined;
     };
@@ -45,12 +47,12 @@ export function keysOfFilter(filter: Filter | undefined, costOf: CostOf): Filter
   const found = analyse(filter, costOf);
   if (found.kind !== 'some') return found;
   const { cover, byPath, only } = found;
-  return { kind: 'some', cover, exactly: only === undefined ? undefined : byPath.get(only) };
+  return { kind: 'some', cover, byPath, exactly: only === undefined ? undefined : byPath.get(only) };
 }
 
 interface Some {
   readonly kind: 'some';
-  /** By keypath as text: no document matches that has any other key there. */
+  /** As in `FilterKeys`. */
   readonly byPath: ReadonlyMap<string, Piece>;
   /** Set if the filter depends on this keypath alone, and holds for exactly the keys listed for it. */
   readonly only: string | undefined;

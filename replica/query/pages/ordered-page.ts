@@ -4,9 +4,9 @@ import { compareValues } from '../../values/value.ts';
 import type { DocumentReader } from '../access/document-reader.ts';
 import type { OrderedEntries } from '../access/ordered-entries.ts';
 import { inOrder, matching, type OrderedPlan } from '../access/query-plan.ts';
-import type { Filter } from '../filters/filter.ts';
 import type { OrderField } from '../filters/order.ts';
 import type { StoredDocument } from '../stored-document.ts';
+import { collectedPage } from './collected-page.ts';
 import { type Cursor, compareToKey } from './cursor.ts';
 import type { Page, PageCut, PageRequest } from './page-request.ts';
 
@@ -16,16 +16,17 @@ export function* orderedPage(
   cut: PageCut,
   plan: OrderedPlan,
 ): Steps<Page> {
-  const { collection, filter, order } = request;
+  const { order } = request;
   const { first, last } = cut;
   reader.noteQuery('index');
-  const matches = new OrderedMatches(reader, collection, plan);
+  const matches = new OrderedMatches(reader, request, cut, plan);
   const { length } = plan.entries;
   const [start, end] = placesBetween(plan.entries, order, cut);
   const isFromEnd = first === undefined && last !== undefined;
   // One document more than wanted tells whether there is another page.
   const enough = (first ?? last ?? Number.POSITIVE_INFINITY) + 1;
   const found = yield* matches.read(isFromEnd ? [end, start] : [start, end], enough, plan.entries);
+  if (found === undefined) return yield* collectedPage(reader, request, cut);
   const hasMore = found.length === enough;
   if (hasMore) found.pop();
   const documents = isFromEnd
@@ -35,14 +36,14 @@ export function* orderedPage(
   return {
     documents,
     order,
-    hasNextPage: () => (first === undefined ? matches.areAtLeast(1, [end, length]) : done(hasMore)),
+    hasNextPage: () => (first === undefined ? matches.areAtLeast(1, [end, length], 'hasNextPage') : done(hasMore)),
     hasPreviousPage() {
       if (isFromEnd) return done(hasMore);
-      if (last === undefined) return matches.areAtLeast(1, [start, 0]);
+      if (last === undefined) return matches.areAtLeast(1, [start, 0], 'hasPreviousPage');
       if (found.length > last) return done(true);
-      return hasMore ? matches.areAtLeast(last + 1, [start, end]) : done(false);
+      return hasMore ? matches.areAtLeast(last + 1, [start, end], 'hasPreviousPage') : done(false);
     },
-    totalCount: () => (plan.isMatch === undefined ? done(length) : matches.count(filter)),
+    totalCount: () => (plan.isMatch === undefined ? done(length) : matches.count()),
   };
 }
 
@@ -52,39 +53,50 @@ export function* orderedPage(
  */
 class OrderedMatches {
   readonly #reader: DocumentReader;
-  readonly #collection: string;
+  readonly #request: PageRequest;
+  readonly #cut: PageCut;
   readonly #plan: OrderedPlan;
 
-  constructor(reader: DocumentReader, collection: string, plan: OrderedPlan) {
+  constructor(reader: DocumentReader, request: PageRequest, cut: PageCut, plan: OrderedPlan) {
     this.#reader = reader;
-    this.#collection = collection;
+    this.#request = request;
+    this.#cut = cut;
     this.#plan = plan;
   }
 
-  /** As many as are wanted, if there are so many. */
+  /** As many as are wanted, if there are so many. L22: undefined if the plan's longest walk does not tell. */
   *read(
-    places: readonly [from: number, to: number],
+    [from, to]: readonly [from: number, to: number],
     wanted: number,
     entries?: OrderedEntries,
-  ): Steps<StoredDocument[]> {
+  ): Steps<StoredDocument[] | undefined> {
+    const { longestWalk } = this.#plan;
+    const end = from < to ? Math.min(to, from + longestWalk) : Math.max(to, from - longestWalk);
     const found: StoredDocument[] = [];
-    for (const matches of inOrder(this.#reader, this.#collection, this.#plan, places, wanted, entries)) {
+    for (const matches of inOrder(this.#reader, this.#request.collection, this.#plan, [from, end], wanted, entries)) {
       for (const document of matches) found.push(document);
       if (found.length < wanted) yield;
     }
-    return found;
+    return end === to || found.length === wanted ? found : undefined;
   }
 
-  /** Whether at least `count` documents match between two places. */
-  *areAtLeast(count: number, [from, to]: readonly [from: number, to: number]): Steps<boolean> {
+  /** Whether at least `count` documents match between two places. @param question the property of the page that this answers */
+  *areAtLeast(
+    count: number,
+    [from, to]: readonly [from: number, to: number],
+    question: 'hasNextPage' | 'hasPreviousPage',
+  ): Steps<boolean> {
     if (this.#plan.isMatch === undefined) return Math.abs(to - from) >= count;
-    return (yield* this.read([from, to], count)).length === count;
+    const found = yield* this.read([from, to], count);
+    if (found !== undefined) return found.length === count;
+    const page = yield* collectedPage(this.#reader, this.#request, this.#cut);
+    return yield* page[question]();
   }
 
-  /** @param filter that of the plan */
-  *count(filter: Filter | undefined): Steps<number> {
+  *count(): Steps<number> {
+    const { collection, filter } = this.#request;
     let count = 0;
-    for (const matches of matching(this.#reader, this.#collection, filter)) {
+    for (const matches of matching(this.#reader, collection, filter)) {
       count += matches.length;
       yield;
     }

@@ -2,20 +2,20 @@
  * Reads one page of a query: filter, sort, cut by cursors.
  * L9. Pages follow Relay: https://relay.dev/graphql/connections.htm#sec-Pagination-algorithm. The total counts all
  *      matches, whatever the page.
- * L22. If an index has the order, a page costs its length, plus the entries that do not match among as many matches.
- *      The properties beside the page are computed on demand.
+ * L22. If an index has the order, a page costs its length, plus the entries that do not match among as many matches;
+ *      but at most twice the documents that the filter's own indexes find. The properties beside the page are computed on demand.
  */
 
 import { BadUserInputError } from '../../../errors.ts';
-import { done, type Steps } from '../../environment/turns.ts';
+import type { Steps } from '../../environment/turns.ts';
 import type { DocumentReader } from '../access/document-reader.ts';
-import { matching, orderedPlan } from '../access/query-plan.ts';
-import { compileKeys, compileRankedOrder, type OrderField } from '../filters/order.ts';
+import { orderedPlan } from '../access/query-plan.ts';
+import type { OrderField } from '../filters/order.ts';
 import type { StoredDocument } from '../stored-document.ts';
-import { type Cursor, compileCursorOrder, completeCursor, decodeCursor, encodeCursor } from './cursor.ts';
-import { Least } from './least.ts';
+import { collectedPage } from './collected-page.ts';
+import { type Cursor, completeCursor, decodeCursor, encodeCursor } from './cursor.ts';
 import { orderedPage } from './ordered-page.ts';
-import type { Page, PageCut, PageRequest } from './page-request.ts';
+import type { Page, PageRequest } from './page-request.ts';
 
 /**
  * @param documentOf finds the document of a cursor; undefined if the reader of the page may not know its values
@@ -34,50 +34,6 @@ export function* readPage(
   const cut = { first, last, after, before };
   const plan = orderedPlan(reader, collection, filter, order, (first ?? last ?? Number.POSITIVE_INFINITY) + 1);
   return yield* plan === undefined ? collectedPage(reader, request, cut) : orderedPage(reader, request, cut, plan);
-}
-
-/** A page without a usable index: gathers all matches, and sorts them as far as the page needs. */
-function* collectedPage(
-  reader: DocumentReader,
-  request: PageRequest,
-  { first, last, after, before }: PageCut,
-): Steps<Page> {
-  const { collection, filter, order } = request;
-  const compareToCursor = compileCursorOrder(order);
-  const keysOf = compileKeys(order);
-  const compare = compileRankedOrder(order);
-  // Without `first`, the last documents are the least in the reverse order.
-  const isFromEnd = first === undefined && last !== undefined;
-  const least = new Least(first ?? last ?? Number.POSITIVE_INFINITY, isFromEnd ? (a, b) => compare(b, a) : compare);
-  let totalCount = 0;
-  let passedBefore = 0;
-  let passedAfter = 0;
-  let between = 0;
-  for (const matches of matching(reader, collection, filter)) {
-    totalCount += matches.length;
-    for (const document of matches) {
-      const ranked = { document, keys: keysOf(document) };
-      if (after !== undefined && (compareToCursor(ranked, after) ?? 1) <= 0) passedBefore += 1;
-      else if (before !== undefined && (compareToCursor(ranked, before) ?? -1) >= 0) passedAfter += 1;
-      else {
-        between += 1;
-        least.add(ranked);
-      }
-    }
-    if (least.isFull) yield* least.reduce();
-    yield;
-  }
-
-  const documents = (yield* least.reduce()).map(({ document }) => document);
-  if (isFromEnd) documents.reverse();
-  return {
-    documents:
-      first !== undefined && last !== undefined ? documents.slice(Math.max(0, documents.length - last)) : documents,
-    order,
-    hasNextPage: () => done(first === undefined ? passedAfter > 0 : between > first),
-    hasPreviousPage: () => done(last === undefined ? passedBefore > 0 : between > last),
-    totalCount: () => done(totalCount),
-  };
 }
 
 /** The cursor of a document: `after` or `before` for a query in the same order. */

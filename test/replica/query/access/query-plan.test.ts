@@ -8,6 +8,7 @@ import { cursorOf } from '../../../../replica/query/pages/page.ts';
 import type { StoredDocument } from '../../../../replica/query/stored-document.ts';
 import type { Path } from '../../../../replica/values/keypath.ts';
 import type { Value } from '../../../../replica/values/value.ts';
+import { there } from '../../../servers/there.ts';
 import { matchesOf, pageOf, sortedMatchesOf } from '../at-once.ts';
 import { assertProperty } from '../properties.ts';
 import { filters, freshly, ids, orders } from '../queries.ts';
@@ -293,6 +294,40 @@ describe('pages read with indexes', () => {
     const page = pageOf(reader, { collection: 'things', filter, order: [{ path: ['b'], direction: 'ASC' }] });
     expect(idsOf(page.documents)).toEqual(['d4000', 'd0003']);
     expect(reader).toMatchObject({ scans: 0, read: 2 });
+  });
+
+  const from = (value: number): Filter => ({ kind: 'gte', path: ['a'], value });
+  const both = (...filters: readonly Filter[]): Filter => ({ kind: 'and', filters });
+
+  it('L22: walk only the part of the index that the filter allows, also beside another condition', () => {
+    const reader = counting(store);
+    const filter = both(from(3_000), eq(['b'], 7));
+    const page = pageOf(reader, { collection: 'things', filter, order: [{ path: ['a'], direction: 'ASC' }], first: 3 });
+    expect(idsOf(page.documents)).toEqual(['d3007', 'd3017', 'd3027']);
+    expect(page).toMatchObject({ hasNextPage: true, hasPreviousPage: false });
+    expect(reader.read).toBeLessThan(50);
+  });
+
+  it.each([
+    ['at the far end of the order', from(4_700), ['d4700', 'd4701']],
+    ['nowhere', both(from(4_700), eq(['b'], 10)), []],
+  ])('L22: read at most twice the documents that an index finds, if the matches are %s', (_, filter, expected) => {
+    const reader = counting(store);
+    const page = pageOf(reader, { collection: 'things', filter, order: [], first: 2 });
+    expect(idsOf(page.documents)).toEqual(expected);
+    expect(reader.read).toBeLessThanOrEqual(2 * 300);
+  });
+
+  it('L22: read no more than that to learn that no match is before or after them', () => {
+    const cursorAt = (id: string) => cursorOf(there(store.get('things', id)), []);
+    const reader = counting(store);
+    const request = { collection: 'things', order: [] };
+    const atEnd = pageOf(reader, { ...request, filter: from(4_700), first: 2, after: cursorAt('d4699') });
+    const filter: Filter = { kind: 'lt', path: ['a'], value: 300 };
+    const atStart = pageOf(reader, { ...request, filter, last: 2, before: cursorAt('d0300') });
+    expect([atEnd.hasPreviousPage, atStart.hasNextPage]).toEqual([false, false]);
+    const cursorAndPage = 1 + 3;
+    expect(reader.read).toBeLessThanOrEqual(2 * (cursorAndPage + 2 * 300));
   });
 
   it('L22: count as queries by index or by scan', () => {
