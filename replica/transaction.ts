@@ -113,7 +113,7 @@ export interface Transaction {
 /** @param documents so many that an operation writes to, at least @throws {PayloadTooLargeError} */
 export function checkDocumentCount(documents: number): void {
   if (documents <= limits.transactionDocuments) return;
-  const remedy = 'write to fewer at once, in several operations, as `npm run update` does';
+  const remedy = 'write to fewer at once, in several operations, as `npx tideline update` does';
   const what = 'what this operation writes';
   throw new PayloadTooLargeError(what, undefined, limits.transactionDocuments, remedy, 'documents');
 }

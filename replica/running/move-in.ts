@@ -62,7 +62,7 @@ async function checkRoom(parts: MoveInParts, own: Head | undefined): Promise<voi
   const manifest = await reached(parts, () => parts.snapshots.manifest());
   if (manifest?.generation.begin.log === there.log && manifest.closedLogs.some(({ log }) => log === own?.log)) return;
   throw new ConfigurationError([
-    'REDIS_URL: that Redis holds another site under this NAMESPACE, and DATA_DIR a site of its own, which moves only into an empty one: take its documents along (start it without REDIS_URL and run npm run export; then with REDIS_URL and a fresh DATA_DIR npm run import), or set another NAMESPACE',
+    'REDIS_URL: that Redis holds another site under this NAMESPACE, and DATA_DIR a site of its own, which moves only into an empty one: take its documents along (start it without REDIS_URL and run npx tideline export; then with REDIS_URL and a fresh DATA_DIR npx tideline import), or set another NAMESPACE',
   ]);
 }
 

@@ -84,7 +84,7 @@ describe('P80: an embedded site moves into an empty Redis', () => {
     const moving = openServer({ REDIS_URL, DATA_DIR: folder });
 
     await expect(moving).rejects.toThrow(ConfigurationError);
-    await expect(moving).rejects.toThrow(/npm run export.*npm run import/);
+    await expect(moving).rejects.toThrow(/npx tideline export.*npx tideline import/);
     const site = await open({ DATA_DIR: folder });
     expect(await site.run(all)).toEqual(shown);
   });

@@ -25,7 +25,7 @@ describe('an operation that writes to more documents than a transaction may have
       `mutation { ${field}(collection: "many", ${selected}, ${more}) { ${selection} } }`;
     const refused = await api.refused(write('where: {}, all: true'));
     expect(refused.code).toBe('PAYLOAD_TOO_LARGE');
-    expect(refused.message).toMatch(/at most 10000 documents: .*npm run update/);
+    expect(refused.message).toMatch(/at most 10000 documents: .*npx tideline update/);
     expect(await api.run('{ documents(collection: "many") { totalCount } }')).toEqual({
       documents: { totalCount: maximum + 1 },
     });
