@@ -174,6 +174,28 @@ describe('the results of queries with indexes', () => {
     );
   });
 
+  it('L21: equal those of a full scan if the matches stand together, anywhere in the order', () => {
+    const count = 60;
+    const documents = Array.from({ length: count }, (_, n) => [`d${100 + n}`, { a: n, b: n % 7, c: { x: n >> 2 } }]);
+    const store = storeOf(Object.fromEntries(documents), indexed);
+    const ranges = fc.tuple(fc.nat(count), fc.nat(count / 2), fc.nat(7)).map(
+      ([from, length, least]): Filter => ({
+        kind: 'and',
+        filters: [
+          { kind: 'gte', path: ['a'], value: from },
+          { kind: 'lt', path: ['a'], value: from + length },
+          { kind: 'gte', path: ['b'], value: least },
+        ],
+      }),
+    );
+    assertProperty(
+      fc.property(ranges, likelyOrders, cutsOf(count), (filter, order, cut) =>
+        expectSameAsScan(store, filter, order, cut, () => []),
+      ),
+      { numRuns: 2_000 },
+    );
+  });
+
   it('L21: are complete if they are read page by page, in either direction', () => {
     assertProperty(
       fc.property(
