@@ -214,7 +214,7 @@ const tooManyMatches = (most: number) =>
     'a live query that keeps all of its matches',
     undefined,
     most,
-    'filter more narrowly, or give `first`, and order by a field with `index: true`; with `first: 0` it only counts',
+    'filter more narrowly, or give `first`, order by a field with `index: true`, and filter by no other; with `first: 0` it only counts',
     'documents',
   );
 

@@ -193,7 +193,9 @@ describe('LiveQueries', () => {
     for (const first of [undefined, 3]) {
       const definition = define({ order: [{ path: ['a'], direction: 'ASC' }], first });
       const prepare = () => atOnce(live.documents.prepare(definition, viewOf(store, tooMany)));
-      expect(prepare).toThrow(/at most 100000 documents: filter more narrowly, or give `first`, and order by a field/);
+      expect(prepare).toThrow(
+        /at most 100000 documents: filter more narrowly, or give `first`, .* and filter by no other/,
+      );
     }
     expect(live.size).toEqual({ queries: 0, readers: 0 });
     const counted = define({ filter: { kind: 'exists', path: ['a'], value: true }, first: 0, isCounted: true });
