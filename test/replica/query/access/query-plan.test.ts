@@ -341,7 +341,7 @@ describe('pages read with indexes', () => {
   });
 
   it('L22: read no more than that to learn that no match is before or after them', () => {
-    const cursorAt = (id: string) => cursorOf(there(store.get('things', id)), []);
+    const cursorAt = (id: string) => cursorOf(there(store.get('things', id), id), []);
     const reader = counting(store);
     const request = { collection: 'things', order: [] };
     const atEnd = pageOf(reader, { ...request, filter: from(4_700), first: 2, after: cursorAt('d4699') });
