@@ -10,6 +10,7 @@ import { limits } from '../../limits.ts';
 import type { Journal } from '../log/journal.ts';
 import type { EmbeddedSite, Log } from '../log/log.ts';
 import type { Tables } from '../table/table.ts';
+import { identityOfFile } from './file-identity.ts';
 import { dropFormerStates, takeFormerStates } from './former-states.ts';
 import { holdFolder } from './holder.ts';
 import { LmdbJournal } from './journal.ts';
@@ -78,7 +79,9 @@ export async function openDataFolder(options: DataFolderOptions): Promise<DataFo
         await dropFormerStates(store);
       }
       const moves = log !== undefined && options.kind === 'REPLICA';
-      const journal = new LmdbJournal(store, meta, new TooLateFile(path), options.journalBytes ?? limits.journalBytes);
+      const journalBytes = options.journalBytes ?? limits.journalBytes;
+      const fileIdentity = await identityOfFile(join(path, storeFile));
+      const journal = new LmdbJournal(store, meta, new TooLateFile(path), journalBytes, fileIdentity);
       let closing: Promise<void> | undefined;
       const close = async () => {
         await store.inTurn(() => hold.release());

@@ -33,12 +33,16 @@ export class LmdbJournal implements Journal {
   readonly #known: Table;
   readonly #evictions: Table;
   readonly #maximumBytes: number;
+  readonly #fileIdentity: string;
   /** The size of transactions and known entries, and the next sequence number; stored with each change of them. */
   #bytes: number;
   #sequence: number;
 
-  /** @throws {MalformedBytesError} the record of its size is damaged */
-  constructor(store: Store, meta: Table, tooLate: TooLateFile, maximumBytes: number) {
+  /**
+   * @param fileIdentity of the store's file, as `identityOfFile` returns it
+   * @throws {MalformedBytesError} the record of its size is damaged
+   */
+  constructor(store: Store, meta: Table, tooLate: TooLateFile, maximumBytes: number, fileIdentity: string) {
     this.#store = store;
     this.#tooLate = tooLate;
     this.#meta = meta;
@@ -46,6 +50,7 @@ export class LmdbJournal implements Journal {
     this.#known = store.table('known');
     this.#evictions = store.table('evictions');
     this.#maximumBytes = maximumBytes;
+    this.#fileIdentity = fileIdentity;
     const [bytes, sequence] = (meta.get(sizeKey)?.toString() ?? '0\n1').split('\n').map(parseNumber);
     if (bytes === undefined || sequence === undefined) throw malformed('its size');
     this.#bytes = bytes;
@@ -126,7 +131,9 @@ export class LmdbJournal implements Journal {
       const bytes = this.#meta.get(cleanMarkKey);
       if (bytes === undefined) return undefined;
       await this.#store.commit([[this.#meta, cleanMarkKey, undefined]]);
-      const [origin, numberText, secret] = bytes.toString('latin1').split('\n');
+      const [origin, numberText, secret, fileIdentity] = bytes.toString('latin1').split('\n');
+      // P98. The file that this one was copied from has the same mark, and may have used it.
+      if (fileIdentity !== this.#fileIdentity) return undefined;
       const number = parseNumber(numberText);
       // A damaged mark counts as none: the process then takes a new origin.
       return isOrigin(origin) && number !== undefined && secret !== undefined ? { origin, number, secret } : undefined;
@@ -134,7 +141,7 @@ export class LmdbJournal implements Journal {
   }
 
   leaveCleanMark({ origin, number, secret }: CleanMark): Promise<void> {
-    const bytes = Buffer.from(`${origin}\n${number}\n${secret}`);
+    const bytes = Buffer.from(`${origin}\n${number}\n${secret}\n${this.#fileIdentity}`);
     return this.#store.inTurn(() => this.#store.commit([[this.#meta, cleanMarkKey, bytes]]));
   }
 

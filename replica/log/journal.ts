@@ -69,7 +69,7 @@ export interface Journal {
   /** Writes late transactions to a file for people, and removes them from the journal. */
   setAside(transactions: readonly JournaledTransaction[]): Promise<void>;
 
-  /** Removes the clean mark from the disk, and returns it. */
+  /** Removes the clean mark from the disk, and returns it, unless it came here with a copy of the disk (P98). */
   takeCleanMark(): Promise<CleanMark | undefined>;
   leaveCleanMark(mark: CleanMark): Promise<void>;
 

@@ -278,22 +278,26 @@ export class Faults {
     }
   }
 
-  /** @param other a machine whose disk and name the new machine may copy, unless a process on it closed cleanly */
+  /** @param other a machine whose disk and name the new machine may copy, unless a process on another has closed cleanly */
   #join(other: Machine): void {
     const { machines, trace } = this.#world;
     if (machines.length >= mostMachines) return;
     const like = machines.find(({ disk }) => disk?.contents.cleanMark) ?? other;
-    // With two masters, each would let one copy claim the same origin. docs/guide/recovery.md says what is lost then.
-    const isCopy = like.disk !== undefined && this.#random.chance(0.3) && this.#world.servers.size === 1;
+    const isCopy = like.disk !== undefined && this.#random.chance(0.3);
     const replicaName = isCopy ? like.replicaName : undefined;
     const machine = this.#world.addMachine({
       disk: isCopy || this.#random.chance(0.5),
       rate: this.#random.pick([0.99, 1, 1.02]),
       ...(replicaName === undefined ? {} : { replicaName }),
     });
-    if (isCopy && like.disk) machine.useDisk(like.disk.contents);
+    if (isCopy && like.disk) machine.useDisk(this.#copyOf(like.disk.contents));
     trace.add(machine.name, () => (isCopy ? `joins, with a copy of the disk of ${like.name}` : 'joins'));
     this.#world.start(machine);
+  }
+
+  /** P98. A copy has no clean mark. If the log cannot go back, P9 alone must suffice: then the copy keeps the mark. */
+  #copyOf(contents: DiskContents): DiskContents {
+    return this.#names.includes('redisRollback') ? { ...contents, cleanMark: undefined } : contents;
   }
 
   #startLater(machine: Machine): void {

@@ -9,6 +9,8 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { decodeDocument } from '../../../replica/codec/document-codec.ts';
 import { documentValue } from '../../../replica/crdt/document.ts';
 import type { DocumentState } from '../../../replica/crdt/document-node.ts';
+import { identityOfFile } from '../../../replica/lmdb/file-identity.ts';
+import { storeFile } from '../../../replica/lmdb/store.ts';
 import type { LoadedTable } from '../../../replica/table/table.ts';
 import { jsonFromValue } from '../../../replica/values/json.ts';
 import { there } from '../../servers/there.ts';
@@ -34,6 +36,7 @@ import { entryIn, firstState, log } from './values.ts';
 const kinds = ['EMBEDDED', 'REPLICA'] as const;
 
 const holderKey = Buffer.from('holder');
+const cleanMarkName = `meta ${Buffer.from('clean-mark').toString('hex')}`;
 
 const nameOf = ({ table, key }: RawRecord): string => `${table} ${key.toString('hex')}`;
 
@@ -60,7 +63,10 @@ describe('golden data folders', () => {
 
     const written = (await rawRecords(path)).map((record) => [nameOf(record), record.value.toString('hex')]);
 
-    expect(Object.fromEntries(written)).toEqual(golden.folders[`${kind} 2`]);
+    const expected = golden.folders[`${kind} 2`];
+    // P98. The last line of the clean mark differs from file to file.
+    const lastLine = Buffer.from(`\n${await identityOfFile(join(path, storeFile))}`).toString('hex');
+    expect(Object.fromEntries(written)).toEqual({ ...expected, [cleanMarkName]: expected[cleanMarkName] + lastLine });
   });
 
   it.each(['EMBEDDED', 'EMBEDDED 2'] as const)('%s: the golden log and table can be read', async (name) => {
@@ -89,11 +95,11 @@ describe('golden data folders', () => {
     expect(await journal.known()).toEqual(known);
   });
 
-  it.each(kinds)('%s: the golden evictions and clean mark can be read', async (kind) => {
+  it.each(kinds)('%s: the golden evictions can be read; its clean mark is not of this file (P98)', async (kind) => {
     const { journal } = await openFolder(await goldenFolder(kind), { namespace: namespaces[kind], kind });
 
     expect(await journal.loadEvictions()).toEqual(evictions);
-    expect(await journal.takeCleanMark()).toEqual(cleanMark);
+    expect(await journal.takeCleanMark()).toBeUndefined();
   });
 
   it.each(['EMBEDDED', 'EMBEDDED 2'] as const)(

@@ -1,3 +1,4 @@
+import { cp, readFile, rename, rm } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { MalformedBytesError, StoreUnavailableError } from '../../../errors.ts';
@@ -75,5 +76,50 @@ describe('P17: the journal', () => {
     expect(await log.origins()).toEqual(
       new Map([...(logCount === '0' ? [] : [['b.x', Number(logCount)] as const]), ['c.x', 1]]),
     );
+  });
+});
+
+describe('P98: the clean mark', () => {
+  const mark = { origin: 'a.x', number: 12, secret: 'abc' };
+
+  async function closedCleanly(): Promise<string> {
+    const path = await newPath();
+    const folder = await openFolder(path);
+    await folder.journal.leaveCleanMark(mark);
+    await folder.close();
+    return path;
+  }
+
+  const markIn = async (path: string) => await (await openFolder(path)).journal.takeCleanMark();
+
+  it('counts in its own folder, and not in a copy', async () => {
+    const [original, copy] = [await closedCleanly(), await newPath()];
+    await cp(original, copy, { recursive: true });
+
+    expect([await markIn(copy), await markIn(original)]).toEqual([undefined, mark]);
+  });
+
+  it('does not count in a copy that has taken the place of the folder', async () => {
+    const [original, backup] = [await closedCleanly(), await newPath()];
+    await cp(original, backup, { recursive: true });
+    await rm(original, { recursive: true });
+    await cp(backup, original, { recursive: true });
+
+    expect(await markIn(original)).toBeUndefined();
+  });
+
+  it('counts in a folder that was renamed', async () => {
+    const [before, after] = [await closedCleanly(), await newPath()];
+    await rename(before, after);
+
+    expect(await markIn(after)).toEqual(mark);
+  });
+
+  it('does not count if another machine has left it on this disk', async () => {
+    const path = await closedCleanly();
+    const bootId = (await readFile('/proc/sys/kernel/random/boot_id', 'latin1')).trim();
+    await damage(path, 'meta', (value) => Buffer.from(value.toString('latin1').replace(bootId, 'other'), 'latin1'));
+
+    expect(await markIn(path)).toBeUndefined();
   });
 });
