@@ -295,7 +295,10 @@ export const limits = {
    * within it gets the changes instead of the whole result.
    */
   recentHistory: { records: 100_000, bytes: 64 * mebibyte, collections: 100_000 },
-  /** Documents that a live query may find when it is opened, if it keeps all of them in memory: some 100 MB of small ones. */
+  /**
+   * Documents that a live query may find when it is opened, if it keeps all of them in memory: some 100 MB of small ones. A rule may
+   * find as many behind a reference, as a live query watches them (A14).
+   */
   liveDocuments: 100_000,
   /** A live aggregate in memory: it keeps its groups, and all numbers of which it has the least or the greatest, some four million. */
   liveAggregateBytes: 64 * mebibyte,

@@ -20,7 +20,7 @@ export function* followRemoval(
   writer: DocumentWriter,
   definitions: Pick<Definitions, 'get'>,
   removed: DocumentKey,
-  onWritten: (before: StoredDocument, after: StoredDocument | undefined) => void,
+  onWritten: (document: DocumentKey) => void,
 ): Steps<void> {
   const left = [removed];
   for (let key = left.pop(); key !== undefined; key = left.pop()) {
@@ -33,11 +33,10 @@ export function* followRemoval(
         checkDocumentCount(found.length);
         yield;
       }
-      for (const before of found) {
-        const { id } = before;
+      for (const { id } of found) {
         if (onRemove === 'clear') writer.update(collection, id, [{ kind: 'remove', path }], () => false);
         else if (writer.remove(collection, id)) left.push({ collection, id });
-        onWritten(before, writer.get(collection, id));
+        onWritten({ collection, id });
         yield;
       }
     }

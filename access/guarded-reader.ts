@@ -1,7 +1,7 @@
 /** Reads documents at one version, as far as a principal may see them. */
 import { limits } from '../limits.ts';
 import { namedAttachments } from '../replica/crdt/attachments.ts';
-import { mapped, type Steps } from '../replica/environment/turns.ts';
+import { mapped, SharedSteps, type Steps } from '../replica/environment/turns.ts';
 import type { DocumentKey, DocumentReader } from '../replica/query/access/document-reader.ts';
 import { matching } from '../replica/query/access/query-plan.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
@@ -11,20 +11,24 @@ import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { isSystemCollection } from '../replica/values/collections.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import { type AttachmentAccess, uploadId, uploadsCollection } from './attachments.ts';
+import type { ReadFrom } from './joined-live.ts';
 import type { Rights } from './rights.ts';
+import { filterOfRule, isPlain, tooManyBehind } from './rule-filter.ts';
 import { checkRead, seen, shownPart, visibleFilter } from './sight.ts';
 
 export class GuardedReader {
-  protected rights: Rights;
+  protected readonly rights: Rights;
   protected readonly subject: string | undefined;
   readonly #reader: DocumentReader;
+  /** By collection: the filter of a rule that follows references. All fields of an operation share its search. */
+  #searches: Map<string, SharedSteps<Filter>> | undefined;
   /** In how many more documents `accessTo` may look. */
   #documentsLeft: number = limits.documentsSearchedForAttachments;
 
   /** @param subject that of the principal */
   constructor(reader: DocumentReader, rights: Rights, subject: string | undefined) {
     this.#reader = reader;
-    this.rights = rights.at(reader);
+    this.rights = rights;
     this.subject = subject;
   }
 
@@ -36,7 +40,7 @@ export class GuardedReader {
   get(collection: string, id: string): StoredDocument | undefined {
     if (isSystemCollection(collection)) return undefined;
     const document = this.#reader.get(collection, id);
-    return document && seen(this.rights, document);
+    return document && seen(this.rights, document, this.#reader);
   }
 
   /** A document of a system collection. Rules do not cover these: the caller decides who may know its content. */
@@ -68,7 +72,7 @@ export class GuardedReader {
 
   /** A3. The cursor of an invisible document gets no values. @throws {BadUserInputError} */
   *page(request: PageRequest): Steps<Page> {
-    const filter = visibleFilter(this.rights, request);
+    const filter = visibleFilter(this.rights, request, yield* this.#ruleFilter(request.collection));
     const page = yield* readPage(this.#reader, { ...request, filter }, (id) => this.get(request.collection, id));
     if (this.rights.hidden(request.collection).length === 0) return page;
     const documents = yield* mapped(page.documents, (document) => shownPart(this.rights, document));
@@ -86,13 +90,14 @@ export class GuardedReader {
     paths: readonly Path[] = [],
   ): Generator<readonly StoredDocument[], void, undefined> {
     checkRead(this.rights, collection, paths);
-    for (const matches of matching(this.#reader, collection, visibleFilter(this.rights, { collection, filter })))
+    const visible = yield* asEmptyBatches(this.visibleFilter(collection, filter));
+    for (const matches of matching(this.#reader, collection, visible))
       yield matches.map((document) => shownPart(this.rights, document));
   }
 
   /** The filter that finds only what the principal sees. @throws {BadUserInputError} it names a hidden field */
-  visibleFilter(collection: string, filter: Filter | undefined): Filter | undefined {
-    return visibleFilter(this.rights, { collection, filter });
+  *visibleFilter(collection: string, filter: Filter | undefined): Steps<Filter | undefined> {
+    return visibleFilter(this.rights, { collection, filter }, yield* this.#ruleFilter(collection));
   }
 
   /** The names of all collections in which the principal sees a document, in arbitrary order. */
@@ -105,7 +110,7 @@ export class GuardedReader {
 
   /** Whether the principal sees a document in the collection. */
   *hasDocuments(collection: string): Steps<boolean> {
-    const filter = this.rights.visible(collection);
+    const filter = yield* this.#ruleFilter(collection);
     if (filter === undefined) return this.#reader.count(collection) > 0;
     for (const matches of matching(this.#reader, collection, filter)) {
       if (matches.length > 0) return true;
@@ -116,9 +121,34 @@ export class GuardedReader {
 
   /** A4. The number of visible documents. */
   *count(collection: string): Steps<number> {
-    const filter = this.rights.visible(collection);
+    const filter = yield* this.#ruleFilter(collection);
     if (filter === undefined) return this.#reader.count(collection);
     return yield* (yield* readPage(this.#reader, { collection, filter, order: [], first: 0 })).totalCount();
+  }
+
+  /** To be called after each write: it may change what rules find behind references. */
+  protected forgetSearches(): void {
+    this.#searches = undefined;
+  }
+
+  /** A14. Undefined if all documents may be seen. @throws {PayloadTooLargeError} too many match behind a reference */
+  *#ruleFilter(collection: string): Steps<Filter | undefined> {
+    const rule = this.rights.visible(collection);
+    if (rule === undefined || isPlain(rule)) return rule;
+    this.#searches ??= new Map();
+    const search = this.#searches.get(collection) ?? new SharedSteps(filterOfRule(rule, (one) => this.#idsOf(one)));
+    this.#searches.set(collection, search);
+    return yield* search.all();
+  }
+
+  *#idsOf({ collection, filter }: ReadFrom): Steps<readonly string[]> {
+    const ids: string[] = [];
+    for (const matches of matching(this.#reader, collection, filter)) {
+      for (const { id } of matches) ids.push(id);
+      if (ids.length > limits.liveDocuments) throw tooManyBehind(collection);
+      yield;
+    }
+    return ids;
   }
 
   *#all(): Generator<DocumentKey> {
@@ -129,4 +159,11 @@ export class GuardedReader {
     if (this.subject === undefined) return false;
     return this.#reader.get(uploadsCollection, uploadId(attachment, this.subject)) !== undefined;
   }
+}
+
+/** Does steps within a search, whose caller may pause after each batch. */
+export function* asEmptyBatches<Result>(steps: Steps<Result>): Generator<readonly never[], Result, undefined> {
+  let step = steps.next();
+  for (; !step.done; step = steps.next()) yield [];
+  return step.value;
 }

@@ -4,6 +4,7 @@ import type { ChangesPage, ChangesRequest } from '../replica/changes-page.ts';
 import { allPaths, writtenPaths } from '../replica/crdt/written-paths.ts';
 import type { Steps } from '../replica/environment/turns.ts';
 import { readPaths } from '../replica/query/aggregates/grouping.ts';
+import type { Filter } from '../replica/query/filters/filter.ts';
 import { checkSize, type GroupsChange, type LiveAggregateDefinition } from '../replica/query/live/live-aggregate.ts';
 import type { LiveQueryDefinition, Watched } from '../replica/query/live/result-change.ts';
 import type {
@@ -17,10 +18,15 @@ import type {
 import type { ReplicaStatus } from '../replica/status.ts';
 import { decodeToken } from '../replica/token.ts';
 import { GuardedReader } from './guarded-reader.ts';
-import { JoinedLiveQuery } from './joined-live.ts';
+import { JoinedLiveQuery, preparedTogether } from './joined-live.ts';
 import type { Rights } from './rights.ts';
+import type { Referred } from './rule-filter.ts';
 import { checkRead, isWithin, seen, visibleFilter } from './sight.ts';
 import { isTokenOf, tokenFor } from './token-tags.ts';
+import { presentFilter, watchRule } from './watched-rules.ts';
+
+/** Restricts a query to what the rules allow. @param visible their filter; undefined allows all documents */
+type Restrict<Query> = (rights: Rights, query: Query, visible: Filter | undefined) => Query;
 
 export class GuardedReplica {
   readonly #replica: Replica;
@@ -72,13 +78,12 @@ export class GuardedReplica {
     next: (event: LiveEvent) => void,
     ended: (error: Error) => void,
   ): OpenLiveQuery {
-    const read = (rights: Rights) => restrictedQuery(rights, definition);
-    return this.#open(read, (query, notify) => this.#replica.live(query, notify), next, ended);
+    return this.#open(definition, restrictedQuery, (query, notify) => this.#replica.live(query, notify), next, ended);
   }
 
   /** @see Replica.prepareLive @throws {BadUserInputError} the query names a hidden field */
   prepareLive(definition: LiveQueryDefinition): Steps<Disposable> {
-    return this.#withRights((rights) => this.#replica.prepareLive(restrictedQuery(rights, definition)));
+    return this.#prepare(definition, restrictedQuery, (query) => this.#replica.prepareLive(query));
   }
 
   /**
@@ -91,22 +96,35 @@ export class GuardedReplica {
     next: (event: LiveEvent<GroupsChange>) => void,
     ended: (error: Error) => void,
   ): OpenLiveQuery<GroupsChange> {
-    const read = (rights: Rights) => restrictedAggregate(rights, definition);
     const checked = (event: LiveEvent<GroupsChange>) => {
       checkSize(event.change.after);
       next(event);
     };
-    return this.#open(read, (query, notify) => this.#replica.liveAggregate(query, notify), checked, ended);
+    const open = this.#replica.liveAggregate.bind(this.#replica);
+    return this.#open(definition, restrictedAggregate, open, checked, ended);
   }
 
   /** @see Replica.prepareLiveAggregate @throws {BadUserInputError} the query names a hidden field */
   prepareLiveAggregate(definition: LiveAggregateDefinition): Steps<Disposable> {
-    return this.#withRights((rights) => this.#replica.prepareLiveAggregate(restrictedAggregate(rights, definition)));
+    return this.#prepare(definition, restrictedAggregate, (query) => this.#replica.prepareLiveAggregate(query));
   }
 
-  /** @param restrict reads the definition with the rights at the present version */
-  #open<Definition, Change extends { readonly before: unknown; readonly after: unknown }>(
-    restrict: (rights: Rights) => Definition,
+  #prepare<Definition extends Watched>(
+    definition: Definition,
+    restrict: Restrict<Definition>,
+    prepare: (definition: Definition) => Steps<Disposable>,
+  ): Steps<Disposable> {
+    const [replica, rights] = [this.#replica, this.#rights];
+    const rule = rights.visible(definition.collection);
+    return preparedTogether(function* (keep) {
+      yield* watchRule(replica, rule, keep);
+      keep(yield* prepare(restrict(rights, definition, presentFilter(replica, rule).filter)));
+    });
+  }
+
+  #open<Definition extends Watched, Change extends { readonly before: unknown; readonly after: unknown }>(
+    definition: Definition,
+    restrict: Restrict<Definition>,
     open: (definition: Definition, notify: (event: LiveEvent<Change>) => void) => OpenLiveQuery<Change>,
     next: (event: LiveEvent<Change>) => void,
     ended: (error: Error) => void,
@@ -119,11 +137,14 @@ export class GuardedReplica {
         ended(error instanceof Error ? error : new Error(String(error)));
       }
     };
-    const read = () => this.#withRights((rights) => ({ definition: restrict(rights), sources: rights.sources }));
+    const read = () => {
+      const { filter, sources } = presentFilter(this.#replica, this.#rights.visible(definition.collection));
+      return { definition: restrict(this.#rights, definition, filter), sources };
+    };
     const watch = (query: LiveQueryDefinition, changed: () => void) => this.#replica.live(query, changed);
     const live = this.#rights.followsReferences
       ? new JoinedLiveQuery({ read, open, watch, next: notify, ended })
-      : open(restrict(this.#rights), notify);
+      : open(read().definition, notify);
     return {
       first: (after) => this.#tagged(live.first(this.#known(after))),
       since: (missed) => {
@@ -136,34 +157,32 @@ export class GuardedReplica {
 
   /** @see Replica.changes @throws {BadUserInputError} `after` is not a token, or the query names a hidden field */
   *changes(request: ChangesRequest): Steps<ChangesPage> {
-    // Rights may change while the order of a large collection is built.
-    yield* this.#replica.prepareChanges(request.collection);
+    const [replica, rights] = [this.#replica, this.#rights];
+    const rule = rights.visible(request.collection);
     const after = this.#known(request.after);
-    const page = yield* this.#withRights((rights) => {
-      // Documents come into sight and leave it without a change of their own: only the pages of one copy can go on.
-      const isCopied = after !== undefined && decodeToken(after, 'after').progress?.place === undefined;
-      const known = rights.followsReferences && isCopied ? undefined : after;
-      return this.#replica.changes({ ...restricted(rights, request), after: known });
-    });
-    return this.#tagged(page);
-  }
-
-  /** Applies the rights at the present version. */
-  #withRights<Result>(use: (rights: Rights) => Result): Result {
-    if (!this.#rights.followsReferences) return use(this.#rights);
-    using view = this.#replica.read();
-    return use(this.#rights.at(view));
+    // Documents come into sight and leave it without a change of their own: only the pages of one copy can go on.
+    const isCopied = after !== undefined && decodeToken(after, 'after').progress?.place === undefined;
+    const known = rights.followsReferences && isCopied ? undefined : after;
+    // Rights may change during these steps, so the filter is read after them, in the turn in which the page begins.
+    using _watching = yield* preparedTogether((keep) => watchRule(replica, rule, keep));
+    yield* replica.prepareChanges(request.collection);
+    const { filter } = presentFilter(replica, rule);
+    return this.#tagged(yield* replica.changes({ ...restricted(rights, request, filter), after: known }));
   }
 
   /** @see Replica.transactions */
   transactions(after: string | undefined, listener: TransactionListener): Disposable {
+    const present: Referred = {
+      get: (collection, id) => {
+        using view = this.#replica.read();
+        return view.get(collection, id);
+      },
+    };
     const stream = this.#replica.transactions(after, {
       ...listener,
       next: (transaction) => {
         try {
-          const changes = this.#withRights((rights) =>
-            transaction.changes.flatMap((change) => seenChange(rights, change) ?? []),
-          );
+          const changes = transaction.changes.flatMap((change) => seenChange(this.#rights, change, present) ?? []);
           if (changes.length > 0) listener.next(this.#tagged({ ...transaction, changes }));
         } catch (error) {
           stream[Symbol.dispose]();
@@ -185,28 +204,35 @@ export class GuardedReplica {
 }
 
 /** @throws {BadUserInputError} the aggregate names a hidden field */
-function restrictedAggregate(rights: Rights, definition: LiveAggregateDefinition): LiveAggregateDefinition {
+function restrictedAggregate(
+  rights: Rights,
+  definition: LiveAggregateDefinition,
+  visible: Filter | undefined,
+): LiveAggregateDefinition {
   const { collection, grouping } = definition;
   checkRead(rights, collection, readPaths(grouping));
   return {
     ...definition,
-    filter: visibleFilter(rights, definition),
+    filter: visibleFilter(rights, definition, visible),
     most: mostMatches(rights, definition),
   };
 }
 
-const restrictedQuery = (rights: Rights, definition: LiveQueryDefinition): LiveQueryDefinition => ({
-  ...restricted(rights, definition),
+const restrictedQuery: Restrict<LiveQueryDefinition> = (rights, definition, visible) => ({
+  ...restricted(rights, definition, visible),
   most: mostMatches(rights, definition),
 });
 
 const mostMatches = (rights: Rights, { most }: Watched): number | undefined =>
   rights.followsReferences ? limits.liveDocuments : most;
 
-function restricted<Query extends LiveQueryDefinition | ChangesRequest>(rights: Rights, query: Query): Query {
-  const { collection } = query;
-  const filter = visibleFilter(rights, query);
-  return { ...query, filter, visible: rights.visible(collection), hidden: rights.hidden(collection) };
+function restricted<Query extends LiveQueryDefinition | ChangesRequest>(
+  rights: Rights,
+  query: Query,
+  visible: Filter | undefined,
+): Query {
+  const filter = visibleFilter(rights, query, visible);
+  return { ...query, filter, visible, hidden: rights.hidden(query.collection) };
 }
 
 /**
@@ -214,14 +240,14 @@ function restricted<Query extends LiveQueryDefinition | ChangesRequest>(rights: 
  * new one, and one that gets out of sight is like a removed one.
  * @throws {HistoryUnavailableError}
  */
-function seenChange(rights: Rights, change: LoggedChange): LoggedChange | undefined {
+function seenChange(rights: Rights, change: LoggedChange, referred: Referred): LoggedChange | undefined {
   const hidden = rights.hidden(change.collection);
   if (hidden.length === 0 && rights.visible(change.collection) === undefined) return change;
   const { before, after } = change.around();
-  const was = before && seen(rights, before);
-  const is = after && seen(rights, after);
+  const was = before && seen(rights, before, referred);
+  const is = after && seen(rights, after, referred);
   if (was === undefined && is === undefined) return undefined;
-  const document = change.document && seen(rights, change.document);
+  const document = change.document && seen(rights, change.document, referred);
   if (is === undefined) return { ...change, kind: 'REMOVED', paths: [], document };
   if (was === undefined) return { ...change, kind: 'UPSERTED', paths: allPaths(is.state), document };
   const operations = change.operations.filter(({ path }) => !hidden.some((other) => isWithin(path, other)));

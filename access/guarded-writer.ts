@@ -9,7 +9,7 @@ import { AttachmentNotFoundError, DocumentNotFoundError } from '../errors.ts';
 import { invariant } from '../invariant.ts';
 import { DraftWriter } from '../replica/crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation, type WriteStrategy } from '../replica/crdt/writes.ts';
-import { converted, type Steps } from '../replica/environment/turns.ts';
+import type { Steps } from '../replica/environment/turns.ts';
 import type { DocumentKey } from '../replica/query/access/document-reader.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type {
@@ -37,11 +37,9 @@ export interface Touched {
 export class GuardedWriter extends GuardedReader {
   readonly #writer: DocumentWriter;
   readonly #touched: Touched | undefined;
-  readonly #given: Rights;
 
   constructor(writer: DocumentWriter, rights: Rights, subject: string | undefined, touched?: Touched) {
     super(writer, rights, subject);
-    this.#given = rights;
     this.#writer = writer;
     this.#touched = touched;
   }
@@ -66,16 +64,14 @@ export class GuardedWriter extends GuardedReader {
     this.#checkAttachments({ collection, id }, fields);
     checkFields(rights, collection, fields);
     const before = this.#writer.stored(collection, id);
-    if (before !== undefined && !isVisible(rights, before)) {
-      rights.checkUpsert(undefined, createdDocument(collection, id, fields, isCounter, defaults), fields, []);
+    if (before !== undefined && !isVisible(rights, before, this.#writer)) {
+      rights.checkUpsert(undefined, createdDocument(collection, id, fields, isCounter, defaults), fields, this.#writer);
       throw refusal('create', collection, id);
     }
-    const rules = before === undefined ? [] : rights.updateRulesFor(before);
-    // Rules do not find an evicted document, though an upsert merges with it.
-    const found = rights.followsReferences ? this.#writer.get(collection, id) : before;
+    const former = before && { document: before, rules: rights.updateRulesFor(before, this.#writer) };
     const after = this.#writer.upsert(collection, id, fields, strategy, isCounter, defaults);
-    this.#written(found, after);
-    this.rights.checkUpsert(before, after, fields, rules);
+    this.forgetSearches();
+    rights.checkUpsert(former, after, fields, this.#writer);
     return this.#shown(after);
   }
 
@@ -98,10 +94,10 @@ export class GuardedWriter extends GuardedReader {
     checkOperations(this.rights, collection, operations);
     const before = this.#visible(collection, id);
     if (before === undefined) throw new DocumentNotFoundError(collection, id);
-    const rules = this.rights.updateRulesFor(before);
+    const rules = this.rights.updateRulesFor(before, this.#writer);
     const after = this.#writer.update(collection, id, operations, isCounter);
-    this.#written(before, after);
-    this.rights.checkUpdate(after, operations, rules);
+    this.forgetSearches();
+    this.rights.checkUpdate(after, operations, rules, this.#writer);
     return this.#shown(after);
   }
 
@@ -115,13 +111,12 @@ export class GuardedWriter extends GuardedReader {
     this.#touched?.add(collection, id);
     const before = this.#visible(collection, id);
     if (before === undefined) return false;
-    this.rights.checkRemove(before);
+    this.rights.checkRemove(before, this.#writer);
     const isRemoved = this.#writer.remove(collection, id);
-    this.#written(before, undefined);
-    yield* followRemoval(this.#writer, definitions, { collection, id }, (former, after) => {
-      this.#touched?.add(former.collection, former.id);
-      this.#written(former, after);
-    });
+    yield* followRemoval(this.#writer, definitions, { collection, id }, (written) =>
+      this.#touched?.add(written.collection, written.id),
+    );
+    this.forgetSearches();
     return isRemoved;
   }
 
@@ -130,7 +125,8 @@ export class GuardedWriter extends GuardedReader {
     this.#touched?.add(collection, id);
     const before = this.#visible(collection, id);
     if (before === undefined) return false;
-    this.rights.checkRemove(before);
+    this.rights.checkRemove(before, this.#writer);
+    this.forgetSearches();
     return this.#writer.evict(collection, id);
   }
 
@@ -164,14 +160,9 @@ export class GuardedWriter extends GuardedReader {
     }
   }
 
-  /** Rules may follow references to the document that was written. */
-  #written(before: StoredDocument | undefined, after: StoredDocument | undefined): void {
-    if (this.rights.areOutdatedBy(before, after)) this.rights = this.#given.at(this.#writer);
-  }
-
   #visible(collection: string, id: string): StoredDocument | undefined {
     const document = this.#writer.get(collection, id);
-    return document && isVisible(this.rights, document) ? document : undefined;
+    return document && isVisible(this.rights, document, this.#writer) ? document : undefined;
   }
 
   /** The written document, also if the principal does not see it any more: this is what the principal wrote. */
@@ -235,12 +226,12 @@ export class GuardedTransaction {
     filterIn: FilterOfMany<GuardedReader>,
     run: RequestOfMany<Item, GuardedWriter>,
   ): Steps<readonly Item[]> {
+    const visibleFilterIn: FilterOfMany<GuardedReader> = function* (reader, changedIds) {
+      return yield* reader.visibleFilter(collection, yield* filterIn(reader, changedIds));
+    };
     return this.#transaction.requestMany(
       collection,
-      (writer, changedIds) => {
-        const guarded = this.#guarded(writer);
-        return converted(filterIn(guarded, changedIds), (filter) => guarded.visibleFilter(collection, filter));
-      },
+      (writer, changedIds) => visibleFilterIn(this.#guarded(writer), changedIds),
       (writer, ids) => run(this.#guarded(writer), ids),
     );
   }

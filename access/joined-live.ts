@@ -6,6 +6,7 @@
  *      changes documents on both sides of a reference. All results have reached the new version before the first of them
  *      notifies (L12), so whoever hears of it first can look at all.
  */
+import type { Steps } from '../replica/environment/turns.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import type { LiveQueryDefinition } from '../replica/query/live/result-change.ts';
 import type { LiveEvent, OpenLiveQuery } from '../replica/replica.ts';
@@ -18,6 +19,24 @@ export interface ReadFrom {
 
 /** The live query that watches these documents. */
 export const watching = (source: ReadFrom): LiveQueryDefinition => ({ ...source, order: [], first: undefined });
+
+/** Keeps a prepared live result open. */
+export type Keep = (prepared: Disposable) => void;
+
+/** Prepares several live results. They stay open until the returned object is disposed of, or until a step throws. */
+export function* preparedTogether(prepare: (keep: Keep) => Steps<void>): Steps<Disposable> {
+  const all: Disposable[] = [];
+  const dispose = () => {
+    for (const prepared of all) prepared[Symbol.dispose]();
+  };
+  try {
+    yield* prepare((prepared) => all.push(prepared));
+  } catch (error) {
+    dispose();
+    throw error;
+  }
+  return { [Symbol.dispose]: dispose };
+}
 
 /** A filter as of one version. */
 export interface JoinedFilter {

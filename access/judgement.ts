@@ -7,36 +7,30 @@
 import { claimAt } from '../definitions/claims.ts';
 import { fieldComparison } from '../definitions/field-comparison.ts';
 import { ClaimReference, type Comparison, type Condition, type Operand, type RulePath } from '../definitions/rules.ts';
-import type { Filter } from '../replica/query/filters/filter.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { Value, ValueObject } from '../replica/values/value.ts';
+import type { RuleFilter } from './rule-filter.ts';
 
-export const everything: Filter = { kind: 'and', filters: [] };
-export const nothing: Filter = { kind: 'or', filters: [] };
+export const everything: RuleFilter = { kind: 'and', filters: [] };
+export const nothing: RuleFilter = { kind: 'or', filters: [] };
 
-/** The `_id`s of the documents of a collection that match. */
-export type FindIds = (collection: string, filter: Filter) => readonly string[];
-
-/**
- * The documents for which a condition is certainly true or, if `truth` is false, certainly false.
- * @param findIds undefined if no version is read: a condition about other documents is then neither
- */
-export function certainly(truth: boolean, condition: Condition, claims: ValueObject, findIds?: FindIds): Filter {
+/** The documents for which a condition is certainly true or, if `truth` is false, certainly false. */
+export function certainly(truth: boolean, condition: Condition, claims: ValueObject): RuleFilter {
   switch (condition.kind) {
     case 'and':
     case 'or': {
-      const filters = condition.conditions.map((member) => certainly(truth, member, claims, findIds));
+      const filters = condition.conditions.map((member) => certainly(truth, member, claims));
       return truth === (condition.kind === 'and') ? allOf(filters) : anyOf(filters);
     }
     case 'not':
-      return certainly(!truth, condition.condition, claims, findIds);
+      return certainly(!truth, condition.condition, claims);
     case 'is': {
       const path = pathOf(condition.path, claims);
-      if (path === undefined || findIds === undefined) return nothing;
-      const holds: Filter = truth
-        ? certainly(true, condition.condition, claims, findIds)
-        : { kind: 'not', filter: certainly(false, condition.condition, claims, findIds) };
-      const filter: Filter = { kind: 'in', path, values: findIds(condition.collection, holds) };
+      if (path === undefined) return nothing;
+      const holds: RuleFilter = truth
+        ? certainly(true, condition.condition, claims)
+        : { kind: 'not', filter: certainly(false, condition.condition, claims) };
+      const filter: RuleFilter = { kind: 'is', path, collection: condition.collection, filter: holds };
       return truth ? filter : { kind: 'not', filter };
     }
     default: {
@@ -47,24 +41,24 @@ export function certainly(truth: boolean, condition: Condition, claims: ValueObj
   }
 }
 
-export function allOf(filters: readonly Filter[]): Filter {
+export function allOf(filters: readonly RuleFilter[]): RuleFilter {
   const others = filters.filter((filter) => filter !== everything);
   return others.includes(nothing) ? nothing : joined('and', others, everything);
 }
 
-export function anyOf(filters: readonly Filter[]): Filter {
+export function anyOf(filters: readonly RuleFilter[]): RuleFilter {
   const others = filters.filter((filter) => filter !== nothing);
   return others.includes(everything) ? everything : joined('or', others, nothing);
 }
 
-function joined(kind: 'and' | 'or', filters: readonly Filter[], none: Filter): Filter {
+function joined(kind: 'and' | 'or', filters: readonly RuleFilter[], none: RuleFilter): RuleFilter {
   const [only, ...others] = filters;
   if (only === undefined) return none;
   return others.length === 0 ? only : { kind, filters };
 }
 
 /** Undefined if a claim is missing, or has a type that the comparison does not accept. */
-function filterOf({ kind, path: keys, operand, fieldKind }: Comparison, claims: ValueObject): Filter | undefined {
+function filterOf({ kind, path: keys, operand, fieldKind }: Comparison, claims: ValueObject): RuleFilter | undefined {
   const path = pathOf(keys, claims);
   const value = boundValue(operand, claims);
   if (path === undefined || value === undefined) return undefined;

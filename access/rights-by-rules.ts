@@ -12,15 +12,12 @@ import {
 } from '../definitions/rules.ts';
 import { ForbiddenError } from '../errors.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
-import type { DocumentReader } from '../replica/query/access/document-reader.ts';
-import { matching } from '../replica/query/access/query-plan.ts';
-import { compileFilter, type Filter, type Predicate } from '../replica/query/filters/filter.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, type Path } from '../replica/values/keypath.ts';
 import type { ValueObject } from '../replica/values/value.ts';
-import type { ReadFrom } from './joined-live.ts';
-import { anyOf, certainly, everything, type FindIds, pathOf } from './judgement.ts';
-import { type Rights, refusal, type UpdateRules } from './rights.ts';
+import { anyOf, certainly, everything, pathOf } from './judgement.ts';
+import { type Former, type Rights, refusal, type UpdateRules } from './rights.ts';
+import { compileRule, type Referred, type RuleFilter, type RulePredicate } from './rule-filter.ts';
 import { isWithin } from './sight.ts';
 import { shortHash, textOf } from './text.ts';
 import { differences, type Write, writesOf } from './writes.ts';
@@ -35,16 +32,16 @@ export interface Holder {
 type AllowedPaths = Readonly<Record<keyof AllowedOperations, readonly Path[]>>;
 
 interface UpdateJudge {
-  readonly before: Predicate;
-  readonly after: Predicate;
+  readonly before: RulePredicate;
+  readonly after: RulePredicate;
   readonly only: AllowedPaths | undefined;
 }
 
-/** The compiled rules of a collection. Undefined filters allow every document. */
+/** The compiled rules of a collection. */
 interface Judges {
-  readonly create: Predicate;
+  readonly create: RulePredicate;
   readonly update: readonly UpdateJudge[];
-  readonly remove: Predicate;
+  readonly remove: RulePredicate;
   readonly unwritable: readonly Path[];
 }
 
@@ -52,60 +49,33 @@ const nothing: readonly Path[] = [];
 
 export class RightsByRules implements Rights {
   readonly isUnlimited = false;
+  readonly followsReferences: boolean;
   readonly #definitions: Definitions;
   readonly #fingerprint: string;
   readonly #holder: Holder;
   /** By collection; those without a definition share the name ''. */
-  readonly #visible = new Map<string, Filter>();
+  readonly #visible = new Map<string, RuleFilter>();
   readonly #hidden = new Map<string, readonly Path[]>();
   readonly #judges = new Map<string, Judges>();
-  readonly #name: string | undefined;
-  readonly #findIds: FindIds | undefined;
-  readonly sources: ReadFrom[] = [];
-  /** The compiled filters of `sources`, as far as a write has needed them. */
-  readonly #isSource = new Map<ReadFrom, Predicate>();
   #key: string | undefined;
 
-  /**
-   * @param name differs for holders who may see different documents; undefined if the rules do not follow references
-   * @param reader the version at which references are followed
-   */
-  constructor(
-    definitions: Definitions,
-    fingerprint: string,
-    holder: Holder,
-    name: string | undefined,
-    reader?: DocumentReader,
-  ) {
+  /** @param followsReferences whether a rule of the definitions does */
+  constructor(definitions: Definitions, fingerprint: string, holder: Holder, followsReferences: boolean) {
     this.#definitions = definitions;
     this.#fingerprint = fingerprint;
     this.#holder = holder;
-    this.#name = name;
-    if (reader === undefined) return;
-    this.#findIds = (collection, filter) => {
-      this.sources.push({ collection, filter });
-      return [...matching(reader, collection, filter)].flat().map(({ id }) => id);
-    };
-  }
-
-  get followsReferences(): boolean {
-    return this.#name !== undefined;
-  }
-
-  at(reader: DocumentReader): Rights {
-    if (this.#name === undefined) return this;
-    return new RightsByRules(this.#definitions, this.#fingerprint, this.#holder, this.#name, reader);
+    this.followsReferences = followsReferences;
   }
 
   get key(): string {
     const names = [...this.#definitions.collections.map(({ name }) => name), ''];
     this.#key ??= shortHash(
-      textOf([this.#fingerprint, this.#name ?? null, names.map((name) => [this.#filterOf(name), this.hidden(name)])]),
+      textOf([this.#fingerprint, names.map((name) => [this.#filterOf(name), this.hidden(name)])]),
     );
     return this.#key;
   }
 
-  visible(collection: string): Filter | undefined {
+  visible(collection: string): RuleFilter | undefined {
     const filter = this.#filterOf(collection);
     return filter === everything ? undefined : filter;
   }
@@ -121,44 +91,37 @@ export class RightsByRules implements Rights {
     return hidden;
   }
 
-  areOutdatedBy(before: StoredDocument | undefined, after: StoredDocument | undefined): boolean {
-    return this.sources.some((source) => {
-      if (source.collection !== (before ?? after)?.collection) return false;
-      const isMatch = this.#isSource.get(source) ?? compileFilter(source.filter);
-      this.#isSource.set(source, isMatch);
-      return (before !== undefined && isMatch(before)) !== (after !== undefined && isMatch(after));
-    });
+  updateRulesFor(before: StoredDocument, referred: Referred): UpdateRules {
+    const { update } = this.#judgesOf(before.collection);
+    return update.flatMap((judge, place) => (judge.before(before, referred) ? place : []));
   }
 
-  updateRulesFor(before: StoredDocument): UpdateRules {
-    return this.#judgesOf(before.collection).update.flatMap((judge, place) => (judge.before(before) ? place : []));
-  }
-
-  checkUpsert(
-    before: StoredDocument | undefined,
-    after: StoredDocument,
-    fields: ValueObject,
-    rules: UpdateRules,
-  ): void {
+  checkUpsert(former: Former | undefined, after: StoredDocument, fields: ValueObject, referred: Referred): void {
     const judges = this.#judgesOf(after.collection);
     let writes: readonly Write[] | undefined;
     const changed = () => {
-      writes ??= differences(before, after, fields);
+      writes ??= differences(former?.document, after, fields);
       return writes;
     };
     if (judges.unwritable.length > 0) checkWritable(judges.unwritable, changed());
-    if (before !== undefined) checkUpdateBy(judges, rules, after, changed);
-    else if (!judges.create(after)) throw refusal('create', after.collection, after.id);
+    if (former !== undefined) checkUpdateBy(judges, former.rules, after, changed, referred);
+    else if (!judges.create(after, referred)) throw refusal('create', after.collection, after.id);
   }
 
-  checkUpdate(after: StoredDocument, operations: readonly UpdateOperation[], rules: UpdateRules): void {
+  checkUpdate(
+    after: StoredDocument,
+    operations: readonly UpdateOperation[],
+    rules: UpdateRules,
+    referred: Referred,
+  ): void {
     const judges = this.#judgesOf(after.collection);
     if (judges.unwritable.length > 0) checkWritable(judges.unwritable, operations);
-    checkUpdateBy(judges, rules, after, () => writesOf(operations));
+    checkUpdateBy(judges, rules, after, () => writesOf(operations), referred);
   }
 
-  checkRemove(before: StoredDocument): void {
-    if (!this.#judgesOf(before.collection).remove(before)) throw refusal('remove', before.collection, before.id);
+  checkRemove(before: StoredDocument, referred: Referred): void {
+    const { collection, id } = before;
+    if (!this.#judgesOf(collection).remove(before, referred)) throw refusal('remove', collection, id);
   }
 
   #rulesOf(collection: string): AccessRules {
@@ -166,7 +129,7 @@ export class RightsByRules implements Rights {
     return definition === undefined ? this.#definitions.otherRules : (definition.access ?? noRules);
   }
 
-  #filterOf(collection: string): Filter {
+  #filterOf(collection: string): RuleFilter {
     const name = this.#definitions.get(collection)?.name ?? '';
     let filter = this.#visible.get(name);
     if (filter === undefined) {
@@ -177,12 +140,12 @@ export class RightsByRules implements Rights {
   }
 
   /** The documents for which one of the rules holds. */
-  #anyOf(rules: readonly Rule[]): Filter {
+  #anyOf(rules: readonly Rule[]): RuleFilter {
     return anyOf(rules.filter(({ grantee }) => this.#isGranted(grantee)).map(({ where }) => this.#filter(where)));
   }
 
-  #filter(condition: Condition | undefined): Filter {
-    return condition === undefined ? everything : certainly(true, condition, this.#holder.claims, this.#findIds);
+  #filter(condition: Condition | undefined): RuleFilter {
+    return condition === undefined ? everything : certainly(true, condition, this.#holder.claims);
   }
 
   #isGranted(grantee: Grantee): boolean {
@@ -204,15 +167,15 @@ export class RightsByRules implements Rights {
     if (judges === undefined) {
       const rules = this.#rulesOf(name);
       judges = {
-        create: compileFilter(this.#anyOf(rules.create)),
+        create: compileRule(this.#anyOf(rules.create)),
         update: rules.update
           .filter(({ grantee }) => this.#isGranted(grantee))
           .map(({ before, after, only }) => ({
-            before: compileFilter(this.#filter(before)),
-            after: compileFilter(this.#filter(after)),
+            before: compileRule(this.#filter(before)),
+            after: compileRule(this.#filter(after)),
             only: only && this.#allowedPaths(only),
           })),
-        remove: compileFilter(this.#anyOf(rules.remove)),
+        remove: compileRule(this.#anyOf(rules.remove)),
         unwritable: definition === undefined ? nothing : this.#withoutGrant(definedFields(definition), 'write'),
       };
       this.#judges.set(name, judges);
@@ -247,11 +210,12 @@ function checkUpdateBy(
   rules: UpdateRules,
   after: StoredDocument,
   writes: () => readonly Write[],
+  referred: Referred,
 ): void {
   const isAllowed = update.some(
     (judge, place) =>
       rules.includes(place) &&
-      judge.after(after) &&
+      judge.after(after, referred) &&
       (judge.only === undefined || writes().every((write) => allows(judge.only, write))),
   );
   if (!isAllowed) throw refusal('update', after.collection, after.id);

@@ -4,54 +4,54 @@
  */
 import { ForbiddenError } from '../errors.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
-import type { DocumentReader } from '../replica/query/access/document-reader.ts';
-import type { Filter } from '../replica/query/filters/filter.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { ValueObject } from '../replica/values/value.ts';
-import type { ReadFrom } from './joined-live.ts';
+import type { Referred, RuleFilter } from './rule-filter.ts';
 
 /** Some of the rules of `update` that a principal has in a collection, by their places. */
 export type UpdateRules = readonly number[];
 
+/** A document before an upsert, and what `updateRulesFor` answered then. */
+export interface Former {
+  readonly document: StoredDocument;
+  readonly rules: UpdateRules;
+}
+
+/** Each `referred` shows the documents behind references as they are when the judged document is as given. */
 export interface Rights {
   /** Equal for principals who see the same in every collection: their subscriptions share executions. */
   readonly key: string;
   /** Whether no rule limits the principal: the admin, and everybody if access control is off. */
   readonly isUnlimited: boolean;
-  /**
-   * The rights at one version, for rules that follow references; the same object for all others. It is valid as long as the
-   * reader shows this version.
-   */
-  at(reader: DocumentReader): Rights;
   /** A12. Whether the rules follow references, so that what a principal sees also depends on other documents. */
   readonly followsReferences: boolean;
-  /** Of rights at a version: the documents that the rules were applied with, as far as they were. */
-  readonly sources: readonly ReadFrom[];
   /** The condition that a document must meet to be seen; undefined if all documents may be seen. */
-  visible(collection: string): Filter | undefined;
+  visible(collection: string): RuleFilter | undefined;
   /** The fields that are hidden in every document of a collection. */
   hidden(collection: string): readonly Path[];
-  /** Whether a write changes what the rules have found behind references. Then these rights are not valid any more. */
-  areOutdatedBy(before: StoredDocument | undefined, after: StoredDocument | undefined): boolean;
   /** A13. The rules that allow to update a document as it is. Ask before the write: it may change what they find behind references. */
-  updateRulesFor(before: StoredDocument): UpdateRules;
+  updateRulesFor(before: StoredDocument, referred: Referred): UpdateRules;
   /**
    * Judges a new document by the rules of `create`, and an existing one by the rules of `update` and by the fields that differ.
-   * @param before undefined if the upsert creates the document
+   * @param former undefined if the upsert creates the document
    * @param fields the fields that the request gave: judging the difference alone would tell whether a guess at a hidden value is right
-   * @param rules what `updateRulesFor` answered before the write; none for a new document
    * @throws {ForbiddenError} the rules refuse the write
    * @throws {BadUserInputError} a field is hidden: the answer is that for an unknown field
    */
-  checkUpsert(before: StoredDocument | undefined, after: StoredDocument, fields: ValueObject, rules: UpdateRules): void;
+  checkUpsert(former: Former | undefined, after: StoredDocument, fields: ValueObject, referred: Referred): void;
   /**
    * @param rules what `updateRulesFor` answered before the write
    * @throws {ForbiddenError} @throws {BadUserInputError} like checkUpsert
    */
-  checkUpdate(after: StoredDocument, operations: readonly UpdateOperation[], rules: UpdateRules): void;
+  checkUpdate(
+    after: StoredDocument,
+    operations: readonly UpdateOperation[],
+    rules: UpdateRules,
+    referred: Referred,
+  ): void;
   /** @throws {ForbiddenError} the rules refuse the removal */
-  checkRemove(before: StoredDocument): void;
+  checkRemove(before: StoredDocument, referred: Referred): void;
 }
 
 const nothing: readonly never[] = [];
@@ -61,14 +61,9 @@ const allowed = (): void => {};
 export const allRights: Rights = {
   key: '',
   isUnlimited: true,
-  at() {
-    return this;
-  },
   followsReferences: false,
-  sources: [],
   visible: () => undefined,
   hidden: () => nothing,
-  areOutdatedBy: () => false,
   updateRulesFor: () => nothing,
   checkUpsert: allowed,
   checkUpdate: allowed,

@@ -27,7 +27,7 @@ export function rightsByRules(definitions: Definitions): (principal: Principal) 
       holder.roles,
       claims.map((path) => claimAt(principal.claims, path) ?? null),
     ]);
-    const rights = known.get(name) ?? new RightsByRules(definitions, admin.key, holder, follows ? name : undefined);
+    const rights = known.get(name) ?? new RightsByRules(definitions, admin.key, holder, follows);
     known.delete(name);
     known.set(name, rights);
     const [oldest] = known.keys();

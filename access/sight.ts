@@ -2,33 +2,34 @@
 import { BadUserInputError } from '../errors.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import { storedPath } from '../replica/query/filters/fields.ts';
-import { compileFilter, type Filter, type Predicate } from '../replica/query/filters/filter.ts';
+import type { Filter } from '../replica/query/filters/filter.ts';
 import type { OrderField } from '../replica/query/filters/order.ts';
 import { withoutHidden } from '../replica/query/hidden-fields.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, type Path } from '../replica/values/keypath.ts';
 import { isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
 import type { Rights } from './rights.ts';
+import { compileRule, type Referred, type RuleFilter, type RulePredicate } from './rule-filter.ts';
 
 /** Rights return the same filter for each call, so it is compiled once. */
-const predicates = new WeakMap<Filter, Predicate>();
+const predicates = new WeakMap<RuleFilter, RulePredicate>();
 
-function predicateOf(filter: Filter): Predicate {
+function predicateOf(filter: RuleFilter): RulePredicate {
   const known = predicates.get(filter);
   if (known !== undefined) return known;
-  const made = compileFilter(filter);
+  const made = compileRule(filter);
   predicates.set(filter, made);
   return made;
 }
 
-export function isVisible(rights: Rights, document: StoredDocument): boolean {
+export function isVisible(rights: Rights, document: StoredDocument, referred: Referred): boolean {
   const visible = rights.visible(document.collection);
-  return visible === undefined || predicateOf(visible)(document);
+  return visible === undefined || predicateOf(visible)(document, referred);
 }
 
 /** The document as the principal sees it; undefined if the principal does not see it. */
-export function seen(rights: Rights, document: StoredDocument): StoredDocument | undefined {
-  return isVisible(rights, document) ? shownPart(rights, document) : undefined;
+export function seen(rights: Rights, document: StoredDocument, referred: Referred): StoredDocument | undefined {
+  return isVisible(rights, document, referred) ? shownPart(rights, document) : undefined;
 }
 
 /** The document without its hidden fields. */
@@ -45,15 +46,19 @@ interface Query {
  * The filter that finds only visible documents. It is combined before the query is planned, so that the condition of a
  * rule can use an index.
  * A1, A2. Neither the filter nor the order may depend on a hidden field.
+ * @param visible the filter of the rules, as of the version that the query reads; undefined allows all documents
  * @throws {BadUserInputError} the query names a hidden field, or one above or below it
  */
-export function visibleFilter(rights: Rights, { collection, filter, order = [] }: Query): Filter | undefined {
+export function visibleFilter(
+  rights: Rights,
+  { collection, filter, order = [] }: Query,
+  visible: Filter | undefined,
+): Filter | undefined {
   const hidden = rights.hidden(collection);
   if (hidden.length > 0) {
     if (filter !== undefined) for (const path of pathsOf(filter)) checkPath(path, hidden, 'where');
     for (const { path } of order) checkPath(path, hidden, 'orderBy');
   }
-  const visible = rights.visible(collection);
   if (visible === undefined || filter === undefined) return visible ?? filter;
   return { kind: 'and', filters: [visible, filter] };
 }
@@ -94,7 +99,7 @@ function checkPath(path: Path, hidden: readonly Path[], argument: string): void 
 export const isWithin = (path: Path, other: Path): boolean =>
   path.length >= other.length && other.every((key, depth) => key === path[depth]);
 
-export function* pathsOf(filter: Filter): Generator<Path> {
+export function* pathsOf(filter: RuleFilter): Generator<Path> {
   if ('path' in filter) yield filter.path;
   else if (filter.kind === 'not') yield* pathsOf(filter.filter);
   else for (const member of filter.filters) yield* pathsOf(member);

@@ -2,7 +2,7 @@
 import type { GraphQLResolveInfo } from 'graphql';
 import { authorOf } from '../access/author.ts';
 import type { GuardedReplica } from '../access/guarded-replica.ts';
-import { type ReadFrom, watching } from '../access/joined-live.ts';
+import { preparedTogether, type ReadFrom, watching } from '../access/joined-live.ts';
 import { TokenUnreachableError } from '../errors.ts';
 import { limits } from '../limits.ts';
 import type { Steps } from '../replica/environment/turns.ts';
@@ -82,23 +82,15 @@ export async function openLiveBy(
 }
 
 /** L67. Prepares a live result, and the live queries that watch what its filter was read from. */
-export function* preparedWith(
+export const preparedWith = (
   replica: GuardedReplica,
   sources: readonly ReadFrom[],
   preparing: Steps<Disposable>,
-): Steps<Disposable> {
-  const all = [yield* preparing];
-  const dispose = () => {
-    for (const prepared of all) prepared[Symbol.dispose]();
-  };
-  try {
-    for (const source of sources) all.push(yield* replica.prepareLive(watching(source)));
-  } catch (error) {
-    dispose();
-    throw error;
-  }
-  return { [Symbol.dispose]: dispose };
-}
+): Steps<Disposable> =>
+  preparedTogether(function* (keep) {
+    keep(yield* preparing);
+    for (const source of sources) keep(yield* replica.prepareLive(watching(source)));
+  });
 
 /** @see openLiveBy */
 export const openLive = (

@@ -21,7 +21,7 @@ import type { TypedDocument } from '../nodes.ts';
 import type { Source } from '../streams.ts';
 import { type Sight, type TypedInput, typedFilter, typedOrder } from './filters.ts';
 import { followedFilter } from './followed-filter.ts';
-import { shownReferences, withReferences } from './shown-references.ts';
+import { shownReferences, sourcesOf, withReferences } from './shown-references.ts';
 
 export const globalId = ({ document: { collection, id } }: TypedDocument): string =>
   encodeGlobalId({ view: 'typed', collection, id });
@@ -101,7 +101,8 @@ export function typedReads(definition: CollectionDefinition) {
         open,
       } = await context.turns.run(liveBy(definition, args, context, asksForTotal(info)));
       const shown = shownReferences(definition, info, [['nodes'], ['inserted', 'node'], ['updated', 'node']]);
-      return openLiveBy(withReferences(context.replica, shown, open), context, present, args.after, sources);
+      const all = [...sources, ...sourcesOf(shown)];
+      return openLiveBy(withReferences(context.replica, shown, open), context, present, args.after, all);
     },
 
     liveOne(
@@ -114,7 +115,7 @@ export function typedReads(definition: CollectionDefinition) {
       const query = liveQueryOf(checkName(context, collection, args.id));
       const shown = shownReferences(definition, info, [[singularField(definition.type)]]);
       const open: OpenLive = (next, ended) => replica.live(query, next, ended);
-      return openLiveBy(withReferences(replica, shown, open), context, query, args.after);
+      return openLiveBy(withReferences(replica, shown, open), context, query, args.after, sourcesOf(shown));
     },
   };
 }

@@ -3,7 +3,7 @@
  * L66. Other commits wait for the run at commit. So that run looks behind a reference only at the documents that the first
  *      run found there, and at what changed since.
  */
-import type { GuardedReader } from '../../access/guarded-reader.ts';
+import { asEmptyBatches, type GuardedReader } from '../../access/guarded-reader.ts';
 import type { CollectionDefinition, Definitions } from '../../definitions/definitions.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import { sameFilter } from '../../replica/query/filters/spelling.ts';
@@ -38,20 +38,21 @@ export function selectingFilter(
       for (const { id } of documents) ids.push(id);
       yield documents;
     }
-    searches.push({ collection, visibleFilter: reader.visibleFilter(collection, filter), ids });
+    const visibleFilter = yield* asEmptyBatches(reader.visibleFilter(collection, filter));
+    searches.push({ collection, visibleFilter, ids });
   }
 
-  function searchAgain(
+  function* searchAgain(
     reader: GuardedReader,
     collection: string,
     filter: Filter | undefined,
     changed: readonly string[],
   ) {
-    const visibleFilter = reader.visibleFilter(collection, filter);
+    const visibleFilter = yield* asEmptyBatches(reader.visibleFilter(collection, filter));
     const first = searches.find((one) => one.collection === collection && sameFilter(one.visibleFilter, visibleFilter));
-    if (first === undefined) return reader.matching(collection, filter);
+    if (first === undefined) return yield* reader.matching(collection, filter);
     const among: Filter = { kind: 'in', path: ['_id'], values: [...new Set([...first.ids, ...changed])] };
-    return reader.matching(collection, allOf(filter ? [among, filter] : [among]));
+    return yield* reader.matching(collection, allOf(filter ? [among, filter] : [among]));
   }
 
   return function* (reader, changedIds) {

@@ -5,7 +5,7 @@
  */
 import type { GraphQLResolveInfo } from 'graphql';
 import type { GuardedReplica } from '../../access/guarded-replica.ts';
-import { afterEvent } from '../../access/joined-live.ts';
+import { afterEvent, type ReadFrom, watching } from '../../access/joined-live.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { type FieldReader, fieldReader } from '../../replica/query/filters/fields.ts';
 import type { DocumentList } from '../../replica/query/live/document-list.ts';
@@ -36,6 +36,15 @@ export function shownReferences(
   );
 }
 
+const documentsBehind = ({ to }: ShownReference, values: readonly string[]): ReadFrom => ({
+  collection: to,
+  filter: { kind: 'in', path: ['_id'], values },
+});
+
+/** A14. What to prepare before the live query is opened: the rules of these collections may need a search. */
+export const sourcesOf = (references: readonly ShownReference[]): readonly ReadFrom[] =>
+  references.map((reference) => documentsBehind(reference, []));
+
 /** @returns a function that opens the live query, and reports changes of the shown documents, too */
 export const withReferences = (
   replica: GuardedReplica,
@@ -63,12 +72,9 @@ class WatchedReference {
   /** @param changed called if one of the documents changes */
   constructor(replica: GuardedReplica, reference: ShownReference, changed: () => void, ended: (error: Error) => void) {
     this.#reference = reference;
-    this.#open = (values) =>
-      replica.live(
-        { collection: reference.to, filter: { kind: 'in', path: ['_id'], values }, order: [], first: undefined },
-        changed,
-        ended,
-      );
+    this.#open = (ids) => replica.live(watching(documentsBehind(reference, ids)), changed, ended);
+    // A14. This one finds nothing, but keeps what the rules have found until there are ids.
+    this.#add([]);
   }
 
   /** The documents of a result that lead to one that changed since the last call. */

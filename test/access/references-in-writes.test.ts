@@ -46,27 +46,22 @@ describe('A13: the rule for a document before an update', () => {
 });
 
 describe('a request that writes to many documents', () => {
-  it.each(['files', 'folders'])(
-    'searches behind a reference once, if its writes change nothing there: %s',
-    async (name) => {
-      const documents = Array.from({ length: 100 }, (_, n) => ({ _id: `d${n}`, parent: 'root' }));
-      const where = `collection: "${name}", where: { path: "_id", in: ${JSON.stringify(documents.map(({ _id }) => _id))} }`;
-      const scans = async (query: string, variables = {}) => {
-        const before = api.replica.counters.queriesByScan;
-        await ann().run(query, variables);
-        return api.replica.counters.queriesByScan - before;
-      };
-      // The rules to create, to update (before and after) and to remove.
-      const rules = 4;
-      expect([
-        await scans(upsertMany(name), { documents }),
-        await scans(
-          `mutation { updateMany(${where}, operations: [{ set: { path: "name", value: "x" } }]) { __typename } }`,
-        ),
-        await scans(`mutation { removeMany(${where}) { __typename } }`),
-      ]).toEqual([rules, rules, rules]);
-    },
-  );
+  it.each(['files', 'folders'])('A14: judges each without a search behind its reference: %s', async (name) => {
+    const documents = Array.from({ length: 100 }, (_, n) => ({ _id: `d${n}`, parent: 'root' }));
+    const where = `collection: "${name}", where: { path: "_id", in: ${JSON.stringify(documents.map(({ _id }) => _id))} }`;
+    const scans = async (query: string, variables = {}) => {
+      const before = api.replica.counters.queriesByScan;
+      await ann().run(query, variables);
+      return api.replica.counters.queriesByScan - before;
+    };
+    expect([
+      await scans(upsertMany(name), { documents }),
+      await scans(
+        `mutation { updateMany(${where}, operations: [{ set: { path: "name", value: "x" } }]) { __typename } }`,
+      ),
+      await scans(`mutation { removeMany(${where}) { __typename } }`),
+    ]).toEqual([0, 0, 0]);
+  });
 
   it('gains a right by an earlier write', async () => {
     const documents = [

@@ -2,6 +2,7 @@
 import { anonymous, type Principal } from '../../access/principal.ts';
 import type { Rights, UpdateRules } from '../../access/rights.ts';
 import { allRights } from '../../access/rights.ts';
+import type { Referred } from '../../access/rule-filter.ts';
 import { ForbiddenError } from '../../errors.ts';
 import { compileFilter, type Filter } from '../../replica/query/filters/filter.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
@@ -34,14 +35,17 @@ export function rightsBy(key: string, rules: Readonly<Record<string, RulesByHand
     visible: (collection) => of(collection).read,
     hidden: (collection) => of(collection).hidden ?? [],
     updateRulesFor: (before) => (compileFilter(of(before.collection).update)(before) ? [0] : []),
-    checkUpsert(before, after, _fields, allowing) {
-      if (before === undefined) check(of(after.collection).create, after);
-      else checkUpdate(after, allowing);
+    checkUpsert(former, after) {
+      if (former === undefined) check(of(after.collection).create, after);
+      else checkUpdate(after, former.rules);
     },
     checkUpdate: (after, _operations, allowing) => checkUpdate(after, allowing),
     checkRemove: (before) => check(of(before.collection).remove, before),
   };
 }
+
+/** For rules that follow no reference. */
+export const noReferred: Referred = { get: () => undefined };
 
 export const person = (subject: string): Principal => ({ ...anonymous, subject, claims: { sub: subject } });
 

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { anonymous } from '../../access/principal.ts';
 import { rightsByRules } from '../../access/rules.ts';
+import { isVisible } from '../../access/sight.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import {
   anyone,
@@ -15,8 +16,8 @@ import {
   list,
   path,
 } from '../../definitions/language.ts';
-import { compileFilter } from '../../replica/query/filters/filter.ts';
 import { writtenDocument } from '../resolvers/written-document.ts';
+import { noReferred } from './rights.ts';
 
 const fields = {
   price: decimal(),
@@ -33,7 +34,7 @@ type Read = NonNullable<Parameters<typeof collection<typeof fields>>[2]>;
 function shows(options: Read, document: object): boolean {
   const definitions = checkDefinitions({ notes: collection('Note', fields, options) });
   const principal = { ...anonymous, subject: 'ann', claims: { sub: 'ann', budget: '10.0' } };
-  return compileFilter(rightsByRules(definitions)(principal).visible('notes'))(writtenDocument('notes', 'a', document));
+  return isVisible(rightsByRules(definitions)(principal), writtenDocument('notes', 'a', document), noReferred);
 }
 
 it.each<[Read, object, object]>([

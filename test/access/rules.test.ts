@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { anonymous, type Principal } from '../../access/principal.ts';
 import { rightsByRules } from '../../access/rules.ts';
+import { isVisible } from '../../access/sight.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import {
   and,
@@ -19,10 +20,10 @@ import {
   signedIn,
   string,
 } from '../../definitions/language.ts';
-import { compileFilter } from '../../replica/query/filters/filter.ts';
 import { parseKeypath } from '../../replica/values/keypath.ts';
 import type { ValueObject } from '../../replica/values/value.ts';
 import { writtenDocument } from '../resolvers/written-document.ts';
+import { noReferred } from './rights.ts';
 
 const definitions = checkDefinitions(
   defineCollections(
@@ -80,7 +81,7 @@ const principal = (subject: string, roles: readonly string[] = [], claims: Value
 const [ann, bob, editor] = [principal('ann'), principal('bob'), principal('eve', ['editor', 'other'])];
 
 const sees = (who: Principal, name: string, fields: object) =>
-  compileFilter(rightsOf(who).visible(name))(writtenDocument(name, 'a', fields));
+  isVisible(rightsOf(who), writtenDocument(name, 'a', fields), noReferred);
 
 describe('rules', () => {
   it('show a principal the documents for which at least one of them holds', () => {
@@ -105,10 +106,12 @@ describe('rules', () => {
     expect(sees(editor, 'plans', { name: 'a' })).toBe(false);
     expect(sees(ann, 'others', { name: 'a' })).toBe(false);
     expect(sees(editor, 'others', { name: 'a' })).toBe(true);
-    expect(() => rightsOf(editor).checkUpsert(undefined, writtenDocument('others', 'a', {}), {}, [])).toThrow('create');
+    expect(() => rightsOf(editor).checkUpsert(undefined, writtenDocument('others', 'a', {}), {}, noReferred)).toThrow(
+      'create',
+    );
     const admin = { ...anonymous, isAdmin: true };
     expect(sees(admin, 'plans', { name: 'a' })).toBe(true);
-    rightsOf(admin).checkRemove(writtenDocument('plans', 'a', {}));
+    rightsOf(admin).checkRemove(writtenDocument('plans', 'a', {}), noReferred);
   });
 
   it('can read claims whose names are URLs', () => {
@@ -130,8 +133,9 @@ describe('a write', () => {
   const draft = { status: 'DRAFT', owner: 'ann', title: 'a', rating: 3, address: { city: 'Ulm', floor: 2 } };
   const note = (fields: object) => writtenDocument('notes', 'a', fields);
   const upsert = (who: Principal, before: object | undefined, fields: ValueObject) => () => {
-    const rules = before === undefined ? [] : rightsOf(who).updateRulesFor(note(before));
-    rightsOf(who).checkUpsert(before && note(before), note({ ...before, ...fields }), fields, rules);
+    const document = before && note(before);
+    const former = document && { document, rules: rightsOf(who).updateRulesFor(document, noReferred) };
+    rightsOf(who).checkUpsert(former, note({ ...before, ...fields }), fields, noReferred);
   };
   const increment = (text: string) => ({ kind: 'increment', path: parseKeypath(text, 'path'), by: 1 }) as const;
   const set = (text: string, value: string | number | boolean) =>
@@ -139,7 +143,12 @@ describe('a write', () => {
   const update =
     (who: Principal, operations: Parameters<ReturnType<typeof rightsOf>['checkUpdate']>[1], after = draft) =>
     () =>
-      rightsOf(who).checkUpdate(note(after), operations, rightsOf(who).updateRulesFor(note(draft)));
+      rightsOf(who).checkUpdate(
+        note(after),
+        operations,
+        rightsOf(who).updateRulesFor(note(draft), noReferred),
+        noReferred,
+      );
 
   it('may create a document that a rule of `create` allows', () => {
     expect(upsert(ann, undefined, { owner: 'ann' })).not.toThrow();
@@ -182,7 +191,7 @@ describe('a write', () => {
 
   it('may remove a document that a rule of `remove` allows', () => {
     const remove = (who: Principal, fields: object) => () =>
-      rightsOf(who).checkRemove(writtenDocument('notes', 'a', fields));
+      rightsOf(who).checkRemove(writtenDocument('notes', 'a', fields), noReferred);
     expect(remove(editor, { title: 'never liked' })).not.toThrow();
     expect(remove(editor, { likes: 4 })).toThrow('you may not remove document "a" of "notes"');
     expect(remove(ann, draft)).toThrow('remove');

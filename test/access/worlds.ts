@@ -23,7 +23,7 @@ import { TestReader } from '../server/subscriptions/test-reader.ts';
 import { uploadPhotos } from './photos.ts';
 import { itemsWithoutRules, type Reader } from './random-readers.ts';
 import type { Request } from './requests.ts';
-import { operator, rightsOfAll } from './rights.ts';
+import { noReferred, operator, rightsOfAll } from './rights.ts';
 
 const isCounter = (path: Path) => itemsWithoutRules.isCounter('items', path);
 
@@ -105,7 +105,7 @@ export class Worlds implements AsyncDisposable {
     await this.#write((writer, site) => {
       const document = writer.get('items', id);
       if (document === undefined) return false;
-      const isTold = isVisible(rights, document) && !isUnknown;
+      const isTold = isVisible(rights, document, writer) && !isUnknown;
       const amount = site === 0 || isTold ? by : other;
       if (amount === 0) return false;
       writer.update('items', id, [{ kind: 'increment', path: ['likes'], by: amount }], isCounter);
@@ -207,7 +207,7 @@ export class Worlds implements AsyncDisposable {
 
   #unlike(id: string, fields: Fields, others: Fields | undefined): Fields | undefined {
     const { rights } = this.#setting.reader;
-    const isSeen = (shown: Fields) => isVisible(rights, writtenDocument('items', id, shown));
+    const isSeen = (shown: Fields) => isVisible(rights, writtenDocument('items', id, shown), noReferred);
     if (!isSeen(fields)) {
       // The reader is told whether a document in sight is removed or gets out of sight.
       if (others === undefined) return this.#isInSight(id) ? fields : undefined;
@@ -221,7 +221,7 @@ export class Worlds implements AsyncDisposable {
   #isInSight(id: string): boolean {
     using view = this.#sites[0]?.api.replica.read();
     const document = view?.get('items', id);
-    return document !== undefined && isVisible(this.#setting.reader.rights, document);
+    return document !== undefined && isVisible(this.#setting.reader.rights, document, noReferred);
   }
 
   async #compareEvents(): Promise<void> {

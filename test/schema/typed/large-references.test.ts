@@ -1,9 +1,9 @@
 /** Filters that follow a reference into a large collection, where no index helps. */
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import { collection, int, reference } from '../../../definitions/language.ts';
 import { type Api, openApi } from '../api.ts';
+import { turnsOfSearch } from '../turns-of-search.ts';
 
 const definitions = checkDefinitions({
   notes: collection('Note', { n: int(), project: reference('projects', { index: true }) }),
@@ -24,17 +24,6 @@ beforeAll(async () => {
 });
 afterAll(() => api[Symbol.asyncDispose]());
 
-/** The turns of the event loop from the beginning of the search behind the reference to that for the notes. */
-async function turnsOfSearch(request: () => Promise<unknown>): Promise<number> {
-  const searches = () => api.replica.counters.queriesByIndex + api.replica.counters.queriesByScan;
-  const before = searches();
-  const answered = request();
-  let turns = 0;
-  for (; searches() < before + 2; turns += Number(searches() === before + 1)) await nextTurn();
-  await answered;
-  return turns;
-}
-
 describe('a filter that follows a reference', () => {
   const subscribe = async (field: string) => (await api.subscribe(`subscription { ${field} }`))[Symbol.asyncDispose]();
 
@@ -45,7 +34,7 @@ describe('a filter that follows a reference', () => {
     ['a live query', () => subscribe(`notes(${where}) { nodes { _id } }`)],
     ['a live aggregate', () => subscribe(`notesAggregate(${where}) { groups { count } }`)],
   ])('L65: gives way while it searches behind the reference, for %s', async (_, request) => {
-    expect(await turnsOfSearch(request)).toBeGreaterThan(2);
+    expect(await turnsOfSearch(api, request)).toBeGreaterThan(2);
   });
 
   it('L63: does not search again when a document behind the reference changes', async () => {

@@ -1,0 +1,145 @@
+/** Rules that follow a reference into a large collection, where no index helps. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { GuardedReplica } from '../../access/guarded-replica.ts';
+import { rightsByRules } from '../../access/rules.ts';
+import { checkDefinitions } from '../../definitions/check.ts';
+import { boolean, claim, collection, int, mapOf, path, reference, signedIn } from '../../definitions/language.ts';
+import { limits } from '../../limits.ts';
+import { atOnce } from '../../replica/environment/turns.ts';
+import { type Api, openApi } from '../schema/api.ts';
+import { searchesOf, turnsOfSearch } from '../schema/turns-of-search.ts';
+import { operator, person } from './rights.ts';
+
+const member = signedIn({ project: { is: path('members', claim('sub')).exists() } });
+const access = { read: member, create: member, update: member, remove: member };
+const definitions = checkDefinitions({
+  notes: collection('Note', { n: int(), project: reference('projects', { index: true }) }, { access }),
+  tasks: collection('Task', { note: reference('notes') }, { access: { read: signedIn } }),
+  projects: collection('Project', { members: mapOf(boolean()) }, { access: { read: signedIn } }),
+});
+
+async function openWith(projects: number, turnMilliseconds: number): Promise<Api> {
+  const opened = await openApi(definitions, { rightsOf: rightsByRules(definitions), turnMilliseconds });
+  const upsert = 'mutation ($all: [JSON!]!) { upsertMany(collection: "projects", documents: $all) { __typename } }';
+  const step = 5_000;
+  for (let first = 0; first < projects; first += step) {
+    const numbers = Array.from({ length: Math.min(step, projects - first) }, (_, n) => first + n);
+    const all = numbers.map((n) => ({ _id: `p${n}`, members: { [`user${n}`]: true, owner: true } }));
+    await opened.as(operator).run(upsert, { all });
+  }
+  await opened.as(operator).run(`mutation {
+    one: upsertNote(note: { _id: "one", project: "p1" }) { __typename }
+    two: upsertNote(note: { _id: "two", project: "p2" }) { __typename }
+  }`);
+  return opened;
+}
+
+describe('A14: a rule that follows a reference', () => {
+  let api: Api;
+  beforeAll(async () => {
+    api = await openWith(8_000, 0);
+  });
+  afterAll(() => api[Symbol.asyncDispose]());
+
+  const user = () => api.as(person('user1'));
+  const subscribe = async (field: string) =>
+    (await user().subscribe(`subscription { ${field} }`))[Symbol.asyncDispose]();
+
+  async function searchesBy(request: () => Promise<unknown>): Promise<number> {
+    const before = searchesOf(api);
+    await request();
+    return searchesOf(api) - before;
+  }
+
+  it.each([
+    '{ note(id: "one") { _id } }',
+    'mutation { updateNote(id: "one", set: { n: 1 }) { note { n } } }',
+    'mutation { upsertNote(note: { _id: "new", project: "p1" }) { note { n } } }',
+    'mutation { removeNote(id: "new") { __typename } }',
+  ])('needs no search for one document: %s', async (query) => {
+    expect(await searchesBy(() => user().run(query))).toBe(0);
+  });
+
+  const lists = [
+    ['a page', () => user().run('{ notes { nodes { _id } } }')],
+    ['an aggregate', () => user().run('{ notesAggregate { groups { count } } }')],
+    ['a mutation', () => user().run('mutation { updateNotes(where: {}, all: true, set: { n: 2 }) { __typename } }')],
+    ['a live query', () => subscribe('notes { nodes { _id } }')],
+    ['a live aggregate', () => subscribe('notesAggregate { groups { count } }')],
+  ] as const;
+
+  it.each(lists)('gives way while it searches behind the reference, for %s', async (_, request) => {
+    expect(await turnsOfSearch(api, request)).toBeGreaterThan(2);
+  });
+
+  it.each(lists)('searches once behind the reference, and once for the notes, for %s', async (_, request) => {
+    expect(await searchesBy(request)).toBe(2);
+  });
+
+  it('searches behind the reference once for all fields of a query', async () => {
+    expect(
+      await searchesBy(() => user().run('{ a: notesAggregate { groups { count } } b: notes { nodes { _id } } }')),
+    ).toBe(3);
+  });
+
+  it('searches only for the notes again when a document behind the reference changes', async () => {
+    await using watched = await api.as(person('user2')).subscribe('subscription { notes { nodes { _id } } }');
+    expect(await watched.next()).toEqual({ notes: { nodes: [{ _id: 'two' }] } });
+    const join = 'upsert(collection: "projects", document: { _id: "p1", members: { user2: true } }) { __typename }';
+
+    const searches = await searchesBy(async () => {
+      await api.as(operator).run(`mutation { ${join} }`);
+      expect(await watched.next()).toEqual({ notes: { nodes: [{ _id: 'one' }, { _id: 'two' }] } });
+    });
+
+    expect(searches).toBe(1);
+  });
+
+  it('L64: searches once, before a live query opens that may show such documents behind a reference', async () => {
+    const selection = 'tasks { nodes { note { _id } } }';
+    const before = searchesOf(api);
+    let isOpen = false;
+    const opening = user()
+      .subscribe(`subscription { ${selection} }`)
+      .finally(() => {
+        isOpen = true;
+      });
+    let turns = 0;
+    for (; !isOpen; turns += Number(searchesOf(api) === before + 2)) await nextTurn();
+    await using watched = await opening;
+    expect(await watched.next()).toEqual({ tasks: { nodes: [] } });
+
+    const searches = await searchesBy(async () => {
+      await api.as(operator).run('mutation { upsertTask(task: { note: "one" }) { __typename } }');
+      expect(await watched.next()).toEqual({ tasks: { nodes: [{ note: { _id: 'one' } }] } });
+    });
+
+    expect(turns).toBeGreaterThan(2);
+    // That for the note by its `_id`.
+    expect(searches).toBe(1);
+  });
+
+  it('gives way while it searches for `changes`, and hides what the user loses meanwhile (A12)', async () => {
+    const replica = new GuardedReplica(api.replica, rightsByRules(definitions)(person('user2')));
+    const steps = replica.changes({ collection: 'notes', filter: undefined, after: undefined, first: 10 });
+    const before = searchesOf(api);
+    while (searchesOf(api) === before) expect(steps.next().done).toBe(false);
+
+    await api.as(operator).run('mutation { removeProject(id: "p2") { __typename } }');
+
+    expect(atOnce(steps).documents.map(({ id }) => id)).toEqual(['one']);
+    expect(searchesOf(api)).toBe(before + 1);
+    expect(api.replica.counters.liveQueries).toBe(0);
+  });
+});
+
+it('A14: a list is refused if its rule holds for too many documents behind a reference, and one document is not', async () => {
+  await using api = await openWith(limits.liveDocuments + 1, 10);
+  const owner = api.as(person('owner'));
+  const refusal = { code: 'PAYLOAD_TOO_LARGE', message: expect.stringContaining('access rule finds in projects') };
+
+  expect(await owner.refused('{ notes { nodes { _id } } }')).toMatchObject(refusal);
+  expect(await owner.refused('{ changes(collection: "notes") { __typename } }')).toMatchObject(refusal);
+  expect(await owner.run('{ note(id: "one") { _id } }')).toEqual({ note: { _id: 'one' } });
+}, 120_000);
