@@ -17,7 +17,6 @@ import type {
 } from '../replica/replica.ts';
 import type { ReplicaStatus } from '../replica/status.ts';
 import { decodeToken } from '../replica/token.ts';
-import { GuardedReader } from './guarded-reader.ts';
 import { JoinedLiveQuery, preparedTogether } from './joined-live.ts';
 import type { Rights } from './rights.ts';
 import type { Referred } from './rule-filter.ts';
@@ -55,12 +54,6 @@ export class GuardedReplica {
   /** @see Replica.writesBy */
   writesBy(author: string | undefined, range: WriteRange): readonly string[] {
     return this.#replica.writesBy(author, range);
-  }
-
-  /** Reads the present version. */
-  look<Result>(read: (reader: GuardedReader) => Result): Result {
-    using view = this.#replica.read();
-    return read(new GuardedReader(view, this.#rights, undefined));
   }
 
   /** The token as the principal gets it: with a tag of the principal's rights. */

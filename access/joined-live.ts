@@ -6,6 +6,7 @@
  *      changes documents on both sides of a reference. All results have reached the new version before the first of them
  *      notifies (L12), so whoever hears of it first can look at all.
  */
+import { limits } from '../limits.ts';
 import type { Steps } from '../replica/environment/turns.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import type { LiveQueryDefinition } from '../replica/query/live/result-change.ts';
@@ -17,8 +18,13 @@ export interface ReadFrom {
   readonly filter: Filter | undefined;
 }
 
-/** The live query that watches these documents. */
-export const watching = (source: ReadFrom): LiveQueryDefinition => ({ ...source, order: [], first: undefined });
+/** The live query that watches these documents. Its filter may depend on other documents in turn (L71). */
+export const watching = (source: ReadFrom): LiveQueryDefinition => ({
+  ...source,
+  order: [],
+  first: undefined,
+  most: limits.liveDocuments,
+});
 
 /** Keeps a prepared live result open. */
 export type Keep = (prepared: Disposable) => void;

@@ -7,7 +7,6 @@ import type { GuardedReplica } from '../../access/guarded-replica.ts';
 import { type JoinedFilter, type ReadFrom, watching } from '../../access/joined-live.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { atOnce, type Steps } from '../../replica/environment/turns.ts';
-import { sameFilter } from '../../replica/query/filters/spelling.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { Context } from '../context.ts';
 import { type Sight, type TypedInput, typedFilter } from './filters.ts';
@@ -28,24 +27,16 @@ export function* followedFilter(
     const filter = yield* typedFilter(definition, where, { definitions, reader, followed: (one) => sources.push(one) });
     return { filter, sources };
   }
-  let last = yield* filterIn(reader);
-  const isWatched = ({ collection, filter }: ReadFrom) =>
-    last.sources.some((source) => source.collection === collection && sameFilter(source.filter, filter));
-  const readFilter = () =>
-    replica.look((present) => {
-      const matching: Sight['reader']['matching'] = (collection, filter) =>
-        isWatched({ collection, filter })
-          ? [watchedDocuments(replica, { collection, filter })]
-          : present.matching(collection, filter);
-      last = atOnce(filterIn({ matching }));
-      return last;
-    });
-  return { ...last, readFilter: last.sources.length === 0 ? undefined : readFilter };
+  const first = yield* filterIn(reader);
+  const matching: Sight['reader']['matching'] = (collection, filter) => [
+    watchedDocuments(replica, { collection, filter }),
+  ];
+  return { ...first, readFilter: first.sources.length === 0 ? undefined : () => atOnce(filterIn({ matching })) };
 }
 
 const ignore = () => {};
 
-/** Equal live queries share their result, so this one reads nothing. */
+/** An open live query is equal to this one, or differs only in its lists of ids (L71): so this one reads nothing, or little. */
 function watchedDocuments(replica: GuardedReplica, source: ReadFrom): readonly StoredDocument[] {
   using live = replica.live(watching(source), ignore, ignore);
   return [...live.first().change.after];

@@ -68,6 +68,14 @@ export function* matching(
   }
 }
 
+/** About how many documents `matching` reads. */
+export function costOfMatching(reader: DocumentReader, collection: string, filter: Filter | undefined): number {
+  const lookups = new Lookups(reader, collection);
+  const keys = keysOfFilter(filter, (piece) => lookups.costOf(piece));
+  if (keys.kind === 'none') return 0;
+  return (keys.kind === 'some' ? keys.cover?.cost : undefined) ?? reader.count(collection);
+}
+
 function leadsTo({ path, keys }: Piece): Predicate {
   const read = fieldReader(path);
   return (document) => {

@@ -14,6 +14,8 @@ export interface Accumulator {
   remove(value: Value): void;
   /** Null if no value counts. */
   readonly result: Value;
+  /** @param retained counts what the copy retains from now on */
+  copy(retained: Retained): Accumulator;
 }
 
 /** Which values are numbers to a computation, and how it sums and compares them. */
@@ -29,6 +31,7 @@ interface Summing<Numeric> {
   readonly subtract: (value: Numeric) => void;
   readonly value: Value | undefined;
   readonly dividedBy: (count: number) => Value | undefined;
+  readonly copy: () => Summing<Numeric>;
 }
 
 const plainNumbers: Numbers<number | bigint> = {
@@ -83,7 +86,7 @@ function accumulatorOfNumbers<Numeric extends string | number | bigint>(
 
 class Sum<Numeric extends Value> implements Accumulator {
   readonly #numbers: Numbers<Numeric>;
-  readonly #sum: Summing<Numeric>;
+  #sum: Summing<Numeric>;
   readonly #isAverage: boolean;
   #count = 0;
 
@@ -109,6 +112,13 @@ class Sum<Numeric extends Value> implements Accumulator {
     if (this.#count === 0) return null;
     return (this.#isAverage ? this.#sum.dividedBy(this.#count) : this.#sum.value) ?? null;
   }
+
+  copy(): Accumulator {
+    const copy = new Sum(this.#numbers, this.#isAverage);
+    copy.#sum = this.#sum.copy();
+    copy.#count = this.#count;
+    return copy;
+  }
 }
 
 class Count implements Accumulator {
@@ -120,6 +130,12 @@ class Count implements Accumulator {
 
   remove(): void {
     this.result -= 1;
+  }
+
+  copy(): Accumulator {
+    const copy = new Count();
+    copy.result = this.result;
+    return copy;
   }
 }
 
@@ -147,6 +163,12 @@ class Extreme<Numeric extends Value> implements Accumulator {
   get result(): Value {
     return this.#extreme ?? null;
   }
+
+  copy(): Accumulator {
+    const copy = new Extreme(this.#numbers, this.#direction < 0 ? 'min' : 'max');
+    copy.#extreme = this.#extreme;
+    return copy;
+  }
 }
 
 /** The least or the greatest of numbers that come and go. */
@@ -154,7 +176,7 @@ class SortedNumbers<Numeric extends string | number | bigint> implements Accumul
   readonly #numbers: Numbers<Numeric>;
   readonly #isLeast: boolean;
   readonly #retained: Retained;
-  readonly #sorted = new CountedList<Numeric>([]);
+  #sorted = new CountedList<Numeric>([]);
 
   constructor(numbers: Numbers<Numeric>, kind: 'min' | 'max', retained: Retained) {
     this.#numbers = numbers;
@@ -176,6 +198,12 @@ class SortedNumbers<Numeric extends string | number | bigint> implements Accumul
 
   get result(): Value {
     return this.#sorted.at(this.#isLeast ? 0 : this.#sorted.length - 1) ?? null;
+  }
+
+  copy(retained: Retained): Accumulator {
+    const copy = new SortedNumbers(this.#numbers, this.#isLeast ? 'min' : 'max', retained);
+    copy.#sorted = this.#sorted.fork();
+    return copy;
   }
 
   #placeOf(value: Numeric): number {

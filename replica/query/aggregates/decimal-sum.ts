@@ -21,6 +21,12 @@ export class DecimalSum {
     this.#sum = sumOf(this.#sum, { units: -units, digits });
   }
 
+  copy(): DecimalSum {
+    const copy = new DecimalSum();
+    copy.#sum = this.#sum;
+    return copy;
+  }
+
   get value(): string {
     return format(this.#sum);
   }

@@ -32,6 +32,13 @@ export class ExactSum {
     this.add(-value);
   }
 
+  copy(): ExactSum {
+    const copy = new ExactSum();
+    copy.#small = this.#small;
+    for (const [power, integer] of this.#parts) copy.#parts.set(power, integer);
+    return copy;
+  }
+
   /**
    * An exact integer if the sum is one of 64 bits, a bigint only if no double holds it. Otherwise the nearest double;
    * undefined if there is none.

@@ -59,13 +59,18 @@ interface OpenGroup {
 }
 
 export class Grouping {
+  readonly #definition: GroupingDefinition;
+  readonly #mayShrink: boolean;
   readonly #keys: readonly FieldReader[];
   readonly #computations: readonly { readonly read: FieldReader; readonly begin: () => Accumulator }[];
   readonly #groups = new Map<string, OpenGroup>();
   readonly #retained: Retained = { bytes: 0 };
 
   /** @param mayShrink whether documents will be removed */
-  constructor({ groupBy, compute }: GroupingDefinition, mayShrink: boolean) {
+  constructor(definition: GroupingDefinition, mayShrink: boolean) {
+    const { groupBy, compute } = definition;
+    this.#definition = definition;
+    this.#mayShrink = mayShrink;
     const retained = mayShrink ? this.#retained : undefined;
     this.#keys = groupBy.map(fieldReader);
     this.#computations = compute.map(({ kind, path, isDecimal = false }) => ({
@@ -121,6 +126,15 @@ export class Grouping {
   /** All groups, sorted. */
   groups(): readonly Group[] {
     return [...this.#groups.keys()].flatMap((name) => this.get(name) ?? []).sort(compareGroups);
+  }
+
+  /** The same groups, which change apart from these. It takes time for each group, and none for its documents. */
+  copy(): Grouping {
+    const copy = new Grouping(this.#definition, this.#mayShrink);
+    copy.#retained.bytes = this.#retained.bytes;
+    for (const [name, group] of this.#groups)
+      copy.#groups.set(name, { ...group, accumulators: group.accumulators.map((one) => one.copy(copy.#retained)) });
+    return copy;
   }
 
   #bytesOf(name: string): number {

@@ -3,16 +3,21 @@ import { jsonFromValue } from '../../values/json.ts';
 import type { Filter } from './filter.ts';
 
 /** JSON that is equal for filters that are spelt the same. */
-export function spellFilter(filter: Filter | undefined): unknown {
+export const spellFilter = (filter: Filter | undefined): unknown => spell(filter, true);
+
+/** JSON that is equal for filters that differ only in the values of `in`. */
+export const spellOutline = (filter: Filter | undefined): unknown => spell(filter, false);
+
+function spell(filter: Filter | undefined, hasLists: boolean): unknown {
   if (filter === undefined) return null;
   switch (filter.kind) {
     case 'and':
     case 'or':
-      return [filter.kind, filter.filters.map(spellFilter)];
+      return [filter.kind, filter.filters.map((member) => spell(member, hasLists))];
     case 'not':
-      return [filter.kind, spellFilter(filter.filter)];
+      return [filter.kind, spell(filter.filter, hasLists)];
     case 'in':
-      return [filter.kind, filter.path, filter.values.map(jsonFromValue)];
+      return [filter.kind, filter.path, hasLists ? filter.values.map(jsonFromValue) : []];
     default:
       return [filter.kind, filter.path, jsonFromValue(filter.value)];
   }

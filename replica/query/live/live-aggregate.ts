@@ -18,7 +18,14 @@ import { compileFilter, type Predicate } from '../filters/filter.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { CountedList, itemsBetween, type ListNode } from '../structures/counted-list.ts';
 import type { FirstVersion } from './missed-changes.ts';
-import { checkMatches, type DocumentChange, type LiveQuery, type Watched } from './result-change.ts';
+import {
+  asChanges,
+  checkMatches,
+  type DocumentChange,
+  type Filters,
+  type LiveQuery,
+  type Watched,
+} from './result-change.ts';
 
 export interface LiveAggregateDefinition extends Watched {
   readonly grouping: GroupingDefinition;
@@ -72,6 +79,8 @@ function checkSizes(count: number, bytes: number): void {
 const computationsAtOnce = 512;
 
 export class LiveAggregate implements LiveQuery<Groups, GroupsChange> {
+  readonly isServedByIndex = false;
+  readonly #definition: Watched;
   readonly #isMatch: Predicate;
   readonly #grouping: Grouping;
   readonly #sorted: CountedList<Group>;
@@ -98,16 +107,17 @@ export class LiveAggregate implements LiveQuery<Groups, GroupsChange> {
       }
       yield;
     }
-    const aggregate = new LiveAggregate(filter, grouping);
+    const aggregate = new LiveAggregate(definition, grouping, new CountedList(grouping.groups()));
     aggregate.apply(yield* missed.take((changes) => aggregate.apply(changes)));
     if (!hasReaders) checkSize(aggregate.result);
     return aggregate;
   }
 
-  private constructor(filter: Watched['filter'], grouping: Grouping) {
-    this.#isMatch = compileFilter(filter);
+  private constructor(definition: Watched, grouping: Grouping, sorted: CountedList<Group>) {
+    this.#definition = definition;
+    this.#isMatch = compileFilter(definition.filter);
     this.#grouping = grouping;
-    this.#sorted = new CountedList(grouping.groups());
+    this.#sorted = sorted;
   }
 
   get result(): Groups {
@@ -151,6 +161,17 @@ export class LiveAggregate implements LiveQuery<Groups, GroupsChange> {
     const before = this.result;
     this.apply(changes);
     return groupsBetween(before, after) ?? { before, after, changed: [], removed: [] };
+  }
+
+  refiltered({ filter }: Filters, documents: readonly StoredDocument[]): LiveAggregate {
+    const [grouping, sorted] = [this.#grouping.copy(), this.#sorted.fork()];
+    new LiveAggregate(this.#definition, grouping, sorted).apply(asChanges(documents, 'before'));
+    const aggregate = new LiveAggregate({ ...this.#definition, filter }, grouping, sorted);
+    aggregate.apply(asChanges(documents, 'after'));
+    const matches = groupsIn(aggregate.result).reduce((sum, { count }) => sum + count, 0);
+    checkMatches(this.#definition, matches);
+    checkSize(aggregate.result);
+    return aggregate;
   }
 
   #placeOf(group: Group): number {

@@ -3,7 +3,6 @@ import type { Steps } from '../../environment/turns.ts';
 import { textOfKey } from '../access/attachment-index.ts';
 import type { DocumentReader } from '../access/document-reader.ts';
 import { compileFilter } from '../filters/filter.ts';
-import { spellFilter } from '../filters/spelling.ts';
 import { changeBetween } from './change-between.ts';
 import type { DocumentList } from './document-list.ts';
 import {
@@ -16,7 +15,7 @@ import {
 import { countChange, openLiveQuery } from './live-query.ts';
 import type { RemovalReason } from './removal-reason.ts';
 import type { DocumentChange, LiveQueryDefinition, ResultChange } from './result-change.ts';
-import { SharedResults } from './shared-results.ts';
+import { SharedResults, type Spell } from './shared-results.ts';
 
 export class LiveQueries {
   readonly documents: SharedResults<LiveQueryDefinition, DocumentList, ResultChange>;
@@ -75,20 +74,12 @@ export class LiveQueries {
   }
 }
 
-function keyOfQuery({
-  collection,
-  filter,
-  order,
-  first,
-  isCounted,
-  visible,
-  hidden = [],
-  most,
-}: LiveQueryDefinition): string {
+function keyOfQuery(definition: LiveQueryDefinition, spell: Spell): string {
+  const { collection, filter, order, first, isCounted, visible, hidden = [], most } = definition;
   const fields = order.map(({ path, direction }) => [path, direction]);
-  const spelt = [filter, visible].map(spellFilter);
+  const spelt = [filter, visible].map(spell);
   return JSON.stringify([collection, spelt, fields, first ?? null, isCounted ?? false, hidden, most ?? null]);
 }
 
-const keyOfAggregate = ({ collection, filter, grouping, most }: LiveAggregateDefinition): string =>
-  JSON.stringify([collection, spellFilter(filter), grouping, most ?? null]);
+const keyOfAggregate = ({ collection, filter, grouping, most }: LiveAggregateDefinition, spell: Spell): string =>
+  JSON.stringify([collection, spell(filter), grouping, most ?? null]);

@@ -11,11 +11,12 @@ import type { Steps } from '../../environment/turns.ts';
 import type { DocumentReader } from '../access/document-reader.ts';
 import { compileFilter, type Predicate } from '../filters/filter.ts';
 import { checkCount } from '../pages/page.ts';
+import type { StoredDocument } from '../stored-document.ts';
 import { DocumentList } from './document-list.ts';
 import { Matches } from './matches.ts';
 import type { FirstVersion } from './missed-changes.ts';
 import { type RemovalReason, removalReason } from './removal-reason.ts';
-import type { DocumentChange, LiveQuery, LiveQueryDefinition, ResultChange } from './result-change.ts';
+import type { DocumentChange, Filters, LiveQuery, LiveQueryDefinition, ResultChange } from './result-change.ts';
 import { differenceOf } from './result-difference.ts';
 
 /** Reading so many matches takes less than a millisecond, and is necessary only after as many have left. */
@@ -99,6 +100,15 @@ class SortedResult implements LiveQuery {
       (id) => this.#reasonOf(changesById.get(id)),
     );
     return change ?? { before, after, ...nothingElse };
+  }
+
+  get isServedByIndex(): boolean {
+    return this.#matches.isIndexed;
+  }
+
+  refiltered({ filter, visible }: Filters, documents: readonly StoredDocument[]): LiveQuery {
+    const definition = { ...this.#definition, filter, visible };
+    return new SortedResult(definition, this.#matches.refiltered(definition, documents));
   }
 
   /** Merges the changes of each document into one: from its state before the first to its state after the last. */

@@ -14,7 +14,7 @@ import type { StoredDocument } from '../stored-document.ts';
 import { CountedList } from '../structures/counted-list.ts';
 import { DocumentList } from './document-list.ts';
 import type { FirstVersion } from './missed-changes.ts';
-import { checkMatches, type DocumentChange, type LiveQueryDefinition } from './result-change.ts';
+import { asChanges, checkMatches, type DocumentChange, type LiveQueryDefinition } from './result-change.ts';
 
 export class Matches {
   readonly #definition: LiveQueryDefinition;
@@ -26,7 +26,6 @@ export class Matches {
   #list = new CountedList<StoredDocument>([]);
   /** Of a window: the list has all matches up to this document, as it was then. Undefined: the list has all matches. */
   #end: StoredDocument | undefined;
-  /** Whether an index had exactly the matches when they were read. */
   #isIndexed = false;
   /** How many matches there are, also those that are not in the list. */
   #total = 0;
@@ -74,10 +73,7 @@ export class Matches {
 
   /** The result before changes that were applied last. */
   resultBefore(changes: readonly DocumentChange[]): DocumentList {
-    const former = new Matches(this.#definition, this.#reader, this.#slack);
-    former.#list = this.#list.fork();
-    former.#end = this.#end;
-    former.#total = this.#total;
+    const former = this.#copy(this.#definition);
     // Without the documents that changed, there must still be `first`: others may have stood in their places.
     const isLeaving = ({ after }: DocumentChange) =>
       after !== undefined && this.#isMatch(after) && former.#isWithin(after);
@@ -89,6 +85,29 @@ export class Matches {
     }
     former.#edit(changes.map((change) => ({ ...change, before: change.after, after: change.before })));
     return former.result();
+  }
+
+  /** Whether an index had exactly the matches when they were read. */
+  get isIndexed(): boolean {
+    return this.#isIndexed;
+  }
+
+  /** @see LiveQuery.refiltered */
+  refiltered(definition: LiveQueryDefinition, documents: readonly StoredDocument[]): Matches {
+    const without = this.#copy(this.#definition);
+    without.#edit(asChanges(documents, 'before'));
+    const matches = without.#copy(definition);
+    matches.#edit(asChanges(documents, 'after'));
+    if (matches.#isCount) checkMatches(definition, matches.#total);
+    return matches;
+  }
+
+  #copy(definition: LiveQueryDefinition): Matches {
+    const copy = new Matches(definition, this.#reader, this.#slack);
+    copy.#list = this.#list.fork();
+    copy.#end = this.#end;
+    copy.#total = this.#total;
+    return copy;
   }
 
   /** Whether the client gets no document, but perhaps their number. */

@@ -13,8 +13,8 @@ export interface Watched {
   readonly collection: string;
   readonly filter: Filter | undefined;
   /**
-   * How many documents may match, if they are only counted; undefined allows any number. A result whose filter depends on other
-   * documents is read again, in one turn, when these change.
+   * Given if the filter depends on other documents, so that the query is opened again, in one turn, when these change (L71): how many
+   * documents it may count then, or find by a search.
    */
   readonly most?: number | undefined;
 }
@@ -37,7 +37,25 @@ export interface LiveQuery<Result = DocumentList, Change = ResultChange> {
    * equal.
    */
   since(changes: readonly DocumentChange[]): Change;
+  /** Whether an index has exactly the matches in their order. The query then lacks those past its window (L59). */
+  readonly isServedByIndex: boolean;
+  /**
+   * L71. The same query with other filters; this one stays as it is. It must not be served by an index.
+   * @param documents at least those for which one filter holds and the other does not, each once
+   * @throws {PayloadTooLargeError} more documents are counted than the definition allows, or groups take too much memory
+   * @throws {BadUserInputError} there are too many groups
+   */
+  refiltered(filters: Filters, documents: readonly StoredDocument[]): LiveQuery<Result, Change>;
 }
+
+export type Filters = Pick<LiveQueryDefinition, 'filter' | 'visible'>;
+
+/** The documents as changes that take them out of a result (`before`), or put them into it (`after`). */
+export const asChanges = (documents: readonly StoredDocument[], side: 'before' | 'after'): readonly DocumentChange[] =>
+  documents.map((document) => {
+    const { collection, id } = document;
+    return { collection, id, before: undefined, after: undefined, evicted: false, [side]: document };
+  });
 
 export interface LiveQueryDefinition extends Watched {
   readonly order: readonly OrderField[];

@@ -10,10 +10,12 @@
 import { limits } from '../../../limits.ts';
 import { atOnce, SharedSteps, type Steps } from '../../environment/turns.ts';
 import type { DocumentReader } from '../access/document-reader.ts';
+import { spellFilter, spellOutline } from '../filters/spelling.ts';
 import type { DocumentList } from './document-list.ts';
 import { type FirstVersion, MissedChanges } from './missed-changes.ts';
 import { QueryIndex } from './query-index.ts';
 import type { DocumentChange, LiveQuery, ResultChange, Watched } from './result-change.ts';
+import { SimilarQueries } from './similar-queries.ts';
 import { readSuccessors } from './successors.ts';
 
 export interface LiveReader<Result = DocumentList, Change = ResultChange> {
@@ -23,16 +25,19 @@ export interface LiveReader<Result = DocumentList, Change = ResultChange> {
   close(): void;
 }
 
+/** Turns a filter into JSON. */
+export type Spell = typeof spellFilter;
+
 /** What is made of the documents that match. */
 export interface ResultKind<Definition, Result, Change> {
   /** Equal for definitions that are spelt the same. */
-  keyOf(definition: Definition): string;
+  keyOf(definition: Definition, spell: Spell): string;
   /** Reads the first result. */
   read(definition: Definition, first: FirstVersion): Steps<LiveQuery<Result, Change>>;
 }
 
 /** A live query and its readers. */
-interface SharedQuery<Result, Change, Definition = unknown> {
+interface SharedQuery<Result, Change, Definition = Watched> {
   readonly definition: Definition;
   query: LiveQuery<Result, Change>;
   readonly readers: Set<Reader<Result, Change>>;
@@ -58,6 +63,7 @@ export class SharedResults<Definition extends Watched, Result, Change> {
   readonly #readings = new Map<string, SharedSteps<void>>();
   /** Who hears of changes: live queries, and those that are still being read. */
   readonly #index = new QueryIndex<SharedQuery<Result, Change> | MissedChanges>();
+  readonly #similar: SimilarQueries<Definition, Result, Change>;
   #readers = 0;
   /** The same queries over the next state, by key. */
   readonly #successors = new Map<string, LiveQuery<Result, Change>>();
@@ -68,15 +74,16 @@ export class SharedResults<Definition extends Watched, Result, Change> {
   constructor(reader: DocumentReader, kind: ResultKind<Definition, Result, Change>) {
     this.#reader = reader;
     this.#kind = kind;
+    this.#similar = new SimilarQueries(reader, (definition) => kind.keyOf(definition, spellOutline));
   }
 
   /**
    * @param changed called in the turn in which the result changes; must not throw
-   * @throws {TidelineError} whatever the kind's `read` throws
+   * @throws {TidelineError} whatever the kind's `read` throws, or `SimilarQueries.derive`
    */
   open(definition: Definition, changed: (change: Change) => void): LiveReader<Result, Change> {
-    const key = this.#kind.keyOf(definition);
-    const shared = this.#sharedByKey.get(key) ?? atOnce(this.#read(key, definition, presentOf(this.#reader)));
+    const key = this.#kind.keyOf(definition, spellFilter);
+    const shared = this.#sharedByKey.get(key) ?? this.#share(key, definition, this.#readNow(definition));
     this.#readers += 1;
     return new Reader(shared, changed, () => this.#left(key, definition, shared));
   }
@@ -87,7 +94,7 @@ export class SharedResults<Definition extends Watched, Result, Change> {
    * @throws {TidelineError} whatever the kind's `read` throws @throws {HistoryUnavailableError} it took too long
    */
   *prepare(definition: Definition, openView: () => DocumentReader & Disposable): Steps<Disposable> {
-    const key = this.#kind.keyOf(definition);
+    const key = this.#kind.keyOf(definition, spellFilter);
     while (!this.#sharedByKey.has(key)) {
       const reading = this.#readings.get(key) ?? new SharedSteps(this.#readView(key, definition, openView));
       this.#readings.set(key, reading);
@@ -159,11 +166,12 @@ export class SharedResults<Definition extends Watched, Result, Change> {
     return { queries: this.#sharedByKey.size, readers: this.#readers };
   }
 
-  #left(key: string, { collection }: Definition, shared: SharedQuery<Result, Change>): void {
+  #left(key: string, definition: Definition, shared: SharedQuery<Result, Change>): void {
     this.#readers -= 1;
     if (shared.readers.size > 0) return;
     this.#sharedByKey.delete(key);
-    this.#index.delete(shared, collection);
+    this.#index.delete(shared, definition.collection);
+    this.#similar.delete(definition, shared);
   }
 
   *#readView(key: string, definition: Definition, openView: () => DocumentReader & Disposable): Steps<void> {
@@ -181,14 +189,22 @@ export class SharedResults<Definition extends Watched, Result, Change> {
     }
   }
 
-  *#read(key: string, definition: Definition, first: FirstVersion): Steps<SharedQuery<Result, Change>> {
+  *#read(key: string, definition: Definition, first: FirstVersion): Steps<void> {
     const query = yield* this.#kind.read(definition, first);
     // Somebody else may have opened it meanwhile, in one turn.
-    const shared = this.#sharedByKey.get(key) ?? { definition, query, readers: new Set() };
-    if (shared.query === query) {
-      this.#sharedByKey.set(key, shared);
-      this.#index.add(shared, definition.collection, definition.filter);
-    }
+    if (!this.#sharedByKey.has(key)) this.#share(key, definition, query);
+  }
+
+  #readNow(definition: Definition): LiveQuery<Result, Change> {
+    const first = { ...presentOf(this.#reader), most: definition.most ?? Number.POSITIVE_INFINITY };
+    return this.#similar.derive(definition) ?? atOnce(this.#kind.read(definition, first));
+  }
+
+  #share(key: string, definition: Definition, query: LiveQuery<Result, Change>): SharedQuery<Result, Change> {
+    const shared = { definition, query, readers: new Set<Reader<Result, Change>>() };
+    this.#sharedByKey.set(key, shared);
+    this.#index.add(shared, definition.collection, definition.filter);
+    this.#similar.add(definition, shared);
     return shared;
   }
 }

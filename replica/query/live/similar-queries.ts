@@ -1,0 +1,91 @@
+/**
+ * Live queries whose filters differ only in their lists of ids, as they do before and after a change behind a reference (L63).
+ * L71. A query that is opened in one turn begins with the result of a similar one, if that is cheaper than a search. It then reads
+ *      only the documents that have one of the ids in which the lists differ.
+ */
+import { PayloadTooLargeError } from '../../../errors.ts';
+import { limits } from '../../../limits.ts';
+import type { DocumentReader } from '../access/document-reader.ts';
+import { costOfMatching, matching } from '../access/query-plan.ts';
+import type { Filter } from '../filters/filter.ts';
+import type { LiveQuery, Watched } from './result-change.ts';
+
+interface OpenQuery<Result, Change> {
+  readonly definition: Watched;
+  readonly query: LiveQuery<Result, Change>;
+}
+
+export class SimilarQueries<Definition extends Watched, Result, Change> {
+  readonly #reader: DocumentReader;
+  readonly #outlineOf: (definition: Definition) => string;
+  readonly #byOutline = new Map<string, Set<OpenQuery<Result, Change>>>();
+
+  /**
+   * @param reader the version that all results show
+   * @param outlineOf is equal for definitions that differ only in the values of `in`
+   */
+  constructor(reader: DocumentReader, outlineOf: (definition: Definition) => string) {
+    this.#reader = reader;
+    this.#outlineOf = outlineOf;
+  }
+
+  add(definition: Definition, open: OpenQuery<Result, Change>): void {
+    if (!dependsOnOthers(definition)) return;
+    const outline = this.#outlineOf(definition);
+    this.#byOutline.set(outline, (this.#byOutline.get(outline) ?? new Set()).add(open));
+  }
+
+  delete(definition: Definition, open: OpenQuery<Result, Change>): void {
+    if (!dependsOnOthers(definition)) return;
+    const outline = this.#outlineOf(definition);
+    const similar = this.#byOutline.get(outline);
+    similar?.delete(open);
+    if (similar?.size === 0) this.#byOutline.delete(outline);
+  }
+
+  /**
+   * Undefined if the query must search.
+   * @throws {PayloadTooLargeError} either way reads too many documents for one turn, or the result is too large
+   * @throws {BadUserInputError} an aggregate has too many groups
+   */
+  derive(definition: Definition): LiveQuery<Result, Change> | undefined {
+    if (!dependsOnOthers(definition)) return undefined;
+    const [similar] = this.#byOutline.get(this.#outlineOf(definition)) ?? [];
+    if (similar === undefined || similar.query.isServedByIndex) return undefined;
+    const { collection, filter } = definition;
+    const concerned = differenceOfLists(similar.definition.filter, filter);
+    const costToDerive = costOfMatching(this.#reader, collection, concerned);
+    const costToSearch = costOfMatching(this.#reader, collection, filter);
+    if (Math.min(costToDerive, costToSearch) > limits.liveDocuments) throw tooManyConcerned(collection);
+    if (costToSearch < costToDerive) return undefined;
+    return similar.query.refiltered(definition, [...matching(this.#reader, collection, concerned)].flat());
+  }
+}
+
+const dependsOnOthers = ({ most }: Watched): boolean => most !== undefined;
+
+/** Holds for all documents for which two filters of one outline may differ. */
+function differenceOfLists(one: Filter | undefined, other: Filter | undefined): Filter {
+  const others = listsIn(other);
+  const filters = listsIn(one).map((list, place): Filter => {
+    const [before, after] = [new Set(list.values), new Set(others[place]?.values)];
+    return { ...list, values: [...before, ...after].filter((value) => before.has(value) !== after.has(value)) };
+  });
+  return { kind: 'or', filters };
+}
+
+function listsIn(filter: Filter | undefined): readonly Extract<Filter, { readonly kind: 'in' }>[] {
+  if (filter === undefined) return [];
+  if (filter.kind === 'not') return listsIn(filter.filter);
+  if ('filters' in filter) return filter.filters.flatMap(listsIn);
+  return filter.kind === 'in' ? [filter] : [];
+}
+
+const tooManyConcerned = (collection: string) =>
+  new PayloadTooLargeError(
+    `what a live query reads in ${collection} after a change behind a reference`,
+    undefined,
+    limits.liveDocuments,
+    'subscribe again, and give the reference `index: true` if it has none',
+    'documents',
+  );
