@@ -144,6 +144,7 @@ export class GuardedReplica {
         const event = live.since(missed);
         return event && this.#tagged(event);
       },
+      preferAsBase: () => live.preferAsBase(),
       [Symbol.dispose]: () => live[Symbol.dispose](),
     };
   }

@@ -104,6 +104,11 @@ export class JoinedLiveQuery<Definition, Change extends Following> implements Op
     return this.#live.since(missed);
   }
 
+  preferAsBase(): void {
+    for (const { live } of this.#sources) live.preferAsBase();
+    this.#live.preferAsBase();
+  }
+
   [Symbol.dispose](): void {
     this.#isClosed = true;
     for (const { live } of this.#sources) live[Symbol.dispose]();
@@ -140,6 +145,7 @@ export class JoinedLiveQuery<Definition, Change extends Following> implements Op
   #refresh(): void {
     if (!this.#sources.some(({ live, seen }) => live.since(afterEvent(seen)) !== undefined)) return;
     const former = [...this.#sources.map(({ live }) => live), this.#live];
+    this.preferAsBase();
     ({ sources: this.#sources, live: this.#live } = this.#open());
     // Only now, as equal queries share one result while somebody reads it.
     for (const live of former) live[Symbol.dispose]();

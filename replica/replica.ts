@@ -26,6 +26,8 @@ export interface OpenLiveQuery<Change = ResultChange> extends Disposable {
   first(after?: string): LiveEvent<Change>;
   /** One event in the place of an earlier one and all after it; undefined if they show the same. */
   since(missed: LiveEvent<Change>): LiveEvent<Change> | undefined;
+  /** L71. Call it before you open the query again with other lists of ids: the new one then begins with this result. */
+  preferAsBase(): void;
 }
 
 /** One event of a live query: the change of one turn, and the token of the version that it shows. */

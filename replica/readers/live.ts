@@ -114,6 +114,10 @@ class OpenedLive<Result, Change extends { readonly before: Result }> implements 
     return change && { initial: false, change, token: state.token, writes };
   }
 
+  preferAsBase(): void {
+    this.#reader.preferAsBase();
+  }
+
   [Symbol.dispose](): void {
     this.#reader.close();
   }

@@ -175,6 +175,10 @@ class LiveWithReferences implements OpenLiveQuery {
     return this.#withUpdated(this.#live.since(missed), missed.change.before, touched);
   }
 
+  preferAsBase(): void {
+    this.#live.preferAsBase();
+  }
+
   [Symbol.dispose](): void {
     for (const reference of this.#references) reference[Symbol.dispose]();
     this.#live[Symbol.dispose]();

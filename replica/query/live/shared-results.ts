@@ -22,6 +22,8 @@ export interface LiveReader<Result = DocumentList, Change = ResultChange> {
   readonly result: Result;
   /** The change from the result before `changes`, which have been applied, to the present result. */
   since(changes: readonly DocumentChange[]): Change;
+  /** L71. The next query that differs only in its lists of ids begins with this result. */
+  preferAsBase(): void;
   close(): void;
 }
 
@@ -85,7 +87,8 @@ export class SharedResults<Definition extends Watched, Result, Change> {
     const key = this.#kind.keyOf(definition, spellFilter);
     const shared = this.#sharedByKey.get(key) ?? this.#share(key, definition, this.#readNow(definition));
     this.#readers += 1;
-    return new Reader(shared, changed, () => this.#left(key, definition, shared));
+    const prefer = () => this.#similar.prefer(definition, shared);
+    return new Reader(shared, changed, () => this.#left(key, definition, shared), prefer);
   }
 
   /**
@@ -101,6 +104,8 @@ export class SharedResults<Definition extends Watched, Result, Change> {
       yield* reading.all();
     }
     const reader = this.open(definition, () => {});
+    // Its lists of ids may be outdated by now.
+    reader.preferAsBase();
     return { [Symbol.dispose]: () => reader.close() };
   }
 
@@ -226,8 +231,15 @@ class Reader<Result, Change> implements LiveReader<Result, Change> {
   readonly #shared: SharedQuery<Result, Change>;
   readonly #changed: (change: Change) => void;
   readonly #left: () => void;
+  readonly preferAsBase: () => void;
 
-  constructor(shared: SharedQuery<Result, Change>, changed: (change: Change) => void, left: () => void) {
+  constructor(
+    shared: SharedQuery<Result, Change>,
+    changed: (change: Change) => void,
+    left: () => void,
+    prefer: () => void,
+  ) {
+    this.preferAsBase = prefer;
     this.#shared = shared;
     this.#changed = changed;
     this.#left = left;

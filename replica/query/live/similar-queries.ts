@@ -15,10 +15,17 @@ interface OpenQuery<Result, Change> {
   readonly query: LiveQuery<Result, Change>;
 }
 
+/** The open queries of one outline. */
+interface Similar<Result, Change> {
+  readonly all: Set<OpenQuery<Result, Change>>;
+  /** Any other gives a right result, too, but may have far more ids that differ. */
+  preferred: OpenQuery<Result, Change> | undefined;
+}
+
 export class SimilarQueries<Definition extends Watched, Result, Change> {
   readonly #reader: DocumentReader;
   readonly #outlineOf: (definition: Definition) => string;
-  readonly #byOutline = new Map<string, Set<OpenQuery<Result, Change>>>();
+  readonly #byOutline = new Map<string, Similar<Result, Change>>();
 
   /**
    * @param reader the version that all results show
@@ -32,15 +39,23 @@ export class SimilarQueries<Definition extends Watched, Result, Change> {
   add(definition: Definition, open: OpenQuery<Result, Change>): void {
     if (!dependsOnOthers(definition)) return;
     const outline = this.#outlineOf(definition);
-    this.#byOutline.set(outline, (this.#byOutline.get(outline) ?? new Set()).add(open));
+    const similar = this.#byOutline.get(outline) ?? { all: new Set(), preferred: undefined };
+    similar.all.add(open);
+    this.#byOutline.set(outline, similar);
+  }
+
+  /** Makes a query that was added the one with which the next similar query begins. */
+  prefer(definition: Definition, open: OpenQuery<Result, Change>): void {
+    const similar = this.#similarTo(definition);
+    if (similar?.all.has(open)) similar.preferred = open;
   }
 
   delete(definition: Definition, open: OpenQuery<Result, Change>): void {
-    if (!dependsOnOthers(definition)) return;
-    const outline = this.#outlineOf(definition);
-    const similar = this.#byOutline.get(outline);
-    similar?.delete(open);
-    if (similar?.size === 0) this.#byOutline.delete(outline);
+    const similar = this.#similarTo(definition);
+    if (similar === undefined) return;
+    similar.all.delete(open);
+    if (similar.preferred === open) similar.preferred = undefined;
+    if (similar.all.size === 0) this.#byOutline.delete(this.#outlineOf(definition));
   }
 
   /**
@@ -49,16 +64,20 @@ export class SimilarQueries<Definition extends Watched, Result, Change> {
    * @throws {BadUserInputError} an aggregate has too many groups
    */
   derive(definition: Definition): LiveQuery<Result, Change> | undefined {
-    if (!dependsOnOthers(definition)) return undefined;
-    const [similar] = this.#byOutline.get(this.#outlineOf(definition)) ?? [];
-    if (similar === undefined || similar.query.isServedByIndex) return undefined;
+    const similar = this.#similarTo(definition);
+    const [base] = similar?.preferred ? [similar.preferred] : (similar?.all ?? []);
+    if (base === undefined || base.query.isServedByIndex) return undefined;
     const { collection, filter } = definition;
-    const concerned = differenceOfLists(similar.definition.filter, filter);
+    const concerned = differenceOfLists(base.definition.filter, filter);
     const costToDerive = costOfMatching(this.#reader, collection, concerned);
     const costToSearch = costOfMatching(this.#reader, collection, filter);
     if (Math.min(costToDerive, costToSearch) > limits.liveDocuments) throw tooManyConcerned(collection);
     if (costToSearch < costToDerive) return undefined;
-    return similar.query.refiltered(definition, [...matching(this.#reader, collection, concerned)].flat());
+    return base.query.refiltered(definition, [...matching(this.#reader, collection, concerned)].flat());
+  }
+
+  #similarTo(definition: Definition): Similar<Result, Change> | undefined {
+    return dependsOnOthers(definition) ? this.#byOutline.get(this.#outlineOf(definition)) : undefined;
   }
 }
 
