@@ -133,7 +133,7 @@ function comparisons(
     const kind = tests.find((known) => known === test);
     if (kind !== undefined) return comparison(kind, path, field, operand);
     if (['is', 'some', 'none'].includes(test)) {
-      throw new DefinitionError(`${name}.${test}: rules cannot follow references yet`);
+      throw new DefinitionError(`${name}.${test}: a rule follows only a field that is a reference, and only by is`);
     }
     throw new DefinitionError(`${name}.${test} is not a comparison: ${suggestion(test, tests)}`);
   });

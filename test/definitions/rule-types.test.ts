@@ -56,7 +56,7 @@ describe('a rule that does not fit its collection is an error in the editor and 
     expect(untyped).toContain("members is a map and has no typed filter: write path('members')");
     // @ts-expect-error
     const reference = faultOf({ read: anyone({ owner: { is: { name: { eq: 'a' } } } }) });
-    expect(reference).toContain('owner.is: rules cannot follow references yet');
+    expect(reference).toContain('owner.is: a rule follows only a field that is a reference');
   });
 
   it('for a key or a value in a path', () => {
