@@ -18,7 +18,7 @@ export interface Former {
   readonly rules: UpdateRules;
 }
 
-/** Each `referred` shows the documents behind references as they are when the judged document is as given. */
+/** The argument `referred` reads the documents behind references: before the write for `before`, and after it for `after`. */
 export interface Rights {
   /** Equal for principals who see the same in every collection: their subscriptions share executions. */
   readonly key: string;

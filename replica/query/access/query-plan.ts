@@ -68,12 +68,19 @@ export function* matching(
   }
 }
 
-/** About how many documents `matching` reads. */
-export function costOfMatching(reader: DocumentReader, collection: string, filter: Filter | undefined): number {
+export interface SearchCost {
+  /** About how many documents `matching` reads. */
+  readonly documents: number;
+  /** Whether all of them match. */
+  readonly isExact: boolean;
+}
+
+export function costOfMatching(reader: DocumentReader, collection: string, filter: Filter | undefined): SearchCost {
   const lookups = new Lookups(reader, collection);
   const keys = keysOfFilter(filter, (piece) => lookups.costOf(piece));
-  if (keys.kind === 'none') return 0;
-  return (keys.kind === 'some' ? keys.cover?.cost : undefined) ?? reader.count(collection);
+  if (keys.kind !== 'some') return { documents: keys.kind === 'all' ? reader.count(collection) : 0, isExact: true };
+  if (keys.cover === undefined) return { documents: reader.count(collection), isExact: false };
+  return { documents: keys.cover.cost, isExact: keys.exactly !== undefined };
 }
 
 function leadsTo({ path, keys }: Piece): Predicate {

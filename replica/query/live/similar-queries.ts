@@ -66,13 +66,18 @@ export class SimilarQueries<Definition extends Watched, Result, Change> {
   derive(definition: Definition): LiveQuery<Result, Change> | undefined {
     const similar = this.#similarTo(definition);
     const [base] = similar?.preferred ? [similar.preferred] : (similar?.all ?? []);
-    if (base === undefined || base.query.isServedByIndex) return undefined;
+    if (base === undefined) return undefined;
     const { collection, filter } = definition;
+    const search = costOfMatching(this.#reader, collection, filter);
+    if (base.query.isServedByIndex) {
+      // An exact search reads a window again, or ends once it has found too many.
+      if (search.documents > limits.liveDocuments && !search.isExact) throw tooManyConcerned(collection);
+      return undefined;
+    }
     const concerned = differenceOfLists(base.definition.filter, filter);
-    const costToDerive = costOfMatching(this.#reader, collection, concerned);
-    const costToSearch = costOfMatching(this.#reader, collection, filter);
-    if (Math.min(costToDerive, costToSearch) > limits.liveDocuments) throw tooManyConcerned(collection);
-    if (costToSearch < costToDerive) return undefined;
+    const { documents } = costOfMatching(this.#reader, collection, concerned);
+    if (Math.min(documents, search.documents) > limits.liveDocuments) throw tooManyConcerned(collection);
+    if (search.documents < documents) return undefined;
     return base.query.refiltered(definition, [...matching(this.#reader, collection, concerned)].flat());
   }
 

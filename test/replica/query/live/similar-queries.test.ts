@@ -122,6 +122,32 @@ describe('L71: a query that differs from an open one only in its lists', () => {
     expect(idsOf(open().result)).toEqual(['d0', 'd2']);
   }, 60_000);
 
+  it('is refused in the same way after a window, unless an index has exactly its matches', () => {
+    const store = numbered(limits.liveDocuments + 2, [['a']]);
+    const live = new LiveQueries(store);
+    const open = (filter: Filter) =>
+      live.documents.open({ ...queryBy(filter, 1), order: [{ path: ['a'], direction: 'ASC' }] }, ignore);
+    const oneOr = (...values: readonly Value[]): Filter => ({
+      kind: 'or',
+      filters: [
+        { kind: 'eq', path: ['a'], value: 1 },
+        { kind: 'in', path: ['b'], values },
+      ],
+    });
+    const allBut = (...values: readonly Value[]): Filter => ({
+      kind: 'and',
+      filters: [
+        { kind: 'gte', path: ['a'], value: 0 },
+        { kind: 'not', filter: { kind: 'in', path: ['a'], values } },
+      ],
+    });
+    open(oneOr());
+    open(allBut());
+
+    expect(() => open(oneOr(true))).toThrow('give the reference `index: true`');
+    expect(idsOf(open(allBut(0)).result)).toEqual(['d1']);
+  }, 60_000);
+
   it('counts no more documents than its definition allows', () => {
     const live = new LiveQueries(numbered(100, [['a']]));
     const count = (filter: Filter) => live.documents.open({ ...queryBy(filter, 0), most: 2 }, ignore);
