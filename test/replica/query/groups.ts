@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { type Group, Grouping, type GroupingDefinition } from '../../../replica/query/aggregates/grouping.ts';
 import type { GroupsChange } from '../../../replica/query/live/live-aggregate.ts';
 import type { StoredDocument } from '../../../replica/query/stored-document.ts';
+import { canonicalJson } from '../../../replica/values/canonical-json.ts';
 import { jsonFromValue } from '../../../replica/values/json.ts';
 import type { Path } from '../../../replica/values/keypath.ts';
 import type { Value } from '../../../replica/values/value.ts';
@@ -27,12 +28,16 @@ export function groupsOf(documents: Iterable<StoredDocument>, definition: Groupi
   return grouping.groups();
 }
 
-/** Equal for groups that are the same to the last bit. A key may be a float or an integer of the same value. */
+/** Equal for groups that are the same to the last bit. A key may be a float or an integer of the same value, or an object with its members in any order. */
 export const spelt = (groups: readonly Group[]): readonly string[] =>
   groups.map(({ key, count, values }) => JSON.stringify([key.map(plain), count, values.map(jsonFromValue)]));
 
 const plain = (value: Value): unknown =>
-  JSON.parse(JSON.stringify(value, (_, member) => (typeof member === 'bigint' ? Number(member) : member)));
+  JSON.parse(
+    canonicalJson(
+      JSON.parse(JSON.stringify(value, (_, member) => (typeof member === 'bigint' ? Number(member) : member))),
+    ),
+  );
 
 /** The groups after a change, for a client that has only those before it. */
 export function asClientOfGroups(groups: readonly string[], { changed, removed }: GroupsChange): readonly string[] {
