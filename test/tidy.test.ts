@@ -121,8 +121,9 @@ describe('files', () => {
     expect(dead).toEqual([]);
   });
 
-  it('have one subject and no more than 400 lines', () => {
+  it('have one subject and no more than 400 lines, except the tables of limits and errors', () => {
     const long = code
+      .filter(({ path }) => path !== 'limits.ts' && path !== 'errors.ts')
       .map(({ path, text }) => ({ path, lines: text.split('\n').length - 1 }))
       .filter(({ lines }) => lines > 400)
       .map(({ path, lines }) => `${path} has ${lines} lines: split it by subject`);
