@@ -1,6 +1,6 @@
 # Two replicas of one site, and the Redis that holds their log. `docker compose up --build`, then
 # http://127.0.0.1:4000/graphql and http://127.0.0.1:4001/graphql. Only this machine can reach them, and everybody on it may
-# read and write everything: docs/guide/access.md, before you publish the ports.
+# read and write everything: docs/guide/tokens.md, before you publish the ports.
 services:
   redis:
     image: redis:7.2-bookworm

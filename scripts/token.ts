@@ -1,4 +1,4 @@
-/** `tideline token --sub ada --role editor`: prints a token for development. docs/guide/access.md */
+/** `tideline token --sub ada --role editor`: prints a token for development. docs/guide/tokens.md */
 import { hostname } from 'node:os';
 import { Command } from 'commander';
 import { ConfigurationError } from '../errors.ts';
