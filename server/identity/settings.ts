@@ -71,7 +71,7 @@ export function identityFaults(
   }
   if (isExposed && !isSet('ACCESS') && secret === undefined) {
     faults.push(
-      `ACCESS: other machines can reach this server, and everybody could read and write everything: set one of ${keyVariables.join(', ')} or ADMIN_SECRET; or ACCESS=open if you mean it (docs/guide/access.md)`,
+      `ACCESS: other machines can reach this server, and everybody could read and write everything: set one of ${keyVariables.join(', ')} or ADMIN_SECRET; or ACCESS=open if you mean it (docs/guide/tokens.md)`,
     );
   }
   return faults;

@@ -1,11 +1,11 @@
 /** Makes principals of JSON Web Tokens (RFC 7519). */
-import { errors, type JWTPayload, jwtVerify } from 'jose';
+import { base64url, errors, type JWTPayload, jwtVerify } from 'jose';
 import type { Principal } from '../../access/principal.ts';
 import { claimAt } from '../../definitions/claims.ts';
 import { TidelineError, UnauthenticatedError } from '../../errors.ts';
-import { objectFromJson } from '../../replica/values/json.ts';
 import type { Path } from '../../replica/values/keypath.ts';
-import type { Value } from '../../replica/values/value.ts';
+import type { Value, ValueObject } from '../../replica/values/value.ts';
+import { parseClaims } from './claims-json.ts';
 import type { Keys } from './keys.ts';
 import type { IdentitySettings } from './settings.ts';
 
@@ -24,7 +24,7 @@ export async function verifyToken(
       clockTolerance: clockToleranceSeconds,
       currentDate: new Date(now),
     });
-    return principalOf(payload, rolesClaim);
+    return principalOf(payload, claimsOf(token), rolesClaim);
   } catch (error) {
     if (error instanceof errors.JWTExpired) throw expired();
     if (error instanceof errors.JOSEError) throw new UnauthenticatedError(`the token is refused: ${error.message}`);
@@ -35,12 +35,10 @@ export async function verifyToken(
 export const expired = () => new UnauthenticatedError('the token has expired: send a new one', true);
 
 /** @throws {UnauthenticatedError} */
-function principalOf(payload: JWTPayload, rolesClaim: Path): Principal {
-  const { sub, exp } = payload;
+function principalOf({ sub, exp }: JWTPayload, claims: ValueObject, rolesClaim: Path): Principal {
   if (sub !== undefined && (typeof sub !== 'string' || sub === '')) {
     throw new UnauthenticatedError('the token is refused: its `sub` must be a text');
   }
-  const claims = claimsOf(payload);
   return {
     subject: sub,
     roles: rolesIn(claims, rolesClaim),
@@ -50,9 +48,11 @@ function principalOf(payload: JWTPayload, rolesClaim: Path): Principal {
   };
 }
 
-function claimsOf(payload: JWTPayload) {
+/** @param token a verified one. The payload that jose returns has rounded large integers */
+function claimsOf(token: string): ValueObject {
+  const [, payload = ''] = token.split('.');
   try {
-    return objectFromJson(payload, 'claims');
+    return parseClaims(new TextDecoder().decode(base64url.decode(payload)), 'claims');
   } catch (error) {
     if (error instanceof TidelineError) throw new UnauthenticatedError(`the token is refused: ${error.message}`);
     throw error;
