@@ -2,7 +2,7 @@
 import { DefinitionError } from '../errors.ts';
 import { limits } from '../limits.ts';
 import type { Path } from '../replica/values/keypath.ts';
-import { isRecord } from './check-conditions.ts';
+import { isRecord, suggestion } from './check-conditions.ts';
 import { checkFieldsOf, graphqlName } from './check-fields.ts';
 import { checkNames } from './check-names.ts';
 import { checkAccess } from './check-rules.ts';
@@ -52,16 +52,25 @@ export function checkDefinitions(source: unknown): Definitions {
 
 type CheckedOptions = Pick<Definitions, 'otherRules' | 'extend'>;
 
-const optionNames = new Set(['otherCollections', 'extend']);
+const siteOptionNames = ['otherCollections', 'extend'];
+const collectionOptionNames = ['description', 'plural', 'access', 'beforeCommit'];
+
+/** Nothing checks the types of a definitions file, and a misspelt option would silently do nothing. */
+const unknownOptions = (options: object, known: readonly string[], owner: string): readonly string[] =>
+  Object.entries(options)
+    .filter(([name, value]) => value !== undefined && !known.includes(name))
+    .map(([name]) => `${name} is not an option of ${owner}: ${suggestion(name, known)}`);
 
 function checkOptions(options: unknown, faults: string[]): CheckedOptions {
   const nothing = { otherRules: noRules };
   if (options === undefined) return nothing;
-  if (!isRecord(options) || Object.keys(options).some((name) => !optionNames.has(name))) {
+  if (!isRecord(options)) {
     faults.push('the second argument of defineCollections must be { otherCollections: { access: … }, extend: … }');
     return nothing;
   }
+  faults.push(...unknownOptions(options, siteOptionNames, 'defineCollections'));
   const { otherCollections = {}, extend } = options;
+  if (isRecord(otherCollections)) faults.push(...unknownOptions(otherCollections, ['access'], 'otherCollections'));
   const access = isRecord(otherCollections) ? otherCollections.access : otherCollections;
   const otherRules = checkAccess(access, { fields: undefined, others: new Map() }, (problem) =>
     faults.push(`otherCollections: ${problem}`),
@@ -83,7 +92,9 @@ function checkCollection(name: string, source: unknown, faults: string[]): Colle
     return fault(`its name may have at most ${limits.collectionCharacters} characters`);
   }
   if (!isRecord(source)) return fault("it must be made with collection('Type', { … })");
-  const { type, description, plural = name, beforeCommit } = source;
+  const { type, fields: givenFields, ...options } = source;
+  unknownOptions(options, collectionOptionNames, 'a collection').forEach(fault);
+  const { description, plural = name, beforeCommit } = options;
   if (typeof type !== 'string' || !graphqlName.test(type) || !/^[A-Z]/.test(type)) {
     return fault('its type must be a GraphQL name with a capital first letter, such as Person');
   }
@@ -100,7 +111,7 @@ function checkCollection(name: string, source: unknown, faults: string[]): Colle
   }
   if (beforeCommit !== undefined && !isJudge(beforeCommit))
     return fault('its beforeCommit must be a function: ({ before, after }) => …');
-  const fields = checkFieldsOf(source.fields, {
+  const fields = checkFieldsOf(givenFields, {
     path: [],
     inValue: false,
     fault: (path, problem) => faults.push(`collection ${JSON.stringify(name)}, field ${path.join('.')}: ${problem}`),
