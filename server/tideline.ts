@@ -181,6 +181,7 @@ async function open(configuration: Configuration, definitions: Definitions, syst
   const http = new HttpHandler({
     policy,
     schema,
+    definitions,
     replica,
     execution,
     identity,

@@ -9,8 +9,8 @@ export interface Example {
   readonly variables?: string;
 }
 
-/** The tabs that GraphiQL shows on a first visit: a tour of the sample data. */
-export const examples: readonly Example[] = [
+/** A tour of the sample data. */
+export const sampleExamples: readonly Example[] = [
   {
     query: `# Welcome to Tideline. Run this with Ctrl-Enter.
 # No countries? \`npm run sample\` imports 250.
@@ -107,11 +107,15 @@ query Regions {
 }
 `,
   },
+];
+
+/** These follow the examples of any definitions. */
+export const commonExamples: readonly Example[] = [
   {
-    query: `# The variable below is a picture, as a data: URL.
-# This page sends it as a file; so does curl:
+    query: `# The variable under Variables is a picture, as a
+# data: URL. This page sends it as a file; so does curl:
 # curl {origin}/attachments -F 'file=@flag.png;type=image/png'
-# Then set flagImage of a country to the id.
+# Then set an attachment field of a document to the id.
 mutation Files($file: File!) {
   uploadAttachment(file: $file) {
     id

@@ -6,7 +6,9 @@ import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
 import { brotliCompress, constants, createGunzip, gzip } from 'node:zlib';
 import { type GraphQLSchema, parse, validate } from 'graphql';
-import { examples } from './examples.ts';
+import type { Definitions } from '../../definitions/definitions.ts';
+import { commonExamples, type Example, sampleExamples } from './examples.ts';
+import { ownExamples } from './own-examples.ts';
 import { graphiqlPage } from './page.ts';
 
 interface Page {
@@ -19,10 +21,16 @@ interface Page {
 /** Brotli's quality: 5 takes 0.14 s where 11 takes 20 s, and its output is a tenth larger. */
 const brotliQuality = 5;
 
-async function makePage(schema: GraphQLSchema): Promise<Page> {
-  const { html, script } = await graphiqlPage(
-    examples.filter(({ query }) => validate(schema, parse(query)).length === 0),
-  );
+/** The tabs of a first visit. The first one has no variables, as GraphiQL opens it without them. */
+export function examplesFor(schema: GraphQLSchema, { collections }: Definitions): readonly Example[] {
+  const isValid = ({ query }: Example): boolean => validate(schema, parse(query)).length === 0;
+  const first = sampleExamples.every(isValid) ? sampleExamples : ownExamples(collections);
+  // A user's name may have taken the place of a built-in one.
+  return [...first, ...commonExamples].filter(isValid);
+}
+
+async function makePage(examples: readonly Example[]): Promise<Page> {
+  const { html, script } = await graphiqlPage(examples);
   const scriptHash = createHash('sha256').update(script).digest('base64');
   const bytes = Buffer.from(html);
   const [brotli, gzipped] = await Promise.all([
@@ -61,11 +69,10 @@ function accepts(header: string, coding: string): boolean {
   });
 }
 
-/** Serves the page. @param schema examples that are not valid in it are left out */
-export function graphiqlHandler(schema: GraphQLSchema) {
+export function graphiqlHandler(schema: GraphQLSchema, definitions: Definitions) {
   let page: Promise<Page> | undefined;
   return async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-    page ??= makePage(schema);
+    page ??= makePage(examplesFor(schema, definitions));
     const { etag, contentSecurityPolicy, brotli, gzip: gzipped } = await page;
     response.setHeader('ETag', etag);
     response.setHeader('Cache-Control', 'no-cache');

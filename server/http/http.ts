@@ -4,6 +4,7 @@ import type { Duplex } from 'node:stream';
 import { getHeapStatistics } from 'node:v8';
 import type { GraphQLSchema } from 'graphql';
 import { anonymous, type Principal } from '../../access/principal.ts';
+import type { Definitions } from '../../definitions/definitions.ts';
 import { hiddenMessage, StoreUnavailableError, UnauthenticatedError } from '../../errors.ts';
 import { limits } from '../../limits.ts';
 import type { Logger } from '../../replica/environment/logger.ts';
@@ -54,6 +55,7 @@ export type PathHandler = (
 export interface HttpHandlerOptions {
   readonly policy: AccessPolicy;
   readonly schema: GraphQLSchema;
+  readonly definitions: Definitions;
   readonly replica: Replica;
   readonly execution: Execution;
   readonly identity: Identity;
@@ -97,7 +99,7 @@ export class HttpHandler {
     this.#leastRate = new LeastRate(options.elapsed, tooSlow, options.pace);
     const socketBuffers = new SocketBuffers({ maximumBytes: bufferedBytesAllowed(), logger });
     this.#graphql = graphqlHandler({ ...options, socketBuffers });
-    this.#graphiql = graphiqlHandler(schema);
+    this.#graphiql = graphiqlHandler(schema, options.definitions);
     const { sockets, limited } = metrics;
     this.#webSockets = new WebSockets({ ...options, socketBuffers, sockets, limited: () => limited('sockets') });
   }

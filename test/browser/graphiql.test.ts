@@ -59,7 +59,7 @@ describe('GraphiQL in a browser', () => {
       if (message.type() === 'error') complaints.push(message.text());
     });
     await page.goto(`${url}/graphql`);
-    await page.getByRole('tab', { name: 'Countries' }).waitFor();
+    await page.getByRole('tab').first().waitFor();
     return { page, hosts, complaints };
   }
   /** Clicks once with the mouse on the visible place of a tab, as a person does. */
@@ -126,6 +126,19 @@ describe('GraphiQL in a browser', () => {
     const shown = (await answer(page)).replaceAll(/\s/g, '');
     const url = /"url":"([^"]+)"/.exec(shown)?.[1] ?? '';
     expect(await (await fetch(new URL(url, server.url))).text()).toContain('<svg');
+    expect(complaints).toEqual([]);
+    await page.close();
+  });
+
+  it('opens on a query of the collections of a new app, whose next tab writes', async () => {
+    await using app = await openServer({ COLLECTIONS: join(root, 'create-tideline/template/collections.ts') });
+    const { page, complaints } = await open(browser, app.url);
+    await run(page, '"totalCount": 0');
+    await choose(page, 'Add');
+    await run(page, '"text": "Hello"');
+    await choose(page, 'Watch');
+    await run(page, '"totalCount": 1');
+    await picture(page, 'new-app');
     expect(complaints).toEqual([]);
     await page.close();
   });
