@@ -1,6 +1,7 @@
 /**
  * `npm start`: runs the server in this very process, after building it if necessary. npm sends signals to the shell
  * that runs the command, and a shell does not forward them: so the command uses `exec`, which replaces the shell.
+ * Windows' shell has no `exec`, and runs the command after `||` instead.
  */
 import { ensureBuiltOrExit } from './build.js';
 

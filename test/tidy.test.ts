@@ -219,7 +219,7 @@ describe('packages', () => {
       .filter(({ path }) => /(^|\/)package\.json$/.test(path))
       .map(({ path, text }) => [path.slice(0, -'package.json'.length), dependenciesIn(text)]),
   );
-  // Examples without a package.json, and the adapters, use the packages of test/clients: scripts/require-packages.sh.
+  // Examples without a package.json, and the adapters, use the packages of test/clients: scripts/require-packages.js.
   const folderOf = (path: string) =>
     /^(examples|clients)\//.test(path) && ![...listed.keys()].some((folder) => folder !== '' && path.startsWith(folder))
       ? 'test/clients/'
@@ -238,8 +238,8 @@ describe('packages', () => {
 
   it('of the benches are installed by each command that runs one', () => {
     const faults = Object.entries(packageFile.scripts)
-      .filter(([name, command]) => name.startsWith('bench:') && !command.includes('require-packages.sh bench'))
-      .map(([name]) => `npm run ${name} fails in a new clone: begin it with sh scripts/require-packages.sh bench`);
+      .filter(([name, command]) => name.startsWith('bench:') && !command.includes('require-packages.js bench'))
+      .map(([name]) => `npm run ${name} fails in a new clone: begin it with node scripts/require-packages.js bench`);
     expect(faults).toEqual([]);
   });
 

@@ -1,11 +1,14 @@
 /** The command of the installed package in an empty folder, on each version of Node that it supports. */
-import { readdir } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { cp, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { createClient } from 'graphql-ws';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { type Child, startChild } from '../servers/child.ts';
 import { eventually } from '../servers/wait.ts';
+import { root } from '../tidy/source-files.ts';
 import { createApp, emptyFolder, installed, installMilliseconds, nodeBinary, npmInstall, run } from './installed.ts';
 
 beforeAll(installed, installMilliseconds);
@@ -42,16 +45,29 @@ it('The help lists the commands, and names a guide that is in the package', asyn
   expect(await readdir(join(app.path, guide))).toContain('operations.md');
 });
 
-it('An empty folder needs one installation and one command until the first live event', {
-  timeout: installMilliseconds,
+/** Commits the working tree as it is now to a new repository. */
+async function commitCopy(folder: string): Promise<void> {
+  const listed = await run('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], { cwd: root });
+  for (const file of listed.stdout.split('\0').filter((name) => name !== '' && existsSync(join(root, name)))) {
+    await cp(join(root, file), join(folder, file));
+  }
+  const commit = ['-c', 'user.name=test', '-c', 'user.email=test@example.com', 'commit', '--no-gpg-sign', '-qm', 'Copy'];
+  for (const args of [['init', '-q'], ['add', '.'], commit]) await run('git', args, { cwd: folder });
+}
+
+const filesIn = async (modules: string) => (await readdir(join(modules, 'tideline'), { recursive: true })).sort();
+
+it('An installation from Git has the files of one from the tarball, and serves live events', {
+  timeout: 2 * installMilliseconds,
 }, async () => {
-  const { tarball } = await installed();
-  await using folder = await emptyFolder();
-  const begun = performance.now();
-  await npmInstall(folder.path, tarball);
-  await seeLiveEvent(process.execPath, folder.path);
-  // No limit: it would measure the machine and the registry.
-  console.log(`from an empty folder to the first live event: ${Math.round((performance.now() - begun) / 1_000)} s`);
+  await using repository = await emptyFolder();
+  await commitCopy(repository.path);
+  await using app = await emptyFolder();
+
+  await npmInstall(app.path, `git+${pathToFileURL(repository.path)}`);
+
+  expect(await filesIn(join(app.path, 'node_modules'))).toEqual(await filesIn((await installed()).modules));
+  await seeLiveEvent(process.execPath, app.path);
 });
 
 describe.each([20, 22, 24])('On Node %i', (major) => {
@@ -60,7 +76,7 @@ describe.each([20, 22, 24])('On Node %i', (major) => {
     node = await nodeBinary(major);
   }, installMilliseconds);
 
-  it('the installed package serves live events, and writes only into its data folder', async () => {
+  it('the package from the tarball serves live events, and writes only into its data folder', async () => {
     await using app = await createApp();
     await seeLiveEvent(node, app.path);
     expect(await readdir(app.path)).toEqual(['data', 'node_modules']);
