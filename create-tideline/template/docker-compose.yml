@@ -1,6 +1,6 @@
 # The server and the Redis that holds its log: `docker compose up --build`, then http://127.0.0.1:4000/graphql. Only this machine can
 # reach it, and everybody on it may read and write everything. Before others can reach it, replace ACCESS by the keys of your
-# tokens: node_modules/tideline/docs/guide/access.md
+# tokens: node_modules/tideline/docs/guide/tokens.md
 services:
   redis:
     image: redis:7.2-bookworm

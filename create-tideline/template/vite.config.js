@@ -23,6 +23,7 @@ export default defineConfig({
     proxy: {
       '/graphql': { target: `http://127.0.0.1:${port}`, ws: true },
       '/attachments': `http://127.0.0.1:${port}`,
+      '/api/v1': `http://127.0.0.1:${port}`,
     },
   },
 });

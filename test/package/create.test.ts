@@ -1,9 +1,11 @@
 /** create-tideline and the package of the server, both from their tarballs, and the page in two tabs of a real browser. */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { beforeAll, expect, it } from 'vitest';
+import type { Page } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import packageFile from '../../package.json' with { type: 'json' };
-import { openBrowser } from '../browser/browser.ts';
+import { type Browser, openBrowser } from '../browser/browser.ts';
+import { jwtSecret } from '../server/identity/tokens.ts';
 import { startChild } from '../servers/child.ts';
 import { freePort } from '../servers/free-port.ts';
 import { root } from '../tidy/source-files.ts';
@@ -24,44 +26,87 @@ async function createdApp(): Promise<App> {
   return { ...folder, path: join(folder.path, 'my-app') };
 }
 
-it('A new app shows a live list in two tabs, passes its type checks, and its rules pass their test', {
-  timeout: 180_000,
-}, async () => {
-  await using app = await createdApp();
-  const { path } = app;
-  await npmInstall(path);
-  await run('npx', ['tsc'], { cwd: path });
-  expect((await run('npm', ['test'], { cwd: path })).stdout).toContain('lines hold');
+describe('A new app', () => {
+  let app: App;
+  let browser: Browser;
+  beforeAll(async () => {
+    app = await createdApp();
+    await npmInstall(app.path);
+    browser = await openBrowser();
+  }, installMilliseconds);
+  afterAll(async () => {
+    await browser?.[Symbol.asyncDispose]();
+    await app?.[Symbol.asyncDispose]();
+  });
 
-  const [port, pagePort] = [await freePort(), await freePort()];
-  const env = { ...process.env, PORT: String(port), NO_COLOR: '1' };
-  const args = [join(path, 'node_modules/vite/bin/vite.js'), '--port', String(pagePort), '--strictPort'];
-  await using page = startChild(process.execPath, args, { cwd: path, env });
-  await page.said(`127.0.0.1:${port}/graphql`);
-  await using browser = await openBrowser();
-  const openTab = async () => {
-    const tab = await browser.context.newPage();
-    await tab.goto(`http://localhost:${pagePort}`);
-    await tab.getByLabel('New note').waitFor();
-    return tab;
-  };
-  const [left, right] = [await openTab(), await openTab()];
-  await left.getByLabel('New note').fill('Buy milk');
-  await left.getByRole('button', { name: 'Add' }).click();
-  await right.getByRole('button', { name: 'Like Buy milk' }).click();
-  await expect.poll(() => left.locator('li').allTextContents(), within).toEqual(['Buy milk♥ 1']);
-  // Vite ends the server that it started.
-  await page.end('SIGTERM');
-  await expect
-    .poll(
-      () =>
-        fetch(`http://127.0.0.1:${port}/health/live`).then(
-          () => 'up',
-          () => 'down',
-        ),
-      within,
-    )
-    .toBe('down');
+  /** What `npm run dev` starts. */
+  async function startApp(settings: Readonly<Record<string, string>>) {
+    const [port, pagePort] = [await freePort(), await freePort()];
+    const env = { ...process.env, ...settings, PORT: String(port), NO_COLOR: '1' };
+    const args = [join(app.path, 'node_modules/vite/bin/vite.js'), '--port', String(pagePort), '--strictPort'];
+    const vite = startChild(process.execPath, args, { cwd: app.path, env });
+    onTestFinished(async () => {
+      // Vite ends the server that it started.
+      await vite.end('SIGTERM');
+      await expect.poll(() => fetch(`http://127.0.0.1:${port}/health/live`).catch(() => 'down'), within).toBe('down');
+    });
+    await vite.said(`127.0.0.1:${port}/graphql`);
+    return async function openTab(subject?: string): Promise<Page> {
+      const tab = await browser.context.newPage();
+      await tab.goto(`http://localhost:${pagePort}`);
+      if (subject === undefined) return tab;
+      const { stdout } = await run('npx', ['tideline', 'token', '--sub', subject], { cwd: app.path, env });
+      await signIn(tab, stdout);
+      await tab.getByText(`Signed in as ${subject}`).waitFor();
+      return tab;
+    };
+  }
+  async function signIn(tab: Page, token: string): Promise<void> {
+    await tab.getByText('Sign in', { exact: true }).click();
+    await tab.getByLabel('Token').fill(token);
+    await tab.getByRole('button', { name: 'Use token' }).click();
+  }
+  async function add(tab: Page, text: string): Promise<void> {
+    await tab.getByLabel('New note').fill(text);
+    await tab.getByRole('button', { name: 'Add' }).click();
+  }
+  const items = (tab: Page) => expect.poll(() => tab.locator('li').allTextContents(), within);
+  const alert = (tab: Page) => expect.poll(() => tab.getByRole('alert').textContent(), within);
+
+  it('passes its type checks, and its rules pass their test', async () => {
+    await run('npx', ['tsc'], { cwd: app.path });
+    expect((await run('npm', ['test'], { cwd: app.path })).stdout).toContain('lines hold');
+  });
+
+  it('shows a live list in two tabs', async () => {
+    const openTab = await startApp({ DATA_DIR: 'data-open' });
+    const [left, right] = [await openTab(), await openTab()];
+
+    await add(left, 'Buy milk');
+    await right.getByRole('button', { name: 'Like Buy milk' }).click();
+
+    await items(left).toEqual(['Buy milk♥ 1']);
+  });
+
+  it('keeps its rules with tokens on, and shows each refusal', async () => {
+    const openTab = await startApp({ DATA_DIR: 'data-closed', JWT_SECRET: jwtSecret });
+    const [ann, bob, nobody] = [await openTab('ann'), await openTab('bob'), await openTab()];
+
+    await add(ann, 'Buy milk');
+    await bob.getByRole('button', { name: 'Like Buy milk' }).click();
+    await bob.getByRole('checkbox').click();
+    await add(nobody, 'Make tea');
+
+    await items(nobody).toEqual(['Buy milk by ann♥ 1']);
+    await alert(bob).toMatch(/may not update/);
+    await alert(nobody).toMatch(/may not create|token/);
+    await ann.getByRole('checkbox').click();
+    await expect.poll(() => nobody.getByRole('checkbox').isChecked(), within).toBe(true);
+
+    await signIn(nobody, 'no-token');
+    await nobody.getByRole('button', { name: 'Sign out' }).waitFor();
+    await alert(nobody).toMatch(/token/);
+  });
 });
 
 it('Both packages have the same version', async () => {

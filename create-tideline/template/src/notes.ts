@@ -1,25 +1,26 @@
 /** The operations of the page. GraphQL Code Generator or gql.tada can derive their types from the schema. */
 import { parse } from 'graphql';
-import type { TypedDocument } from 'tideline/react-query';
+import type { Connection, TypedDocument } from 'tideline/react-query';
 
 export interface Note {
   readonly _id: string;
   readonly text: string;
   readonly isDone: boolean;
   readonly likes: number;
+  readonly author: string | null;
 }
 
 export const liveNotes: TypedDocument<{ readonly notes: { readonly nodes: readonly Note[] } }, object> = parse(`
   subscription Notes {
     notes(orderBy: [{ createdAt: ASC }]) {
-      nodes { _id text isDone likes }
+      nodes { _id text isDone likes author }
     }
   }
 `);
 
-export const addNote: TypedDocument<unknown, { readonly text: string; readonly createdAt: string }> = parse(`
-  mutation Add($text: String!, $createdAt: DateTime!) {
-    upsertNote(note: { text: $text, createdAt: $createdAt }) { note { _id } }
+export const addNote: TypedDocument<unknown, Pick<Note, 'text' | 'author'> & { readonly createdAt: string }> = parse(`
+  mutation Add($text: String!, $author: String, $createdAt: DateTime!) {
+    upsertNote(note: { text: $text, author: $author, createdAt: $createdAt }) { note { _id } }
   }
 `);
 
@@ -34,3 +35,9 @@ export const finishNote: TypedDocument<unknown, { readonly id: string; readonly 
     updateNote(id: $id, set: { isDone: $isDone }) { note { _id } }
   }
 `);
+
+/** Whom the server takes the user for; null if nobody is signed in. */
+export async function subjectOf(connection: Connection): Promise<string | null> {
+  type Data = { readonly viewer: { readonly subject: string | null } };
+  return (await connection.request<Data>('query Viewer { viewer { subject } }')).data.viewer.subject;
+}
