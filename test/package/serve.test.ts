@@ -51,7 +51,16 @@ async function commitCopy(folder: string): Promise<void> {
   for (const file of listed.stdout.split('\0').filter((name) => name !== '' && existsSync(join(root, name)))) {
     await cp(join(root, file), join(folder, file));
   }
-  const commit = ['-c', 'user.name=test', '-c', 'user.email=test@example.com', 'commit', '--no-gpg-sign', '-qm', 'Copy'];
+  const commit = [
+    '-c',
+    'user.name=test',
+    '-c',
+    'user.email=test@example.com',
+    'commit',
+    '--no-gpg-sign',
+    '-qm',
+    'Copy',
+  ];
   for (const args of [['init', '-q'], ['add', '.'], commit]) await run('git', args, { cwd: folder });
 }
 
