@@ -12,10 +12,12 @@ import type {
   ScalarDefinition,
   ValueChecks,
 } from './definitions.ts';
+import { readAs } from './kinds.ts';
 import { idField } from './names.ts';
 import type { Grantee } from './rules.ts';
 import { compareNumbers } from './value-checks.ts';
-import { checkValue, described, fitsField, kindName, storedForm } from './values.ts';
+import { described, kindName } from './values.ts';
+import { checkValue } from './written-values.ts';
 
 export const graphqlName = /^[_A-Za-z][_0-9A-Za-z]*$/;
 
@@ -276,11 +278,9 @@ function checksOf(source: Source, field: ScalarDefinition): ValueChecks {
 
 function limitOf(source: Source, name: 'min' | 'max', field: ScalarDefinition): Value | undefined {
   if (source[name] === undefined) return undefined;
-  const value = storedForm(
-    field,
-    asDefinition(() => valueFromJson(source[name], name)),
-  );
-  if (value !== null && fitsField(field, value)) return value;
+  const value = asDefinition(() => valueFromJson(source[name], name));
+  const read = readAs(field, value);
+  if ('value' in read && value !== null) return read.value;
   throw new DefinitionError(`its ${name} is ${described(value)}, and the field ${kindName(field)}`);
 }
 

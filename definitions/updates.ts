@@ -4,7 +4,8 @@ import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import { formatKeypath } from '../replica/values/keypath.ts';
 import type { CollectionDefinition, FieldDefinition } from './definitions.ts';
-import { checkValue, fieldAt, kindName } from './values.ts';
+import { fieldAt, kindName } from './values.ts';
+import { checkValue } from './written-values.ts';
 
 /**
  * The definition at a path; undefined if nothing is defined there.

@@ -7,6 +7,23 @@ const maximumCharacters = 999;
 
 export const isDecimal = (text: string): boolean => text.length <= maximumCharacters && decimalText.test(text);
 
+const numberText = /^([+-]?)(?=\.?[0-9])([0-9]*)(?:\.([0-9]*))?(?:e([+-]?[0-9]+))?$/i;
+
+/**
+ * The decimal that a number spells, with its zeros at the end: `1.50` for `+01.50` and for `150e-2`. Undefined if the
+ * text is no number, or the decimal too long.
+ */
+export function decimalFrom(text: string): string | undefined {
+  if (isDecimal(text)) return text;
+  const [, sign, whole, fraction = '', exponent = 0] = numberText.exec(text) ?? [];
+  if (whole === undefined || Math.abs(Number(exponent)) > maximumCharacters) return undefined;
+  const point = whole.length + Number(exponent);
+  const digits = `${'0'.repeat(Math.max(0, -point))}${whole}${fraction}`.padEnd(point, '0');
+  const [before, after] = [digits.slice(0, Math.max(0, point)), digits.slice(Math.max(0, point))];
+  const decimal = `${sign === '-' ? '-' : ''}${before.replace(/^0+/, '') || '0'}${after && `.${after}`}`;
+  return isDecimal(decimal) ? decimal : undefined;
+}
+
 /**
  * A text that sorts by the value of the number. Equal numbers, such as 1.5 and 1.50, have the same key: the count of
  * integer digits, then all digits. A negative number has the complement of each digit, and then an end that is greater

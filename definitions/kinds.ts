@@ -1,0 +1,136 @@
+/**
+ * Reads a value as the kind of its field. Writes, filters, rules and commands all read through here, so that a spelling
+ * has one meaning everywhere. Null is a value of every kind.
+ */
+import { decimalFrom } from '../replica/values/decimal.ts';
+import { emptyObject, isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
+import type { FieldDefinition, ScalarDefinition } from './definitions.ts';
+import { dateFrom, instantFrom, lacksZone } from './text-formats.ts';
+import { described, fieldAt, fitsField, kindName } from './values.ts';
+
+export interface Problem {
+  /** The cause and the remedy, to follow the name of the field. */
+  readonly problem: string;
+  /** The keys and indexes that lead to the member with the problem; none if the value itself has it. */
+  readonly at: readonly (string | number)[];
+}
+
+/** The value in the form in which it is stored, or why it has none. */
+export type Reading = { readonly value: Value } | Problem;
+
+/** Returns why a single value, which is in its stored form and not null, is refused all the same. */
+type Check = (field: ScalarDefinition, value: Value) => string | undefined;
+
+/** Reads the items of lists and the members of maps too; members without a definition stay as they are. */
+export function readAs(field: FieldDefinition, value: Value, check?: Check): Reading {
+  if (value === null) return { value };
+  switch (field.kind) {
+    case 'list':
+      if (Array.isArray(value)) return readItems(field.of, value, check);
+      break;
+    case 'map':
+      if (isValueObject(value)) return readMembers((key) => fieldAt(field.fields, key), value, check);
+      break;
+    case 'mapOf':
+      if (isValueObject(value)) return readMembers(() => field.of, value, check);
+      break;
+    default: {
+      const stored = conversions[field.kind]?.(value) ?? value;
+      if (!fitsField(field, stored)) break;
+      const problem = check?.(field, stored);
+      return problem === undefined ? { value: stored } : { problem, at: [] };
+    }
+  }
+  return { problem: problemOf(field, value), at: [] };
+}
+
+/** For each kind with several spellings, the one that is stored. Undefined for what is no such spelling. */
+const conversions: Partial<Record<FieldDefinition['kind'], (value: Value) => Value | undefined>> = {
+  id: idFrom,
+  reference: idFrom,
+  int64: integerFrom,
+  uint64: integerFrom,
+  decimal: (value) => (typeof value === 'object' ? undefined : decimalFrom(String(value))),
+  date: (value) => (typeof value === 'string' ? dateFrom(value) : undefined),
+  dateTime: (value) => (typeof value === 'string' ? instantFrom(value) : undefined),
+};
+
+/** A double beyond 2^53 may have lost digits, and would name another document. */
+function idFrom(value: Value): Value | undefined {
+  return typeof value === 'bigint' || Number.isSafeInteger(value) ? String(value) : undefined;
+}
+
+/** 2^64 has twenty digits; longer texts are refused without a conversion. */
+function integerFrom(value: Value): Value | undefined {
+  if (typeof value !== 'string' || !/^[+-]?[0-9]{1,20}$/.test(value)) return undefined;
+  const integer = BigInt(value);
+  return Number.isSafeInteger(Number(integer)) ? Number(integer) : integer;
+}
+
+/** The same list if no item changes. */
+function readItems(of: FieldDefinition, items: readonly Value[], check: Check | undefined): Reading {
+  let changed: Value[] | undefined;
+  for (const [index, item] of items.entries()) {
+    if (item === null) return { problem: 'a defined list must not contain null', at: [index] };
+    const read = readAs(of, item, check);
+    if ('problem' in read) return { ...read, at: [index, ...read.at] };
+    if (read.value === item) continue;
+    changed ??= [...items];
+    changed[index] = read.value;
+  }
+  return { value: changed ?? items };
+}
+
+/** The same object if no member changes. */
+function readMembers(
+  fieldOf: (key: string) => FieldDefinition | undefined,
+  members: ValueObject,
+  check: Check | undefined,
+): Reading {
+  let changed: Record<string, Value> | undefined;
+  for (const key in members) {
+    const [field, member] = [fieldOf(key), members[key] ?? null];
+    if (field === undefined) continue;
+    const read = readAs(field, member, check);
+    if ('problem' in read) return { ...read, at: [key, ...read.at] };
+    if (read.value === member) continue;
+    changed ??= Object.assign(emptyObject(), members);
+    changed[key] = read.value;
+  }
+  return { value: changed ?? members };
+}
+
+const needs: Readonly<Record<Exclude<FieldDefinition['kind'], 'enumeration'>, string>> = {
+  string: 'a string',
+  id: 'a string or an integer',
+  reference: 'the `_id` of a document',
+  int: 'an integer of 32 bits',
+  int64: 'an integer of 64 bits',
+  uint64: 'an integer of 64 bits that is not negative',
+  float: 'a number',
+  decimal: 'a decimal number such as "12.50"',
+  boolean: 'true or false',
+  date: 'a day such as "2026-02-28"',
+  dateTime: 'an instant such as "2026-02-28T12:00:00Z"',
+  json: 'any value',
+  counter: 'a number',
+  attachment: 'an attachment, {"$attachment": "its id"}',
+  list: 'a list',
+  map: 'an object',
+  mapOf: 'an object',
+};
+
+function problemOf(field: FieldDefinition, value: Value): string {
+  const defined = `is defined as ${kindName(field)}`;
+  if (field.kind === 'dateTime' && typeof value === 'string' && lacksZone(value))
+    return `${defined}, and ${quoted(value)} has no time zone: add Z for UTC, or an offset such as +02:00`;
+  const convert = conversions[field.kind];
+  const isUnsafe = Number.isInteger(value) && !Number.isSafeInteger(value);
+  if ((convert === idFrom || convert === integerFrom) && isUnsafe)
+    return `${defined}, and the number ${value} may have lost digits: give it as a string`;
+  const need = field.kind === 'enumeration' ? field.values.join(', ') : needs[field.kind];
+  const given = typeof value === 'string' && convert !== undefined ? quoted(value) : described(value);
+  return `${defined}: give ${need} or null, not ${given}`;
+}
+
+const quoted = (text: string): string => JSON.stringify(text.length > 40 ? `${text.slice(0, 40)}…` : text);

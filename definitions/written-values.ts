@@ -1,0 +1,33 @@
+/** Checks written values against the definitions of their fields. */
+import { BadUserInputError } from '../errors.ts';
+import { invariant } from '../invariant.ts';
+import { isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
+import type { FieldDefinition, FieldDefinitions } from './definitions.ts';
+import { type Problem, readAs } from './kinds.ts';
+import { failureOf } from './value-checks.ts';
+
+/**
+ * @returns the value as it is stored
+ * @throws {BadUserInputError} names the innermost member that does not fit
+ */
+export function checkValue(field: FieldDefinition, value: Value, argument: string): Value {
+  const read = readAs(field, value, failureOf);
+  if ('problem' in read) throw refusalOf(read, argument);
+  return read.value;
+}
+
+/** Like checkValue. Fields without a definition pass. */
+export function checkFields(fields: FieldDefinitions, values: ValueObject, argument: string): ValueObject {
+  const stored = checkValue({ kind: 'map', fields }, values, argument);
+  invariant(isValueObject(stored), 'a map is read as an object');
+  return stored;
+}
+
+/** The error about an argument that has a problem: `document.address.city`, `document["a b"]`. */
+export const refusalOf = ({ problem, at }: Problem, argument: string): BadUserInputError =>
+  new BadUserInputError(at.reduce(memberName, argument), problem);
+
+const memberName = (name: string, key: string | number): string =>
+  typeof key === 'number' || /^[\p{L}_$][\p{L}\p{N}_$-]*$/u.test(key)
+    ? `${name}.${key}`
+    : `${name}[${JSON.stringify(key)}]`;
