@@ -5,17 +5,16 @@ import type { OperationRequest } from './request.ts';
 
 type Bringing = Pick<OperationRequest, 'token' | 'extensions'>;
 
-/** True if the request brings a token, or contains `extensions: { causality: {} }`. */
-export const isTokenAsked = ({ token, extensions }: Bringing): boolean =>
-  token !== undefined || (extensions?.causality ?? undefined) !== undefined;
+/** Every request asks for a token in the body, unless it contains `extensions: { causality: false }`. */
+export const isTokenAsked = ({ extensions }: Bringing): boolean => extensions?.causality !== false;
 
 /** @throws {BadUserInputError} */
 export function tokensOf({ token, extensions }: Bringing): readonly string[] {
   const tokens = token === undefined ? [] : [checkedToken(token, 'Causality-Token')];
-  const causality = extensions?.causality ?? undefined;
-  if (causality === undefined) return tokens;
+  const causality = extensions?.causality ?? false;
+  if (causality === false) return tokens;
   if (typeof causality !== 'object' || Array.isArray(causality)) {
-    throw new BadUserInputError('extensions.causality', 'must be an object, such as {} or {"token": "…"}');
+    throw new BadUserInputError('extensions.causality', 'must be {"token": "…"}, or false for answers without a token');
   }
   if (!('token' in causality) || causality.token === null) return tokens;
   const argument = 'extensions.causality.token';

@@ -12,7 +12,7 @@ export interface Causality {
 }
 
 export type ResultExtensions = {
-  /** Only for clients that ask for it. */
+  /** Left out for clients that opt out. */
   readonly causality?: Causality;
   /** Only if the mutation was carried out before. */
   readonly idempotency?: { readonly replayed: true };
@@ -26,7 +26,7 @@ export type Result = ExecutionResult<Record<string, unknown>, ResultExtensions>;
 export interface Answer {
   readonly result: Result;
   /**
-   * The token of the version that the result shows, whether or not the client asked for it; undefined if there is none.
+   * The token of the version that the result shows, also if the client opted out; undefined if there is none.
    */
   readonly token: string | undefined;
   /** True if a mutation was committed: the response must then not be replaced by an error. */
@@ -53,7 +53,7 @@ export function wrote(
   });
 }
 
-/** @param shown contains its token, which is removed unless the client asked for it */
+/** @param shown contains its token, which is removed if the client opted out */
 export function answerTo(request: OperationRequest, shown: Result, isMutation: boolean): Answer {
   const { causality, ...others } = shown.extensions ?? {};
   const isComplete = causality === undefined || isTokenAsked(request);

@@ -5,6 +5,7 @@ import { cursorOf } from '../../replica/query/pages/page.ts';
 import { openEmbedded, temporaryFolder } from '../replica/replicas.ts';
 import { writtenDocument } from '../resolvers/written-document.ts';
 import { tokenOf } from '../server/identity/tokens.ts';
+import { showing } from '../servers/answers.ts';
 import type { EmbeddedServer } from '../servers/tideline.ts';
 import { type Person, personWith } from '../uploads/people.ts';
 import { admin, type ClosedSite, openClosedSite, user, watch, write } from './closed-site.ts';
@@ -209,7 +210,7 @@ describe('an attacker', () => {
     for (const name of ['authorization', 'access_token', 'token', 'jwt']) {
       for (const value of [token, `Bearer ${token}`]) {
         const response = await fetch(`${server.url}/graphql?query=${query}&${name}=${encodeURIComponent(value)}`);
-        expect(await response.json()).toEqual({ data: { viewer: { subject: null } } });
+        expect(await response.json()).toEqual(showing({ viewer: { subject: null } }));
       }
     }
   });

@@ -4,6 +4,7 @@ import { BatchHttpLink } from '@apollo/client/link/batch-http';
 import { Client, fetchExchange, gql as urqlGql } from '@urql/core';
 import { GraphQLClient } from 'graphql-request';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { showing } from '../servers/answers.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
 
 let server: EmbeddedServer;
@@ -41,7 +42,7 @@ describe('a client as it is installed', () => {
     const byGet = new GraphQLClient(url, { method: 'GET', jsonSerializer: JSON });
     expect(await byGet.request(query)).toEqual(people);
     const both = await new GraphQLClient(url).batchRequests([{ document: query }, { document: query }]);
-    expect(both).toEqual([{ data: people }, { data: people }]);
+    expect(both).toEqual([showing(people), showing(people)]);
   });
 
   it('Apollo Client sends batches', async () => {

@@ -7,6 +7,7 @@ import { createClient as createEventClient } from 'graphql-sse';
 import { createClient as createSocketClient } from 'graphql-ws';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
+import { showing } from '../servers/answers.ts';
 import { type Child, startChild } from '../servers/child.ts';
 import { freePort } from '../servers/free-port.ts';
 import { root } from '../tidy/source-files.ts';
@@ -28,7 +29,7 @@ function start(file: string, port: number, url: string): Child {
 }
 
 const watch = 'subscription { notes { inserted { node { text } } } }';
-const note = (text: string) => ({ data: { notes: { inserted: [{ node: { text } }] } } });
+const note = (text: string) => showing({ notes: { inserted: [{ node: { text } }] } });
 
 type Events = AsyncIterableIterator<unknown>;
 const byWebSocket = (url: string): Events =>
@@ -56,10 +57,10 @@ describe('Tideline embedded in', () => {
       return await response.json();
     };
     const count = () => ask('{ notes { totalCount } }');
-    await expect.poll(count, { timeout: 30_000 }).toEqual({ data: { notes: { totalCount: 0 } } });
+    await expect.poll(count, { timeout: 30_000 }).toEqual(showing({ notes: { totalCount: 0 } }));
 
     const events = subscribe(`${url}/graphql`);
-    expect((await events.next()).value).toEqual({ data: { notes: { inserted: [] } } });
+    expect((await events.next()).value).toEqual(showing({ notes: { inserted: [] } }));
 
     const form = new FormData();
     form.set('file', new File(['a picture'], 'picture.txt', { type: 'text/plain' }));
@@ -69,7 +70,7 @@ describe('Tideline embedded in', () => {
 
     const write =
       'mutation ($picture: ID!) { upsertNote(note: { text: "new", picture: $picture }) { note { picture { size } } } }';
-    expect(await ask(write, { picture: id })).toEqual({ data: { upsertNote: { note: { picture: { size: 9 } } } } });
+    expect(await ask(write, { picture: id })).toEqual(showing({ upsertNote: { note: { picture: { size: 9 } } } }));
     expect((await events.next()).value).toEqual(note('new'));
     await events.return?.();
 

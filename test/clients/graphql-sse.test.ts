@@ -45,6 +45,7 @@ describe('a client over server-sent events', () => {
     const { token } = await upsert('one', 'b');
     expect(await next(events)).toEqual({
       data: { documents: { initial: false, nodes: [{ _id: 'a' }, { _id: 'b' }], token } },
+      extensions: { causality: { token } },
     });
     client.dispose();
   });

@@ -7,6 +7,7 @@ import { text } from 'node:stream/consumers';
 import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
+import { showing } from '../servers/answers.ts';
 import { type Child, startChild } from '../servers/child.ts';
 import { freePort } from '../servers/free-port.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
@@ -55,9 +56,11 @@ async function firstEvent(port: number, visitor: Visitor, query: string): Promis
 
 async function expectThrough(port: number, visitor: Visitor): Promise<void> {
   const written = 'mutation { upsertPerson(person: { _id: "ada", name: "Ada" }) { person { name } } }';
-  expect(await post(port, visitor, written)).toBe('{"data":{"upsertPerson":{"person":{"name":"Ada"}}}}');
+  expect(JSON.parse(await post(port, visitor, written))).toEqual(
+    showing({ upsertPerson: { person: { name: 'Ada' } } }),
+  );
   const watch = 'subscription { person(id: "ada") { person { name } } }';
-  expect(await firstEvent(port, visitor, watch)).toEqual({ data: { person: { person: { name: 'Ada' } } } });
+  expect(await firstEvent(port, visitor, watch)).toEqual(showing({ person: { person: { name: 'Ada' } } }));
   expect(await post(port, visitor, watch, 'text/event-stream')).toContain('event: next');
 }
 

@@ -52,11 +52,11 @@ export class RunningPage implements AsyncDisposable {
     } else if (language === 'json') {
       expect(this.#answer ?? fail('no operation stands before it')).toMatchObject(JSON.parse(text));
     } else if (language === 'text' && this.#watching !== undefined) {
-      for (const line of text.trim().split('\n')) await this.#watching.said(line.trim());
+      for (const piece of piecesOf(text)) await this.#watching.said(piece);
       await this.#watching.end('SIGTERM');
       this.#watching = undefined;
     } else if (language === 'text') {
-      for (const line of text.trim().split('\n')) expect(this.#output).toContain(line.trim());
+      for (const piece of piecesOf(text)) expect(this.#output).toContain(piece);
     } else {
       await this.#runProgram(language, tag, text);
     }
@@ -133,6 +133,9 @@ export async function startProgram(language: string, text: string, folder: strin
   await writeFile(file, language === 'sh' ? text : `${prelude}${text}`);
   return startChild(command, args, { cwd: root });
 }
+
+/** What a program must print: the lines of a block, in which `…` stands for what differs each time. */
+const piecesOf = (text: string): readonly string[] => text.split(/[\n…]/).map((piece) => piece.trim());
 
 function fail(problem: string): never {
   throw new Error(problem);

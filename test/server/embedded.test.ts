@@ -9,6 +9,7 @@ import { collection, defineCollections, string } from '../../definitions/languag
 import { variableNames } from '../../server/configuration.ts';
 import { createTideline, type TidelineOptions } from '../../server/embedded.ts';
 import { readOptions } from '../../server/options.ts';
+import { showing } from '../servers/answers.ts';
 import { startChild } from '../servers/child.ts';
 import { silentLogger as logger } from '../servers/silent-logger.ts';
 import { root } from '../tidy/source-files.ts';
@@ -32,7 +33,7 @@ const post = (url: string, query = '{ notes { totalCount } }') =>
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify({ query }),
   });
-const none = { data: { notes: { totalCount: 0 } } };
+const none = showing({ notes: { totalCount: 0 } });
 
 describe('the options', () => {
   it('are the variables of the server in camel case', async () => {
@@ -129,7 +130,7 @@ describe('the handler', () => {
     ]);
     const second = await open();
     await second.ready;
-    expect(await (await second.fetch(post(url))).json()).toEqual({ data: { notes: { totalCount: 1 } } });
+    expect(await (await second.fetch(post(url))).json()).toEqual(showing({ notes: { totalCount: 1 } }));
     await second.close();
   });
 });

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
+import { showing } from '../servers/answers.ts';
 import { type RedisServer, startRedis } from '../servers/redis.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
 import { adminSecret, bearer, jwtSecret, tokenOf } from './identity/tokens.ts';
@@ -81,7 +82,7 @@ it('L58: a live event names the writes of its reader that it is the first to sho
   const before = [await next(adas), await next(bobs)];
   const write = async (server: EmbeddedServer, headers: Readonly<Record<string, string>>, owner: string) => {
     const document = `mutation { upsert(collection: "own", document: { owner: "${owner}" }) { document { _id } } }`;
-    const { body } = await post(server, { query: document, extensions: { causality: {} } }, headers);
+    const { body } = await post(server, { query: document }, headers);
     return body.extensions.causality.write;
   };
   const unseen = await write(a, ada, 'nobody');
@@ -99,8 +100,8 @@ describe('a mutation with an Idempotency-Key', () => {
     const first = await post(a, addition('one'), headers);
     const again = await post(a, addition('one'), headers);
     const elsewhere = await post(b, addition('one'), headers);
-    expect(first.body).toEqual({ data: { upsert: { document: { _id: expect.any(String), text: 'one' } } } });
-    expect(again.body).toEqual({ ...first.body, extensions: replayed });
+    expect(first.body).toEqual(showing({ upsert: { document: { _id: expect.any(String), text: 'one' } } }));
+    expect(again.body).toEqual(showing(first.body.data, replayed));
     expect(elsewhere.body.data).toEqual(first.body.data);
     expect(await notesOf(a, 'one')).toEqual(count(1));
   });
@@ -109,7 +110,7 @@ describe('a mutation with an Idempotency-Key', () => {
     const key = { 'idempotency-key': 'two' };
     const adas = await post(a, addition('two'), { ...ada, ...key });
     const bobs = await post(a, addition('two', 'bob'), { ...bob, ...key });
-    expect([adas, bobs].map(({ body }) => body.extensions)).toEqual([undefined, undefined]);
+    expect([adas, bobs].map(({ body }) => body.extensions.idempotency)).toEqual([undefined, undefined]);
     expect(await notesOf(a, 'two')).toEqual(count(2));
   });
 
@@ -146,8 +147,7 @@ describe('a mutation with an Idempotency-Key', () => {
       const headers = { ...ada, 'idempotency-key': query.slice(0, 20) };
       const first = await post(a, { query }, headers);
       expect(first.body.errors).toBeUndefined();
-      if (query === many)
-        expect((await post(a, { query }, headers)).body).toEqual({ ...first.body, extensions: replayed });
+      if (query === many) expect((await post(a, { query }, headers)).body).toEqual(showing(first.body.data, replayed));
       else expect((await post(a, { query }, headers)).body.data).toEqual({ remove: { ids: ['x'] } });
     }
   });
@@ -165,8 +165,8 @@ describe('a mutation with an Idempotency-Key', () => {
     });
   });
 
-  it('names the transaction that counts, for clients that ask for causality', async () => {
-    const asking = { ...addition('six'), extensions: { causality: {}, idempotencyKey: 'six' } };
+  it('names the transaction that counts', async () => {
+    const asking = { ...addition('six'), extensions: { idempotencyKey: 'six' } };
     const first = await post(a, asking, ada);
     const again = await post(b, asking, { ...ada, 'causality-token': first.body.extensions.causality.token });
     const { write } = first.body.extensions.causality;
@@ -208,7 +208,7 @@ describe('a mutation with an Idempotency-Key', () => {
       headers: { ...ada, 'content-type': 'application/json', accept: 'text/event-stream' },
       body: JSON.stringify({ ...addition('nine'), extensions }),
     });
-    expect(answers).toEqual([{ data: expect.anything() }, { data: expect.anything(), extensions: replayed }]);
+    expect(answers).toEqual([showing(expect.anything()), showing(expect.anything(), replayed)]);
     expect(await streamed.text()).toContain(JSON.stringify(answers[1]));
     expect(await notesOf(a, 'nine')).toEqual(count(1));
   });

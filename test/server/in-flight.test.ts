@@ -9,6 +9,7 @@ import { type Server, serve } from '../../server/server.ts';
 import { openSystem } from '../../server/system.ts';
 import { ByteBudget } from '../../server/traffic/byte-budget.ts';
 import type { Pace } from '../../server/traffic/least-rate.ts';
+import { showing } from '../servers/answers.ts';
 import { eventually } from '../servers/wait.ts';
 import { root } from '../tidy/source-files.ts';
 
@@ -71,7 +72,7 @@ const readLarge = '{ document(collection: "c", id: "large") { value } }';
 /** Writes a document with a text of this many bytes; reading it gives an answer of about that size. */
 async function writeLarge(bytes: number): Promise<void> {
   const response = await ask(upsert, document(bytes));
-  expect(await response.json()).toEqual({ data: { upsert: { document: { _id: 'large' } } } });
+  expect(await response.json()).toEqual(showing({ upsert: { document: { _id: 'large' } } }));
   await eventually('the write’s body is released', () => budget.heldBytes === 0);
 }
 

@@ -56,7 +56,7 @@ function send({ body, headers = {}, method = 'POST' }: Sent, contentType: string
   });
 }
 
-/** The answer without the date and the causality tokens, which differ each time. */
+/** The answer without the date, the causality tokens and the names of writes, which differ each time. */
 function comparable({ status, reason, headers, body }: Received) {
   const pairs = headers.flatMap((name, index) => {
     if (index % 2 === 1 || name.toLowerCase() === 'date') return [];
@@ -66,7 +66,7 @@ function comparable({ status, reason, headers, body }: Received) {
     const inBody = /"causality":\{"token":"([^"]+)"/.exec(body)?.[1];
     return [`causality-token: ${inBody === undefined || inBody === value ? '…' : 'not the token in the body'}`];
   });
-  return { status, reason, headers: pairs.sort(), body: body.replace(/"token":"[^"]+"/, '"token":"…"') };
+  return { status, reason, headers: pairs.sort(), body: body.replace(/"(token|write)":"[^"]+"/g, '"$1":"…"') };
 }
 
 const query = (text: string, more: object = {}) => JSON.stringify({ query: text, ...more });

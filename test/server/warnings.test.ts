@@ -3,6 +3,7 @@ import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { encodeGlobalId } from '../../resolvers/global-ids.ts';
+import { showing } from '../servers/answers.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
 
 let server: EmbeddedServer;
@@ -17,7 +18,7 @@ beforeAll(async () => {
 });
 afterAll(() => server[Symbol.asyncDispose]());
 
-async function extensionsOf(query: string, extensions = {}): Promise<unknown> {
+async function extensionsOf(query: string, extensions: object = { causality: false }): Promise<unknown> {
   const response = await fetch(`${server.url}/graphql`, {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
@@ -69,7 +70,7 @@ describe('extensions.warnings', () => {
     expect(await extensionsOf(query)).toEqual({ warnings });
     // From the second time on, a plan executes the operation.
     expect(await extensionsOf(query)).toEqual({ warnings });
-    expect(await extensionsOf(query, { causality: {} })).toEqual({
+    expect(await extensionsOf(query, {})).toEqual({
       causality: { token: expect.any(String) },
       warnings,
     });
@@ -103,10 +104,9 @@ describe('extensions.warnings', () => {
   it('come with each event of a subscription', async () => {
     const client = createClient({ url: server.socketUrl, webSocketImpl: WebSocket });
     const events = client.iterate({ query: 'subscription { documents(collection: "contries") { initial } }' });
-    expect((await events.next()).value).toEqual({
-      data: { documents: { initial: true } },
-      extensions: { warnings: [noCollection] },
-    });
+    expect((await events.next()).value).toEqual(
+      showing({ documents: { initial: true } }, { warnings: [noCollection] }),
+    );
     await events.return?.();
     await client.dispose();
   });
@@ -119,6 +119,6 @@ describe('extensions.warnings', () => {
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify({ query: '{ documents(collection: "contries") { totalCount } }' }),
     });
-    expect(await response.json()).toEqual({ data: { documents: { totalCount: 0 } } });
+    expect(await response.json()).toEqual(showing({ documents: { totalCount: 0 } }));
   });
 });

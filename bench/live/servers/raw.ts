@@ -11,7 +11,7 @@ await serve(async () => {
     request.on('end', () => {
       const { n } = JSON.parse(Buffer.concat(chunks).toString());
       const event = eventOf({ n, text: sentence });
-      const payload = { data: { documents: event } };
+      const payload = { data: { documents: event }, extensions: { causality: { token: event.token } } };
       const message = JSON.stringify({ id: '1', type: 'next', payload });
       for (const client of sockets.clients) client.send(message);
       response.writeHead(200, { 'Content-Type': 'application/json', 'Content-Length': 2 }).end('{}');

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { limits } from '../../../limits.ts';
+import { showing } from '../../servers/answers.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
 
 let server: EmbeddedServer;
@@ -28,11 +29,11 @@ describe('a batch', () => {
     const { status, token, answers } = await post([count, upsert('a'), count, { query: '{ nonsense }' }, upsert('b')]);
     expect(status).toBe(200);
     expect(answers).toEqual([
-      { data: { documents: { totalCount: 0 } } },
-      { data: { upsert: { document: { _id: 'a' } } } },
-      { data: { documents: { totalCount: 1 } } },
+      showing({ documents: { totalCount: 0 } }),
+      showing({ upsert: { document: { _id: 'a' } } }),
+      showing({ documents: { totalCount: 1 } }),
       { errors: [expect.objectContaining({ extensions: { code: 'GRAPHQL_VALIDATION_FAILED', retry: 'never' } })] },
-      { data: { upsert: { document: { _id: 'b' } } } },
+      showing({ upsert: { document: { _id: 'b' } } }),
     ]);
     const after = await post([{ ...count, extensions: { causality: { token } } }]);
     expect(after.answers[0]).toMatchObject({ data: { documents: { totalCount: 2 } }, extensions: { causality: {} } });

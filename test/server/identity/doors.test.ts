@@ -2,6 +2,7 @@
 import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
+import { showing } from '../../servers/answers.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
 import { adminSecret, bearer, jwtSecret, tokenOf } from './tokens.ts';
 
@@ -58,18 +59,18 @@ describe('all other transports over HTTP', () => {
 
   it('accept the token, too: queries by GET, batches, forms and event streams', async () => {
     const headers = bearer(await adasToken());
-    expect(await (await at(query, { headers })).json()).toEqual({ data: ada });
+    expect(await (await at(query, { headers })).json()).toEqual(showing(ada));
 
     const json = { ...headers, 'content-type': 'application/json' };
     const batch = JSON.stringify([{ query: viewer }, { query: viewer }]);
     const batched = await at('/graphql', { method: 'POST', headers: json, body: batch });
-    expect(await batched.json()).toEqual([{ data: ada }, { data: ada }]);
+    expect(await batched.json()).toEqual([showing(ada), showing(ada)]);
 
     const form = new FormData();
     form.set('operations', JSON.stringify({ query: viewer }));
     form.set('map', '{}');
     const sent = await at('/graphql', { method: 'POST', headers: { ...headers, 'x-requested-with': '1' }, body: form });
-    expect(await sent.json()).toEqual({ data: ada });
+    expect(await sent.json()).toEqual(showing(ada));
   });
 
   it('refuse an invalid token: queries by GET, uploads, downloads and metrics', async () => {
@@ -130,9 +131,9 @@ describe('a WebSocket', () => {
 
   it('has the subject of the token in connection_init, in each spelling that clients use', async () => {
     const { authorization } = bearer(await adasToken());
-    expect(await over({})).toEqual({ data: nobody });
-    expect(await over({ authorization })).toEqual({ data: ada });
-    expect(await over({ Authorization: authorization })).toEqual({ data: ada });
+    expect(await over({})).toEqual(showing(nobody));
+    expect(await over({ authorization })).toEqual(showing(ada));
+    expect(await over({ Authorization: authorization })).toEqual(showing(ada));
   });
 
   it('uses the token of the upgrade request if connection_init has none', async () => {
@@ -142,7 +143,7 @@ describe('a WebSocket', () => {
       }
     }
     const headers = bearer(await adasToken());
-    expect(await over({}, WithHeader)).toEqual({ data: ada });
+    expect(await over({}, WithHeader)).toEqual(showing(ada));
     expect(await over(bearer(adminSecret), WithHeader)).toMatchObject({ data: { viewer: { isAdmin: true } } });
   });
 

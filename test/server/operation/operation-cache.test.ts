@@ -35,7 +35,7 @@ describe('an operation', () => {
     expect(shown.token).toBe(written.token);
   });
 
-  it('returns its token in the body only on request', async () => {
+  it('returns its token in the body unless the client opts out', async () => {
     const ask = async (more: object, headers = {}) => {
       const response = await fetch(`${server.url}/graphql`, {
         method: 'POST',
@@ -44,15 +44,17 @@ describe('an operation', () => {
       });
       return { token: response.headers.get('causality-token'), ...(await response.json()) };
     };
-    const quiet = await ask({});
+    const quiet = await ask({ extensions: { causality: false } });
     expect(quiet).toEqual({ token: expect.any(String), data: expect.anything() });
     const { token } = quiet;
     const withToken = { ...quiet, extensions: { causality: { token } } };
+    expect(await ask({})).toEqual(withToken);
     expect(await ask({ extensions: { causality: {} } })).toEqual(withToken);
     expect(await ask({ extensions: { causality: { token: null } } })).toEqual(withToken);
     expect(await ask({ extensions: { causality: { token } } })).toEqual(withToken);
     expect(await ask({}, { 'causality-token': token })).toEqual(withToken);
-    expect(await ask({ extensions: { causality: null } })).toEqual(quiet);
+    expect(await ask({ extensions: { causality: null } })).toEqual(withToken);
+    expect(await ask({ extensions: { causality: false } }, { 'causality-token': token })).toEqual(quiet);
     expect(await ask({ extensions: { causality: true } })).toMatchObject({
       errors: [{ extensions: { code: 'BAD_USER_INPUT', argument: 'extensions.causality' } }],
     });

@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { anonymous } from '../../../access/principal.ts';
 import { PersistedDocuments } from '../../../server/operation/persisted-documents.ts';
+import { showing } from '../../servers/answers.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
 
 const sha256Of = (text: string) => createHash('sha256').update(text).digest('hex');
@@ -69,7 +70,7 @@ async function overSocket({ socketUrl }: EmbeddedServer, payload: Readonly<Recor
   }
 }
 
-const shown = { data: { document: { _id: 'vw' } } };
+const shown = showing({ document: { _id: 'vw' } });
 const variables = { id: 'vw' };
 const errorOf = (code: string) => ({ errors: [expect.objectContaining({ extensions: { code, retry: 'never' } })] });
 
@@ -97,15 +98,15 @@ describe('a trusted document', () => {
   it('runs in a batch', async () => {
     const batch = [{ documentId: 'relay' }, { documentId: sha256Of(read), variables }, { documentId: 'none' }];
     const { answer } = await post(closed, batch);
-    expect(answer).toEqual([{ data: expect.anything() }, shown, errorOf('UNTRUSTED_DOCUMENT')]);
+    expect(answer).toEqual([showing(expect.anything()), shown, errorOf('UNTRUSTED_DOCUMENT')]);
   });
 
   it('runs over a WebSocket, as a query, a mutation and a subscription', async () => {
     expect(await overSocket(closed, { documentId: sha256Of(read), variables })).toEqual(shown);
-    expect(await overSocket(closed, { documentId: 'relay' })).toEqual({ data: expect.anything() });
-    expect(await overSocket(closed, { documentId: 'watch' })).toEqual({
-      data: { documents: { initial: true, nodes: [{ _id: 'vw' }] } },
-    });
+    expect(await overSocket(closed, { documentId: 'relay' })).toEqual(showing(expect.anything()));
+    expect(await overSocket(closed, { documentId: 'watch' })).toEqual(
+      showing({ documents: { initial: true, nodes: [{ _id: 'vw' }] } }),
+    );
   });
 
   it('runs over a WebSocket whose message has no query', async () => {
@@ -161,8 +162,8 @@ describe('a trusted document', () => {
       overSocket(open, { query: other }),
       overSocket(open, { query: watch }),
     ]);
-    const cars = { data: { documents: { initial: true, nodes: [{ _id: 'vw' }] } } };
-    expect(answers).toEqual([cars, { data: { documents: { nodes: [] } } }, cars]);
+    const cars = showing({ documents: { initial: true, nodes: [{ _id: 'vw' }] } });
+    expect(answers).toEqual([cars, showing({ documents: { nodes: [] } }), cars]);
   });
 });
 
@@ -208,7 +209,7 @@ describe('an automatic persisted query', () => {
     expect((await post(open, [{ extensions }])).answer).toEqual([asked]);
     expect(await overSocket(open, { extensions })).toMatchObject(asked);
 
-    const data = { data: { documents: { nodes: [{ _id: 'vw' }] } } };
+    const data = showing({ documents: { nodes: [{ _id: 'vw' }] } });
     expect((await post(open, { query, extensions })).answer).toEqual(data);
     expect((await post(open, { extensions })).answer).toEqual(data);
     expect((await get(open, inUrl)).answer).toEqual(data);
