@@ -14,7 +14,8 @@ import { defaultsOf, requiredPaths } from './required.ts';
 import { noRules } from './rules.ts';
 import { siteOptions } from './site-options.ts';
 import { checkOperation } from './updates.ts';
-import { checkFields, fieldAt } from './values.ts';
+import { fieldAt } from './values.ts';
+import { checkFields } from './written-values.ts';
 
 /**
  * The singular field is also an argument of the upsert, next to `strategy`, and a field of the live document, next to
