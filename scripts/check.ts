@@ -24,7 +24,7 @@ export const command = new Command('check')
   .action(async ({ url }: { readonly url: string }) => {
     const stopped = stopOnInterrupt();
     const onAway = (problem: string) => console.error(problem);
-    const server = new Server({ url, adminSecret: adminSecretIn(process.env), stopped, onAway });
+    const server = new Server({ url, bearer: adminSecretIn(process.env), stopped, onAway });
     try {
       const definitions = await loadDefinitions(definitionsFileIn(process.env, process.cwd()));
       const changes = definitionChanges(await deployedSchema(server, url), buildSchema(definitions));

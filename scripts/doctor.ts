@@ -38,7 +38,7 @@ const statusQuery = '{ replica { id connected unsent clock peers { id behindBy }
 async function diagnoseServer(url: string): Promise<readonly Finding[]> {
   const server = new Server({
     url,
-    adminSecret: adminSecretIn(process.env),
+    bearer: adminSecretIn(process.env),
     stopped: new AbortController().signal,
     onAway: () => {},
     patienceMilliseconds: 0,

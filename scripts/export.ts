@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { Command } from 'commander';
 import { limits } from '../limits.ts';
-import { adminSecretIn, interruptedExitCode, quoted, stopOnInterrupt, urlOption } from './client/command-line.ts';
+import { bearerIn, interruptedExitCode, quoted, stopOnInterrupt, urlOption } from './client/command-line.ts';
 import { collectionsOf, type Exported, exportCollection } from './client/export-collection.ts';
 import { count, reportProgress } from './client/progress.ts';
 import { Server } from './client/server.ts';
@@ -27,7 +27,7 @@ export const command = new Command('export')
   .action(async (named: readonly string[], { url, output }: { readonly url: string; readonly output: string }) => {
     const stopped = stopOnInterrupt();
     const onAway = (problem: string) => console.error(problem);
-    const server = new Server({ url, adminSecret: adminSecretIn(process.env), stopped, onAway });
+    const server = new Server({ url, bearer: bearerIn(process.env), stopped, onAway });
     try {
       const collections = named.length > 0 ? named : await collectionsOf(server);
       if (output === '-') await toStandardOutput({ server, stopped }, collections);

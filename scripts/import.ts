@@ -1,7 +1,7 @@
 /** `tideline import`: docs/guide/import-export.md, section "Import". */
 import { Command } from 'commander';
 import { limits } from '../limits.ts';
-import { adminSecretIn, quoted, stopOnInterrupt, urlOption, wholeNumber } from './client/command-line.ts';
+import { bearerIn, quoted, stopOnInterrupt, urlOption, wholeNumber } from './client/command-line.ts';
 import { importFile } from './client/import-file.ts';
 
 interface Options {
@@ -29,7 +29,7 @@ export const command = new Command('import')
       collection,
       path,
       url,
-      adminSecret: adminSecretIn(process.env),
+      bearer: bearerIn(process.env),
       idField: id,
       batchDocuments: batch,
       from,

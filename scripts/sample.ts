@@ -2,7 +2,7 @@
 import { createRequire } from 'node:module';
 import { Command } from 'commander';
 import { limits } from '../limits.ts';
-import { adminSecretIn, stopOnInterrupt, urlOption } from './client/command-line.ts';
+import { bearerIn, stopOnInterrupt, urlOption } from './client/command-line.ts';
 import { importFile } from './client/import-file.ts';
 
 const program = new Command('npm run sample --')
@@ -15,7 +15,7 @@ process.exitCode = await importFile({
   collection: 'countries',
   path: createRequire(import.meta.url).resolve('world-countries/countries.json'),
   url,
-  adminSecret: adminSecretIn(process.env),
+  bearer: bearerIn(process.env),
   idField: 'cca3',
   batchDocuments: limits.importDocuments,
   from: 1,

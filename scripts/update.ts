@@ -5,7 +5,7 @@
 import { Command } from 'commander';
 import { limits } from '../limits.ts';
 import {
-  adminSecretIn,
+  bearerIn,
   interruptedExitCode,
   jsonObject,
   quoted,
@@ -77,7 +77,7 @@ async function writeAll(
   progress: Progress,
 ): Promise<void> {
   const onAway = (problem: string) => console.error(problem);
-  const server = new Server({ url, adminSecret: adminSecretIn(process.env), stopped, onAway });
+  const server = new Server({ url, bearer: bearerIn(process.env), stopped, onAway });
   const work: Omit<ManyWrites, 'onProgress'> = { server, collection, where, set, batchDocuments: batch, stopped };
   // How many documents come after a cursor is not known.
   using report = reportProgress(after === undefined ? await countMatches(work) : undefined);

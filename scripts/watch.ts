@@ -3,10 +3,11 @@ import { Command } from 'commander';
 import { createClient } from 'graphql-ws';
 import { WebSocket } from 'ws';
 import { limits } from '../limits.ts';
-import { adminSecretIn, jsonObject, stopOnInterrupt, urlOption, wholeNumber } from './client/command-line.ts';
+import { bearerIn, jsonObject, stopOnInterrupt, urlOption, wholeNumber } from './client/command-line.ts';
 import { type Mark, type Row, tableOf } from './client/live-table.ts';
 import { count } from './client/progress.ts';
 import type { Document } from './client/read-documents.ts';
+import { remedyIfAway } from './client/server.ts';
 
 interface Options {
   readonly where?: Document;
@@ -49,7 +50,7 @@ export const command = new Command('watch')
   .action(watch);
 
 async function watch(collection: string, { where, order = '_id', descending, first, url }: Options): Promise<void> {
-  const secret = adminSecretIn(process.env);
+  const secret = bearerIn(process.env);
   const stopped = stopOnInterrupt();
   let isAway = false;
   let drawnLines = 0;
@@ -65,7 +66,7 @@ async function watch(collection: string, { where, order = '_id', descending, fir
         isAway = false;
       },
       closed: () => {
-        if (!isAway && !stopped.aborted) console.error(`${url} is away: trying again`);
+        if (!isAway && !stopped.aborted) console.error(`${url} is away: trying again. ${remedyIfAway}`);
         isAway = true;
         drawnLines = 0;
       },

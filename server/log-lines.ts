@@ -1,5 +1,6 @@
 /** Formats log lines for people, used instead of pino's JSON if standard error is a terminal. */
 import { levels } from 'pino';
+import { printable } from './printable.ts';
 
 const colours: Readonly<Record<string, number>> = { fatal: 31, error: 31, warn: 33, info: 32, debug: 36, trace: 90 };
 const dim = 90;
@@ -16,14 +17,14 @@ export function readableLine(line: string, isColoured: boolean): string {
   const stacks: string[] = [];
   const details = Object.entries(rest).flatMap(([key, value]) => {
     const stack = stackOf(value);
-    if (stack !== undefined) stacks.push(stack.replaceAll(/^/gm, '    '));
+    if (stack !== undefined) stacks.push(...stack.split('\n').map((part) => `    ${printable(part)}`));
     return stack === undefined ? [`${key}=${typeof value === 'string' ? value : JSON.stringify(value)}`] : [];
   });
   const words = [
     paint(dim, new Date(Number(time)).toTimeString().slice(0, 8)),
     paint(colours[name] ?? dim, name.toUpperCase().padEnd(5)),
-    String(msg ?? ''),
-    ...(details.length === 0 ? [] : [paint(dim, details.join(' '))]),
+    printable(String(msg ?? '')),
+    ...(details.length === 0 ? [] : [paint(dim, printable(details.join(' ')))]),
   ];
   return `${[words.join(' '), ...stacks].join('\n')}\n`;
 }

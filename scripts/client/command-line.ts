@@ -1,5 +1,6 @@
 /** The options and helpers shared by the command-line clients. */
 import { InvalidArgumentError, Option } from 'commander';
+import { printable } from '../../server/printable.ts';
 import { onEndingSignal } from '../../server/signals.ts';
 import { parseExactly } from './exact-json.ts';
 import type { Document } from './read-documents.ts';
@@ -11,17 +12,28 @@ export const interruptedExitCode = 130;
 export const adminSecretIn = ({ ADMIN_SECRET: secret }: NodeJS.ProcessEnv): string | undefined =>
   secret?.trim() || undefined;
 
-export const urlOption = (): Option =>
-  new Option('--url <url>', 'the server, or its GraphQL API')
-    .default('http://127.0.0.1:4000/graphql')
-    .argParser((text) => {
-      const url = URL.canParse(text) ? new URL(text) : undefined;
-      if (url === undefined || !/^https?:$/.test(url.protocol)) {
-        throw new InvalidArgumentError('It must be an http: or https: URL.');
-      }
-      // For a bare server address, add the path of its API.
-      return url.pathname === '/' && url.search === '' ? new URL('/graphql', url).href : text;
-    });
+/** What a command that users may run signs in with: a user's token, or else the secret of the admin. */
+export const bearerIn = (environment: NodeJS.ProcessEnv): string | undefined =>
+  environment.TIDELINE_TOKEN?.trim() || adminSecretIn(environment);
+
+/** By default, the address of a server that was started with the same environment. */
+export function urlOption(): Option {
+  const option = new Option('--url <url>', 'the server: its URL, or its port on this machine')
+    .default(apiAt('4000'))
+    .argParser(apiAt);
+  // PORT=0 stands for any free port, so it names no server.
+  return Number(process.env.PORT ?? 0) === 0 ? option : option.env('PORT');
+}
+
+function apiAt(given: string): string {
+  const text = /^\s*\d+\s*$/.test(given) ? `http://127.0.0.1:${given.trim()}` : given;
+  const url = URL.canParse(text) ? new URL(text) : undefined;
+  if (url === undefined || !/^https?:$/.test(url.protocol)) {
+    throw new InvalidArgumentError('It must be an http: or https: URL, or a port.');
+  }
+  // For a bare server address, add the path of its API.
+  return url.pathname === '/' && url.search === '' ? new URL('/graphql', url).href : text;
+}
 
 export const wholeNumber =
   (minimum: number, maximum: number) =>
@@ -54,4 +66,4 @@ export function stopOnInterrupt(): AbortSignal {
 
 /** An argument in the form in which one types it in a shell. */
 export const quoted = (text: string): string =>
-  /^[\w./:@-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+  /^[\w./:@-]+$/.test(text) ? text : `'${printable(text).replaceAll("'", "'\\''")}'`;

@@ -2,6 +2,7 @@
  * Imports one file into one collection, for `tideline import` and `npm run sample`: prints the outcome and returns an
  * exit code.
  */
+import { printable } from '../../server/printable.ts';
 import { interruptedExitCode, quoted } from './command-line.ts';
 import { importDocuments, type Progress, type Rejection } from './import-documents.ts';
 import { count, perSecond, reportProgress } from './progress.ts';
@@ -12,7 +13,7 @@ export interface FileImport {
   readonly collection: string;
   readonly path: string;
   readonly url: string;
-  readonly adminSecret?: string | undefined;
+  readonly bearer?: string | undefined;
   readonly idField: string | undefined;
   readonly batchDocuments: number;
   /** The first line, or element of an array, to import. */
@@ -24,7 +25,7 @@ export interface FileImport {
 
 /** @returns 0 if all are imported; 1 if any is not; 130 after an interruption */
 export async function importFile(work: FileImport): Promise<number> {
-  const { stopped, url, adminSecret, from } = work;
+  const { stopped, url, bearer, from } = work;
   const progress: Progress = { imported: 0, rejected: 0, withNewId: 0, bytesRead: 0, next: from };
   const started = performance.now();
   let failure: string | undefined;
@@ -37,7 +38,7 @@ export async function importFile(work: FileImport): Promise<number> {
     });
     unit = file.unit;
     using report = reportProgress(file.bytes);
-    const server = new Server({ url, adminSecret, stopped, onAway: (problem) => report.say(problem) });
+    const server = new Server({ url, bearer, stopped, onAway: (problem) => report.say(problem) });
     const onRejected = (rejection: Rejection) => report.say(lineOf(unit, rejection));
     const onProgress = ({ bytesRead, imported }: Readonly<Progress>) => report.update(bytesRead, imported);
     await importDocuments({ ...work, server, items: file.items, onRejected, onProgress }, progress);
@@ -69,5 +70,5 @@ function conclude(
 }
 
 function lineOf(unit: string, { number, id, code, message }: Rejection): string {
-  return `rejected: ${unit} ${number}${id === undefined ? '' : `, _id ${quoted(id)}`}: ${code}: ${message}`;
+  return `rejected: ${unit} ${number}${id === undefined ? '' : `, _id ${quoted(id)}`}: ${code}: ${printable(message)}`;
 }

@@ -1,6 +1,7 @@
 /** A client for a running server's GraphQL API: one request at a time, retried while the server is away. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { limits } from '../../limits.ts';
+import { printable } from '../../server/printable.ts';
 
 /** The server processed the request and refused it. */
 export class RefusedError extends Error {
@@ -26,6 +27,10 @@ export class UnusableServerError extends Error {}
 /** There was no response, or one that asks to retry later. */
 class AwayError extends Error {}
 
+class UnreachableError extends AwayError {}
+
+export const remedyIfAway = 'Start the server, or say where it is with --url or PORT';
+
 /** Codes with which the server asks to retry the same request later. */
 const temporaryCodes = new Set([
   'STORE_UNAVAILABLE',
@@ -40,8 +45,8 @@ const codesOfAccess = new Set(['UNAUTHENTICATED', 'FORBIDDEN']);
 
 export interface ServerOptions {
   readonly url: string;
-  /** The ADMIN_SECRET of the server; undefined if everybody may do everything there. */
-  readonly adminSecret?: string | undefined;
+  /** A user's token, or the ADMIN_SECRET of the server; undefined to stay anonymous. */
+  readonly bearer?: string | undefined;
   /** Ends the waiting for a server that is away. A running request is finished. */
   readonly stopped: AbortSignal;
   /** Called once each time the server goes away. */
@@ -62,16 +67,48 @@ export class Server {
    * answers. It may be sent more than once, so it must be idempotent.
    * @throws {RefusedError} @throws {UnusableServerError}
    */
-  async ask(query: string, variables: Readonly<Record<string, unknown>>): Promise<Record<string, unknown>> {
+  ask(query: string, variables: Readonly<Record<string, unknown>>): Promise<Record<string, unknown>> {
+    return this.#patiently(() => this.#askOnce(query, variables));
+  }
+
+  /**
+   * The response to a GET request, whatever its status. Its body may take any time.
+   * @param path beside that of the GraphQL API: `attachments`
+   * @throws {UnusableServerError}
+   */
+  get(path: string): Promise<Response> {
+    const { url } = this.#options;
+    return this.#patiently(async () => {
+      const late = new AbortController();
+      const onLate = () => late.abort(new DOMException('no answer', 'TimeoutError'));
+      const timer = setTimeout(onLate, limits.clientRequestMilliseconds);
+      try {
+        return await fetch(new URL(path, url), { headers: this.#authorization, signal: late.signal });
+      } catch (error) {
+        throw awayOrUnusable(url, error);
+      } finally {
+        clearTimeout(timer);
+      }
+    });
+  }
+
+  get #authorization(): Readonly<Record<string, string>> {
+    const { bearer } = this.#options;
+    return bearer === undefined ? {} : { authorization: `Bearer ${bearer}` };
+  }
+
+  async #patiently<Result>(attempt: () => Promise<Result>): Promise<Result> {
     const { stopped, onAway, url, patienceMilliseconds = limits.clientPatienceMilliseconds } = this.#options;
     const giveUpAt = Date.now() + patienceMilliseconds;
     for (let wait = 250, isReported = false; ; wait = Math.min(wait * 2, 5_000)) {
       try {
-        return await this.#askOnce(query, variables);
+        return await attempt();
       } catch (error) {
         if (!(error instanceof AwayError)) throw error;
-        if (stopped.aborted || Date.now() + wait > giveUpAt) throw new UnusableServerError(`${url}: ${error.message}`);
-        if (!isReported) onAway(`${url}: ${error.message}; trying again`);
+        const problem = `${url}: ${error.message}`;
+        const remedy = error instanceof UnreachableError ? `. ${remedyIfAway}` : '';
+        if (stopped.aborted || Date.now() + wait > giveUpAt) throw new UnusableServerError(`${problem}${remedy}`);
+        if (!isReported) onAway(`${problem}; trying again${remedy}`);
         isReported = true;
         await sleep(wait, undefined, { signal: stopped }).catch(() => {});
       }
@@ -101,7 +138,7 @@ export class Server {
   }
 
   async #post(json: string): Promise<{ status: number; body: unknown }> {
-    const { url, adminSecret } = this.#options;
+    const { url } = this.#options;
     let text: string;
     let status: number;
     try {
@@ -110,7 +147,7 @@ export class Server {
         headers: {
           'content-type': 'application/json',
           accept: 'application/graphql-response+json, application/json',
-          ...(adminSecret && { authorization: `Bearer ${adminSecret}` }),
+          ...this.#authorization,
         },
         body: json,
         signal: AbortSignal.timeout(limits.clientRequestMilliseconds),
@@ -144,7 +181,7 @@ function awayOrUnusable(url: string, error: unknown): Error {
   const { cause } = error;
   if (!(cause instanceof Error)) return new UnusableServerError(`${url}: ${error.message}`);
   if (!('code' in cause)) return new UnusableServerError(`${url}: ${cause.message}`);
-  return new AwayError(`it cannot be reached (${String(cause.code)})`);
+  return new UnreachableError(`it cannot be reached (${String(cause.code)})`);
 }
 
 function firstRefusal(errors: unknown): RefusedError | undefined {
@@ -154,7 +191,7 @@ function firstRefusal(errors: unknown): RefusedError | undefined {
   const { code, argument } = isRecord(extensions) ? extensions : {};
   return new RefusedError(
     typeof code === 'string' ? code : 'UNKNOWN',
-    typeof message === 'string' ? message : 'the server gave no reason',
+    typeof message === 'string' ? printable(message) : 'the server gave no reason',
     typeof argument === 'string' ? argument : undefined,
   );
 }
