@@ -300,6 +300,8 @@ export const limits = {
    * find as many behind a reference, as a live query watches them (A14).
    */
   liveDocuments: 100_000,
+  /** Documents and lists that one live query shows behind references or through own code: it keeps them, some 250 MB of small ones. */
+  liveReads: 250_000,
   /** A live aggregate in memory: it keeps its groups, and all numbers of which it has the least or the greatest, some four million. */
   liveAggregateBytes: 64 * mebibyte,
   /** Changes since the token of a reader that resumes, which are applied in one turn. After more, it gets the whole result. */
