@@ -1,6 +1,6 @@
 /** Checks that no two definitions add a type or a root field of the same name to the schema. */
 import type { CollectionDefinition, EnumerationDefinition } from './definitions.ts';
-import { enumerationsIn, enumerationTypes, genericRootFields, genericTypes, rootFields, typeNames } from './names.ts';
+import { enumerationsIn, enumerationTypes, rootFields, specifiedTypes, typeNames } from './names.ts';
 
 /** The owners of names, by name. */
 class Owners {
@@ -11,7 +11,7 @@ class Owners {
   /** @param what is named: `type` */
   constructor(what: string, reserved: readonly string[], faults: string[]) {
     this.#what = what;
-    this.#owners = new Map(reserved.map((name) => [name, 'the API itself']));
+    this.#owners = new Map(reserved.map((name) => [name, 'GraphQL itself']));
     this.#faults = faults;
   }
 
@@ -23,8 +23,8 @@ class Owners {
 }
 
 export function checkNames(collections: readonly CollectionDefinition[], faults: string[]): void {
-  const types = new Owners('type', genericTypes, faults);
-  const fields = new Owners('root field', genericRootFields, faults);
+  const types = new Owners('type', specifiedTypes, faults);
+  const fields = new Owners('root field', [], faults);
   const enumerations = new Map<string, { readonly values: string; readonly place: string }>();
   const addEnumeration = (enumeration: EnumerationDefinition, place: string) => {
     const values = enumeration.values.join(', ');
@@ -41,6 +41,6 @@ export function checkNames(collections: readonly CollectionDefinition[], faults:
     const placeOf = (field: string) => (field === '' ? owner : `${owner}, field ${field}`);
     for (const [name, field] of typeNames(definition)) types.add(name, placeOf(field));
     for (const [enumeration, field] of enumerationsIn(definition.fields)) addEnumeration(enumeration, placeOf(field));
-    for (const name of rootFields(definition)) fields.add(name, owner);
+    for (const [name] of rootFields(definition)) fields.add(name, owner);
   }
 }

@@ -1,4 +1,4 @@
-/** GraphQL names: those generated from a collection's definition, and those the API reserves. */
+/** GraphQL names: those generated from a collection's definition, and the built-in ones. */
 import { testsByType } from './comparisons.ts';
 import type { CollectionDefinition, EnumerationDefinition, FieldDefinition, FieldDefinitions } from './definitions.ts';
 
@@ -10,20 +10,8 @@ export const singularField = (type: string): string => type.charAt(0).toLowerCas
 /** `LivePeople`: the type of a subscription to the collection. */
 export const liveCollectionType = ({ plural }: CollectionDefinition): string => `Live${capitalised(plural)}`;
 
-/** `PeoplePayload`: the result of a mutation of many. */
-export const manyPayloadType = ({ plural }: CollectionDefinition): string => `${capitalised(plural)}Payload`;
-
-/** `upsertPeople`, `updatePeople`, `removePeople`: the mutations of many. */
-export const manyField = (
-  action: 'upsert' | 'update' | 'remove',
-  { plural }: Pick<CollectionDefinition, 'plural'>,
-): string => `${action}${capitalised(plural)}`;
-
 /** `projectId`: the field that shows the id of the reference `project`. */
 export const idField = (reference: string): string => `${reference}Id`;
-
-/** `notesAggregate`: the field that counts and sums documents by groups. */
-export const aggregateField = ({ plural }: Pick<CollectionDefinition, 'plural'>): string => `${plural}Aggregate`;
 
 /** A name of a field in the API, and what clients should use instead. */
 interface ShownName {
@@ -56,40 +44,47 @@ export const referenceShownBy = (fields: FieldDefinitions, name: string): string
     return field?.kind === 'reference' && shownNames(key, field).some((shown) => idField(shown.name) === name);
   });
 
-export const aggregateTypes = ({ type, plural }: CollectionDefinition) => ({
-  field: `${type}GroupField`,
-  key: `${capitalised(plural)}AggregateKey`,
-  group: `${capitalised(plural)}AggregateGroup`,
-  all: `${capitalised(plural)}Aggregate`,
-  live: `Live${capitalised(plural)}Aggregate`,
-});
+export type Root = 'query' | 'mutation' | 'subscription';
+
+/**
+ * The names that are derived from a collection's own, and give way to those of other definitions: a release may add to them.
+ * @param free returns the name to be used; it gets the root types of a root field
+ */
+export function derivedNames(
+  { type, plural }: Pick<CollectionDefinition, 'plural' | 'type'>,
+  free: (name: string, ...roots: readonly Root[]) => string,
+) {
+  const many = capitalised(plural);
+  return {
+    conflict: free(`${type}Conflict`),
+    referenceFilter: free(`${type}ReferenceFilter`),
+    referencesFilter: free(`${type}ReferencesFilter`),
+    manyPayload: free(`${many}Payload`),
+    upsertMany: free(`upsert${many}`, 'mutation'),
+    updateMany: free(`update${many}`, 'mutation'),
+    removeMany: free(`remove${many}`, 'mutation'),
+    aggregateField: free(`${plural}Aggregate`, 'query', 'subscription'),
+    aggregate: free(`${many}Aggregate`),
+    liveAggregate: free(`Live${many}Aggregate`),
+    group: free(`${many}AggregateGroup`),
+    groupKey: free(`${many}AggregateKey`),
+    groupField: free(`${type}GroupField`),
+  } as const;
+}
+
+export type DerivedNames = ReturnType<typeof derivedNames>;
 
 /** `PersonAddress`: the type of a map in `Person`. */
 export const nestedType = (type: string, field: string): string => `${type}${capitalised(field)}`;
 
-/** Each generated type name, with the field that it comes from (`address.city`; empty for the collection itself). */
+/** Each of a collection's own type names, with the field that it comes from (`address.city`; empty for the collection itself). */
 export function* typeNames(definition: CollectionDefinition): Generator<readonly [string, string]> {
   const { type, fields } = definition;
-  for (const suffix of [
-    '',
-    'Edge',
-    'Connection',
-    'Filter',
-    'Order',
-    'Input',
-    'Increment',
-    'Field',
-    'Payload',
-    'Conflict',
-    'ReferenceFilter',
-    'ReferencesFilter',
-  ]) {
+  for (const suffix of ['', 'Edge', 'Connection', 'Filter', 'Order', 'Input', 'Increment', 'Field', 'Payload']) {
     yield [`${type}${suffix}`, ''];
   }
   for (const suffix of ['', 'Insertion', 'Update']) yield [`Live${type}${suffix}`, ''];
   yield [liveCollectionType(definition), ''];
-  yield [manyPayloadType(definition), ''];
-  for (const name of Object.values(aggregateTypes(definition))) yield [name, ''];
   yield* nestedTypeNames(type, fields, []);
 }
 
@@ -133,17 +128,19 @@ export const enumerationTypes = ({ name }: EnumerationDefinition): readonly stri
   mapFilterType(name),
 ];
 
-/** The root fields generated for a collection. */
-export function rootFields(definition: Pick<CollectionDefinition, 'plural' | 'type'>): readonly string[] {
-  const { plural, type } = definition;
-  return [
-    ...[plural, singularField(type), `upsert${type}`, `update${type}`, `remove${type}`],
-    ...(['upsert', 'update', 'remove'] as const).map((action) => manyField(action, definition)),
-    aggregateField(definition),
-  ];
-}
+/** A collection's own root fields, each with the root types that have it. */
+export const rootFields = ({
+  plural,
+  type,
+}: Pick<CollectionDefinition, 'plural' | 'type'>): readonly (readonly [string, ...Root[]])[] => [
+  [plural, 'query', 'subscription'],
+  [singularField(type), 'query', 'subscription'],
+  [`upsert${type}`, 'mutation'],
+  [`update${type}`, 'mutation'],
+  [`remove${type}`, 'mutation'],
+];
 
-/** The root fields of the generic API, which no collection may redefine. */
+/** The root fields of the generic API. */
 export const genericRootFields: readonly string[] = [
   'node',
   'nodes',
@@ -185,9 +182,12 @@ export function mapFilterType(type: string): string {
   return filterType(type).replace(/Filter$/, 'MapFilter');
 }
 
-/** The types of the generic API and of GraphQL itself. */
+/** The types of GraphQL itself, which no definition can take. */
+export const specifiedTypes: readonly string[] = ['String', 'Int', 'Float', 'Boolean', 'ID'];
+
+/** The types of the generic API. */
 export const genericTypes: readonly string[] = [
-  ...['Query', 'Mutation', 'Subscription', 'String', 'Int', 'Float', 'Boolean', 'ID'],
+  ...['Query', 'Mutation', 'Subscription'],
   ...['Date', 'Int64', 'UInt64', 'Decimal', 'JSON', 'DateTime', 'File', 'CausalToken', 'Node', 'PageInfo', 'Direction'],
   ...['Document', 'DocumentEdge', 'DocumentConnection', 'Collection', 'Filter', 'Order'],
   ...['FieldType', 'FieldConflict', 'FieldVariant', 'WriteStrategy', 'StoreAs'],

@@ -1,4 +1,6 @@
 /** Resolvers of `node` and `nodes`: objects by global id. */
+
+import type { ApiNames } from '../definitions/api-names.ts';
 import type { CollectionDefinition } from '../definitions/definitions.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { type Attachment, findAttachment, isAttachmentId } from '../uploads/attachments.ts';
@@ -22,9 +24,9 @@ export const many = (_: unknown, { ids }: { readonly ids: readonly string[] }, c
   ids.map((id) => one(undefined, { id }, context));
 
 /** The GraphQL type of a node. */
-export function typeOf(node: Node): string {
+export function typeOf(node: Node, names: ApiNames): string {
   if ('definition' in node) return node.definition.type;
-  return 'state' in node ? 'Document' : 'Attachment';
+  return names.builtIn('state' in node ? 'Document' : 'Attachment');
 }
 
 /** A document with the definition of its collection, through which it is read. */

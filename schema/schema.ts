@@ -1,9 +1,11 @@
 /** Builds the GraphQL schema: the generic API, the typed API generated from collection definitions, and what own code adds. */
 import type { GraphQLSchema } from 'graphql';
+import { ApiNames } from '../definitions/api-names.ts';
 import type { Definitions, Extension } from '../definitions/definitions.ts';
 import { DefinitionError } from '../errors.ts';
 import { extensionTools } from '../resolvers/typed/extension-tools.ts';
-import { createBuilder } from './builder/builder.ts';
+import { type Builder, createBuilder } from './builder/builder.ts';
+import { builtInView, collectionsView, runOwnCode } from './builder/views.ts';
 import { addCollection } from './collections/collection.ts';
 import { SharedTypes } from './collections/shared-types.ts';
 import { prepareOwnFields } from './extension.ts';
@@ -30,25 +32,47 @@ names send changes as they happen. \`replica\` shows the state of this server an
 
 /** @throws {DefinitionError} own code does not fit the schema */
 export function buildSchema(definitions: Definitions): GraphQLSchema {
-  const generated = schemaOf(definitions);
-  const schema = definitions.extend === undefined ? generated : extendedBy(definitions.extend, definitions, generated);
+  const { collections, extend } = definitions;
+  const schema =
+    extend === undefined
+      ? generatedSchema(definitions, new ApiNames(collections, []))
+      : extendedBy(extend, definitions);
   schema.description = description;
   paceLists(schema);
   return schema;
 }
 
-function extendedBy(extend: Extension, definitions: Definitions, generated: GraphQLSchema): GraphQLSchema {
+function extendedBy(extend: Extension, definitions: Definitions): GraphQLSchema {
   try {
-    const schema = schemaOf(definitions, extend);
-    prepareOwnFields(schema, generated);
+    const builder = createBuilder();
+    const own = runOwnCode(builder, (view) => extend(view, extensionTools));
+    const names = new ApiNames(definitions.collections, own.keys);
+    addGenerated(builder, definitions, names);
+    own.addRootFields();
+    const schema = schemaOf(builder, names);
+    prepareOwnFields(schema, generatedSchema(definitions, names));
     return schema;
   } catch (cause) {
     throw new DefinitionError(`extend: ${cause instanceof Error ? cause.message : String(cause)}`, { cause });
   }
 }
 
-function schemaOf(definitions: Definitions, extend?: Extension): GraphQLSchema {
+function generatedSchema(definitions: Definitions, names: ApiNames): GraphQLSchema {
   const builder = createBuilder();
+  addGenerated(builder, definitions, names);
+  return schemaOf(builder, names);
+}
+
+const schemaOf = (builder: Builder, names: ApiNames) => builder.toSchema({ sortSchema: false, extensions: { names } });
+
+function addGenerated(builder: Builder, definitions: Definitions, names: ApiNames): void {
+  const [builtIn, typed] = [builtInView(builder, names), collectionsView(builder, names)];
+  addGeneric(builtIn, names);
+  const types = new SharedTypes(typed, builtIn, definitions.collections, names);
+  for (const definition of definitions.collections) addCollection(typed, definition, definitions, types);
+}
+
+function addGeneric(builder: Builder, names: ApiNames): void {
   builder.queryType({
     description: 'Reads. All the fields of one query operation show the same version of the documents.',
   });
@@ -60,7 +84,7 @@ function schemaOf(definitions: Definitions, extend?: Extension): GraphQLSchema {
     description: 'Live queries: first the result, then an event for each transaction that changes it.',
   });
   addScalars(builder);
-  addNode(builder);
+  addNode(builder, names);
   addFilter(builder);
   addDocument(builder);
   addPage(builder);
@@ -72,8 +96,4 @@ function schemaOf(definitions: Definitions, extend?: Extension): GraphQLSchema {
   addTransaction(builder);
   addChanges(builder);
   addAggregates(builder);
-  const types = new SharedTypes(builder, definitions.collections);
-  for (const definition of definitions.collections) addCollection(builder, definition, definitions, types);
-  extend?.(builder, extensionTools);
-  return builder.toSchema({ sortSchema: false });
 }

@@ -9,7 +9,8 @@ import {
   isInputObjectType,
   isObjectType,
 } from 'graphql';
-import { genericRootFields, idField, nestedType, rootFields } from '../definitions/names.ts';
+import { otherName } from '../definitions/api-names.ts';
+import { derivedNames, genericRootFields, idField, nestedType, rootFields } from '../definitions/names.ts';
 
 export interface ShownCollection {
   /** The root field that reads many documents. */
@@ -33,7 +34,12 @@ const endings = ['', 'Input', 'Increment', 'Filter', 'Order'];
 /** The queries, mutations and subscriptions of own code are shown like fields of a collection: `Mutation.checkout`. */
 export function collectionsIn(schema: GraphQLSchema): readonly ShownCollection[] {
   const collections = definedIn(schema);
-  const generated = new Set([...genericRootFields, ...collections.flatMap(rootFields)]);
+  const derived = collections.flatMap((collection) => Object.values(derivedNames(collection, (name) => name)));
+  const generated = new Set([
+    ...genericRootFields.flatMap((name) => [name, otherName('builtIn', name)]),
+    ...derived.flatMap((name) => [name, otherName('derived', name)]),
+    ...collections.flatMap(rootFields).map(([name]) => name),
+  ]);
   const roots = [schema.getQueryType(), schema.getMutationType(), schema.getSubscriptionType()];
   const own = roots.flatMap((type): readonly ShownCollection[] => {
     if (type == null) return [];
@@ -50,14 +56,16 @@ function definedIn(schema: GraphQLSchema): readonly ShownCollection[] {
     const connection = getNamedType(type);
     const nodes = isObjectType(connection) ? connection.getFields().nodes : undefined;
     const document = nodes && getNamedType(nodes.type);
-    // All documents have the type Document in the generic API.
-    if (!isObjectType(document) || document.name === 'Document' || !isNode(document)) return [];
+    if (!isObjectType(document) || !isNode(document) || !isTyped(document)) return [];
     return [{ plural, type: document.name, fields: new Map(fieldsOf(schema, document, '')) }];
   });
 }
 
 const isNode = (type: GraphQLNamedType): boolean =>
-  isObjectType(type) && type.getInterfaces().some(({ name }) => name === 'Node');
+  isObjectType(type) && type.getInterfaces().some(({ name }) => ['Node', otherName('builtIn', 'Node')].includes(name));
+
+/** The type of a defined collection leads to the same document in the generic API. */
+const isTyped = (type: GraphQLObjectType): boolean => 'document' in type.getFields();
 
 function* fieldsOf(
   schema: GraphQLSchema,
@@ -71,8 +79,8 @@ function* fieldsOf(
   for (const field of Object.values(fields)) {
     const { name } = field;
     const named = getNamedType(field.type);
-    const isGeneral =
-      above === '' && (['id', '_id', 'document'].includes(name) || named.name === `${type.name}Conflict`);
+    const isConflicts = name === 'conflicts' && isObjectType(named) && 'retained' in named.getFields();
+    const isGeneral = above === '' && (['id', '_id', 'document'].includes(name) || isConflicts);
     if (isGeneral || idsOfReferences.has(name)) continue;
     yield [`${above}${name}`, shownField(schema, type, field)];
     if (isObjectType(named) && named.name === nestedType(type.name, name) && !isNode(named))

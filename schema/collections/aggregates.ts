@@ -1,6 +1,6 @@
 /** Adds `notesAggregate` and its types. */
 import type { CollectionDefinition, FieldDefinition } from '../../definitions/definitions.ts';
-import { aggregateField, aggregateTypes, shownNames } from '../../definitions/names.ts';
+import { shownNames } from '../../definitions/names.ts';
 import {
   type AggregateShape,
   changedGroups,
@@ -29,9 +29,9 @@ type Fields = readonly (readonly [string, FieldDefinition])[];
 
 export function addTypedAggregates(builder: Builder, definition: CollectionDefinition, types: SharedTypes): void {
   const { name } = definition;
-  const names = aggregateTypes(definition);
+  const { names } = types.of(name);
   const groupable = Object.entries(definition.fields).filter(([, field]) => isGroupable(field));
-  const groupField = groupable.length === 0 ? undefined : addGroupField(builder, definition, groupable);
+  const groupField = groupable.length === 0 ? undefined : addGroupField(builder, names.groupField, name, groupable);
   const group = addGroup(builder, definition, groupable, types);
   const args = (arg: Arguments) => ({
     where: arg({ type: types.of(name).filter, description: argumentDescriptions.where }),
@@ -39,7 +39,7 @@ export function addTypedAggregates(builder: Builder, definition: CollectionDefin
     first: arg.int({ description: aggregateDescriptions.first }),
   });
 
-  const all = builder.objectRef<AggregateShape>(names.all).implement({
+  const all = builder.objectRef<AggregateShape>(names.aggregate).implement({
     description: `The groups of \`${name}\`.`,
     fields: (t) => ({
       groups: t.field({
@@ -50,7 +50,7 @@ export function addTypedAggregates(builder: Builder, definition: CollectionDefin
       groupCount: t.exposeInt('groupCount', { description: aggregateDescriptions.groupCount }),
     }),
   });
-  const live = builder.objectRef<LiveAggregateShape>(names.live).implement({
+  const live = builder.objectRef<LiveAggregateShape>(names.liveAggregate).implement({
     description: aggregateDescriptions.live,
     fields: (t) => ({
       initial: t.exposeBoolean('initial', { description: initialDescription }),
@@ -76,7 +76,7 @@ export function addTypedAggregates(builder: Builder, definition: CollectionDefin
 
   const resolvers = typedAggregates(definition);
   builder.queryFields((t) => ({
-    [aggregateField(definition)]: t.field({
+    [names.aggregateField]: t.field({
       type: all,
       description: `Counts and numbers of the documents of \`${name}\` that match, by groups.`,
       args: args(t.arg),
@@ -84,7 +84,7 @@ export function addTypedAggregates(builder: Builder, definition: CollectionDefin
     }),
   }));
   builder.subscriptionFields((t) => ({
-    [aggregateField(definition)]: t.field({
+    [names.aggregateField]: t.field({
       type: live,
       description: aggregateDescriptions.live,
       args: { ...args(t.arg), after: resumeArgument(t.arg) },
@@ -97,19 +97,19 @@ export function addTypedAggregates(builder: Builder, definition: CollectionDefin
 const named = (fields: Fields) =>
   fields.flatMap(([key, field]) => shownNames(key, field).map((shown) => ({ ...shown, key, field })));
 
-const addGroupField = (builder: Builder, definition: CollectionDefinition, fields: Fields) =>
-  builder.enumType(aggregateTypes(definition).field, {
-    description: `A field by which documents of \`${definition.name}\` can be grouped.`,
+const addGroupField = (builder: Builder, type: string, collection: string, fields: Fields) =>
+  builder.enumType(type, {
+    description: `A field by which documents of \`${collection}\` can be grouped.`,
     values: fieldValues(fields),
   });
 
 function addGroup(builder: Builder, definition: CollectionDefinition, groupable: Fields, types: SharedTypes) {
-  const names = aggregateTypes(definition);
+  const { names } = types.of(definition.name);
   const numeric = Object.entries(definition.fields).filter(([, field]) => isNumeric(field));
   const key =
     groupable.length === 0
       ? undefined
-      : builder.objectRef<TypedGroup>(names.key).implement({
+      : builder.objectRef<TypedGroup>(names.groupKey).implement({
           description: 'What the documents of a group have in common; null in fields that are not in `groupBy`.',
           fields: (t) =>
             Object.fromEntries(

@@ -20,7 +20,7 @@ export function addTypedDocument(
   types: SharedTypes,
 ): void {
   const { name, type, fields } = definition;
-  const conflict = addConflict(builder, definition, fieldEnum);
+  const conflict = addConflict(builder, types.of(name).names.conflict, fieldEnum);
   const own = outputFields(builder, type, fields, types);
   types.of(name).document.implement({
     interfaces: ['Node'],
@@ -44,8 +44,8 @@ export function addTypedDocument(
   });
 }
 
-const addConflict = (builder: Builder, { type }: CollectionDefinition, fieldEnum: FieldEnum) =>
-  builder.objectRef<ConflictShape>(`${type}Conflict`).implement({
+const addConflict = (builder: Builder, type: string, fieldEnum: FieldEnum) =>
+  builder.objectRef<ConflictShape>(type).implement({
     description: 'A field that was written concurrently.',
     fields: (t) => ({
       field: t.expose('field', { type: fieldEnum, description: 'The field.' }),

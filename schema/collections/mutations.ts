@@ -1,6 +1,6 @@
 /** Adds the mutations of a collection, with their payloads. */
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
-import { manyField, manyPayloadType, singularField } from '../../definitions/names.ts';
+import { singularField } from '../../definitions/names.ts';
 import type { TypedDocument } from '../../resolvers/nodes.ts';
 import { typedWrites } from '../../resolvers/typed/writes.ts';
 import { allArgument, argumentDescriptions, documentIdArgument, strategyArgument } from '../builder/arguments.ts';
@@ -16,12 +16,12 @@ export function addMutations(
   types: SharedTypes,
 ): void {
   const { name, type } = definition;
-  const { document, filter } = types.of(name);
+  const { document, filter, names } = types.of(name);
   const writes = typedWrites(definition);
   const input = documentInput(builder, definition, types);
   const increment = documentIncrement(builder, definition);
   const payload = addPayload(builder, definition, document);
-  const payloadOfMany = addManyPayload(builder, definition, document);
+  const payloadOfMany = addManyPayload(builder, definition, types.of(name));
 
   builder.mutationFields((t) => {
     // The compiler does not know this argument's name. Typed as `object`, it leaves the other argument's type intact.
@@ -56,7 +56,7 @@ export function addMutations(
         args: { id: documentIdArgument(t.arg) },
         resolve: writes.remove,
       }),
-      [manyField('upsert', definition)]: t.field({
+      [names.upsertMany]: t.field({
         type: payloadOfMany,
         description: `Like \`upsert${type}\`, for many documents in one step.`,
         args: {
@@ -65,13 +65,13 @@ export function addMutations(
         },
         resolve: writes.upsertMany,
       }),
-      [manyField('update', definition)]: t.field({
+      [names.updateMany]: t.field({
         type: payloadOfMany,
         description: `Like \`update${type}\`, for all documents of \`${name}\` that match.`,
         args: { ...selection, ...changes },
         resolve: writes.updateMany,
       }),
-      [manyField('remove', definition)]: t.field({
+      [names.removeMany]: t.field({
         type: 'IdsPayload',
         description: `Removes all documents of \`${name}\` that match.`,
         args: selection,
@@ -95,8 +95,8 @@ const addPayload = (builder: Builder, { type }: CollectionDefinition, document: 
   });
 
 /** Adds `PeoplePayload`. */
-const addManyPayload = (builder: Builder, definition: CollectionDefinition, document: CollectionTypes['document']) =>
-  builder.objectRef<readonly TypedDocument[]>(manyPayloadType(definition)).implement({
+const addManyPayload = (builder: Builder, definition: CollectionDefinition, { document, names }: CollectionTypes) =>
+  builder.objectRef<readonly TypedDocument[]>(names.manyPayload).implement({
     description: 'The documents that were written.',
     fields: (t) => ({
       [definition.plural]: t.field({

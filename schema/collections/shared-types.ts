@@ -3,6 +3,7 @@
  * and enumerations.
  */
 import type { EnumRef, InputFieldMap, InputRefShape } from '@pothos/core';
+import type { ApiNames } from '../../definitions/api-names.ts';
 import {
   type ComparedType,
   isComparedKind,
@@ -56,7 +57,8 @@ const descriptions = {
 };
 
 /** The types of a collection that others may use before they are added to the schema. */
-const typesOf = (builder: Builder, { type }: CollectionDefinition) => ({
+const typesOf = (builder: Builder, { name, type }: CollectionDefinition, names: ApiNames) => ({
+  names: names.derived(name),
   document: builder.objectRef<TypedDocument>(type),
   connection: builder.objectRef<Connection>(`${type}Connection`),
   filter: builder.inputRef<TypedInput>(`${type}Filter`),
@@ -74,10 +76,13 @@ export class SharedTypes {
   readonly #references = new Map<string, FilterRef>();
   readonly #enumerations = new Map<string, { readonly type: Enumeration; readonly filters: Filters }>();
 
-  constructor(builder: Builder, collections: readonly CollectionDefinition[]) {
+  /** @param builtIn adds the filters of built-in types, `builder` all else */
+  constructor(builder: Builder, builtIn: Builder, collections: readonly CollectionDefinition[], names: ApiNames) {
     this.#builder = builder;
-    this.#collections = new Map(collections.map((definition) => [definition.name, typesOf(builder, definition)]));
-    const filters = (type: ComparedType) => addFilters(builder, type, type, subjects[type], testsByType[type]);
+    this.#collections = new Map(
+      collections.map((definition) => [definition.name, typesOf(builder, definition, names)]),
+    );
+    const filters = (type: ComparedType) => addFilters(builtIn, type, type, subjects[type], testsByType[type]);
     this.#filters = {
       String: filters('String'),
       Int: filters('Int'),
@@ -90,7 +95,7 @@ export class SharedTypes {
       Date: filters('Date'),
       DateTime: filters('DateTime'),
     };
-    this.#mapOfJson = addMapFilter(builder, 'JSON', 'JSON', ['exists']);
+    this.#mapOfJson = addMapFilter(builtIn, 'JSON', 'JSON', ['exists']);
   }
 
   get idFilter(): FilterRef {
@@ -124,9 +129,9 @@ export class SharedTypes {
 
   /** `ProjectReferenceFilter`: asks about the document to which a reference leads. */
   referenceFilter(collection: string): FilterRef {
-    const { document, filter } = this.of(collection);
+    const { names, filter } = this.of(collection);
     return this.#once(
-      `${document.name}ReferenceFilter`,
+      names.referenceFilter,
       `Asks about a document of \`${collection}\`. All given members must hold.`,
       (t) => ({
         is: t.field({ type: filter, description: 'The document exists, and this holds for it.' }),
@@ -137,9 +142,9 @@ export class SharedTypes {
 
   /** `NoteReferencesFilter`: asks about the documents that refer to one. */
   referencesFilter(collection: string): FilterRef {
-    const { document, filter } = this.of(collection);
+    const { names, filter } = this.of(collection);
     return this.#once(
-      `${document.name}ReferencesFilter`,
+      names.referencesFilter,
       `Asks about documents of \`${collection}\`. All given members must hold.`,
       (t) => ({
         some: t.field({ type: filter, description: 'This holds for at least one of them.' }),

@@ -1,13 +1,15 @@
 /** Adds the interface `Node` and its queries to the schema. */
+
+import type { ApiNames } from '../../definitions/api-names.ts';
 import * as nodes from '../../resolvers/nodes.ts';
 import type { Builder } from '../builder/builder.ts';
 
 export const globalIdDescription = 'The global id, for caches and `node(id:)`. The id within the collection is `_id`.';
 
-export function addNode(builder: Builder): void {
+export function addNode(builder: Builder, names: ApiNames): void {
   builder.interfaceType('Node', {
     description: 'An object with a global id.',
-    resolveType: nodes.typeOf,
+    resolveType: (node) => nodes.typeOf(node, names),
     fields: (t) => ({ id: t.id({ description: 'Globally unique.' }) }),
   });
 

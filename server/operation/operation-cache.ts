@@ -20,6 +20,7 @@ import {
 } from 'graphql';
 import { withoutStack } from '../../errors.ts';
 import { limits } from '../../limits.ts';
+import { withBuiltInNames } from '../../schema/built-in-names.ts';
 import { isOwnField } from '../../schema/extension.ts';
 import { clientError, requestError } from './graphql-errors.ts';
 import { OperationCost } from './operation-cost.ts';
@@ -162,6 +163,8 @@ export function checkedDocument(
     const conditions = conditionsAtRoot(document);
     const errors = conditions.length > 0 ? conditions : validate(schema, document, specifiedRules, options);
     if (errors.length === 0) return document;
+    const generic = conditions.length > 0 ? undefined : withBuiltInNames(schema, document);
+    if (generic !== undefined && validate(schema, generic, specifiedRules, options).length === 0) return generic;
     return errors.map((error) => withCode(named(error, document), 'GRAPHQL_VALIDATION_FAILED'));
   } catch (error) {
     if (!(error instanceof GraphQLError)) throw error;

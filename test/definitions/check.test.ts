@@ -145,12 +145,7 @@ describe('definitions', () => {
   });
 
   it.each([
-    [people({ a: int() }, 'Document'), 'DocumentEdge is taken by the API itself'],
-    [people({ a: int() }, 'String'), 'String is taken by the API itself'],
-    [people({ a: int() }, 'Query'), 'Query is taken by the API itself'],
-    [people({ a: int() }, 'Many'), 'root field upsertMany is taken by the API itself'],
-    [{ documents: collection('Paper', { a: int() }) }, 'root field documents is taken by the API itself'],
-    [{ transactions: collection('Payment', { a: int() }) }, 'root field transactions is taken by the API itself'],
+    [people({ a: int() }, 'String'), 'String is taken by GraphQL itself'],
     [{ person: collection('Person', { a: int() }) }, "{ plural: 'allPerson' }"],
     [people({ input: map({ a: int() }) }), 'field input: its type PersonInput is taken by collection "people"'],
     [
@@ -165,7 +160,7 @@ describe('definitions', () => {
       { ...people({ a: int() }), humans: collection('Person', { a: int() }) },
       'its root field person is taken by collection "people"',
     ],
-  ])('refuse names that the API uses: %#', (source, said) => {
+  ])('refuse names that GraphQL or another definition uses: %#', (source, said) => {
     expect(faultsOf(source).join('\n')).toContain(said);
   });
 

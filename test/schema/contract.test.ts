@@ -21,7 +21,7 @@ import {
 import { describe, expect, it } from 'vitest';
 import { checkDefinitions } from '../../definitions/check.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
-import { genericRootFields, genericTypes } from '../../definitions/names.ts';
+import { genericRootFields, genericTypes, specifiedTypes } from '../../definitions/names.ts';
 import { buildSchema } from '../../schema/schema.ts';
 
 const contractFile = (name: string) => readFileSync(new URL(`./contract/${name}.graphql`, import.meta.url), 'utf8');
@@ -105,11 +105,11 @@ describe('the schema', () => {
     expect(missing).toEqual([]);
   });
 
-  it('without definitions is the generic API, and definitions may not use its names', () => {
+  it('without definitions is the generic API, whose names are all listed', () => {
     const schema = buildSchema(checkDefinitions({}));
     const typed = new Set(genericTypes.filter((name) => /^(String|Int|Float|Boolean|Id)(List)?Filter$/.test(name)));
     const types = Object.keys(schema.getTypeMap()).filter((name) => !name.startsWith('__'));
-    expect([...types].sort()).toEqual([...genericTypes].sort());
+    expect([...types].sort()).toEqual([...genericTypes, ...specifiedTypes].sort());
     expect(typed.size).toBe(10);
 
     const roots = [schema.getQueryType(), schema.getMutationType(), schema.getSubscriptionType()];

@@ -1,0 +1,79 @@
+/**
+ * Who gets a name that several want. docs/guide/upgrades.md, "Names". A release adds built-in and derived names, so these give
+ * way: the names of the definitions and of own code come first, then the derived ones, then the built-in ones.
+ */
+import { invariant } from '../invariant.ts';
+import type { CollectionDefinition } from './definitions.ts';
+import {
+  type DerivedNames,
+  derivedNames,
+  enumerationsIn,
+  enumerationTypes,
+  genericRootFields,
+  genericTypes,
+  type Root,
+  rootFields,
+  typeNames,
+} from './names.ts';
+
+/** Built-in names that keep their place, as clients used them beside definitions from which later releases derive them. */
+const olderThanDerived: ReadonlySet<string> = new Set([
+  'FieldConflict',
+  'IdsPayload',
+  'mutation.upsertMany',
+  'mutation.updateMany',
+  'mutation.removeMany',
+]);
+
+/** `BuiltInOrder` for `Order`, `builtInChanges` for `changes`. */
+export function otherName(prefix: 'builtIn' | 'derived', name: string): string {
+  const capitalised = (word: string) => word.charAt(0).toUpperCase() + word.slice(1);
+  return `${name === capitalised(name) ? capitalised(prefix) : prefix}${capitalised(name)}`;
+}
+
+/** A type is known by its name, a root field as `query.people`. */
+export const nameKey = (name: string, root?: Root): string => (root === undefined ? name : `${root}.${name}`);
+
+export class ApiNames {
+  readonly #taken: Set<string>;
+  readonly #derived = new Map<string, DerivedNames>();
+
+  /** @param ofOwnCode the keys of the types and root fields that own code adds */
+  constructor(collections: readonly CollectionDefinition[], ofOwnCode: Iterable<string>) {
+    this.#taken = new Set([...ofOwnCode, ...collections.flatMap(keysOf)]);
+    // By name, so that the order in the file does not matter.
+    for (const definition of collections.toSorted((one, other) => (one.name < other.name ? -1 : 1))) {
+      const names = derivedNames(definition, (name, ...roots) => this.#take(name, roots));
+      this.#derived.set(definition.name, names);
+    }
+  }
+
+  /** The name in the schema of a built-in type, or with `root` of a built-in root field. Other names stay. */
+  builtIn = (name: string, root?: Root): string => {
+    if (!(root === undefined ? genericTypes : genericRootFields).includes(name)) return name;
+    let free = name;
+    while (this.#taken.has(nameKey(free, root))) free = otherName('builtIn', free);
+    return free;
+  };
+
+  /** @param collection the name of a defined collection */
+  derived(collection: string): DerivedNames {
+    const names = this.#derived.get(collection);
+    invariant(names !== undefined, 'each defined collection has derived names');
+    return names;
+  }
+
+  #take(wanted: string, roots: readonly Root[]): string {
+    const keys = roots.length === 0 ? [wanted] : roots.map((root) => nameKey(wanted, root));
+    if (keys.some((key) => this.#taken.has(key) || olderThanDerived.has(key)))
+      return this.#take(otherName('derived', wanted), roots);
+    for (const key of keys) this.#taken.add(key);
+    return wanted;
+  }
+}
+
+const keysOf = (definition: CollectionDefinition): readonly string[] => [
+  ...Array.from(typeNames(definition), ([name]) => name),
+  ...[...enumerationsIn(definition.fields)].flatMap(([enumeration]) => enumerationTypes(enumeration)),
+  ...rootFields(definition).flatMap(([name, ...roots]) => roots.map((root) => nameKey(name, root))),
+];

@@ -1,0 +1,86 @@
+/**
+ * Views of one Pothos builder. All add to the same schema, and each reads names in its own way: so the code of the API always
+ * says `'Order'` for the built-in type, while own code says `'Order'` for the type of its definitions.
+ */
+import { type FieldMap, MutationRef, QueryRef, SubscriptionRef } from '@pothos/core';
+import { type ApiNames, nameKey } from '../../definitions/api-names.ts';
+import type { Root } from '../../definitions/names.ts';
+import type { Builder } from './builder.ts';
+
+type Store = Builder['configStore'];
+
+/** Pothos looks names up late, but always in the store of the builder through which a field was added. */
+function viewOf(builder: Builder, methods: Partial<Store>): Builder {
+  const configStore: Store = Object.assign(Object.create(builder.configStore), methods);
+  return Object.assign(Object.create(builder), { configStore });
+}
+
+function rootOf(type: unknown): Root | undefined {
+  if (type instanceof QueryRef) return 'query';
+  if (type instanceof MutationRef) return 'mutation';
+  return type instanceof SubscriptionRef ? 'subscription' : undefined;
+}
+
+const translated = <Type>(type: Type, names: ApiNames) => (typeof type === 'string' ? names.builtIn(type) : type);
+
+/** For the types of collections: a type that is given as a string is the built-in one. */
+export function collectionsView(builder: Builder, names: ApiNames): Builder {
+  const store = builder.configStore;
+  return viewOf(builder, {
+    getInputTypeRef: (type) => store.getInputTypeRef(translated(type, names)),
+    getOutputTypeRef: (type) => store.getOutputTypeRef(translated(type, names)),
+    addFields: (type, fields) =>
+      store.addFields(typeof type === 'string' ? store.getOutputTypeRef(names.builtIn(type)) : type, fields),
+    addTypeRef(ref) {
+      // Pothos adds the interfaces when it builds the schema.
+      ref.onConfig((config) => {
+        if (config.kind !== 'Object') return;
+        const interfaces = config.interfaces.map((type) => translated(type, names));
+        if (interfaces.some((type, index) => type !== config.interfaces[index]))
+          ref.updateConfig({ ...config, interfaces });
+      });
+      store.addTypeRef(ref);
+    },
+  });
+}
+
+/** For the generic API: besides, the types and root fields that it adds give way to those of the user. */
+export function builtInView(builder: Builder, names: ApiNames): Builder {
+  const referring = collectionsView(builder, names);
+  const store = referring.configStore;
+  return viewOf(referring, {
+    addTypeRef(ref) {
+      ref.name = names.builtIn(ref.name);
+      ref.updateConfig((config) => ({ ...config, name: ref.name }));
+      store.addTypeRef(ref);
+    },
+    addFields(type, fields) {
+      const root = rootOf(type);
+      const renamed = (): FieldMap =>
+        Object.fromEntries(Object.entries(fields()).map(([name, field]) => [names.builtIn(name, root), field]));
+      store.addFields(type, root === undefined ? fields : renamed);
+    },
+  });
+}
+
+/**
+ * Runs own code before anything else has a name.
+ * @returns the keys of its types and root fields, and a function that adds the latter after the others
+ */
+export function runOwnCode(builder: Builder, extend: (builder: Builder) => void) {
+  const store = builder.configStore;
+  const held: Parameters<Store['addFields']>[] = [];
+  extend(
+    viewOf(builder, {
+      addFields: (type, fields) => (rootOf(type) ? held.push([type, fields]) : store.addFields(type, fields)),
+    }),
+  );
+  const made = held.map(([type, fields]) => ({ type, fields: fields() }));
+  const rootKeys = made.flatMap(({ type, fields }) => Object.keys(fields).map((name) => nameKey(name, rootOf(type))));
+  return {
+    keys: [...store.typeConfigs.keys(), ...rootKeys],
+    addRootFields() {
+      for (const { type, fields } of made) store.addFields(type, () => fields);
+    },
+  };
+}
