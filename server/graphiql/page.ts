@@ -44,7 +44,7 @@ function isSubscription(documentAST, operationName) {
   return chosen?.operation === 'subscription';
 }
 
-const isFile = (type) => (type.kind === 'NamedType' ? type.name.value === 'File' : isFile(type.type));
+const isFile = (type) => (type.kind === 'NamedType' ? /^(BuiltIn)*File$/.test(type.name.value) : isFile(type.type));
 
 function fileFrom(url, name) {
   const [, type, base64, data] = /^data:([^;,]*)[^,]*?(;base64)?,(.*)$/s.exec(url);
