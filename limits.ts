@@ -41,6 +41,10 @@ export const limits = {
    * extend a document up to its limit; the merged document has the sum, and must not be refused.
    */
   mergedMemoryFactor: 4,
+  /** Of the heap beyond fixedHeapBytes, a decoded document or transaction may take this share, if that is more. */
+  decodedHeapShare: 2 / 3,
+  /** M25. What one write may add to a document that is above a limit already: enough to change values, which adds stamps. */
+  oversizedGrowthBytes: 4 * kibibyte,
   /** A transaction decoded from bytes: twice what a replica writes, as a later version may estimate differently. */
   foreignTransactionMemoryBytes: 512 * mebibyte,
   /**
