@@ -88,7 +88,8 @@ export class AttachmentNotFoundError extends TidelineError {
 export class AttachmentUnavailableError extends TidelineError {
   readonly code = 'ATTACHMENT_UNAVAILABLE';
   constructor(id: string) {
-    super(`no replica that answers has the bytes of attachment ${JSON.stringify(id)}: try again when others are back`);
+    const problem = `no replica that answers has the bytes of attachment ${JSON.stringify(id)}`;
+    super(`${problem}: try again when others are back; if they are lost or damaged, upload the file again`);
   }
 }
 

@@ -191,6 +191,7 @@ async function open(configuration: Configuration, definitions: Definitions, syst
     logger,
     elapsed,
     maximumSockets: maximumSockets ?? limits.sockets,
+    maximumUploadBytes,
     budget,
     costs,
     pace,

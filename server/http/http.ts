@@ -71,6 +71,7 @@ export interface HttpHandlerOptions {
   readonly restHandler: PathHandler;
   beginUploads(request: IncomingMessage, principal: Principal): UploadSession;
   readonly maximumSockets: number;
+  readonly maximumUploadBytes: number;
   readonly budget: ByteBudget;
   readonly costs: ClientBudget;
   readonly pace: Pace | undefined;
@@ -192,7 +193,8 @@ export class HttpHandler {
     const refused = refusal(request, this.#policy);
     if (refused !== undefined) return this.#refuse(request, response, refused);
     if (this.#isClosing) return this.#turnAway(response);
-    if (request.method === 'OPTIONS' && pathname === resumablePath) setHeaders(response, protocolHeaders);
+    if (request.method === 'OPTIONS' && pathname.startsWith(resumablePath))
+      setHeaders(response, [...protocolHeaders, 'Tus-Max-Size', String(this.#options.maximumUploadBytes)]);
     if (answerCors(request, response, this.#policy)) return;
     if (pathname === graphqlPath) {
       if (asksForPage(request)) return this.#showPage(request, response);
