@@ -10,15 +10,17 @@ import { type BucketAddress, parseBucketAddress } from '../uploads/blobs/bucket-
 import { isLoopback } from './http/access.ts';
 import type { CertificateFiles } from './http/certificate.ts';
 import { Origins } from './http/origins.ts';
+import { parseRequiredClaims } from './identity/required-claims.ts';
 import {
+  checkedSharedSecret,
   type IdentitySettings,
   identityFaults,
   isAdminSecret,
-  isLongSecret,
   type KeySource,
   parseKeysUrl,
   secretRemedy,
 } from './identity/settings.ts';
+import { nearMisses } from './near-misses.ts';
 
 export interface Configuration {
   /** 0 for any free port. */
@@ -75,6 +77,10 @@ const wholeNumber = (minimum: number, maximum: number, problem: string) =>
     .regex(/^\d{1,15}$/, problem)
     .transform(Number)
     .refine((value) => value >= minimum && value <= maximum, problem);
+
+/** One of these words, in any letter case. */
+const oneOf = <const Words extends readonly string[]>(words: Words, problem: string) =>
+  z.string().toLowerCase().pipe(z.enum(words, problem));
 
 /** A type with a parser whose errors are messages for the operator. */
 const parsed = <Output>(parse: (text: string) => Output) =>
@@ -148,10 +154,7 @@ function environmentType(
   folder: string,
   exists: (path: string) => boolean,
 ) {
-  const offByDefault = orDefault(
-    z.enum(['true', 'false'], 'give true or false').transform((text) => text === 'true'),
-    'false',
-  );
+  const offByDefault = orDefault(z.stringbool('give true or false'), 'false');
   return z.object({
     PORT: orDefault(wholeNumber(0, 65_535, 'give a port from 0 (any that is free) to 65535'), '4000'),
     HOST: orDefault(z.string().regex(/^[A-Za-z0-9.:_-]+$/, 'give a host name or an address to listen on'), '127.0.0.1'),
@@ -170,7 +173,7 @@ function environmentType(
     COLLECTIONS: optional(fileIn(folder, exists, 'a file of collection definitions')),
     TRUSTED_DOCUMENTS: orDefault(filesIn(folder, exists), ','),
     TRUSTED_DOCUMENTS_ONLY: offByDefault,
-    INTROSPECTION: optional(z.enum(['everyone', 'admin'], 'give everyone or admin')),
+    INTROSPECTION: optional(oneOf(['everyone', 'admin'], 'give everyone or admin')),
     CORS_ORIGINS: orDefault(parsed(Origins.parse), ','),
     PUBLIC_URL: optional(parsed(parsePublicUrl)),
     TRUST_PROXY: orDefault(wholeNumber(0, 10, 'give the number of proxies in front of this server, 0 to 10'), '0'),
@@ -188,22 +191,17 @@ function environmentType(
       wholeNumber(1, Number.MAX_SAFE_INTEGER, 'give a whole number of bytes above 0'),
       String(limits.clientUploadBytesPerDay),
     ),
-    JWT_SECRET: optional(z.string().refine(isLongSecret, secretRemedy)),
+    JWT_SECRET: optional(parsed(checkedSharedSecret)),
     JWT_JWKS_FILE: optional(fileIn(folder, exists, 'a JWKS')),
     JWT_JWKS_URL: optional(parsed(parseKeysUrl)),
     JWT_ISSUER: optional(z.string()),
     JWT_AUDIENCE: optional(z.string()),
+    JWT_REQUIRED_CLAIMS: orDefault(parsed(parseRequiredClaims), '{}'),
     JWT_ROLES_CLAIM: orDefault(parsed(parseClaimPath), 'roles'),
     JWT_CLOCK_TOLERANCE: orDefault(wholeNumber(0, 300, 'give a number of seconds from 0 to 300'), '5'),
     ADMIN_SECRET: optional(z.string().refine(isAdminSecret, `${secretRemedy}, and no spaces`)),
-    ACCESS: optional(z.literal('open', 'give open, or unset it')),
-    LOG_LEVEL: orDefault(
-      z
-        .string()
-        .toLowerCase()
-        .pipe(z.enum(logLevels, `give one of ${logLevels.join(', ')}`)),
-      'info',
-    ),
+    ACCESS: optional(oneOf(['open'], 'give open, or unset it')),
+    LOG_LEVEL: orDefault(oneOf(logLevels, `give one of ${logLevels.join(', ')}`), 'info'),
     AUDIT_LOG: optional(z.string().transform((text) => resolve(folder, text))),
   });
 }
@@ -255,7 +253,7 @@ export function readConfiguration(
   }
   const { HOST: givenHost = '', PUBLIC_URL: givenAddress = '' } = environment;
   const isExposed = !isLoopback(givenHost.trim() || '127.0.0.1') || givenAddress.trim() !== '';
-  faults.push(...identityFaults(environment, isExposed));
+  faults.push(...nearMisses(environment, variableNames), ...identityFaults(environment, isExposed));
   if (data === undefined || faults.length > 0) throw new ConfigurationError(faults);
   return {
     port: data.PORT,
@@ -282,6 +280,7 @@ export function readConfiguration(
       keys: keySourceOf(data),
       issuer: data.JWT_ISSUER,
       audience: data.JWT_AUDIENCE,
+      requiredClaims: data.JWT_REQUIRED_CLAIMS,
       rolesClaim: data.JWT_ROLES_CLAIM,
       clockToleranceSeconds: data.JWT_CLOCK_TOLERANCE,
       adminSecret: data.ADMIN_SECRET,

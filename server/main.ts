@@ -5,6 +5,7 @@ import { limits } from '../limits.ts';
 import { type Configuration, readConfiguration } from './configuration.ts';
 import { faultOfListening, isPortTaken } from './listening.ts';
 import { type Server, serve } from './server.ts';
+import { checkSettingsFiles } from './settings-file.ts';
 import { onEndingSignal } from './signals.ts';
 import { openSystem, type System } from './system.ts';
 import { withinTime } from './traffic/within-time.ts';
@@ -15,6 +16,7 @@ const reserveMilliseconds = 250;
 
 function configure(): Configuration {
   try {
+    checkSettingsFiles(process.execArgv);
     return readConfiguration(process.env, hostname(), process.cwd(), existsSync);
   } catch (error) {
     return fail(error);

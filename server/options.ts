@@ -6,7 +6,9 @@ import { hostname } from 'node:os';
 import type { CollectionSources } from '../definitions/language.ts';
 import { ConfigurationError, TidelineError } from '../errors.ts';
 import type { Logger } from '../replica/environment/logger.ts';
+import { objectFromJson } from '../replica/values/json.ts';
 import { type Configuration, type LogLevel, readConfiguration, variableNames } from './configuration.ts';
+import { stringifyClaims } from './identity/claims-json.ts';
 
 export interface TidelineOptions extends VariableOptions {
   /** What `defineCollections` returns. */
@@ -49,6 +51,8 @@ interface VariableOptions {
   readonly jwtJwksUrl?: string | undefined;
   readonly jwtIssuer?: string | undefined;
   readonly jwtAudience?: string | undefined;
+  /** The values that the claims of every token must have: `{ is_anonymous: false }`. Or this object as JSON. */
+  readonly jwtRequiredClaims?: Readonly<Record<string, unknown>> | string | undefined;
   readonly jwtRolesClaim?: string | undefined;
   /** In seconds. */
   readonly jwtClockTolerance?: number | undefined;
@@ -71,10 +75,16 @@ export function readOptions(
   const given = Object.entries(options).filter(([, value]) => value !== undefined);
   const variables = Object.fromEntries([
     ...variablesOfAws(),
-    ...given.map(([name, value]) => [variableOf(name), String(value)]),
+    ...given.map(([name, value]) => [variableOf(name), textOf(value, name)]),
   ]);
   // The application decides where it listens, so everybody may reach it. It gives the collections, so their file is not read.
   return readConfiguration({ ...variables, HOST: '0.0.0.0', COLLECTIONS: folder }, hostname(), folder, exists);
+}
+
+/** The text of the variable: lists with commas, objects as JSON. */
+function textOf(value: unknown, name: string): string {
+  const isClaims = name === 'jwtRequiredClaims' && typeof value !== 'string';
+  return isClaims ? stringifyClaims(objectFromJson(value, name)) : String(value);
 }
 
 /** Those that say where a bucket is. Its client reads them by itself, as it does the keys. */

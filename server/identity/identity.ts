@@ -1,14 +1,14 @@
 /**
  * Authenticates requests: finds the principal behind an `Authorization` header, and ends connections whose token is no
  * longer valid. The signature of a token is verified once and the result is cached. Each use checks whether the token
- * has expired, and whether its sessions were ended.
+ * has expired, whether its key was withdrawn, and whether its sessions were ended.
  */
 import { timingSafeEqual } from 'node:crypto';
 import { anonymous, type Principal } from '../../access/principal.ts';
 import { UnauthenticatedError } from '../../errors.ts';
 import { limits } from '../../limits.ts';
 import type { Logger } from '../../replica/environment/logger.ts';
-import { type Keys, openKeys } from './keys.ts';
+import { type KeyName, type Keys, openKeys } from './keys.ts';
 import { type IdentitySettings, isOpen } from './settings.ts';
 import { expired, verifyToken } from './tokens.ts';
 
@@ -30,6 +30,9 @@ export interface Holder {
 
 const admin: Principal = { ...anonymous, isAdmin: true };
 
+/** Like an expiry: the issuer may give the same user a token of its new key. */
+const withdrawn = () => new UnauthenticatedError('the key of the token was withdrawn: send a new token', true);
+
 /** Of `user:password` in base 64 (RFC 7617). The name does not matter. */
 const passwordIn = (basic: string): string =>
   Buffer.from(basic, 'base64')
@@ -39,11 +42,7 @@ const passwordIn = (basic: string): string =>
 /** @throws {ConfigurationError} the file of keys is not valid */
 export async function openIdentity(options: IdentityOptions): Promise<Identity> {
   const { settings, logger, elapsed } = options;
-  const identity = new Identity(options);
-  if (settings.keys !== undefined) {
-    identity.keys = await openKeys(settings.keys, { logger, elapsed, changed: () => identity.forget() });
-  }
-  return identity;
+  return new Identity(options, settings.keys && (await openKeys(settings.keys, { logger, elapsed })));
 }
 
 export class Identity {
@@ -51,8 +50,9 @@ export class Identity {
   readonly #adminSecret: Buffer | undefined;
   /** True if everybody may do everything: tokens are then ignored. */
   readonly isOpen: boolean;
-  /** Set once: the keys that verify tokens. */
-  keys: Keys | undefined;
+  readonly #keys: Keys | undefined;
+  /** The key that verified the token of each principal. */
+  readonly #signers = new WeakMap<Principal, KeyName>();
   /** Principals by header. Two generations: the older one is dropped when the newer one is full. */
   #verified = new Map<string, Principal>();
   #verifiedEarlier = new Map<string, Principal>();
@@ -61,8 +61,9 @@ export class Identity {
   readonly #holders = new Set<Holder>();
   readonly #looks: NodeJS.Timeout;
 
-  constructor(options: IdentityOptions) {
+  constructor(options: IdentityOptions, keys: Keys | undefined) {
     this.#options = options;
+    this.#keys = keys;
     const { adminSecret } = options.settings;
     this.#adminSecret = adminSecret === undefined ? undefined : Buffer.from(adminSecret);
     this.isOpen = isOpen(options.settings);
@@ -78,13 +79,13 @@ export class Identity {
   /**
    * The principal behind an `Authorization` header.
    * A9. Nothing else has tokens: URLs end up in logs.
-   * Rejects with an UnauthenticatedError if the token is wrong or has expired, and with a StoreUnavailableError if there are no
-   * keys to verify it.
+   * Rejects with an UnauthenticatedError if the token is wrong or has expired, and with a StoreUnavailableError if its key
+   * cannot be read.
    */
   identify(authorization: string | undefined): Principal | Promise<Principal> {
     if (this.isOpen || authorization === undefined || authorization === '') return anonymous;
     const known = this.#verified.get(authorization) ?? this.#verifiedEarlier.get(authorization);
-    if (known === undefined) return this.#verify(authorization);
+    if (known === undefined || this.#keys?.isOverdue || this.#isWithdrawn(known)) return this.#verify(authorization);
     const refusal = this.#refusalOf(known);
     return refusal === undefined ? known : Promise.reject(refusal);
   }
@@ -106,12 +107,6 @@ export class Identity {
     return subject === undefined ? undefined : this.#endedSessions.get(subject);
   }
 
-  /** Verifies all tokens again: the keys have changed. */
-  forget(): void {
-    this.#verified = new Map();
-    this.#verifiedEarlier = new Map();
-  }
-
   close(): void {
     clearInterval(this.#looks);
   }
@@ -124,13 +119,13 @@ export class Identity {
     }
     if (token === undefined) throw new UnauthenticatedError('the authorization must be `Bearer`, a space and a token');
     if (this.#isAdminSecret(token)) return admin;
-    if (this.keys === undefined) throw new UnauthenticatedError('the token is not the ADMIN_SECRET of this server');
-    // If the keys change meanwhile, `forget` has replaced it, and the principal is not remembered.
-    const verified = this.#verified;
-    const principal = await verifyToken(token, this.keys, this.#options.settings, this.#options.now());
+    if (this.#keys === undefined) throw new UnauthenticatedError('the token is not the ADMIN_SECRET of this server');
+    if (this.#keys.isOverdue) await this.#keys.refresh();
+    const { principal, key } = await verifyToken(token, this.#keys, this.#options.settings, this.#options.now());
+    this.#signers.set(principal, key);
     const refusal = this.#refusalOf(principal);
     if (refusal !== undefined) throw refusal;
-    if (authorization.length <= limits.verifiedTokenCharacters) verified.set(authorization, principal);
+    if (authorization.length <= limits.verifiedTokenCharacters) this.#verified.set(authorization, principal);
     this.#renewGeneration();
     return principal;
   }
@@ -149,6 +144,11 @@ export class Identity {
     this.#verified = new Map();
   }
 
+  #isWithdrawn(principal: Principal): boolean {
+    const key = this.#signers.get(principal);
+    return key !== undefined && !this.#keys?.has(key);
+  }
+
   /** The reason for which a principal who was identified before is refused now. */
   #refusalOf({ subject, expiresAtMilliseconds, claims }: Principal): UnauthenticatedError | undefined {
     const { now, settings } = this.#options;
@@ -165,8 +165,9 @@ export class Identity {
   }
 
   #look(): void {
+    void this.#keys?.refresh();
     for (const holder of this.#holders) {
-      const refusal = this.#refusalOf(holder.principal);
+      const refusal = this.#isWithdrawn(holder.principal) ? withdrawn() : this.#refusalOf(holder.principal);
       if (refusal === undefined) continue;
       this.#holders.delete(holder);
       holder.refused(refusal);

@@ -3,24 +3,49 @@
  * shared secret (RFC 8725, section 2.1), and `none` is not among them.
  */
 import { readFile } from 'node:fs/promises';
-import { createLocalJWKSet, errors, type JSONWebKeySet, type JWTVerifyGetKey } from 'jose';
+import {
+  createLocalJWKSet,
+  decodeProtectedHeader,
+  errors,
+  type JSONWebKeySet,
+  type JWK,
+  type JWTPayload,
+  type JWTVerifyGetKey,
+  type JWTVerifyOptions,
+  jwtVerify,
+} from 'jose';
 import { ConfigurationError, StoreUnavailableError } from '../../errors.ts';
 import { limits } from '../../limits.ts';
 import type { Logger } from '../../replica/environment/logger.ts';
 import type { KeySource } from './settings.ts';
 
+/** Equal for the same key in each version of a JWKS. */
+export type KeyName = string;
+
+export interface Verified {
+  readonly payload: JWTPayload;
+  /** The key that verified the signature. */
+  readonly key: KeyName;
+}
+
 export interface Keys {
-  readonly algorithms: readonly string[];
-  /** @throws {StoreUnavailableError} no keys could be read yet @throws {errors.JOSEError} the token's key is unknown */
-  readonly find: JWTVerifyGetKey;
+  /**
+   * @throws {StoreUnavailableError} the token's key may be among those that cannot be read
+   * @throws {Error} the token is not valid, or its key is unusable
+   */
+  verify(token: string, options: JWTVerifyOptions): Promise<Verified>;
+  /** False while the key is withdrawn. */
+  has(key: KeyName): boolean;
+  /** Reads the keys again if that is due. Call it at intervals. Never rejects. */
+  refresh(): Promise<void>;
+  /** True if the keys are too old to be believed before `refresh`: the process was suspended. */
+  readonly isOverdue: boolean;
 }
 
 export interface KeysOptions {
   readonly logger: Logger;
   /** A monotonic clock, in milliseconds. */
   readonly elapsed: () => number;
-  /** Called when keys were added or withdrawn. */
-  readonly changed: () => void;
 }
 
 const symmetric = ['HS256', 'HS384', 'HS512'];
@@ -31,90 +56,158 @@ const asymmetric = [
 
 /** @throws {ConfigurationError} a file has no valid JWKS */
 export async function openKeys(source: KeySource, options: KeysOptions): Promise<Keys> {
-  if (source.kind === 'SECRET') {
-    const secret = new TextEncoder().encode(source.secret);
-    return { algorithms: symmetric, find: () => Promise.resolve(secret) };
-  }
+  if (source.kind === 'SECRET') return sharedSecret(Buffer.from(source.secret));
   if (source.kind === 'URL') {
-    const keys = new KeySet(() => download(source.url), options);
+    // Early enough that no request waits for it.
+    const interval = limits.keySetAgeMilliseconds - limits.keySetPauseMilliseconds;
+    const keys = new KeySet(() => download(source.url), interval, options);
     // The issuer may be away: the server starts without it.
-    void keys.read();
+    void keys.refresh();
     return keys;
   }
-  const keys = new KeySet(() => readFile(source.path, 'utf8'), options);
-  await keys.read();
-  if (keys.problem !== undefined) throw new ConfigurationError([`JWT_JWKS_FILE: ${keys.problem}`]);
+  const keys = new KeySet(() => readFile(source.path, 'utf8'), limits.keySetPauseMilliseconds, options);
+  await keys.refresh();
+  const problem = keys.problem ?? (keys.isEmpty ? 'the JWKS has no keys' : undefined);
+  if (problem !== undefined) throw new ConfigurationError([`JWT_JWKS_FILE: ${problem}`]);
   return keys;
 }
 
+const sharedSecret = (secret: Uint8Array): Keys => ({
+  async verify(token, options) {
+    const { payload } = await jwtVerify(token, secret, { ...options, algorithms: symmetric });
+    return { payload, key: 'secret' };
+  },
+  has: () => true,
+  refresh: () => Promise.resolve(),
+  isOverdue: false,
+});
+
+interface Key {
+  readonly kid: string | undefined;
+  /** Of a set with this key alone, so that it is known which key verified a token. */
+  readonly find: JWTVerifyGetKey;
+}
+
 /**
- * The public keys of an issuer (JWKS, RFC 7517), which it replaces from time to time. They are read again when a token
- * names an unknown key, and when they are old; while that fails, the former ones serve.
+ * The public keys of an issuer (JWKS, RFC 7517), which it replaces from time to time. They are read again at intervals,
+ * and when a token has an unknown key; while that fails, the former ones serve.
  */
 class KeySet implements Keys {
-  readonly algorithms = asymmetric;
   readonly #load: () => Promise<string>;
+  readonly #intervalMilliseconds: number;
   readonly #options: KeysOptions;
-  #text: string | undefined;
-  #find: JWTVerifyGetKey | undefined;
+  #keys: ReadonlyMap<KeyName, Key> = new Map();
+  /** When the last reading ended. */
   #readAt = Number.NEGATIVE_INFINITY;
   #reading: Promise<void> | undefined;
   /** Why the last reading failed. */
   problem: string | undefined;
 
-  constructor(load: () => Promise<string>, options: KeysOptions) {
+  constructor(load: () => Promise<string>, intervalMilliseconds: number, options: KeysOptions) {
     this.#load = load;
+    this.#intervalMilliseconds = intervalMilliseconds;
     this.#options = options;
   }
 
-  readonly find: JWTVerifyGetKey = async (header, token) => {
-    if (this.#find === undefined) await this.read();
-    else if (this.#age > limits.keySetAgeMilliseconds) void this.read();
-    const find = this.#find;
-    if (find === undefined) throw new StoreUnavailableError('the keys that verify tokens cannot be read', {}, 'read');
-    try {
-      return await find(header, token);
-    } catch (error) {
-      if (!(error instanceof errors.JWKSNoMatchingKey)) throw error;
-      await this.read();
-      if (this.#find === find || this.#find === undefined) throw error;
-      return await this.#find(header, token);
-    }
-  };
+  get isEmpty(): boolean {
+    return this.#keys.size === 0;
+  }
 
-  /** Reads the keys again, unless that was done a moment ago. Never rejects. */
-  read(): Promise<void> {
-    if (this.#reading === undefined && this.#age < limits.keySetPauseMilliseconds) return Promise.resolve();
-    this.#reading ??= this.#read().finally(() => {
-      this.#reading = undefined;
-    });
-    return this.#reading;
+  get isOverdue(): boolean {
+    return this.#age > limits.keySetAgeMilliseconds;
+  }
+
+  has(key: KeyName): boolean {
+    return this.#keys.has(key);
+  }
+
+  refresh(): Promise<void> {
+    return this.#readAfter(this.problem === undefined ? this.#intervalMilliseconds : limits.keySetPauseMilliseconds);
+  }
+
+  async verify(token: string, options: JWTVerifyOptions): Promise<Verified> {
+    const verified = await verifyByAny(this.#keys, token, options);
+    if (verified !== undefined) return verified;
+    await this.#readAfter(limits.keySetPauseMilliseconds);
+    const byNewKey = await verifyByAny(this.#keys, token, options);
+    if (byNewKey !== undefined) return byNewKey;
+    if (this.problem === undefined) throw new errors.JWKSNoMatchingKey();
+    throw new StoreUnavailableError('the keys that verify tokens cannot be read', {}, 'read');
   }
 
   get #age(): number {
     return this.#options.elapsed() - this.#readAt;
   }
 
+  /** Reads the keys again, unless they are younger. Never rejects. */
+  #readAfter(milliseconds: number): Promise<void> {
+    if (this.#age >= milliseconds) {
+      this.#reading ??= this.#read().finally(() => {
+        this.#readAt = this.#options.elapsed();
+        this.#reading = undefined;
+      });
+    }
+    return this.#reading ?? Promise.resolve();
+  }
+
   async #read(): Promise<void> {
-    const { logger, elapsed, changed } = this.#options;
-    this.#readAt = elapsed();
     try {
-      const text = await this.#load();
+      const { keys } = keySetIn(await this.#load());
+      const keyOf = (jwk: JWK) =>
+        this.#keys.get(nameOf(jwk)) ?? { kid: jwk.kid, find: createLocalJWKSet({ keys: [jwk] }) };
+      this.#keys = new Map(keys.map((jwk) => [nameOf(jwk), keyOf(jwk)]));
       this.problem = undefined;
-      if (text === this.#text) return;
-      this.#find = createLocalJWKSet(keySetIn(text));
-      this.#text = text;
-      changed();
     } catch (err) {
+      if (this.problem === undefined) {
+        this.#options.logger.warn(
+          { err },
+          'the keys that verify tokens could not be read; the former ones remain in use',
+        );
+      }
       this.problem = err instanceof Error ? err.message : String(err);
-      logger.warn({ err }, 'the keys that verify tokens could not be read; the former ones remain in use');
     }
   }
 }
 
+/** The members that decide which tokens a key verifies. */
+const nameOf = ({ kid, kty, alg, use, key_ops, crv, n, e, x, y }: JWK): KeyName =>
+  JSON.stringify([kid, kty, alg, use, key_ops, crv, n, e, x, y]);
+
+/**
+ * Tries each key that fits: some issuers name no key in their tokens, and have two during a rotation.
+ * @returns undefined if the token may be of a key that is not among these @throws {Error} it is not valid
+ */
+async function verifyByAny(
+  keys: ReadonlyMap<KeyName, Key>,
+  token: string,
+  options: JWTVerifyOptions,
+): Promise<Verified | undefined> {
+  const { kid } = decodeProtectedHeader(token);
+  let refusal: unknown;
+  for (const [name, key] of keys) {
+    if (kid !== undefined && kid !== key.kid) continue;
+    try {
+      const { payload } = await jwtVerify(token, key.find, { ...options, algorithms: asymmetric });
+      return { payload, key: name };
+    } catch (error) {
+      if (error instanceof errors.JWKSNoMatchingKey) continue;
+      if (isOfToken(error)) throw error;
+      refusal = error;
+    }
+  }
+  if (kid !== undefined && refusal !== undefined) throw refusal;
+  return undefined;
+}
+
+/** Whether no other key would help. An unusable key, such as one of 1024 bits, causes errors that are not jose's. */
+const isOfToken = (error: unknown): boolean =>
+  error instanceof errors.JOSEError &&
+  !(error instanceof errors.JWSSignatureVerificationFailed || error instanceof errors.JWKSInvalid);
+
 /** @throws {SyntaxError} @throws {Error} */
 function keySetIn(text: string): JSONWebKeySet {
-  const json: unknown = JSON.parse(text);
+  // Editors on Windows put a byte order mark first, which `trim` removes.
+  const json: unknown = JSON.parse(text.trim());
   if (isKeySet(json)) return json;
   throw new Error('it is not a JWKS: an object with a list of `keys`');
 }
@@ -122,7 +215,7 @@ function keySetIn(text: string): JSONWebKeySet {
 const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
 
 const isKeySet = (json: unknown): json is JSONWebKeySet =>
-  isObject(json) && 'keys' in json && Array.isArray(json.keys) && json.keys.length > 0 && json.keys.every(isObject);
+  isObject(json) && 'keys' in json && Array.isArray(json.keys) && json.keys.every(isObject);
 
 /** @throws {Error} it is away, too slow or too large */
 async function download(url: URL): Promise<string> {

@@ -2,6 +2,8 @@
 import { BadUserInputError } from '../../errors.ts';
 import { limits } from '../../limits.ts';
 import type { Path } from '../../replica/values/keypath.ts';
+import type { RequiredClaim } from './required-claims.ts';
+import { otherFormOf } from './secret-forms.ts';
 
 /** The source of the keys that verify tokens. */
 export type KeySource =
@@ -16,6 +18,7 @@ export interface IdentitySettings {
   /** The required `iss` and `aud`; undefined for any. */
   readonly issuer: string | undefined;
   readonly audience: string | undefined;
+  readonly requiredClaims: readonly RequiredClaim[];
   /** The place of the roles among the claims. */
   readonly rolesClaim: Path;
   readonly clockToleranceSeconds: number;
@@ -27,9 +30,16 @@ export const isOpen = ({ keys, adminSecret }: IdentitySettings): boolean =>
   keys === undefined && adminSecret === undefined;
 
 export const secretRemedy = `give at least ${limits.secretBytes} characters, such as \`openssl rand -hex 32\` prints`;
-export const isLongSecret = (text: string): boolean => Buffer.byteLength(text) >= limits.secretBytes;
+const isLongSecret = (text: string): boolean => Buffer.byteLength(text) >= limits.secretBytes;
 /** It travels in a header, as one word. */
 export const isAdminSecret = (text: string): boolean => isLongSecret(text) && /^[!-~]+$/.test(text);
+
+/** @throws {RangeError} */
+export function checkedSharedSecret(text: string): string {
+  const problem = otherFormOf(text) ?? (isLongSecret(text) ? undefined : secretRemedy);
+  if (problem !== undefined) throw new RangeError(problem);
+  return text;
+}
 
 /** @throws {BadUserInputError} */
 export function parseKeysUrl(text: string): URL {
@@ -38,8 +48,14 @@ export function parseKeysUrl(text: string): URL {
   throw new BadUserInputError('url', 'give the https: address of a JWKS, such as https://example.org/jwks.json');
 }
 
-const keyVariables = ['JWT_SECRET', 'JWT_JWKS_FILE', 'JWT_JWKS_URL'] as const;
-const tokenVariables = ['JWT_ISSUER', 'JWT_AUDIENCE', 'JWT_ROLES_CLAIM', 'JWT_CLOCK_TOLERANCE'] as const;
+export const keyVariables = ['JWT_SECRET', 'JWT_JWKS_FILE', 'JWT_JWKS_URL'] as const;
+const tokenVariables = [
+  'JWT_ISSUER',
+  'JWT_AUDIENCE',
+  'JWT_REQUIRED_CLAIMS',
+  'JWT_ROLES_CLAIM',
+  'JWT_CLOCK_TOLERANCE',
+] as const;
 
 /**
  * The faults of the variables together, with their remedies.

@@ -18,17 +18,20 @@ const daySeconds = 86_400;
 /** @returns a token that a server with these settings accepts for a day */
 export function signToken(
   { subject, roles, claims, secret }: TokenRequest,
-  { issuer, audience, rolesClaim }: IdentitySettings,
+  { issuer, audience, requiredClaims, rolesClaim }: IdentitySettings,
 ): Promise<string> {
   const now = Math.floor(Date.now() / 1_000);
-  const all = {
+  const usual = {
     iat: now,
     exp: now + daySeconds,
     ...(issuer !== undefined && { iss: issuer }),
     ...(audience !== undefined && { aud: audience }),
-    ...claims,
-    sub: subject,
   };
+  const required = requiredClaims.reduce<ValueObject>(
+    (others, { path, values: [value = null] }) => withClaim(others, path, value),
+    usual,
+  );
+  const all = { ...required, ...claims, sub: subject };
   const payload = stringifyClaims(roles.length === 0 ? all : withClaim(all, rolesClaim, roles));
   return new CompactSign(Buffer.from(payload))
     .setProtectedHeader({ alg: 'HS256', typ: 'JWT' })

@@ -1,67 +1,82 @@
 /** Makes principals of JSON Web Tokens (RFC 7519). */
-import { base64url, errors, type JWTPayload, jwtVerify } from 'jose';
+import { base64url, errors, type JWTPayload } from 'jose';
 import type { Principal } from '../../access/principal.ts';
 import { claimAt } from '../../definitions/claims.ts';
-import { TidelineError, UnauthenticatedError } from '../../errors.ts';
+import { StoreUnavailableError, UnauthenticatedError } from '../../errors.ts';
 import type { Path } from '../../replica/values/keypath.ts';
-import type { Value, ValueObject } from '../../replica/values/value.ts';
+import { isValueObject, type Value, type ValueObject } from '../../replica/values/value.ts';
 import { parseClaims } from './claims-json.ts';
-import type { Keys } from './keys.ts';
+import type { KeyName, Keys } from './keys.ts';
+import { isMet } from './required-claims.ts';
 import type { IdentitySettings } from './settings.ts';
 
-/** @throws {UnauthenticatedError} @throws {StoreUnavailableError} no keys could be read yet */
+/** @throws {UnauthenticatedError} @throws {StoreUnavailableError} the token's key cannot be read */
 export async function verifyToken(
   token: string,
   keys: Keys,
-  { issuer, audience, clockToleranceSeconds, rolesClaim }: IdentitySettings,
+  settings: IdentitySettings,
   now: number,
-): Promise<Principal> {
+): Promise<{ readonly principal: Principal; readonly key: KeyName }> {
+  const { issuer, audience, clockToleranceSeconds } = settings;
   try {
-    const { payload } = await jwtVerify(token, keys.find, {
-      algorithms: [...keys.algorithms],
+    const { payload, key } = await keys.verify(token, {
       ...(issuer !== undefined && { issuer }),
       ...(audience !== undefined && { audience }),
       clockTolerance: clockToleranceSeconds,
       currentDate: new Date(now),
     });
-    return principalOf(payload, claimsOf(token), rolesClaim);
+    return { principal: principalOf(payload, claimsOf(token), settings), key };
   } catch (error) {
+    if (error instanceof StoreUnavailableError || error instanceof UnauthenticatedError) throw error;
     if (error instanceof errors.JWTExpired) throw expired();
-    if (error instanceof errors.JOSEError) throw new UnauthenticatedError(`the token is refused: ${error.message}`);
-    throw error;
+    throw refused(error instanceof Error ? error.message : String(error));
   }
 }
 
 export const expired = () => new UnauthenticatedError('the token has expired: send a new one', true);
 
+const refused = (problem: string) => new UnauthenticatedError(`the token is refused: ${problem}`);
+
+/** The last instant that RFC 3339 can write. Some issuers give a far later one for "never". */
+const latestMilliseconds = Date.parse('9999-12-31T23:59:59.999Z');
+
 /** @throws {UnauthenticatedError} */
-function principalOf({ sub, exp }: JWTPayload, claims: ValueObject, rolesClaim: Path): Principal {
-  if (sub !== undefined && (typeof sub !== 'string' || sub === '')) {
-    throw new UnauthenticatedError('the token is refused: its `sub` must be a text');
-  }
+function principalOf(
+  { sub, exp }: JWTPayload,
+  claims: ValueObject,
+  { rolesClaim, requiredClaims }: IdentitySettings,
+): Principal {
+  if (sub !== undefined && (typeof sub !== 'string' || sub === '')) throw refused('its `sub` must be a text');
+  const unmet = requiredClaims.find((required) => !isMet(required, claims));
+  if (unmet !== undefined) throw refused(`its \`${unmet.path.join('.')}\` is not as JWT_REQUIRED_CLAIMS requires`);
   return {
     subject: sub,
     roles: rolesIn(claims, rolesClaim),
     isAdmin: false,
     claims,
-    expiresAtMilliseconds: exp === undefined ? undefined : exp * 1_000,
+    expiresAtMilliseconds: exp === undefined ? undefined : Math.min(exp * 1_000, latestMilliseconds),
   };
 }
 
 /** @param token a verified one. The payload that jose returns has rounded large integers */
 function claimsOf(token: string): ValueObject {
   const [, payload = ''] = token.split('.');
-  try {
-    return parseClaims(new TextDecoder().decode(base64url.decode(payload)), 'claims');
-  } catch (error) {
-    if (error instanceof TidelineError) throw new UnauthenticatedError(`the token is refused: ${error.message}`);
-    throw error;
-  }
+  return parseClaims(new TextDecoder().decode(base64url.decode(payload)), 'claims');
 }
 
-/** The roles are a list of texts, or a single one. */
+/** The claims that OAuth defines as words with spaces between them (RFC 8693, section 4.2), and their usual other names. */
+const scopeClaim = /^(?:scopes?|scp)$/;
+
+/** The roles are a list of texts, the keys of an object, the words of a scope, or a single text. */
 function rolesIn(claims: Value, path: Path): readonly string[] {
   const found = claimAt(claims, path);
-  if (typeof found === 'string') return [found];
-  return Array.isArray(found) ? found.filter((role) => typeof role === 'string') : [];
+  if (Array.isArray(found)) return found.filter((role) => typeof role === 'string');
+  if (isValueObject(found)) return Object.keys(found).filter((role) => isGranted(found[role]));
+  if (typeof found !== 'string') return [];
+  // Other texts are not split: a "Billing Admin" must not become an "Admin".
+  return scopeClaim.test(path.at(-1) ?? '') ? (found.match(/\S+/g) ?? []) : [found];
 }
+
+/** Apps on Firebase write `true`; Zitadel writes the organisations that grant the role. */
+const isGranted = (value: Value | undefined): boolean =>
+  value === true || (isValueObject(value) && Object.keys(value).length > 0);

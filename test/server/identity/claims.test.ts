@@ -5,6 +5,7 @@ import { readConfiguration } from '../../../server/configuration.ts';
 import { parseClaims } from '../../../server/identity/claims-json.ts';
 import { openIdentity } from '../../../server/identity/identity.ts';
 import { signToken } from '../../../server/identity/sign-token.ts';
+import { readOptions } from '../../../server/options.ts';
 import { silentLogger } from '../../servers/silent-logger.ts';
 import type { Environment } from '../../servers/tideline.ts';
 import { jwtSecret } from './tokens.ts';
@@ -50,5 +51,60 @@ describe('a number in a token', () => {
     expect(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString()).toContain('"team":1234567890123456789');
     const principal = await principalOf(token, environment);
     expect(principal.claims.app).toEqual({ team: 1_234_567_890_123_456_789n, roles: ['editor'] });
+  });
+});
+
+it('takes an expiry beyond the year 9999 for the end of that year', async () => {
+  const { expiresAtMilliseconds = 0 } = await principalOf(await signed('{"sub":"ada","exp":1e18}'));
+  expect(new Date(expiresAtMilliseconds).toISOString()).toBe('9999-12-31T23:59:59.999Z');
+});
+
+describe('the roles of a token', () => {
+  it.each<[string, unknown, readonly string[]]>([
+    ['roles', ['editor', 7, 'Team Lead'], ['editor', 'Team Lead']],
+    ['roles', 'Billing Admin', ['Billing Admin']],
+    ['scope', 'read  write', ['read', 'write']],
+    ['scp', '', []],
+    ['roles', { editor: true, admin: false, author: null, guest: 'false', owner: {} }, ['editor']],
+    ['urn:zitadel:iam:org:project:roles', { editor: { 201: 'shop.example' } }, ['editor']],
+    ['roles', undefined, []],
+  ])('are read from %s: %j', async (name, value, expected) => {
+    const token = await signed(JSON.stringify({ sub: 'ada', [name]: value }));
+    expect((await principalOf(token, { JWT_ROLES_CLAIM: name })).roles).toEqual(expected);
+  });
+});
+
+describe('JWT_REQUIRED_CLAIMS', () => {
+  it.each([
+    ['{"sts":"active"}', ['"sts":"active"'], ['"sts":"pending"', '"other":1', '"sts":{"active":true}']],
+    ['{"is_anonymous":false}', ['"is_anonymous":false'], ['"is_anonymous":"false"', '"is_anonymous":0', '"a":1']],
+    ['{"sts":["active",null]}', ['"sts":"active"', '"other":1'], ['"sts":"pending"', '"sts":[]']],
+    ['{"amr":["pwd","mfa"]}', ['"amr":["mfa","otp","pwd"]'], ['"amr":["pwd"]']],
+    ['{"app":{"plan":"pro"},"app.seats":2}', ['"app":{"plan":"pro","seats":2,"a":1}'], ['"app":{"plan":"pro"}']],
+    [
+      '{"https://a.example/team":9007199254740993}',
+      ['"https://a.example/team":9007199254740993'],
+      ['"https://a.example/team":9007199254740992'],
+    ],
+  ])('accepts only tokens that have %s', async (JWT_REQUIRED_CLAIMS, accepted, refused) => {
+    const of = async (claims: string) => principalOf(await signed(`{"sub":"ada",${claims}}`), { JWT_REQUIRED_CLAIMS });
+    for (const claims of accepted) expect((await of(claims)).subject).toBe('ada');
+    for (const claims of refused) await expect(of(claims)).rejects.toMatchObject({ code: 'UNAUTHENTICATED' });
+  });
+
+  it('is met by a token for development', async () => {
+    const environment = { JWT_REQUIRED_CLAIMS: '{"sts":["active",null],"app":{"plan":"pro"}}' };
+    const token = await signToken({ subject: 'ada', roles: [], secret: jwtSecret }, settingsOf(environment));
+    expect((await principalOf(token, environment)).subject).toBe('ada');
+  });
+
+  it.each(['sts=active', '["sts"]', '{"sts":[]}', '{"app":{}}', '{"amr":[{"method":"otp"}]}'])(
+    'is refused at the start if it is %s',
+    (JWT_REQUIRED_CLAIMS) => expect(() => settingsOf({ JWT_REQUIRED_CLAIMS })).toThrow(/^JWT_REQUIRED_CLAIMS: .*give/),
+  );
+
+  it('is an object among the options of an embedded server', () => {
+    const { identity } = readOptions({ jwtSecret, jwtRequiredClaims: { team: 2n ** 60n } }, '/', () => true);
+    expect(identity.requiredClaims).toEqual([{ path: ['team'], values: [2n ** 60n] }]);
   });
 });

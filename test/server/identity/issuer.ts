@@ -1,6 +1,20 @@
 /** An issuer of tokens on loopback. It only serves its keys, as that is all that a server asks of it. */
 import { createServer } from 'node:http';
-import type { JWK } from 'jose';
+import { exportJWK, generateKeyPair, type JWK, type JWTPayload, SignJWT } from 'jose';
+
+/** An issuer's key, and the tokens that it signs. */
+export interface Signer {
+  readonly jwk: JWK;
+  sign(claims?: JWTPayload): Promise<string>;
+}
+
+export async function signer(kid: string | undefined, alg: string): Promise<Signer> {
+  const { publicKey, privateKey } = await generateKeyPair(alg);
+  return {
+    jwk: { ...(await exportJWK(publicKey)), kid, alg },
+    sign: (claims = {}) => new SignJWT({ sub: 'ada', ...claims }).setProtectedHeader({ alg, kid }).sign(privateKey),
+  };
+}
 
 export interface Issuer extends AsyncDisposable {
   readonly url: URL;

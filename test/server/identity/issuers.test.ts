@@ -17,7 +17,13 @@ function settingsOf(service: string): Readonly<Record<string, string>> {
 }
 
 /** The documented claims, without those that say nothing to a server. */
-const tokens: readonly (readonly [service: string, algorithm: string, claims: JWTPayload, role: string])[] = [
+const tokens: readonly (readonly [
+  service: string,
+  algorithm: string,
+  claims: JWTPayload,
+  role: string,
+  refused: readonly JWTPayload[],
+])[] = [
   [
     'Auth0',
     'RS256',
@@ -30,6 +36,7 @@ const tokens: readonly (readonly [service: string, algorithm: string, claims: JW
       'https://example.org/roles': ['editor'],
     },
     'editor',
+    [],
   ],
   [
     'Keycloak',
@@ -37,7 +44,7 @@ const tokens: readonly (readonly [service: string, algorithm: string, claims: JW
     {
       iss: 'https://keycloak.example.org/realms/REALM',
       sub: '36fa0f91-f94d-4a0c-afed-6b7d952e47da',
-      aud: 'account',
+      aud: ['tideline', 'account'],
       typ: 'Bearer',
       azp: 'shop',
       'allowed-origins': ['https://shop.example.org'],
@@ -45,6 +52,7 @@ const tokens: readonly (readonly [service: string, algorithm: string, claims: JW
       resource_access: { account: { roles: ['view-profile'] } },
     },
     'editor',
+    [{ aud: 'account' }],
   ],
   [
     'Supabase',
@@ -60,6 +68,7 @@ const tokens: readonly (readonly [service: string, algorithm: string, claims: JW
       is_anonymous: false,
     },
     'authenticated',
+    [{ is_anonymous: true }],
   ],
   [
     'Clerk',
@@ -71,9 +80,11 @@ const tokens: readonly (readonly [service: string, algorithm: string, claims: JW
       sid: 'sess_2faXKsd',
       fva: [7, -1],
       v: 2,
+      sts: 'active',
       roles: ['editor'],
     },
     'editor',
+    [{ sts: 'pending' }, { azp: 'https://other.example' }],
   ],
   [
     'Firebase',
@@ -88,11 +99,12 @@ const tokens: readonly (readonly [service: string, algorithm: string, claims: JW
       roles: ['editor'],
     },
     'editor',
+    [],
   ],
 ];
 
 describe('a server with the settings of docs/guide/tokens.md', () => {
-  it.each(tokens)('identifies people by their tokens from %s', async (service, alg, claims, role) => {
+  it.each(tokens)('identifies people by their tokens from %s', async (service, alg, claims, role, refused) => {
     const { publicKey, privateKey } = await generateKeyPair(alg);
     await using keys = await serveKeys({ ...(await exportJWK(publicKey)), kid: 'one', alg });
     const settings = settingsOf(service);
@@ -112,7 +124,9 @@ describe('a server with the settings of docs/guide/tokens.md', () => {
     expect(principal.subject).toBe(claims.sub);
     expect(principal.roles).toContain(role);
     // The keys may be those of all customers of a service.
-    const ofAnother = signed({ ...claims, iss: `${claims.iss}-2` });
-    await expect(identity.identify(`Bearer ${await ofAnother}`)).rejects.toMatchObject({ code: 'UNAUTHENTICATED' });
+    for (const other of [{ iss: `${claims.iss}-2` }, ...refused]) {
+      const token = await signed({ ...claims, ...other });
+      await expect(identity.identify(`Bearer ${token}`)).rejects.toMatchObject({ code: 'UNAUTHENTICATED' });
+    }
   });
 });

@@ -1,30 +1,17 @@
 /** Which tokens are believed, by the keys that a server has. */
+import { generateKeyPairSync, sign } from 'node:crypto';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { exportJWK, generateKeyPair, type JWK, type JWTPayload, SignJWT, UnsecuredJWT } from 'jose';
+import { base64url, type JWTPayload, SignJWT, UnsecuredJWT } from 'jose';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { limits } from '../../../limits.ts';
 import { type Identity, openIdentity } from '../../../server/identity/identity.ts';
 import type { IdentitySettings, KeySource } from '../../../server/identity/settings.ts';
 import { silentLogger } from '../../servers/silent-logger.ts';
 import { eventually } from '../../servers/wait.ts';
-import { type Issuer, serveKeys } from './issuer.ts';
+import { type Issuer, type Signer, serveKeys, signer } from './issuer.ts';
 import { jwtSecret, tokenOf } from './tokens.ts';
-
-/** An issuer's key, and the tokens that it signs. */
-interface Signer {
-  readonly jwk: JWK;
-  sign(claims?: JWTPayload): Promise<string>;
-}
-
-async function signer(kid: string, alg: string): Promise<Signer> {
-  const { publicKey, privateKey } = await generateKeyPair(alg);
-  return {
-    jwk: { ...(await exportJWK(publicKey)), kid, alg },
-    sign: (claims = {}) => new SignJWT({ sub: 'ada', ...claims }).setProtectedHeader({ alg, kid }).sign(privateKey),
-  };
-}
 
 let first: Signer;
 let second: Signer;
@@ -39,7 +26,7 @@ const clock = { elapsed: 0 };
 function open(keys: KeySource, settings: Partial<IdentitySettings> = {}): Promise<Identity> {
   const all = { issuer: undefined, audience: undefined, adminSecret: undefined, rolesClaim: ['roles'], ...settings };
   return openIdentity({
-    settings: { keys, clockToleranceSeconds: 0, ...all },
+    settings: { keys, clockToleranceSeconds: 0, requiredClaims: [], ...all },
     logger: silentLogger,
     now: () => Date.now(),
     elapsed: () => clock.elapsed,
@@ -87,20 +74,6 @@ describe('a token signed with a shared secret', () => {
     expect(await subjectOf(identity, token)).toBe('ada');
     await eventually('it has expired', async () => (await subjectOf(identity, token)) === 'UNAUTHENTICATED');
     expect(Date.now()).toBeGreaterThanOrEqual(exp * 1_000);
-  });
-
-  it.each<[unknown, readonly string[]]>([
-    [
-      ['editor', 7, 'author'],
-      ['editor', 'author'],
-    ],
-    ['editor', ['editor']],
-    [{ editor: true }, []],
-    [undefined, []],
-  ])('has the roles that its claim lists: %j', async (roles, expected) => {
-    const identity = await openSecret({ rolesClaim: ['realm_access', 'roles'] });
-    const token = await tokenOf({ sub: 'ada', realm_access: { roles } });
-    expect((await identity.identify(`Bearer ${token}`)).roles).toEqual(expected);
   });
 });
 
@@ -153,7 +126,7 @@ describe('a token signed with the key of an issuer', () => {
     expect(issuer.requests).toBe(2);
   });
 
-  it('is accepted while the issuer is away, or serves something else', async () => {
+  it('is accepted while the issuer is away, or serves something else; one of a new key is to be retried', async () => {
     await using issuer = await serveKeys(first.jwk);
     const identity = await open(sourceOf(issuer));
     expect(await subjectOf(identity, await first.sign())).toBe('ada');
@@ -167,8 +140,44 @@ describe('a token signed with the key of an issuer', () => {
       clock.elapsed += limits.keySetAgeMilliseconds + 1;
       expect(await subjectOf(identity, await first.sign({ jti: `${index}` }))).toBe('ada');
       await eventually('the keys were read again', () => issuer.requests === index + 2);
-      expect(await subjectOf(identity, await second.sign())).toBe('UNAUTHENTICATED');
+      expect(await subjectOf(identity, await second.sign())).toBe('STORE_UNAVAILABLE');
     }
+    Object.assign(issuer, { body: undefined, keys: [second.jwk] });
+    expect(await subjectOf(identity, await second.sign())).toBe('STORE_UNAVAILABLE');
+    clock.elapsed += limits.keySetPauseMilliseconds;
+    expect(await subjectOf(identity, await second.sign())).toBe('ada');
+  });
+
+  it('is tried with each key if it names none, also with a new one', async () => {
+    const unnamed = () => signer(undefined, 'ES256');
+    const [one, two, three] = [await unnamed(), await unnamed(), await unnamed()];
+    await using issuer = await serveKeys(one.jwk, two.jwk);
+    const identity = await open(sourceOf(issuer));
+    const subjects = () => Promise.all([one, two, three].map(async (key) => subjectOf(identity, await key.sign())));
+    expect(await subjects()).toEqual(['ada', 'ada', 'UNAUTHENTICATED']);
+    await expect(identity.identify(`Bearer ${await two.sign({ exp: 1 })}`)).rejects.toMatchObject({ isExpired: true });
+    issuer.keys = [one.jwk, two.jwk, three.jwk];
+    clock.elapsed += limits.keySetPauseMilliseconds;
+    expect(await subjects()).toEqual(['ada', 'ada', 'ada']);
+  });
+
+  it('is refused if its key is too short or malformed, and the other keys serve', async () => {
+    const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: 1024 });
+    const signedWeakly = (kid: string) => {
+      const text = [{ alg: 'RS256', kid }, { sub: 'ada' }]
+        .map((part) => base64url.encode(JSON.stringify(part)))
+        .join('.');
+      return `${text}.${base64url.encode(sign('sha256', Buffer.from(text), privateKey))}`;
+    };
+    const short = { ...publicKey.export({ format: 'jwk' }), kid: 'short' };
+    await using issuer = await serveKeys(short, { kty: 'RSA', kid: 'malformed' }, first.jwk);
+    const identity = await open(sourceOf(issuer));
+    await expect(identity.identify(`Bearer ${signedWeakly('short')}`)).rejects.toMatchObject({
+      code: 'UNAUTHENTICATED',
+      message: expect.stringContaining('2048 bits'),
+    });
+    expect(await subjectOf(identity, signedWeakly('malformed'))).toBe('UNAUTHENTICATED');
+    expect(await subjectOf(identity, await first.sign())).toBe('ada');
   });
 
   it('is refused with an error to retry if the issuer was never reached', async () => {
