@@ -242,6 +242,12 @@ export const limits = {
 
   /** The maximum of one append. */
   appendBytes: mebibyte,
+  /** The arguments of one request to Redis. Longer ones go in pieces: an operator or a host may allow as little as 1 MiB. */
+  redisRequestBytes: 960 * kibibyte,
+  /** Pieces whose sender has ended expire: after more than the largest transaction takes at the deadline of each piece. */
+  redisPieceMilliseconds: 5 * 60 * 1_000,
+  /** Sentinels that each connection listens to for a new master: deployments have three or five. */
+  watchedSentinels: 10,
   /** An append without a reply by then counts as cut off, and writes go to the journal. */
   appendDeadlineMilliseconds: 2_000,
   /** Entries per read of the log. */
