@@ -107,6 +107,8 @@ export interface Replica {
   /** The replica's origin: name, a dot, eight random characters. */
   readonly id: string;
   readonly status: ReplicaStatus;
+  /** `status.format`, cheap enough for each answer. */
+  readonly siteFormat: number;
   readonly counters: ReplicaCounters;
   /** Called at most once a second, and when a peer comes or goes or the connection changes. */
   watchStatus(changed: () => void): Disposable;

@@ -126,6 +126,10 @@ export class RunningReplica implements Replica {
     };
   }
 
+  get siteFormat(): number {
+    return this.#options.log.format;
+  }
+
   get counters(): ReplicaCounters {
     const parts = this.#parts;
     const { queries, readers } = parts?.readers.live.size ?? { queries: 0, readers: 0 };

@@ -15,6 +15,7 @@ export function replicaOf(state: ReplicaState, live: LiveQueries): Replica {
   return {
     id: 'a.aaaaaaaa',
     ready: Promise.resolve(),
+    siteFormat: 2,
     get status() {
       return missing();
     },
