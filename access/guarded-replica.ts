@@ -21,7 +21,7 @@ import { JoinedLiveQuery, preparedTogether } from './joined-live.ts';
 import type { Rights } from './rights.ts';
 import type { Referred } from './rule-filter.ts';
 import { checkRead, isWithin, seen, visibleFilter } from './sight.ts';
-import { isTokenOf, tokenFor } from './token-tags.ts';
+import { isTokenOf, taggedFor, tokenFor } from './token-tags.ts';
 import { presentFilter, watchRule } from './watched-rules.ts';
 
 /** Restricts a query to what the rules allow. @param visible their filter; undefined allows all documents */
@@ -58,7 +58,7 @@ export class GuardedReplica {
 
   /** The token as the principal gets it: with a tag of the principal's rights. */
   tokenFor(token: string): string {
-    return tokenFor(this.#rights, token);
+    return tokenFor(this.#rights, token, this.#replica.siteFormat);
   }
 
   /**
@@ -161,7 +161,9 @@ export class GuardedReplica {
     using _watching = yield* preparedTogether((keep) => watchRule(replica, rule, keep));
     yield* replica.prepareChanges(request.collection);
     const { filter } = presentFilter(replica, rule);
-    return this.#tagged(yield* replica.changes({ ...restricted(rights, request, filter), after: known }));
+    const page = yield* replica.changes({ ...restricted(rights, request, filter), after: known });
+    // In every format: without its tag, the next page would be the first again.
+    return { ...page, token: taggedFor(rights, page.token) };
   }
 
   /** @see Replica.transactions */

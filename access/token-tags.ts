@@ -17,6 +17,10 @@ function tagFor(rights: Rights): string {
   return made;
 }
 
-export const tokenFor = (rights: Rights, token: string): string => withTag(token, tagFor(rights));
+export const taggedFor = (rights: Rights, token: string): string => withTag(token, tagFor(rights));
+
+/** A site of format 1 may have replicas of the first release, which refuse a token with a tag. */
+export const tokenFor = (rights: Rights, token: string, siteFormat: number): string =>
+  siteFormat === 1 ? token : taggedFor(rights, token);
 
 export const isTokenOf = (rights: Rights, token: string): boolean => tagOf(token) === tagFor(rights);

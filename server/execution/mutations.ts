@@ -108,7 +108,8 @@ export class Mutations {
     request: OperationRequest,
     warnings: Warnings | undefined,
   ): Result | Promise<Result> {
-    const shown = tokenFor(this.#options.rightsOf(request.principal), token);
+    const { rightsOf, replica } = this.#options;
+    const shown = tokenFor(rightsOf(request.principal), token, replica.siteFormat);
     const causality: Causality = write === undefined ? { token: shown } : { token: shown, write };
     if (replay !== undefined) return this.#replay(replay, causality, operation, request);
     return again === undefined
