@@ -109,7 +109,7 @@ const defaults: Environment = {
   CLIENT_COST_PER_MINUTE: `${1e12}`,
 };
 
-function urlOf(child: Child): Promise<string> {
+export function urlOf(child: Child): Promise<string> {
   let output = '';
   return new Promise((found, failed) => {
     child.process.stdout?.on('data', (chunk) => {
@@ -121,7 +121,7 @@ function urlOf(child: Child): Promise<string> {
   });
 }
 
-function clientOf(url: string) {
+export function clientOf(url: string) {
   const ask: TestServer['ask'] = async (query, variables = {}, headers = {}) => {
     const response = await fetch(`${url}/graphql`, {
       method: 'POST',
