@@ -7,6 +7,7 @@
 import type { Definitions } from '../definitions/definitions.ts';
 import { AttachmentNotFoundError, DocumentNotFoundError } from '../errors.ts';
 import { invariant } from '../invariant.ts';
+import { dividedMapsWritten } from '../replica/crdt/unsettled.ts';
 import { DraftWriter } from '../replica/crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation, type WriteStrategy } from '../replica/crdt/writes.ts';
 import type { Steps } from '../replica/environment/turns.ts';
@@ -25,6 +26,7 @@ import { attachmentsIn, type Value, type ValueObject } from '../replica/values/v
 import { checkUploader, uploadId, uploadsCollection } from './attachments.ts';
 import { followRemoval } from './dependents.ts';
 import { GuardedReader } from './guarded-reader.ts';
+import { isNamedByHidden } from './named-ids.ts';
 import { type Rights, refusal } from './rights.ts';
 import { checkFields, checkOperations, isVisible, shownPart } from './sight.ts';
 import { unusedCollection, unusedMark, useAttachment } from './unused.ts';
@@ -47,8 +49,8 @@ export class GuardedWriter extends GuardedReader {
   /**
    * @throws {AttachmentNotFoundError} also if it exists, and the principal may not use it
    * @throws {BadUserInputError} a field is hidden from the principal
-   * @throws {ForbiddenError} A6. also if the id belongs to a document that the principal does not see: the same error as
-   * for a document that the principal may not create
+   * @throws {ForbiddenError} A6. also if the id belongs to a document that the principal does not see, or if such
+   * documents still name it (R3): the same error as for a document that the principal may not create
    * @throws {TypeMismatchError} @throws {TransactionConflictError} this transaction has removed the document
    */
   upsert(
@@ -64,12 +66,18 @@ export class GuardedWriter extends GuardedReader {
     this.#checkAttachments({ collection, id }, fields);
     checkFields(rights, collection, fields);
     const before = this.#writer.stored(collection, id);
-    if (before !== undefined && !isVisible(rights, before, this.#writer)) {
+    const isTaken = before
+      ? !isVisible(rights, before, this.#writer)
+      : isNamedByHidden(rights, { collection, id }, this.#writer);
+    if (isTaken) {
       rights.checkUpsert(undefined, createdDocument(collection, id, fields, isCounter, defaults), fields, this.#writer);
       throw refusal('create', collection, id);
     }
     const former = before && { document: before, rules: rights.updateRulesFor(before, this.#writer) };
-    const after = this.#writer.upsert(collection, id, fields, strategy, isCounter, defaults);
+    // R1, R2. An upsert of nothing replaces the presence entries of the root, which tell of removals and creators.
+    const isIdle = !this.isUnlimited && Object.keys(fields).length === 0;
+    const how = isIdle ? 'INSERT_IF_ABSENT' : strategy;
+    const after = this.#united(before, this.#writer.upsert(collection, id, fields, how, isCounter, defaults));
     this.forgetSearches();
     rights.checkUpsert(former, after, fields, this.#writer);
     return this.#shown(after);
@@ -95,7 +103,7 @@ export class GuardedWriter extends GuardedReader {
     const before = this.#visible(collection, id);
     if (before === undefined) throw new DocumentNotFoundError(collection, id);
     const rules = this.rights.updateRulesFor(before, this.#writer);
-    const after = this.#writer.update(collection, id, operations, isCounter);
+    const after = this.#united(before, this.#writer.update(collection, id, operations, isCounter));
     this.forgetSearches();
     this.rights.checkUpdate(after, operations, rules, this.#writer);
     return this.#shown(after);
@@ -158,6 +166,14 @@ export class GuardedWriter extends GuardedReader {
       if (this.accessTo(attachment) === undefined) throw new AttachmentNotFoundError(attachment);
       if (someAreUnused) useAttachment(this.#writer, attachment);
     }
+  }
+
+  /** R2. Marks the written maps on which two creators disagree: this writer knew both. */
+  #united(before: StoredDocument | undefined, after: StoredDocument): StoredDocument {
+    const keys = before ? dividedMapsWritten(before.state, after.state) : [];
+    if (keys.length === 0) return after;
+    const maps = Object.fromEntries(keys.map((key) => [key, {}]));
+    return this.#writer.upsert(after.collection, after.id, maps, 'MERGE', () => false);
   }
 
   #visible(collection: string, id: string): StoredDocument | undefined {

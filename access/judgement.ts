@@ -1,15 +1,24 @@
 /**
- * Turns the conditions of rules into filters, once the claims are known. A comparison with a claim that the token lacks
- * is neither true nor false, but unknown. `and`, `or` and `not` follow Kleene's strong logic of three values
+ * Turns the conditions of rules into filters, once the claims are known. A comparison with a claim that the token lacks,
+ * or that is no value of the field's kind, is neither true nor false, but unknown. `and`, `or` and `not` follow Kleene's strong logic of three values
  * (Introduction to Metamathematics, 1952), so a document passes only if the condition holds for every possible value of
  * the missing claims.
  */
-import { claimAt } from '../definitions/claims.ts';
+import { claimAs, claimAt } from '../definitions/claims.ts';
 import { fieldComparison } from '../definitions/field-comparison.ts';
-import { ClaimReference, type Comparison, type Condition, type Operand, type RulePath } from '../definitions/rules.ts';
+import {
+  ClaimReference,
+  type Comparison,
+  type Condition,
+  hasClaims,
+  type Operand,
+  type RulePath,
+} from '../definitions/rules.ts';
+import { isIdPath } from '../replica/query/filters/fields.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { Value, ValueObject } from '../replica/values/value.ts';
 import type { RuleFilter } from './rule-filter.ts';
+import { pathsOf } from './sight.ts';
 
 export const everything: RuleFilter = { kind: 'and', filters: [] };
 export const nothing: RuleFilter = { kind: 'or', filters: [] };
@@ -25,21 +34,24 @@ export function certainly(truth: boolean, condition: Condition, claims: ValueObj
     case 'not':
       return certainly(!truth, condition.condition, claims);
     case 'is': {
-      const path = pathOf(condition.path, claims);
-      if (path === undefined) return nothing;
+      const { path, collection } = condition;
       const holds: RuleFilter = truth
-        ? certainly(true, condition.condition, claims)
-        : { kind: 'not', filter: certainly(false, condition.condition, claims) };
-      const filter: RuleFilter = { kind: 'is', path, collection: condition.collection, filter: holds };
+        ? despiteMerges(certainly(true, condition.condition, claims))
+        : { kind: 'not', filter: despiteMerges(certainly(false, condition.condition, claims)) };
+      const filter: RuleFilter = { kind: 'is', path, collection, filter: holds };
       return truth ? filter : { kind: 'not', filter };
     }
     default: {
-      const filter = filterOf(condition, claims);
+      const filter = filterOf(truth, condition, claims);
       if (filter === undefined) return nothing;
       return truth ? filter : { kind: 'not', filter };
     }
   }
 }
+
+/** R1, R2. The filter by which a whole document is judged. No merge changes an `_id`. */
+export const despiteMerges = (filter: RuleFilter): RuleFilter =>
+  [...pathsOf(filter)].every(isIdPath) ? filter : { kind: 'certain', filter };
 
 export function allOf(filters: readonly RuleFilter[]): RuleFilter {
   const others = filters.filter((filter) => filter !== everything);
@@ -57,21 +69,24 @@ function joined(kind: 'and' | 'or', filters: readonly RuleFilter[], none: RuleFi
   return others.length === 0 ? only : { kind, filters };
 }
 
-/** Undefined if a claim is missing, or has a type that the comparison does not accept. */
-function filterOf({ kind, path: keys, operand, fieldKind }: Comparison, claims: ValueObject): RuleFilter | undefined {
-  const path = pathOf(keys, claims);
-  const value = boundValue(operand, claims);
-  if (path === undefined || value === undefined) return undefined;
-  switch (kind) {
-    case 'exists':
-      return typeof value === 'boolean' ? { kind, path, value } : undefined;
-    case 'startsWith':
-      return typeof value === 'string' ? { kind, path, value } : undefined;
-    case 'in':
-      return isList(value) ? fieldComparison({ kind, path, values: value }, fieldKind) : undefined;
-    default:
-      return fieldComparison({ kind, path, value }, fieldKind);
+/** Undefined if the comparison is never certain to have that truth: a claim is missing, or is no value of the field's kind. */
+function filterOf(truth: boolean, comparison: Comparison, claims: ValueObject): RuleFilter | undefined {
+  const { kind, operand, fieldKind, readClaim } = comparison;
+  const path = pathOf(comparison.path, claims);
+  const given = boundValue(operand, claims);
+  if (path === undefined || given === undefined) return undefined;
+  if (kind === 'exists') return { kind, path, value: given === true };
+  const read = (value: Value) => (hasClaims(operand) ? readClaim(value) : value);
+  if (kind === 'in') {
+    if (!isList(given)) return undefined;
+    // In a claim, null is a missing item. The other items still allow, but nothing is certain to be none of them.
+    const items = given.map((item) => (item === null && !isList(operand) ? undefined : read(item)));
+    const values = items.filter((item) => item !== undefined);
+    return truth || values.length === items.length ? fieldComparison({ kind, path, values }, fieldKind) : undefined;
   }
+  const value = read(given);
+  if (kind === 'startsWith') return typeof value === 'string' ? { kind, path, value } : undefined;
+  return value === undefined ? undefined : fieldComparison({ kind, path, value }, fieldKind);
 }
 
 const isList = <Item>(value: Item | readonly Item[]): value is readonly Item[] => Array.isArray(value);
@@ -80,10 +95,9 @@ const isList = <Item>(value: Item | readonly Item[]): value is readonly Item[] =
 export function pathOf(keys: RulePath, claims: ValueObject): Path | undefined {
   const path: string[] = [];
   for (const key of keys) {
-    const value = key instanceof ClaimReference ? claimAt(claims, key.path) : key;
-    // Some issuers use numbers as ids, but the keys of a document are strings.
-    if (typeof value !== 'string' && !Number.isSafeInteger(value)) return undefined;
-    path.push(String(value));
+    const value = key instanceof ClaimReference ? claimAs({ kind: 'id' }, claimAt(claims, key.path) ?? null) : key;
+    if (typeof value !== 'string') return undefined;
+    path.push(value);
   }
   return path;
 }

@@ -15,7 +15,7 @@ import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, type Path } from '../replica/values/keypath.ts';
 import type { ValueObject } from '../replica/values/value.ts';
-import { anyOf, certainly, everything, pathOf } from './judgement.ts';
+import { anyOf, certainly, despiteMerges, everything, pathOf } from './judgement.ts';
 import { type Former, type Rights, refusal, type UpdateRules } from './rights.ts';
 import { compileRule, type Referred, type RuleFilter, type RulePredicate } from './rule-filter.ts';
 import { isWithin } from './sight.ts';
@@ -28,6 +28,9 @@ export interface Holder {
   readonly roles: readonly string[];
   readonly claims: ValueObject;
 }
+
+/** The part of rights that is the same for all principals. */
+export type Reach = Pick<Rights, 'followsReferences' | 'waysBack'>;
 
 type AllowedPaths = Readonly<Record<keyof AllowedOperations, readonly Path[]>>;
 
@@ -50,6 +53,7 @@ const nothing: readonly Path[] = [];
 export class RightsByRules implements Rights {
   readonly isUnlimited = false;
   readonly followsReferences: boolean;
+  readonly waysBack: Rights['waysBack'];
   readonly #definitions: Definitions;
   readonly #fingerprint: string;
   readonly #holder: Holder;
@@ -59,12 +63,12 @@ export class RightsByRules implements Rights {
   readonly #judges = new Map<string, Judges>();
   #key: string | undefined;
 
-  /** @param followsReferences whether a rule of the definitions does */
-  constructor(definitions: Definitions, fingerprint: string, holder: Holder, followsReferences: boolean) {
+  constructor(definitions: Definitions, fingerprint: string, holder: Holder, reach: Reach) {
     this.#definitions = definitions;
     this.#fingerprint = fingerprint;
     this.#holder = holder;
-    this.followsReferences = followsReferences;
+    this.followsReferences = reach.followsReferences;
+    this.waysBack = reach.waysBack;
   }
 
   get key(): string {
@@ -141,22 +145,18 @@ export class RightsByRules implements Rights {
 
   /** The documents for which one of the rules holds. */
   #anyOf(rules: readonly Rule[]): RuleFilter {
-    return anyOf(rules.filter(({ grantee }) => this.#isGranted(grantee)).map(({ where }) => this.#filter(where)));
+    const granted = rules.filter(({ grantee }) => isGranted(grantee, this.#holder));
+    return despiteMerges(anyOf(granted.map(({ where }) => this.#filter(where))));
   }
 
   #filter(condition: Condition | undefined): RuleFilter {
     return condition === undefined ? everything : certainly(true, condition, this.#holder.claims);
   }
 
-  #isGranted(grantee: Grantee): boolean {
-    if (grantee.to === 'roles') return grantee.roles.some((role) => this.#holder.roles.includes(role));
-    return grantee.to === 'anyone' || this.#holder.isSignedIn;
-  }
-
   #withoutGrant(fields: readonly DefinedField[], right: 'read' | 'write'): readonly Path[] {
     return fields.flatMap(({ path, field }) => {
       const grantee = field[right];
-      return grantee === undefined || this.#isGranted(grantee) ? [] : [path];
+      return grantee === undefined || isGranted(grantee, this.#holder) ? [] : [path];
     });
   }
 
@@ -169,10 +169,10 @@ export class RightsByRules implements Rights {
       judges = {
         create: compileRule(this.#anyOf(rules.create)),
         update: rules.update
-          .filter(({ grantee }) => this.#isGranted(grantee))
+          .filter(({ grantee }) => isGranted(grantee, this.#holder))
           .map(({ before, after, only }) => ({
-            before: compileRule(this.#filter(before)),
-            after: compileRule(this.#filter(after)),
+            before: compileRule(despiteMerges(this.#filter(before))),
+            after: compileRule(despiteMerges(this.#filter(after))),
             only: only && this.#allowedPaths(only),
           })),
         remove: compileRule(this.#anyOf(rules.remove)),
@@ -192,6 +192,11 @@ export class RightsByRules implements Rights {
       });
     return { set: known(set), remove: known(remove), increment: known(increment), setAttachment: known(setAttachment) };
   }
+}
+
+export function isGranted(grantee: Grantee, holder: Pick<Holder, 'isSignedIn' | 'roles'>): boolean {
+  if (grantee.to === 'roles') return grantee.roles.some((role) => holder.roles.includes(role));
+  return grantee.to === 'anyone' || holder.isSignedIn;
 }
 
 /** @throws {ForbiddenError} names the field */

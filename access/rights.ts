@@ -2,6 +2,7 @@
  * What a principal may see and do. The rules of `collections.ts` are compiled to it once for each set of claims that they
  * use; the documents that an operation reads and writes are then held to it in one place.
  */
+import type { Link } from '../definitions/rule-reach.ts';
 import { ForbiddenError } from '../errors.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
@@ -30,6 +31,8 @@ export interface Rights {
   visible(collection: string): RuleFilter | undefined;
   /** The fields that are hidden in every document of a collection. */
   hidden(collection: string): readonly Path[];
+  /** R3. The references that lead back from a document of the collection to those whose read rule depends on it. */
+  waysBack(collection: string): readonly (readonly Link[])[];
   /** A13. The rules that allow to update a document as it is. Ask before the write: it may change what they find behind references. */
   updateRulesFor(before: StoredDocument, referred: Referred): UpdateRules;
   /**
@@ -64,6 +67,7 @@ export const allRights: Rights = {
   followsReferences: false,
   visible: () => undefined,
   hidden: () => nothing,
+  waysBack: () => nothing,
   updateRulesFor: () => nothing,
   checkUpsert: allowed,
   checkUpdate: allowed,

@@ -8,7 +8,7 @@ import { limits } from '../limits.ts';
 import type { Steps } from '../replica/environment/turns.ts';
 import type { DocumentReader } from '../replica/query/access/document-reader.ts';
 import { fieldReader } from '../replica/query/filters/fields.ts';
-import { compileFilter, type Filter } from '../replica/query/filters/filter.ts';
+import { certain, compileWith, type Filter, type IfMissing, negated } from '../replica/query/filters/filter.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { ReadFrom } from './joined-live.ts';
@@ -16,6 +16,7 @@ import type { ReadFrom } from './joined-live.ts';
 export type RuleFilter =
   | { readonly kind: 'and' | 'or'; readonly filters: readonly RuleFilter[] }
   | { readonly kind: 'not'; readonly filter: RuleFilter }
+  | { readonly kind: 'certain'; readonly filter: RuleFilter }
   /** The value at the path is the `_id` of a document of the collection that matches. */
   | { readonly kind: 'is'; readonly path: Path; readonly collection: string; readonly filter: RuleFilter }
   | Extract<Filter, { readonly path: Path }>;
@@ -25,37 +26,40 @@ export type Referred = Pick<DocumentReader, 'get'>;
 
 export type RulePredicate = (document: StoredDocument, referred: Referred) => boolean;
 
-export function compileRule(rule: RuleFilter): RulePredicate {
+export function compileRule(rule: RuleFilter, ifMissing?: IfMissing): RulePredicate {
   switch (rule.kind) {
     case 'and': {
-      const members = rule.filters.map(compileRule);
+      const members = rule.filters.map((member) => compileRule(member, ifMissing));
       return (document, referred) => members.every((holds) => holds(document, referred));
     }
     case 'or': {
-      const members = rule.filters.map(compileRule);
+      const members = rule.filters.map((member) => compileRule(member, ifMissing));
       return (document, referred) => members.some((holds) => holds(document, referred));
     }
     case 'not': {
-      const holds = compileRule(rule.filter);
+      const holds = compileRule(rule.filter, negated(ifMissing));
       return (document, referred) => !holds(document, referred);
     }
+    case 'certain':
+      return certain<[Referred]>((ifMissing) => compileRule(rule.filter, ifMissing));
     case 'is': {
       const read = fieldReader(rule.path);
       const holds = compileRule(rule.filter);
       return (document, referred) => {
         const id = read(document);
+        if (id === undefined) return ifMissing === true;
         const other = typeof id === 'string' ? referred.get(rule.collection, id) : undefined;
         return other !== undefined && holds(other, referred);
       };
     }
     default:
-      return compileFilter(rule);
+      return compileWith(rule, ifMissing);
   }
 }
 
 /** Whether a rule follows no reference. */
 export function isPlain(rule: RuleFilter): rule is Filter {
-  if (rule.kind === 'not') return isPlain(rule.filter);
+  if (rule.kind === 'not' || rule.kind === 'certain') return isPlain(rule.filter);
   return 'filters' in rule ? rule.filters.every(isPlain) : rule.kind !== 'is';
 }
 
@@ -75,7 +79,8 @@ export function* filterOfRule(
       return { kind: rule.kind, filters };
     }
     case 'not':
-      return { kind: 'not', filter: yield* filterOfRule(rule.filter, findIds) };
+    case 'certain':
+      return { kind: rule.kind, filter: yield* filterOfRule(rule.filter, findIds) };
     case 'is': {
       const filter = yield* filterOfRule(rule.filter, findIds);
       return { kind: 'in', path: rule.path, values: yield* findIds({ collection: rule.collection, filter }) };

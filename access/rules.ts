@@ -1,10 +1,11 @@
 /** Makes the rights of each principal from the rules of a definitions file. */
 import { claimAt } from '../definitions/claims.ts';
 import type { Definitions, FieldDefinition, FieldDefinitions } from '../definitions/definitions.ts';
+import { waysBack } from '../definitions/rule-reach.ts';
 import { limits } from '../limits.ts';
 import type { Principal } from './principal.ts';
 import { allRights, type Rights } from './rights.ts';
-import { type Holder, RightsByRules } from './rights-by-rules.ts';
+import { type Holder, type Reach, RightsByRules } from './rights-by-rules.ts';
 import { shortHash, textOf } from './text.ts';
 import { followsReferences, usedBy } from './used.ts';
 
@@ -12,7 +13,8 @@ import { followsReferences, usedBy } from './used.ts';
 export function rightsByRules(definitions: Definitions): (principal: Principal) => Rights {
   const admin = everyRight(definitions);
   const { roles, claims } = usedBy(definitions);
-  const follows = followsReferences(definitions);
+  const ways = waysBack(definitions.collections);
+  const reach: Reach = { followsReferences: followsReferences(definitions), waysBack: (name) => ways.get(name) ?? [] };
   /** In the order of their last use. */
   const known = new Map<string, Rights>();
   const find = (principal: Principal): Rights => {
@@ -27,7 +29,7 @@ export function rightsByRules(definitions: Definitions): (principal: Principal) 
       holder.roles,
       claims.map((path) => claimAt(principal.claims, path) ?? null),
     ]);
-    const rights = known.get(name) ?? new RightsByRules(definitions, admin.key, holder, follows);
+    const rights = known.get(name) ?? new RightsByRules(definitions, admin.key, holder, reach);
     known.delete(name);
     known.set(name, rights);
     const [oldest] = known.keys();

@@ -3,6 +3,7 @@ import { BadUserInputError } from '../errors.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import { storedPath } from '../replica/query/filters/fields.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
+import { mergeTestAt } from '../replica/query/filters/merge-paths.ts';
 import type { OrderField } from '../replica/query/filters/order.ts';
 import { withoutHidden } from '../replica/query/hidden-fields.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
@@ -88,6 +89,9 @@ export function checkRead(rights: Rights, collection: string, paths: readonly Pa
 }
 
 function checkPath(path: Path, hidden: readonly Path[], argument: string): void {
+  if (mergeTestAt(path) !== undefined) {
+    throw new BadUserInputError(argument, 'hasConflicts tells of all fields, and you may not read some: leave it out');
+  }
   if (!hidden.some((other) => isWithin(path, other) || isWithin(other, path))) return;
   throw new BadUserInputError(
     argument,
@@ -101,6 +105,6 @@ export const isWithin = (path: Path, other: Path): boolean =>
 
 export function* pathsOf(filter: RuleFilter): Generator<Path> {
   if ('path' in filter) yield filter.path;
-  else if (filter.kind === 'not') yield* pathsOf(filter.filter);
+  else if ('filter' in filter) yield* pathsOf(filter.filter);
   else for (const member of filter.filters) yield* pathsOf(member);
 }

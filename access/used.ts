@@ -73,7 +73,6 @@ function* claimsIn({ read, create, update, remove }: AccessRules): Generator<Cla
 
 function* claimsOfCondition(condition: Condition | undefined): Generator<ClaimReference> {
   if (condition === undefined) return;
-  if (condition.kind === 'is') yield* claimsOfPath(condition.path);
   if (condition.kind === 'not' || condition.kind === 'is') yield* claimsOfCondition(condition.condition);
   else if ('conditions' in condition) for (const member of condition.conditions) yield* claimsOfCondition(member);
   else {

@@ -3,13 +3,14 @@ import { closest, distance } from 'fastest-levenshtein';
 import { BadUserInputError, DefinitionError } from '../errors.ts';
 import { limits } from '../limits.ts';
 import { valueFromJson } from '../replica/values/json.ts';
-import type { Value } from '../replica/values/value.ts';
-import { parseClaimPath } from './claims.ts';
+import { claimAs, parseClaimPath } from './claims.ts';
 import { testsByType, testsOf } from './comparisons.ts';
 import type { FieldDefinition, FieldDefinitions } from './definitions.ts';
+import { readAs } from './kinds.ts';
+import { definedFields } from './misfits.ts';
 import { referenceShownBy, storedKey } from './names.ts';
-import { ClaimReference, type Comparison, type Condition, type Operand, type RulePath } from './rules.ts';
-import { described, fieldAt, fitsField, kindName, storedForm } from './values.ts';
+import { ClaimReference, type Comparison, type Condition, type RulePath } from './rules.ts';
+import { fieldAt, kindName } from './values.ts';
 
 type Test = Comparison['kind'];
 
@@ -73,6 +74,11 @@ function fieldConditions(
 ): Condition[] {
   const reference = fieldAt(fields, name) === undefined ? referenceShownBy(fields, name) : undefined;
   if (reference !== undefined) return comparisons(source, [...above, reference], idField, testsByType.ID);
+  if (isReverseField(scope, fields, name)) {
+    throw new DefinitionError(
+      `${name} lists the documents that refer to this one, and a rule cannot test these by some or none: keep what it needs in the document, such as members: mapOf(boolean())`,
+    );
+  }
   const key = storedKey(fields, name);
   const path = [...above, key];
   const field = definedField(fields, key, path);
@@ -91,6 +97,11 @@ function fieldConditions(
   }
   return comparisons(source, path, field, tests);
 }
+
+const isReverseField = ({ others }: Scope, fields: FieldDefinitions, name: string): boolean =>
+  [...others.values()]
+    .flatMap((other) => definedFields({ fields: other }))
+    .some(({ field }) => field.kind === 'reference' && field.reverse === name && others.get(field.to) === fields);
 
 /** `{ is: … }` and `{ exists: … }` of a reference. */
 function referenceConditions(scope: Scope, to: string, source: unknown, path: readonly string[]): Condition[] {
@@ -147,38 +158,27 @@ function comparison(kind: Test, path: RulePath, field: FieldDefinition | undefin
     throw new DefinitionError(`${place} needs a list, or a claim that is one`);
   }
   const expected = kind === 'contains' && field?.kind === 'list' ? field.of : field;
-  const operand = operandOf(source, expected, place);
-  if (kind !== 'exists') {
-    const values = kind === 'in' && Array.isArray(operand) ? operand : [operand];
-    for (const value of values) checkOperand(value, expected, place, kind === 'eq' || kind === 'ne' || kind === 'in');
-  }
-  return { kind, path, operand, fieldKind: expected?.kind };
+  const read = (one: unknown, as: FieldDefinition | undefined) => singleOperand(one, as, place, equalities.has(kind));
+  // The items of `in` are values of the field. Another list with claims is read as a whole, once these are known.
+  const operand =
+    Array.isArray(source) && (kind === 'in' || source.some(isClaim))
+      ? source.map((item) => read(item, kind === 'in' ? expected : undefined))
+      : read(source, kind === 'exists' ? undefined : expected);
+  return { kind, path, operand, fieldKind: expected?.kind, readClaim: (claim) => claimAs(expected, claim) };
 }
 
-function checkOperand(operand: Operand, field: FieldDefinition | undefined, place: string, mayBeNull: boolean): void {
-  if (!isValue(operand)) return;
-  if (operand === null && !mayBeNull) throw new DefinitionError(`${place} cannot be null`);
-  if (field === undefined || fitsField(field, operand)) return;
-  throw new DefinitionError(`${place} is ${described(operand)}, and the field ${kindName(field)}`);
-}
+/** The comparisons that take null. */
+const equalities: ReadonlySet<Test> = new Set(['eq', 'ne', 'in']);
 
-/** False if the operand has claims in it. */
-function isValue(operand: Operand): operand is Value {
-  if (operand instanceof ClaimReference) return false;
-  return !Array.isArray(operand) || !operand.some((item) => item instanceof ClaimReference);
-}
-
-/** @throws {DefinitionError} */
-function operandOf(source: unknown, field: FieldDefinition | undefined, place: string): Operand {
-  if (Array.isArray(source)) return source.map((item) => singleOperand(item, field, place));
-  return singleOperand(source, field, place);
-}
-
-function singleOperand(source: unknown, field: FieldDefinition | undefined, place: string) {
+/** A claim, or a value in the form in which the field stores it. @throws {DefinitionError} */
+function singleOperand(source: unknown, field: FieldDefinition | undefined, place: string, mayBeNull: boolean) {
+  if (source === null && !mayBeNull) throw new DefinitionError(`${place} cannot be null`);
   try {
     if (isClaim(source)) return claimOf(source);
     const value = valueFromJson(source, place);
-    return field === undefined ? value : storedForm(field, value);
+    const read = field === undefined ? { value } : readAs(field, value);
+    if ('value' in read) return read.value;
+    throw new DefinitionError(`${[place, ...read.at].join('.')}: ${read.problem}`);
   } catch (cause) {
     if (cause instanceof BadUserInputError) throw new DefinitionError(cause.message, { cause });
     throw cause;
@@ -194,7 +194,7 @@ function claimOf({ $claim }: { readonly $claim: unknown }): ClaimReference {
 function pathTest({ $path, ...tests }: Members, fields: FieldDefinitions | undefined): Condition {
   const given = checkRulePath($path);
   if (Object.values(tests).some((member) => typeof member === 'function')) {
-    throw new DefinitionError(`path(${nameOf(given)}) needs a test, such as .exists()`);
+    throw new DefinitionError(`path(${nameOf(given)}) needs a test, such as .eq(true)`);
   }
   const isId = given.length === 1 && given[0] === '_id';
   const { path, field } = isId ? { path: given, field: idField } : storedPlace(given, fields);

@@ -57,8 +57,12 @@ const grantees = "anyone, signedIn or role('name')";
 /** The members of a rule. `anyone`, `signedIn` and roles are functions, and also rules if they are not called. */
 function membersOf(rule: unknown): Members {
   if (typeof rule === 'function') return { ...rule };
-  if (isRecord(rule)) return rule;
-  throw new DefinitionError(`a rule must be ${grantees}, or one of them called with a filter`);
+  if (!isRecord(rule)) throw new DefinitionError(`a rule must be ${grantees}, or one of them called with a filter`);
+  const { to, roles, where, only, otherOptions, ...others } = rule;
+  // A misspelt `only` would allow every update. A filter without a grantee gets the message for that.
+  const [unknown] = to === undefined ? [] : Object.keys({ ...others, ...(isRecord(otherOptions) && otherOptions) });
+  if (unknown === undefined) return rule;
+  throw new DefinitionError(`${unknown} is not an option of a rule: ${suggestion(unknown, ['only'])}`);
 }
 
 /** @throws {DefinitionError} */

@@ -230,10 +230,11 @@ export interface Access<Fields> {
 }
 
 const grant = (grantee: Grantee): Grant =>
-  Object.assign(
-    (where: unknown, options?: { readonly only?: unknown }) => ({ ...grantee, where, ...options }),
-    grantee,
-  );
+  Object.assign((where: unknown, options?: { readonly only?: unknown }) => {
+    // Other options are kept apart, for the check to name them: they must not replace the filter or the grantee.
+    const { only, ...otherOptions } = options ?? {};
+    return { ...grantee, where, only, otherOptions };
+  }, grantee);
 
 /** Everybody, with a token or without. */
 export const anyone: Grant = grant({ to: 'anyone' });
@@ -245,8 +246,8 @@ export const signedIn: Grant = grant({ to: 'signedIn' });
 export const role = (...roles: readonly [string, ...string[]]): Grant => grant({ to: 'roles', roles });
 
 /**
- * A claim of the token, as a value or a key: `claim('sub')`, `claim('organization.id')`. If the token lacks the claim,
- * its comparison allows nothing, not even within `not`.
+ * A claim of the token, as a value or a key: `claim('sub')`, `claim('organization.id')`. It is read as the kind
+ * of its field. If the token lacks it, or it is of another kind, its comparison allows nothing, not even within `not`.
  */
 export const claim = (name: string): Claim => ({ $claim: name });
 
@@ -263,7 +264,7 @@ interface PathTester<Keys extends readonly Key[]> {
   contains<const Compared>(value: Compared): PathTest<Keys, Compared>;
 }
 
-/** The value at a keypath, given as keys: `path('members', claim('sub')).exists()`. */
+/** The value at a keypath, given as keys: `path('members', claim('sub')).eq(true)`. */
 export function path<const Keys extends readonly [string, ...Key[]]>(...$path: Keys): PathTester<Keys> {
   return {
     $path,

@@ -17,6 +17,9 @@ export class ClaimReference {
 
 export type Operand = Value | ClaimReference | readonly (Value | ClaimReference)[];
 
+export const hasClaims = (operand: Operand): boolean =>
+  operand instanceof ClaimReference || (Array.isArray(operand) && operand.some(hasClaims));
+
 /** A keypath that may contain claims. */
 export type RulePath = readonly (string | ClaimReference)[];
 
@@ -26,6 +29,8 @@ export interface Comparison {
   readonly operand: Operand;
   /** The kind of the field; undefined without a definition. */
   readonly fieldKind: string | undefined;
+  /** Reads a claim as a value of that kind; undefined if it is none. */
+  readonly readClaim: (claim: Value) => Value | undefined;
 }
 
 /** A filter that may contain claims. */
@@ -33,7 +38,7 @@ export type Condition =
   | { readonly kind: 'and' | 'or'; readonly conditions: readonly Condition[] }
   | { readonly kind: 'not'; readonly condition: Condition }
   /** The document of another collection whose `_id` stands at the path exists, and the condition holds for it. */
-  | { readonly kind: 'is'; readonly path: RulePath; readonly collection: string; readonly condition: Condition }
+  | { readonly kind: 'is'; readonly path: Path; readonly collection: string; readonly condition: Condition }
   | Comparison;
 
 export interface Rule {

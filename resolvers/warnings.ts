@@ -9,6 +9,7 @@ import { limits } from '../limits.ts';
 import { atOnce } from '../replica/environment/turns.ts';
 import { fieldReader, isIdPath } from '../replica/query/filters/fields.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
+import { mergeTestAt } from '../replica/query/filters/merge-paths.ts';
 import type { OrderField } from '../replica/query/filters/order.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import { formatKeypath } from '../replica/values/keypath.ts';
@@ -51,7 +52,7 @@ export class Warnings {
   }
 
   keypath(collection: string, path: Path): void {
-    if (isIdPath(path) || this.#definitions.isDefined(collection, path)) return;
+    if (isIdPath(path) || mergeTestAt(path) || this.#definitions.isDefined(collection, path)) return;
     const keypath = formatKeypath(path);
     if (!this.#isNew(`${collection} ${keypath}`)) return;
     const read = fieldReader(path);

@@ -19,6 +19,10 @@ there, only \`exists: false\` (and \`not\`) holds: \`ne\` needs a value, like al
       exists: t.boolean({ description: 'Whether a value is present; null is a value.' }),
       contains: t.field({ type: 'JSON', description: 'A substring of a string, or a member of an array.' }),
       startsWith: t.string({ description: 'A string that starts with this; upper and lower case differ.' }),
+      hasConflicts: t.boolean({
+        description:
+          'Whether the document has `conflicts`, came back after its removal, or has two creators who disagree. It needs no `path`.',
+      }),
       and: t.field({ type: ['Filter'], description: filterDescriptions.and }),
       or: t.field({ type: ['Filter'], description: filterDescriptions.or }),
       not: t.field({ type: 'Filter', description: filterDescriptions.not }),

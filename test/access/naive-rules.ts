@@ -149,7 +149,7 @@ function testsHold(path: Keys | undefined, tests: unknown, document: Fields, cla
     Object.entries(isObject(tests) ? tests : {}).map(([test, operand]) =>
       isObject(operand) && !('$claim' in operand)
         ? testsHold([...path, test], operand, document, claims)
-        : testHolds(test, comparedAt(path, test, document), bound(operand, claims)),
+        : testHolds(test, comparedAt(path, test, document), bound(operand, claims, readerAt(path, test, operand))),
     ),
   );
 }
@@ -181,17 +181,29 @@ function testHolds(test: string, found: unknown, operand: unknown): Truth {
   return test === 'gt' ? found > operand : found <= operand;
 }
 
+type Read = (claim: unknown) => unknown;
+
+const asText: Read = (claim) => (typeof claim === 'string' || typeof claim === 'number' ? String(claim) : undefined);
+const asNumber: Read = (claim) => (typeof claim === 'number' ? claim : undefined);
+
+/** Reads a claim as the kind of a field; undefined if it is of another kind. `extra` holds any JSON. */
+function readerAt([field]: Keys, test: string, operand: unknown): Read {
+  // The claims that are lists have only texts.
+  if (test === 'in' && isObject(operand)) return (claim) => claim;
+  if (field === 'extra') return (claim) => claim;
+  return field === 'likes' || field === 'address' ? asNumber : asText;
+}
+
 /** Undefined if a claim is missing. */
-function bound(operand: unknown, claims: Fields): unknown {
-  if (isObject(operand)) return valueIn(claims, [String(operand.$claim)]) ?? undefined;
+function bound(operand: unknown, claims: Fields, read: Read): unknown {
+  if (isObject(operand)) return read(valueIn(claims, [String(operand.$claim)]) ?? undefined);
   if (!Array.isArray(operand)) return operand;
-  const items = operand.map((item) => bound(item, claims));
+  const items = operand.map((item) => bound(item, claims, read));
   return items.includes(undefined) ? undefined : items;
 }
 
 /** Undefined if a claim is missing, or cannot be a key. */
 function keysOf(path: unknown, claims: Fields): Keys | undefined {
-  const keys = listOf(path).map((key) => bound(key, claims));
-  const isKey = (key: unknown) => typeof key === 'string' || typeof key === 'number';
-  return keys.every(isKey) ? keys.map(String) : undefined;
+  const keys = listOf(path).map((key) => bound(key, claims, asText));
+  return keys.includes(undefined) ? undefined : keys.map(String);
 }

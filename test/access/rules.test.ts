@@ -94,11 +94,14 @@ describe('rules', () => {
 
   it('compile to filters that an index can serve', () => {
     expect(rightsOf(ann).visible('notes')).toEqual({
-      kind: 'or',
-      filters: [
-        { kind: 'eq', path: ['status'], value: 'PUBLISHED' },
-        { kind: 'eq', path: ['owner'], value: 'ann' },
-      ],
+      kind: 'certain',
+      filter: {
+        kind: 'or',
+        filters: [
+          { kind: 'eq', path: ['status'], value: 'PUBLISHED' },
+          { kind: 'eq', path: ['owner'], value: 'ann' },
+        ],
+      },
     });
   });
 

@@ -36,9 +36,9 @@ const source = defineCollections(
       {
         description: 'Who works on what.',
         access: {
-          read: signedIn(path('members', claim('sub')).exists()),
-          create: signedIn(path('members', claim('sub')).exists()),
-          update: signedIn(path('members', claim('sub')).exists()),
+          read: signedIn(path('members', claim('sub')).eq(true)),
+          create: signedIn(path('members', claim('sub')).eq(true)),
+          update: signedIn(path('members', claim('sub')).eq(true)),
           remove: role('admin'),
         },
       },
@@ -62,7 +62,7 @@ const source = defineCollections(
           read: [
             anyone({ status: { eq: 'PUBLISHED' } }),
             signedIn({ owner: { eq: claim('sub') } }),
-            signedIn({ project: { is: path('members', claim('sub')).exists() } }),
+            signedIn({ project: { is: path('members', claim('sub')).eq(true) } }),
           ],
           create: signedIn({ owner: { eq: claim('sub') } }),
           update: [signedIn({ owner: { eq: claim('sub') } }), signedIn(true, { only: { increment: ['likes'] } })],
@@ -80,7 +80,7 @@ const source = defineCollections(
 
 it('the definitions of an application fit together', () => {
   const definitions = checkDefinitions(source);
-  expect(definitions.indexes).toHaveLength(5);
+  expect(definitions.indexes).toHaveLength(6);
   const types = buildSchema(definitions).getTypeMap();
   const sdl = ['Note', 'Project', 'NoteFilter', 'ProjectFilter', 'ProjectReferenceFilter', 'NoteReferencesFilter'];
   expect(sdl.filter((name) => types[name] === undefined)).toEqual([]);

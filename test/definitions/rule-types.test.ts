@@ -44,10 +44,10 @@ describe('a rule that does not fit its collection is an error in the editor and 
   it('for a value or a comparison that does not fit the field', () => {
     // @ts-expect-error
     const value = faultOf({ read: anyone({ title: { eq: 5 } }) });
-    expect(value).toBe('access.read: title.eq is 5, and the field a string');
+    expect(value).toBe('access.read: title.eq: is defined as a string: give a string or null, not 5');
     // @ts-expect-error
     const item = faultOf({ read: anyone({ rating: { in: ['a'] } }) });
-    expect(item).toBe('access.read: rating.in is a string, and the field an int');
+    expect(item).toBe('access.read: rating.in: is defined as an int: give an integer of 32 bits or null, not a string');
     // @ts-expect-error
     const comparison = faultOf({ read: anyone({ title: { equals: 'a' } }) });
     expect(comparison).toContain('title.equals is not a comparison: choose from eq, ne, ');
@@ -74,10 +74,10 @@ describe('a rule that does not fit its collection is an error in the editor and 
     expect(chosen).toContain('address has named fields, among which no claim can choose');
     // @ts-expect-error
     const value = faultOf({ read: signedIn(path('members', claim('sub')).eq('a')) });
-    expect(value).toContain("members.claim('sub').eq is a string, and the field a boolean");
+    expect(value).toContain("members.claim('sub').eq: is defined as a boolean");
     // @ts-expect-error
     const untested = faultOf({ read: signedIn(path('title')) });
-    expect(untested).toContain('path(title) needs a test, such as .exists()');
+    expect(untested).toContain('path(title) needs a test, such as .eq(true)');
   });
 
   it('for an action, and for the fields of only', () => {
@@ -102,7 +102,7 @@ describe('a rule that does not fit its collection is an error in the editor and 
     const status = enumeration('Status', ['DRAFT', 'DONE']);
     // @ts-expect-error
     const value = collection('Note', { status }, { access: { read: anyone({ status: { eq: 'DON' } }) } });
-    expect(faultsOf({ notes: value }).join()).toContain('status.eq is a string, and the field an enumeration');
+    expect(faultsOf({ notes: value }).join()).toContain('status.eq: is defined as an enumeration');
   });
 
   it('for the fields of another document only at the start', () => {

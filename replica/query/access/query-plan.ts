@@ -8,13 +8,14 @@ import type { Steps } from '../../environment/turns.ts';
 import { partitionPoint } from '../../values/binary-search.ts';
 import type { Path } from '../../values/keypath.ts';
 import { fieldReader, idPath, isIdPath } from '../filters/fields.ts';
-import { compileFilter, type Filter, type Predicate } from '../filters/filter.ts';
+import { compileFilter, type Filter, ifSettled, type Predicate } from '../filters/filter.ts';
 import { keysOfFilter, type Piece } from '../filters/filter-keys.ts';
 import { holdsKey, isBefore, type Key, type KeySet, soleKeyOf } from '../filters/key-set.ts';
 import { type OrderField, sortDocuments } from '../filters/order.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import type { DocumentReader } from './document-reader.ts';
 import { OrderedEntries, type Segment } from './ordered-entries.ts';
+import { unsettledMisses, withoutEntries } from './settled-entries.ts';
 import type { SortedIndex } from './sorted-index.ts';
 
 /** Entries in the order of the query. `isMatch` is undefined if all of them match. */
@@ -77,7 +78,7 @@ export interface SearchCost {
 
 export function costOfMatching(reader: DocumentReader, collection: string, filter: Filter | undefined): SearchCost {
   const lookups = new Lookups(reader, collection);
-  const keys = keysOfFilter(filter, (piece) => lookups.costOf(piece));
+  const keys = keysOfFilter(ifSettled(filter), (piece) => lookups.costOf(piece));
   if (keys.kind !== 'some') return { documents: keys.kind === 'all' ? reader.count(collection) : 0, isExact: true };
   if (keys.cover === undefined) return { documents: reader.count(collection), isExact: false };
   return { documents: keys.cover.cost, isExact: keys.exactly !== undefined };
@@ -117,7 +118,8 @@ export function orderedPlan(
   if (more.length > 0 || (second !== undefined && !isTie(second))) return undefined;
   const isFalling = direction === 'DESC';
   const lookups = new Lookups(reader, collection);
-  const keys = keysOfFilter(filter, (piece) => lookups.costOf(piece));
+  const settled = ifSettled(filter);
+  const keys = keysOfFilter(settled, (piece) => lookups.costOf(piece));
   if (keys.kind === 'none') return undefined;
 
   const exactly = keys.kind === 'some' ? keys.exactly : undefined;
@@ -125,8 +127,12 @@ export function orderedPlan(
     if (isById(exactly)) return undefined;
     const index = lookups.index(exactly.path);
     if (index !== undefined) {
-      const segments = lookups.segments(exactly, index);
-      return planOf(reader, collection, exactly.path, index, segments, isFalling, undefined, index.length);
+      const misses = settled === filter ? [] : unsettledMisses(reader, collection, filter);
+      const without = withoutEntries(misses ?? [], exactly.path);
+      const indexAgain = () => without(indexNow(reader, collection, exactly.path));
+      const kept = without(index);
+      const segments = kept === index ? lookups.segments(exactly, index) : segmentsOf(exactly, kept);
+      return planOf(kept, indexAgain, segments, isFalling, misses ? undefined : compileFilter(filter), kept.length);
     }
   }
 
@@ -138,23 +144,21 @@ export function orderedPlan(
   if (candidates < count && candidates * candidates < wanted * count) return undefined;
   const index = lookups.index(path);
   if (index === undefined) return undefined;
-  const isMatch = keys.kind === 'all' ? undefined : compileFilter(filter);
+  const isMatch = keys.kind === 'all' && settled === filter ? undefined : compileFilter(filter);
   const segments: readonly Segment[] = allowed ? lookups.segments(allowed, index) : [[0, index.length]];
-  return planOf(reader, collection, path, index, segments, isFalling, isMatch, candidates);
+  return planOf(index, () => indexNow(reader, collection, path), segments, isFalling, isMatch, candidates);
 }
 
 const planOf = (
-  reader: DocumentReader,
-  collection: string,
-  path: Path,
   index: SortedIndex,
+  indexAgain: () => SortedIndex,
   segments: readonly Segment[],
   isFalling: boolean,
   isMatch: Predicate | undefined,
   longestWalk: number,
 ): OrderedPlan => ({
   entries: new OrderedEntries(index, segments, isFalling),
-  entriesNow: () => new OrderedEntries(indexNow(reader, collection, path), segments, isFalling),
+  entriesNow: () => new OrderedEntries(indexAgain(), segments, isFalling),
   isMatch,
   longestWalk,
 });
@@ -257,12 +261,7 @@ class Lookups {
   segments(piece: Piece, index: SortedIndex): readonly Segment[] {
     const known = this.#segments.get(piece);
     if (known !== undefined) return known;
-    const found = piece.keys.map(
-      ({ from, to }): Segment => [
-        index.countWhile((key) => isBefore(key, from)),
-        to === undefined ? index.length : index.countWhile((key) => isBefore(key, to)),
-      ],
-    );
+    const found = segmentsOf(piece, index);
     this.#segments.set(piece, found);
     return found;
   }
@@ -301,6 +300,12 @@ class Lookups {
     yield ids;
   }
 }
+
+const segmentsOf = ({ keys }: Piece, index: SortedIndex): readonly Segment[] =>
+  keys.map(({ from, to }) => [
+    index.countWhile((key) => isBefore(key, from)),
+    to === undefined ? index.length : index.countWhile((key) => isBefore(key, to)),
+  ]);
 
 const isTie = ({ path, direction }: OrderField): boolean => isIdPath(path) && direction === 'ASC';
 

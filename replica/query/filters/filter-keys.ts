@@ -74,6 +74,12 @@ function analyse(filter: Filter, costOf: CostOf): Analysis {
       );
     case 'not':
       return negate(analyse(filter.filter, costOf), costOf);
+    case 'certain': {
+      // It holds for no other documents than its filter, but keys do not tell for which of these.
+      const analysis = analyse(filter.filter, costOf);
+      if (analysis.kind === 'some') return { ...analysis, only: undefined };
+      return analysis.kind === 'all' ? unknown : analysis;
+    }
     default: {
       const keys = keysOfComparison(filter);
       return keys === undefined ? unknown : exactly({ path: filter.path, keys }, costOf);
@@ -82,7 +88,7 @@ function analyse(filter: Filter, costOf: CostOf): Analysis {
 }
 
 /** Undefined if keys alone do not decide the comparison. */
-function keysOfComparison(filter: Exclude<Filter, { readonly kind: 'and' | 'or' | 'not' }>): KeySet | undefined {
+function keysOfComparison(filter: Extract<Filter, { readonly path: Path }>): KeySet | undefined {
   switch (filter.kind) {
     case 'eq':
       return onlyKey(filter.value);

@@ -5,6 +5,7 @@
  * L7. `gt`, `gte`, `lt`, `lte` hold within one type only; numbers are one type, and integers of any size compare
  *      exactly.
  */
+import { isRemnant, rivalStates } from '../../crdt/unsettled.ts';
 import { partitionPoint } from '../../values/binary-search.ts';
 import type { Path } from '../../values/keypath.ts';
 import { compareValues, equalValues, type Value } from '../../values/value.ts';
@@ -15,6 +16,8 @@ import { fieldReader, valueType } from './fields.ts';
 export type Filter =
   | { readonly kind: 'and' | 'or'; readonly filters: readonly Filter[] }
   | { readonly kind: 'not'; readonly filter: Filter }
+  /** The filter holds, whatever a merge has taken from the document or put beside its values. */
+  | { readonly kind: 'certain'; readonly filter: Filter }
   | {
       readonly kind: 'eq' | 'ne' | 'gt' | 'gte' | 'lt' | 'lte' | 'contains';
       readonly path: Path;
@@ -25,42 +28,79 @@ export type Filter =
   | { readonly kind: 'exists'; readonly path: Path; readonly value: boolean };
 
 /** A comparison of the value at a path; it never holds if there is none. */
-export type Comparison = Exclude<Filter, { readonly kind: 'and' | 'or' | 'not' | 'exists' }>;
+export type Comparison = Exclude<Filter, { readonly kind: 'and' | 'or' | 'not' | 'certain' | 'exists' }>;
 
 export type Predicate = (document: StoredDocument) => boolean;
 
 /** A test of the value at a path; it is not called if there is none. */
 type Test = (found: Value) => boolean;
 
-export function compileFilter(filter: Filter | undefined): Predicate {
-  if (filter === undefined) return () => true;
+export const compileFilter = (filter: Filter | undefined): Predicate =>
+  filter === undefined ? () => true : compileWith(filter, undefined);
+
+/** The result of each condition on a missing field, which `not` turns around; undefined: as L6 says. */
+export type IfMissing = boolean | undefined;
+
+export const negated = (ifMissing: IfMissing): IfMissing => (ifMissing === undefined ? undefined : !ifMissing);
+
+export function compileWith(filter: Filter, ifMissing: IfMissing): Predicate {
   switch (filter.kind) {
     case 'and': {
-      const predicates = filter.filters.map(compileFilter);
+      const predicates = filter.filters.map((member) => compileWith(member, ifMissing));
       return (document) => predicates.every((predicate) => predicate(document));
     }
     case 'or': {
-      const predicates = filter.filters.map(compileFilter);
+      const predicates = filter.filters.map((member) => compileWith(member, ifMissing));
       return (document) => predicates.some((predicate) => predicate(document));
     }
     case 'not': {
-      const predicate = compileFilter(filter.filter);
+      const predicate = compileWith(filter.filter, negated(ifMissing));
       return (document) => !predicate(document);
     }
+    case 'certain':
+      return certain<[]>((ifMissing) => compileWith(filter.filter, ifMissing));
     case 'exists': {
       const read = fieldReader(filter.path);
       const { value } = filter;
-      return (document) => (read(document) !== undefined) === value;
+      return (document) => (read(document) === undefined ? (ifMissing ?? !value) : value);
     }
     default: {
       const read = fieldReader(filter.path);
       const test = compileComparison(filter);
       return (document) => {
         const found = read(document);
-        return found !== undefined && test(found);
+        return found === undefined ? ifMissing === true : test(found);
       };
     }
   }
+}
+
+/**
+ * R1. In a remnant, a condition on a missing field is unknown, and so is its negation.
+ * R2. For a document with two creators, the condition must hold for what each of them wrote.
+ */
+export function certain<More extends readonly unknown[]>(
+  compile: (ifMissing: IfMissing) => (document: StoredDocument, ...more: More) => boolean,
+): (document: StoredDocument, ...more: More) => boolean {
+  const holds = compile(undefined);
+  let holdsInRemnant: typeof holds | undefined;
+  return (document, ...more) => {
+    if (!isRemnant(document.state)) {
+      return (
+        holds(document, ...more) && rivalStates(document.state).every((state) => holds({ ...document, state }, ...more))
+      );
+    }
+    holdsInRemnant ??= compile(false);
+    return holdsInRemnant(document, ...more);
+  };
+}
+
+/** A filter that holds for the same settled documents, and for at least the same unsettled ones. The same if it has no `certain`. */
+export function ifSettled(filter: Filter | undefined): Filter | undefined {
+  if (filter?.kind === 'certain') return filter.filter;
+  if (filter === undefined || !('filters' in filter)) return filter;
+  const filters = filter.filters.map((member) => ifSettled(member) ?? member);
+  return filters.every((member, place) => member === filter.filters[place]) ? filter : { ...filter, filters };
 }
 
 function compileComparison(filter: Comparison): Test {

@@ -15,6 +15,7 @@ function spell(filter: Filter | undefined, hasLists: boolean): unknown {
     case 'or':
       return [filter.kind, filter.filters.map((member) => spell(member, hasLists))];
     case 'not':
+    case 'certain':
       return [filter.kind, spell(filter.filter, hasLists)];
     case 'in':
       return [filter.kind, filter.path, hasLists ? filter.values.map(jsonFromValue) : []];

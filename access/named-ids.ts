@@ -1,0 +1,26 @@
+/**
+ * R3. References outlive the document that they name. Whoever creates a document with that `_id` decides who sees the
+ * documents whose read rule follows them.
+ */
+import { limits } from '../limits.ts';
+import type { DocumentKey, DocumentReader } from '../replica/query/access/document-reader.ts';
+import { matching } from '../replica/query/access/query-plan.ts';
+import type { StoredDocument } from '../replica/query/stored-document.ts';
+import type { Rights } from './rights.ts';
+import { isVisible } from './sight.ts';
+
+/** Whether documents that the principal does not see depend on this `_id`; also true if too many depend on it to tell. */
+export function isNamedByHidden(rights: Rights, { collection, id }: DocumentKey, reader: DocumentReader): boolean {
+  for (const way of rights.waysBack(collection)) {
+    let ids = [id];
+    for (const link of way) {
+      const found: StoredDocument[] = [];
+      for (const documents of matching(reader, link.collection, { kind: 'in', path: link.path, values: ids })) {
+        if (link === way.at(-1) && documents.some((document) => !isVisible(rights, document, reader))) return true;
+        if (found.push(...documents) > limits.transactionDocuments) return true;
+      }
+      ids = found.map((document) => document.id);
+    }
+  }
+  return false;
+}
