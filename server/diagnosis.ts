@@ -5,6 +5,7 @@
 import { statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { loadDefinitions } from '../definitions/load.ts';
+import { ruleWarnings } from '../definitions/rule-warnings.ts';
 import { limits } from '../limits.ts';
 import { describeAddress, parseRedisUrl } from '../replica/redis/connection/address.ts';
 import { Connection } from '../replica/redis/connection/connection.ts';
@@ -40,8 +41,10 @@ async function diagnoseDefinitions({ definitionsFile, identity }: Configuration)
   if (definitionsFile === undefined) {
     return [advice('There is no collections.ts: every collection works, but without types, checks and rules')];
   }
-  const { collections } = await loadDefinitions(definitionsFile);
+  const definitions = await loadDefinitions(definitionsFile);
+  const { collections } = definitions;
   const found = [good(`${definitionsFile} defines ${counted(collections.length, 'collection')}`)];
+  found.push(...ruleWarnings(definitions).map((warning) => advice(`In ${warning}`)));
   if (isOpen(identity)) {
     found.push(advice('Nobody has to sign in, so rules do not apply: set JWT_SECRET, JWT_JWKS_URL or ADMIN_SECRET'));
     return found;
