@@ -11,6 +11,7 @@ import { sortedPath } from './field-comparison.ts';
 import { singularField } from './names.ts';
 import { connectReferences } from './references.ts';
 import { defaultsOf, requiredPaths } from './required.ts';
+import { withIndexesOfRules } from './rule-reach.ts';
 import { noRules } from './rules.ts';
 import { siteOptions } from './site-options.ts';
 import { checkOperation } from './updates.ts';
@@ -136,8 +137,9 @@ function definitionsOf(collections: readonly CollectionDefinition[], options: Ch
   const byName = new Map(collections.map((definition) => [definition.name, definition]));
   return {
     collections,
-    indexes: collections.flatMap(({ name, fields }) =>
-      indexedPaths(fields).map((path) => ({ collection: name, path })),
+    indexes: withIndexesOfRules(
+      collections,
+      collections.flatMap(({ name, fields }) => indexedPaths(fields).map((path) => ({ collection: name, path }))),
     ),
     get: (name) => byName.get(name),
     ...options,

@@ -5,6 +5,7 @@ import type { Principal } from '../access/principal.ts';
 import { everyRight, rightsByRules } from '../access/rules.ts';
 import { withoutUnused } from '../access/used.ts';
 import type { Definitions } from '../definitions/definitions.ts';
+import { ruleWarnings } from '../definitions/rule-warnings.ts';
 import { limits } from '../limits.ts';
 import { Turns } from '../replica/environment/turns.ts';
 import type { Replica } from '../replica/replica.ts';
@@ -62,6 +63,7 @@ async function open(configuration: Configuration, definitions: Definitions, syst
   const { timers, random, elapsed, processorTime, heapBytes, logger, timing, reads, maximumSockets, pace } = system;
   const budget = system.budget ?? new ByteBudget(limits.inFlightBytes);
   const schema = buildSchema(definitions);
+  for (const warning of ruleWarnings(definitions)) logger.warn({}, warning);
   const trusted = await readTrustedDocuments(configuration.trustedDocumentFiles, schema);
   const identity = await openIdentity({ settings: configuration.identity, logger, now: timers.now, elapsed });
   closers.push(() => Promise.resolve(identity.close()));
