@@ -119,7 +119,7 @@ describe('an option of a field', () => {
     [{ kind: 'enumeration', name: 'Status', values: [] }, 'needs a list of names'],
     [{ kind: 'enumeration', name: 'Status', values: ['A', 'A'] }, 'has A twice'],
     [{ kind: 'enumeration', name: 'Status', values: ['not started'] }, '"not started" cannot be a value'],
-    [{ kind: 'enumeration', name: 'Document', values: ['A'] }, 'its type Document is taken by the API itself'],
+    [{ kind: 'enumeration', name: 'String', values: ['A'] }, 'its type String is taken by GraphQL itself'],
     [{ kind: 'reference', to: 'notes', onRemove: 'forget' }, "its onRemove must be 'clear' or 'removeDependents'"],
   ])('that is faulty is reported with its field: %j', (field, said) => {
     const faults = faultsOf({ notes: { type: 'Note', fields: { a: field } } });
