@@ -1,7 +1,9 @@
 /** Comparisons of defined fields whose values mean more than their text or number says. */
-import { decimalPath, decimalValue } from '../replica/query/filters/fields.ts';
+import { pathAs } from '../replica/query/filters/fields.ts';
 import type { Comparison, Filter } from '../replica/query/filters/filter.ts';
+import { isTime, sortKey } from '../replica/values/forms.ts';
 import type { Path } from '../replica/values/keypath.ts';
+import { formOf } from './kinds.ts';
 
 /**
  * The filter that compares a field as its kind asks.
@@ -9,17 +11,19 @@ import type { Path } from '../replica/values/keypath.ts';
  */
 export function fieldComparison(filter: Comparison, kind: string | undefined): Filter {
   if (kind === 'counter') return orUncounted(filter);
-  return kind === 'decimal' ? ofDecimals(filter) : filter;
+  const form = formOf(kind);
+  if (form === undefined) return filter;
+  const path = pathAs(filter.path, form);
+  if (filter.kind === 'in') return { ...filter, path, values: filter.values.map((value) => sortKey(form, value)) };
+  if (filter.kind !== 'startsWith') return { ...filter, path, value: sortKey(form, filter.value) };
+  // The key of a time is its text, so that the index finds those of one month.
+  return isTime(form) && /^\d/.test(filter.value) ? { ...filter, path } : filter;
 }
 
-/** The keypath by which orders and indexes sort the values of a field. */
-export const sortedPath = (path: Path, kind: string | undefined): Path =>
-  kind === 'decimal' ? decimalPath(path) : path;
-
-function ofDecimals(filter: Comparison): Filter {
-  const path = decimalPath(filter.path);
-  if (filter.kind === 'in') return { ...filter, path, values: filter.values.map(decimalValue) };
-  return filter.kind === 'startsWith' ? filter : { ...filter, path, value: decimalValue(filter.value) };
+/** The keypath by which orders, groups and indexes sort the values of a field. */
+export function sortedPath(path: Path, kind: string | undefined): Path {
+  const form = formOf(kind);
+  return form === undefined ? path : pathAs(path, form);
 }
 
 /** A counter that was never written is shown as 0, so a comparison that holds for 0 holds for an absent counter. */

@@ -2,10 +2,10 @@
  * Reads a value as the kind of its field. Writes, filters, rules and commands all read through here, so that a spelling
  * has one meaning everywhere. Null is a value of every kind.
  */
-import { decimalFrom } from '../replica/values/decimal.ts';
+import { type Form, inForm } from '../replica/values/forms.ts';
+import { lacksZone } from '../replica/values/times.ts';
 import { emptyObject, isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
 import type { FieldDefinition, ScalarDefinition } from './definitions.ts';
-import { dateFrom, instantFrom, lacksZone } from './text-formats.ts';
 import { described, fieldAt, fitsField, kindName } from './values.ts';
 
 export interface Problem {
@@ -35,7 +35,7 @@ export function readAs(field: FieldDefinition, value: Value, check?: Check): Rea
       if (isValueObject(value)) return readMembers(() => field.of, value, check);
       break;
     default: {
-      const stored = conversions[field.kind]?.(value) ?? value;
+      const stored = isId(field) ? idFrom(value) : formed(field, value);
       if (!fitsField(field, stored)) break;
       const problem = check?.(field, stored);
       return problem === undefined ? { value: stored } : { problem, at: [] };
@@ -44,28 +44,40 @@ export function readAs(field: FieldDefinition, value: Value, check?: Check): Rea
   return { problem: problemOf(field, value), at: [] };
 }
 
-/** For each kind with several spellings, the one that is stored. Undefined for what is no such spelling. */
-const conversions: Partial<Record<FieldDefinition['kind'], (value: Value) => Value | undefined>> = {
-  id: idFrom,
-  reference: idFrom,
-  int64: integerFrom,
-  uint64: integerFrom,
-  decimal: (value) => (typeof value === 'object' ? undefined : decimalFrom(String(value))),
-  date: (value) => (typeof value === 'string' ? dateFrom(value) : undefined),
-  dateTime: (value) => (typeof value === 'string' ? instantFrom(value) : undefined),
-};
+/**
+ * A stored value as the typed API shows it: in its form, although it may be from before the definition. Undefined if it
+ * does not fit. Items of a list are read too, members of a map are not.
+ */
+export function readStored(field: FieldDefinition, value: Value): Value | undefined {
+  if (field.kind === 'list' && Array.isArray(value)) {
+    const items = value.map((item: Value) => readStored(field.of, item) ?? null);
+    return items.includes(null) ? undefined : items;
+  }
+  const read = formed(field, value);
+  return fitsField(field, read) ? read : undefined;
+}
+
+const formsByKind = new Map<string | undefined, Form>([
+  ['decimal', 'decimal'],
+  ['int64', 'integer'],
+  ['uint64', 'integer'],
+  ['date', 'day'],
+  ['dateTime', 'instant'],
+]);
+
+/** Undefined for a kind whose values are compared as they are stored. */
+export const formOf = (kind: string | undefined): Form | undefined => formsByKind.get(kind);
+
+function formed({ kind }: FieldDefinition, value: Value): Value {
+  const form = formOf(kind);
+  return (form && inForm(form, value)) ?? value;
+}
+
+const isId = ({ kind }: FieldDefinition): boolean => kind === 'id' || kind === 'reference';
 
 /** A double beyond 2^53 may have lost digits, and would name another document. */
-function idFrom(value: Value): Value | undefined {
-  return typeof value === 'bigint' || Number.isSafeInteger(value) ? String(value) : undefined;
-}
-
-/** 2^64 has twenty digits; longer texts are refused without a conversion. */
-function integerFrom(value: Value): Value | undefined {
-  if (typeof value !== 'string' || !/^[+-]?[0-9]{1,20}$/.test(value)) return undefined;
-  const integer = BigInt(value);
-  return Number.isSafeInteger(Number(integer)) ? Number(integer) : integer;
-}
+const idFrom = (value: Value): Value =>
+  typeof value === 'bigint' || Number.isSafeInteger(value) ? String(value) : value;
 
 /** The same list if no item changes. */
 function readItems(of: FieldDefinition, items: readonly Value[], check: Check | undefined): Reading {
@@ -120,16 +132,18 @@ const needs: Readonly<Record<Exclude<FieldDefinition['kind'], 'enumeration'>, st
   mapOf: 'an object',
 };
 
+export const noZone = 'has no time zone: add Z for UTC, or an offset such as +02:00';
+
 function problemOf(field: FieldDefinition, value: Value): string {
   const defined = `is defined as ${kindName(field)}`;
   if (field.kind === 'dateTime' && typeof value === 'string' && lacksZone(value))
-    return `${defined}, and ${quoted(value)} has no time zone: add Z for UTC, or an offset such as +02:00`;
-  const convert = conversions[field.kind];
+    return `${defined}, and ${quoted(value)} ${noZone}`;
+  const form = formOf(field.kind);
   const isUnsafe = Number.isInteger(value) && !Number.isSafeInteger(value);
-  if ((convert === idFrom || convert === integerFrom) && isUnsafe)
+  if ((isId(field) || form === 'integer') && isUnsafe)
     return `${defined}, and the number ${value} may have lost digits: give it as a string`;
   const need = field.kind === 'enumeration' ? field.values.join(', ') : needs[field.kind];
-  const given = typeof value === 'string' && convert !== undefined ? quoted(value) : described(value);
+  const given = typeof value === 'string' && form !== undefined ? quoted(value) : described(value);
   return `${defined}: give ${need} or null, not ${given}`;
 }
 

@@ -2,7 +2,7 @@
 import type { Path } from '../replica/values/keypath.ts';
 import { isValueObject, type Value } from '../replica/values/value.ts';
 import type { CollectionDefinition, FieldDefinition } from './definitions.ts';
-import { fitsField } from './values.ts';
+import { readStored } from './kinds.ts';
 
 export interface DefinedField {
   readonly path: Path;
@@ -22,7 +22,7 @@ export const definedFields = ({ fields }: Pick<CollectionDefinition, 'fields'>, 
  * keypath.
  */
 export function fitsWhole(field: FieldDefinition, value: Value): boolean {
-  if (!fitsField(field, value)) return false;
+  if (readStored(field, value) === undefined) return false;
   if (field.kind !== 'mapOf' || !isValueObject(value)) return true;
   return Object.values(value).every((member) => fitsWhole(field.of, member));
 }

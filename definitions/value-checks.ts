@@ -1,5 +1,5 @@
 /** The checks of written values: `min`, `max`, `minLength`, `maxLength`, `pattern`, and the formats of texts. */
-import { decimalValue } from '../replica/query/filters/fields.ts';
+import { sortKey } from '../replica/values/forms.ts';
 import { compareValues, type Value } from '../replica/values/value.ts';
 import type { ValueChecks } from './definitions.ts';
 import { isEmail, isUrl } from './text-formats.ts';
@@ -13,7 +13,8 @@ export function failureOf(checks: ValueChecks, value: Value): string | undefined
 }
 
 /** Compares numbers, and decimals, which are texts. */
-export const compareNumbers = (a: Value, b: Value): number => compareValues(decimalValue(a), decimalValue(b));
+export const compareNumbers = (a: Value, b: Value): number =>
+  typeof a === 'string' ? compareValues(sortKey('decimal', a), sortKey('decimal', b)) : compareValues(a, b);
 
 function failureOfText({ minLength, maxLength, pattern, format }: ValueChecks, text: string): string | undefined {
   if (minLength !== undefined && hasFewer(text, minLength)) return `must have at least ${characters(minLength)}`;

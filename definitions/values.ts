@@ -1,40 +1,15 @@
 /** Checks values against the definitions of their fields. Null is a value that fits every field. */
-import { BadUserInputError } from '../errors.ts';
 import { isDecimal } from '../replica/values/decimal.ts';
+import { dayFrom, instantFrom } from '../replica/values/times.ts';
 import {
   AttachmentToken,
-  emptyObject,
   isValueObject,
   maximumInt64,
   maximumUint64,
   minimumInt64,
   type Value,
-  type ValueObject,
 } from '../replica/values/value.ts';
-import type { FieldDefinition } from './definitions.ts';
-import { instantFrom, isDate } from './text-formats.ts';
-import { failureOf } from './value-checks.ts';
-
-const needs: Readonly<Record<FieldDefinition['kind'], string>> = {
-  string: 'a string',
-  id: 'a string',
-  reference: 'the `_id` of a document',
-  enumeration: 'one of its values',
-  int: 'an integer of 32 bits',
-  int64: 'an integer of 64 bits',
-  uint64: 'an integer of 64 bits that is not negative',
-  float: 'a number',
-  decimal: 'a decimal number as a string, such as "12.50",',
-  boolean: 'true or false',
-  date: 'a day such as "2026-02-28"',
-  dateTime: 'an instant such as "2026-02-28T12:00:00Z"',
-  json: 'any value',
-  counter: 'a number',
-  attachment: 'an attachment, {"$attachment": "its id"}',
-  list: 'a list',
-  map: 'an object',
-  mapOf: 'an object',
-};
+import type { CollectionDefinition, FieldDefinition } from './definitions.ts';
 
 /** The kind of a field in error messages: `a counter`, `an int`, `a list`. */
 export function kindName({ kind }: Pick<FieldDefinition, 'kind'>): string {
@@ -47,11 +22,22 @@ export function fieldAt(fields: Readonly<Record<string, FieldDefinition>>, name:
   return Object.hasOwn(fields, name) ? fields[name] : undefined;
 }
 
-/** Appends a key to an argument's name: `document.address`, `document["a b"]`. */
-const memberName = (argument: string, key: string): string =>
-  /^[\p{L}_$][\p{L}\p{N}_$-]*$/u.test(key) ? `${argument}.${key}` : `${argument}[${JSON.stringify(key)}]`;
+/** The field at a keypath, in which a number stands for an item of a list; undefined if none is defined there. */
+export function fieldBelow(
+  top: FieldDefinition | undefined,
+  keys: readonly (string | number)[],
+): FieldDefinition | undefined {
+  return keys.reduce((field, key) => {
+    if (field?.kind === 'map') return fieldAt(field.fields, String(key));
+    return field?.kind === 'mapOf' || (field?.kind === 'list' && typeof key === 'number') ? field.of : undefined;
+  }, top);
+}
 
-/** Whether a value is of the field's kind. Items of a list are checked too, members of a map are not. */
+/** A whole document as a field; undefined without a definition. */
+export const rootOf = (definition: CollectionDefinition | undefined): FieldDefinition | undefined =>
+  definition && { kind: 'map', fields: definition.fields };
+
+/** Whether a value is in the stored form of the field's kind. Items of a list are checked too, members of a map are not. */
 export function fitsField(field: FieldDefinition, value: Value): boolean {
   if (value === null) return true;
   switch (field.kind) {
@@ -66,7 +52,7 @@ export function fitsField(field: FieldDefinition, value: Value): boolean {
     case 'enumeration':
       return typeof value === 'string' && field.values.includes(value);
     case 'date':
-      return typeof value === 'string' && isDate(value);
+      return typeof value === 'string' && dayFrom(value) === value;
     case 'dateTime':
       return typeof value === 'string' && instantFrom(value) === value;
     case 'boolean':
@@ -99,73 +85,6 @@ const isWithin = (value: Value, minimum: bigint, maximum: bigint): boolean =>
   (typeof value === 'bigint' || (typeof value === 'number' && Number.isSafeInteger(value))) &&
   value >= minimum &&
   value <= maximum;
-
-/**
- * @returns the value as it is stored
- * @throws {BadUserInputError} names the innermost member that does not fit
- */
-export function checkValue(field: FieldDefinition, value: Value, argument: string): Value {
-  if (value === null) return value;
-  switch (field.kind) {
-    case 'list':
-      if (!Array.isArray(value)) break;
-      return checkItems(field.of, value, argument);
-    case 'map':
-      if (!isValueObject(value)) break;
-      return checkFields(field.fields, value, argument);
-    case 'mapOf':
-      if (!isValueObject(value)) break;
-      return replaced(value, (key, member) => checkValue(field.of, member, memberName(argument, key)));
-    default: {
-      const stored = storedForm(field, value);
-      if (!fitsField(field, stored)) break;
-      const failure = failureOf(field, stored);
-      if (failure !== undefined) throw new BadUserInputError(argument, failure);
-      return stored;
-    }
-  }
-  const problem = `is defined as ${kindName(field)}: give ${needOf(field)} or null, not ${described(value)}`;
-  throw new BadUserInputError(argument, problem);
-}
-
-function checkItems(of: FieldDefinition, items: readonly Value[], argument: string): readonly Value[] {
-  const stored = items.map((item, index) => {
-    if (item === null) throw new BadUserInputError(`${argument}.${index}`, 'a defined list must not contain null');
-    return checkValue(of, item, `${argument}.${index}`);
-  });
-  return stored.every((item, index) => item === items[index]) ? items : stored;
-}
-
-const needOf = (field: FieldDefinition): string =>
-  field.kind === 'enumeration' ? field.values.join(', ') : needs[field.kind];
-
-/**
- * Fields without a definition pass.
- * @returns the fields with each value as it is stored
- * @throws {BadUserInputError}
- */
-export const checkFields = (
-  fields: Readonly<Record<string, FieldDefinition>>,
-  values: ValueObject,
-  argument: string,
-): ValueObject =>
-  replaced(values, (key, value) => {
-    const field = fieldAt(fields, key);
-    return field === undefined ? value : checkValue(field, value, memberName(argument, key));
-  });
-
-/** The same object if no member changes. */
-function replaced(values: ValueObject, change: (key: string, value: Value) => Value): ValueObject {
-  let changed: Record<string, Value> | undefined;
-  for (const key in values) {
-    const value = values[key] ?? null;
-    const next = change(key, value);
-    if (next === value) continue;
-    changed ??= Object.assign(emptyObject(), values);
-    changed[key] = next;
-  }
-  return changed ?? values;
-}
 
 /** The type of a value in error messages. */
 export function described(value: Value): string {

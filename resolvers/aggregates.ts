@@ -12,14 +12,14 @@ import {
   type GroupingDefinition,
   readPaths,
 } from '../replica/query/aggregates/grouping.ts';
+import { formAt } from '../replica/query/filters/fields.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import { type GroupsChange, groupsIn, type LiveAggregateDefinition } from '../replica/query/live/live-aggregate.ts';
 import type { LiveEvent } from '../replica/replica.ts';
 import { type Json, jsonFromValue } from '../replica/values/json.ts';
-import { parseKeypath } from '../replica/values/keypath.ts';
 import { checkCollection, checkPageSize } from './arguments.ts';
 import type { Context } from './context.ts';
-import { checkFilter, type FilterInput } from './filters.ts';
+import { checkComparedPath, checkFilter, type FilterInput, type Scope, scopeOf } from './filters.ts';
 import { OpenLiveSource, preparedWith, waitForAfter } from './live.ts';
 import { Source } from './streams.ts';
 
@@ -55,11 +55,12 @@ export interface AggregateQuery {
   readonly first: number | undefined;
 }
 
-function checkQuery(args: AggregateArguments, { warnings }: Context): AggregateQuery {
+function checkQuery(args: AggregateArguments, context: Context): AggregateQuery {
   const collection = checkCollection(args.collection);
-  const filter = checkFilter(args.where, 'where');
-  warnings?.query({ collection, filter });
-  return { collection, filter, definition: checkGrouping(args), first: checkPageSize(args.first, 'first') };
+  const scope = scopeOf(collection, context);
+  const filter = checkFilter(args.where, 'where', scope);
+  context.warnings?.query({ collection, filter });
+  return { collection, filter, definition: checkGrouping(args, scope), first: checkPageSize(args.first, 'first') };
 }
 
 /** @throws {BadUserInputError} there are too many groups, or a keypath is hidden from the principal */
@@ -134,21 +135,23 @@ export const removedKeys = (event: LiveAggregateShape): readonly (readonly Json[
   removedGroups(event).map(groupKey);
 
 /** @throws {BadUserInputError} */
-function checkGrouping({ groupBy, compute }: AggregateArguments): GroupingDefinition {
+function checkGrouping({ groupBy, compute }: AggregateArguments, scope: Scope): GroupingDefinition {
   for (const [argument, list] of Object.entries({ groupBy, compute })) {
     if ((list?.length ?? 0) <= limits.orderFields) continue;
     throw new BadUserInputError(argument, `may have at most ${limits.orderFields} members`);
   }
   return {
-    groupBy: (groupBy ?? []).map((text, index) => parseKeypath(text, `groupBy.${index}`)),
-    compute: (compute ?? []).map((input, index) => computationOf(input, `compute.${index}`)),
+    groupBy: (groupBy ?? []).map((text, index) => checkComparedPath(text, `groupBy.${index}`, scope)),
+    compute: (compute ?? []).map((input, index) => computationOf(input, `compute.${index}`, scope)),
   };
 }
 
-function computationOf(input: ComputationInput, argument: string): GroupingDefinition['compute'][number] {
+function computationOf(input: ComputationInput, argument: string, scope: Scope): GroupingDefinition['compute'][number] {
   for (const kind of ['sum', 'avg', 'min', 'max', 'countValues'] as const) {
     const text = input[kind];
-    if (typeof text === 'string') return { kind, path: parseKeypath(text, `${argument}.${kind}`) };
+    if (typeof text !== 'string') continue;
+    const path = checkComparedPath(text, `${argument}.${kind}`, scope);
+    return { kind, path, isDecimal: formAt(path) === 'decimal' };
   }
   throw new BadUserInputError(argument, 'needs one of sum, avg, min, max, countValues');
 }

@@ -4,7 +4,7 @@ import type { ChangesPage } from '../replica/changes-page.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { checkCollection, checkPageSize } from './arguments.ts';
 import type { Context } from './context.ts';
-import { checkFilter, type FilterInput } from './filters.ts';
+import { checkFilter, type FilterInput, scopeOf } from './filters.ts';
 import { waitForAfter } from './live.ts';
 
 export interface ChangesArguments {
@@ -23,7 +23,7 @@ export type RemovedDocumentShape = Pick<StoredDocument, 'collection' | 'id'>;
 /** @throws {BadUserInputError} @throws {ReplicaBehindError} */
 export async function since(_: unknown, args: ChangesArguments, context: Context): Promise<ChangesShape> {
   const collection = checkCollection(args.collection);
-  const filter = checkFilter(args.where, 'where');
+  const filter = checkFilter(args.where, 'where', scopeOf(collection, context));
   const first = checkPageSize(args.first, 'first') ?? limits.pageSize;
   context.warnings?.query({ collection, filter });
   await waitForAfter(context.replica, args.after);

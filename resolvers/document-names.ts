@@ -4,10 +4,12 @@
  * run.
  */
 import type { GuardedReader } from '../access/guarded-reader.ts';
+import type { FieldDefinition, FieldDefinitions } from '../definitions/definitions.ts';
+import { fieldAt } from '../definitions/values.ts';
 import { BadUserInputError, DocumentNotFoundError } from '../errors.ts';
 import { limits } from '../limits.ts';
 import type { LiveQueryDefinition } from '../replica/query/live/result-change.ts';
-import { compareValues } from '../replica/values/value.ts';
+import { compareValues, emptyObject, isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
 import { checkId } from './arguments.ts';
 import type { Context } from './context.ts';
 import { type DocumentName, decodeGlobalId, describeGlobalId } from './global-ids.ts';
@@ -24,10 +26,35 @@ export function checkName({ warnings }: Context, collection: string, text: strin
   return name;
 }
 
+export type HasDocument = (collection: string, id: string) => boolean;
+
+export const hasIn =
+  (reader: GuardedReader): HasDocument =>
+  (collection, id) =>
+    reader.get(collection, id) !== undefined;
+
 /** The `_id` of the named document, which need not exist. */
-export function namedId(reader: GuardedReader, { collection, id, globalId }: DocumentName): string {
-  const isGlobalId = globalId?.collection === collection && reader.get(collection, id) === undefined;
-  return isGlobalId ? globalId.id : id;
+export const namedId = (reader: GuardedReader, name: DocumentName): string => idOf(name, hasIn(reader));
+
+const idOf = ({ collection, id, globalId }: DocumentName, has: HasDocument): string =>
+  globalId?.collection === collection && !has(collection, id) ? globalId.id : id;
+
+/** The value of a field, with the `_id` in each reference that has a global id. */
+export function withNamedIds(field: FieldDefinition | undefined, value: Value, has: HasDocument): Value {
+  if (field?.kind === 'reference' && typeof value === 'string')
+    return idOf({ collection: field.to, id: value, globalId: decodeGlobalId(value) }, has);
+  return field?.kind === 'map' && isValueObject(value) ? membersWithNamedIds(field.fields, value, has) : value;
+}
+
+/** The same object if no member changes. */
+export function membersWithNamedIds(fields: FieldDefinitions, members: ValueObject, has: HasDocument): ValueObject {
+  let named = members;
+  for (const key in members) {
+    const given = members[key] ?? null;
+    const member = withNamedIds(fieldAt(fields, key), given, has);
+    if (member !== given) named = Object.assign(emptyObject(), named, { [key]: member });
+  }
+  return named;
 }
 
 /**

@@ -10,7 +10,7 @@ import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { checkCollection, checkPage, type PageArguments } from './arguments.ts';
 import type { Context } from './context.ts';
 import { checkName, namedId } from './document-names.ts';
-import { checkFilter, checkOrder, type FilterInput, type OrderInput } from './filters.ts';
+import { checkFilter, checkOrder, type FilterInput, type OrderInput, scopeOf } from './filters.ts';
 
 export interface DocumentArguments {
   readonly collection: string;
@@ -44,10 +44,12 @@ export function page(
   context: Context,
   info: GraphQLResolveInfo,
 ): MaybePromise<Connection> {
+  const collection = checkCollection(args.collection);
+  const scope = scopeOf(collection, context);
   const request = {
-    collection: checkCollection(args.collection),
-    filter: checkFilter(args.where, 'where'),
-    order: checkOrder(args.orderBy),
+    collection,
+    filter: checkFilter(args.where, 'where', scope),
+    order: checkOrder(args.orderBy, scope),
     ...checkPage(args),
   };
   context.warnings?.query(request);

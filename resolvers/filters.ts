@@ -1,11 +1,17 @@
 /** Checks `Filter` and `Order` of the generic API. */
+import type { FieldDefinition } from '../definitions/definitions.ts';
+import { fieldBelow, rootOf } from '../definitions/values.ts';
 import { BadUserInputError } from '../errors.ts';
 import { limits } from '../limits.ts';
-import type { Filter } from '../replica/query/filters/filter.ts';
+import { isIdPath } from '../replica/query/filters/fields.ts';
+import type { Comparison, Filter } from '../replica/query/filters/filter.ts';
 import type { OrderField } from '../replica/query/filters/order.ts';
 import { valueFromJson } from '../replica/values/json.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import { parseKeypath } from '../replica/values/keypath.ts';
+import type { Context } from './context.ts';
+import { comparedPath, definedComparison } from './defined-comparisons.ts';
+import { type HasDocument, hasIn } from './document-names.ts';
 
 export interface FilterInput {
   readonly path?: string | null | undefined;
@@ -75,11 +81,44 @@ export function filled<Part extends Filter | readonly unknown[]>(part: Part | un
 
 const isList = (part: Filter | readonly unknown[]): part is readonly unknown[] => Array.isArray(part);
 
-const comparisons = ['eq', 'ne', 'gt', 'gte', 'lt', 'lte', 'contains'] as const;
+const conditions = ['eq', 'ne', 'gt', 'gte', 'lt', 'lte', 'contains', 'in', 'startsWith', 'exists'] as const;
+
+/** What the keypaths and the values of a query of one collection mean. */
+export interface Scope {
+  /** Undefined where nothing is defined. */
+  readonly fieldAt: (path: Path) => FieldDefinition | undefined;
+  readonly has: HasDocument;
+}
+
+export function scopeOf(collection: string, { definitions, reader }: Pick<Context, 'definitions' | 'reader'>): Scope {
+  const root = rootOf(definitions.get(collection));
+  return { fieldAt: (path) => (root && isIdPath(path) ? { kind: 'id' } : fieldBelow(root, path)), has: hasIn(reader) };
+}
+
+const noScope: Scope = { fieldAt: () => undefined, has: () => false };
+
+/** The keypath by which an order or a group reads a field. @throws {BadUserInputError} */
+export function checkComparedPath(text: string, argument: string, { fieldAt }: Scope): Path {
+  const path = parseKeypath(text, argument);
+  return comparedPath(path, fieldAt(path));
+}
+
+interface Place {
+  readonly argument: string;
+  readonly depth: number;
+  readonly isNegated: boolean;
+  readonly budget: FilterBudget;
+  readonly scope: Scope;
+}
 
 /** Undefined if all documents match. @throws {BadUserInputError} */
-export function checkFilter(input: FilterInput | null | undefined, argument: string): Filter | undefined {
-  return input === null || input === undefined ? undefined : filterOf(input, argument, 1, new FilterBudget());
+export function checkFilter(
+  input: FilterInput | null | undefined,
+  argument: string,
+  scope = noScope,
+): Filter | undefined {
+  if (input === null || input === undefined) return undefined;
+  return filterOf(input, { argument, depth: 1, isNegated: false, budget: new FilterBudget(), scope });
 }
 
 /** The filter of a mutation of many documents. It selects a whole collection only if `all` says so. */
@@ -89,8 +128,8 @@ export interface ManyFilterInput {
 }
 
 /** Undefined if all documents match. @throws {BadUserInputError} */
-export const checkManyFilter = ({ where, all }: ManyFilterInput): Filter | undefined =>
-  checkSelection(checkFilter(where, 'where'), all);
+export const checkManyFilter = ({ where, all }: ManyFilterInput, scope: Scope): Filter | undefined =>
+  checkSelection(checkFilter(where, 'where', scope), all);
 
 /** @param filter that of `where`; undefined if it has no conditions @throws {BadUserInputError} unless `all` agrees */
 export function checkSelection(filter: Filter | undefined, all: boolean | null | undefined): Filter | undefined {
@@ -105,11 +144,12 @@ export function checkSelection(filter: Filter | undefined, all: boolean | null |
 }
 
 /** Undefined for an empty filter. */
-function filterOf(input: FilterInput, argument: string, depth: number, budget: FilterBudget): Filter | undefined {
+function filterOf(input: FilterInput, whole: Place): Filter | undefined {
+  const { argument, depth, budget } = whole;
   budget.spend(depth, argument);
-  const filters = conditionsOf(input, argument, budget);
-  const memberOf = (member: FilterInput, place: string): Filter =>
-    filled(filterOf(member, place, depth + 1, budget), place);
+  const filters = conditionsOf(input, whole);
+  const memberOf = (member: FilterInput, place: string, isNegated = whole.isNegated): Filter =>
+    filled(filterOf(member, { ...whole, argument: place, depth: depth + 1, isNegated }), place);
   for (const kind of ['and', 'or'] as const) {
     if (input[kind] === undefined) continue;
     const place = `${argument}.${kind}`;
@@ -118,52 +158,46 @@ function filterOf(input: FilterInput, argument: string, depth: number, budget: F
   }
   if (input.not !== undefined) {
     const place = `${argument}.not`;
-    filters.push({ kind: 'not', filter: memberOf(present(input.not, place), place) });
+    filters.push({ kind: 'not', filter: memberOf(present(input.not, place), place, !whole.isNegated) });
   }
   return allOf(filters);
 }
 
-function conditionsOf(input: FilterInput, argument: string, budget: FilterBudget): Filter[] {
-  const conditions: ((path: Path) => Filter)[] = [];
-  const condition = (make: (path: Path) => Filter, name: string) => {
-    budget.spend(1, `${argument}.${name}`);
-    conditions.push(make);
-  };
-  for (const kind of comparisons) {
-    if (input[kind] === undefined) continue;
-    const value = valueFromJson(input[kind], `${argument}.${kind}`);
-    condition((path) => ({ kind, path, value }), kind);
-  }
-  if (input.in !== undefined) {
-    const values = present(input.in, `${argument}.in`).map((item, index) =>
-      valueFromJson(item, `${argument}.in.${index}`),
-    );
-    condition((path) => ({ kind: 'in', path, values }), 'in');
-  }
-  if (input.startsWith !== undefined) {
-    const value = present(input.startsWith, `${argument}.startsWith`);
-    condition((path) => ({ kind: 'startsWith', path, value }), 'startsWith');
-  }
-  if (input.exists !== undefined) {
-    const value = present(input.exists, `${argument}.exists`);
-    condition((path) => ({ kind: 'exists', path, value }), 'exists');
-  }
+function conditionsOf(input: FilterInput, { argument, isNegated, budget, scope }: Place): Filter[] {
+  const given = conditions.filter((kind) => input[kind] !== undefined);
   if (input.path === undefined) {
-    if (conditions.length > 0) throw new BadUserInputError(`${argument}.path`, 'a comparison needs a path');
+    if (given.length > 0) throw new BadUserInputError(`${argument}.path`, 'a comparison needs a path');
     return [];
   }
   const path = parseKeypath(present(input.path, `${argument}.path`), `${argument}.path`);
-  if (conditions.length === 0) {
+  if (given.length === 0) {
     throw new BadUserInputError(`${argument}.path`, 'a path needs a comparison beside it, such as eq or exists');
   }
-  return conditions.map((make) => make(path));
+  const field = scope.fieldAt(path);
+  return given.map((kind) => {
+    const place = `${argument}.${kind}`;
+    budget.spend(1, place);
+    if (kind === 'exists') return { kind, path: comparedPath(path, field), value: present(input.exists, place) };
+    return definedComparison(comparisonOf(kind, path, input, place), field, {
+      argument: place,
+      isNegated,
+      has: scope.has,
+    });
+  });
+}
+
+function comparisonOf(kind: Comparison['kind'], path: Path, input: FilterInput, argument: string): Comparison {
+  if (kind === 'startsWith') return { kind, path, value: present(input.startsWith, argument) };
+  if (kind !== 'in') return { kind, path, value: valueFromJson(input[kind], argument) };
+  const values = present(input.in, argument).map((item, index) => valueFromJson(item, `${argument}.${index}`));
+  return { kind, path, values };
 }
 
 /** @throws {BadUserInputError} */
-export function checkOrder(inputs: readonly OrderInput[] | null | undefined): readonly OrderField[] {
+export function checkOrder(inputs: readonly OrderInput[] | null | undefined, scope = noScope): readonly OrderField[] {
   checkOrderLength(inputs?.length ?? 0);
   return (inputs ?? []).map(({ path, direction }, index) => ({
-    path: parseKeypath(path, `orderBy.${index}.path`),
+    path: checkComparedPath(path, `orderBy.${index}.path`, scope),
     direction: direction ?? 'ASC',
   }));
 }

@@ -1,5 +1,6 @@
 /** Checks the operations of `update`. */
 import type { GuardedReader } from '../access/guarded-reader.ts';
+import { fieldBelow, rootOf } from '../definitions/values.ts';
 import { AttachmentNotFoundError, BadUserInputError, IdImmutableError } from '../errors.ts';
 import { limits } from '../limits.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
@@ -10,6 +11,7 @@ import { AttachmentToken, isValueObject, levelsOf, type Value } from '../replica
 import { findAttachment } from '../uploads/attachments.ts';
 import { checkBytes } from './arguments.ts';
 import type { Context } from './context.ts';
+import { hasIn, withNamedIds } from './document-names.ts';
 
 /** Exactly one member is set, as the schema declares it @oneOf. */
 export interface UpdateOperationInput {
@@ -28,15 +30,21 @@ export interface UpdateOperationInput {
 export function checkOperations(
   inputs: readonly UpdateOperationInput[],
   collection: string,
-  { definitions }: Context,
+  { definitions, reader }: Context,
 ): readonly UpdateOperation[] {
   const isCounter = (path: Path) => definitions.isCounter(collection, path);
+  const root = rootOf(definitions.get(collection));
   const checked: UpdateOperation[] = [];
   for (const [index, input] of inputs.entries()) {
     const named = operationOf(input, `operations.${index}`);
     const operation = definitions.checkUpdate(collection, named.operation, named.argument);
     if (beginsCounter(operation, isCounter)) checked.push({ kind: 'remove', path: operation.path });
-    checked.push(operation);
+    if (operation.kind !== 'set') checked.push(operation);
+    else
+      checked.push({
+        ...operation,
+        value: withNamedIds(fieldBelow(root, operation.path), operation.value, hasIn(reader)),
+      });
   }
   return checked;
 }

@@ -15,9 +15,9 @@ import { formatKeypath } from '../replica/values/keypath.ts';
 import { type CheckedDocument, checkCollection, checkDocument } from './arguments.ts';
 import type { Context } from './context.ts';
 import { DefinedWriter } from './defined-writer.ts';
-import { checkName, namedId, writableId } from './document-names.ts';
+import { checkName, hasIn, membersWithNamedIds, namedId, writableId } from './document-names.ts';
 import type { DocumentArguments } from './documents.ts';
-import { checkManyFilter, type ManyFilterInput } from './filters.ts';
+import { checkManyFilter, type ManyFilterInput, scopeOf } from './filters.ts';
 import { type DocumentName, type DocumentView, encodeGlobalId } from './global-ids.ts';
 import { checkAttachments, checkOperations, namedAttachments, type UpdateOperationInput } from './operations.ts';
 
@@ -48,13 +48,15 @@ export function transactionOf({ transaction }: Context): GuardedTransaction {
 
 /** Checks a document by itself and by its definition. @throws {BadUserInputError} @throws {PayloadTooLargeError} */
 export function checkDefined(
-  { definitions }: Context,
+  { definitions, reader }: Context,
   collection: string,
   json: unknown,
   argument: string,
 ): CheckedDocument {
   const { id, fields } = checkDocument(json, argument);
-  return { id, fields: definitions.checkDocument(collection, fields, argument) };
+  const definition = definitions.get(collection);
+  const stored = definitions.checkDocument(collection, fields, argument);
+  return { id, fields: definition ? membersWithNamedIds(definition.fields, stored, hasIn(reader)) : stored };
 }
 
 export interface UpsertArguments {
@@ -180,7 +182,7 @@ export interface Selection {
 
 function checkMany(args: ManyArguments, context: Context): Selection {
   const collection = checkCollection(args.collection);
-  const filter = checkManyFilter(args);
+  const filter = checkManyFilter(args, scopeOf(collection, context));
   context.warnings?.query({ collection, filter });
   return { collection, filterIn: () => done(filter) };
 }

@@ -1,8 +1,9 @@
 /** Resolvers of a defined collection's aggregates, translated into those of the generic API. */
 import type { GraphQLResolveInfo } from 'graphql';
 import type { CollectionDefinition, FieldDefinition } from '../../definitions/definitions.ts';
+import { sortedPath } from '../../definitions/field-comparison.ts';
 import { shownNames } from '../../definitions/names.ts';
-import { fitsField } from '../../definitions/values.ts';
+import { fieldAt, fitsField } from '../../definitions/values.ts';
 import type { MaybePromise, Steps } from '../../replica/environment/turns.ts';
 import type { Computation, Group, GroupingDefinition } from '../../replica/query/aggregates/grouping.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
@@ -66,7 +67,7 @@ export function typedAggregates(definition: CollectionDefinition) {
     filter,
     first: checkPageSize(first, 'first'),
     definition: {
-      groupBy: Array.from(new Set(groupBy), (name) => [name]),
+      groupBy: Array.from(new Set(groupBy), (name) => sortedPath([name], fieldAt(definition.fields, name)?.kind)),
       compute: computationsIn(definition, info, lists),
     },
   });
@@ -111,7 +112,8 @@ function computationsIn(
     const paths = lists.flatMap((list) => shownNames(key, field).map(({ name }) => [list, name]));
     const kinds = new Set(paths.flatMap((path) => [...selectedFields(info, path)]));
     const isDecimal = isExact(field);
-    return computations.filter((kind) => kinds.has(kind)).map((kind) => ({ kind, path: [key], isDecimal }));
+    const path = sortedPath([key], field.kind);
+    return computations.filter((kind) => kinds.has(kind)).map((kind) => ({ kind, path, isDecimal }));
   });
 }
 

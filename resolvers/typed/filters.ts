@@ -21,6 +21,8 @@ import type { OrderField } from '../../replica/query/filters/order.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { valueFromJson } from '../../replica/values/json.ts';
 import { formatKeypath, type Path, parseKeypath } from '../../replica/values/keypath.ts';
+import { inAnySpelling } from '../defined-comparisons.ts';
+import type { HasDocument } from '../document-names.ts';
 import { allOf, checkOrderLength, FilterBudget, filled, present } from '../filters.ts';
 
 /** An input object that GraphQL has validated against its type. */
@@ -117,17 +119,25 @@ function* fieldFilter(
   const reverse = definition.referencedBy?.find((other) => other.name === name);
   if (field === undefined && reverse !== undefined) return yield* reverseFilter(reverse, conditions, place);
   if (field?.kind === 'mapOf') return memberComparisons(field.of, conditions, place);
-  return comparisons(field?.kind === 'list' ? field.of : field, conditions, place);
+  const shown = field ?? fieldAt(fields, referenceShownBy(fields, name) ?? name);
+  return comparisons(shown?.kind === 'list' ? shown.of : shown, conditions, place);
 }
 
-/** @param field the field, or the items of a list */
+/** @param field the field, the items of a list, or the reference whose id is compared */
 const comparisons = (field: FieldDefinition | undefined, conditions: TypedInput, place: Place): Filter[] =>
   Object.entries(conditions).map(([kind, operand]) => {
     const argument = `${place.argument}.${kind}`;
     place.budget.spend(1, argument);
     const filter = comparison(kind, place.path, operand, argument);
-    return filter.kind === 'exists' ? filter : fieldComparison(filter, field?.kind);
+    if (filter.kind === 'exists') return { ...filter, path: sortedPath(filter.path, field?.kind) };
+    if (field?.kind === 'reference') return inAnySpelling(filter, field, hasInSight(place.sight));
+    return fieldComparison(filter, field?.kind);
   });
+
+const hasInSight =
+  ({ reader }: Sight): HasDocument =>
+  (collection, value) =>
+    [...reader.matching(collection, { kind: 'eq', path: ['_id'], value })].some(({ length }) => length > 0);
 
 /** What holds for the value at one key of a map with any keys. */
 function memberComparisons(member: FieldDefinition, { key, ...conditions }: TypedInput, place: Place): Filter[] {

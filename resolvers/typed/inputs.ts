@@ -5,9 +5,6 @@ import { fieldAt } from '../../definitions/values.ts';
 import { BadUserInputError } from '../../errors.ts';
 import type { UpdateOperation } from '../../replica/crdt/writes.ts';
 import type { Path } from '../../replica/values/keypath.ts';
-import type { Context } from '../context.ts';
-import { namedId } from '../document-names.ts';
-import { decodeGlobalId } from '../global-ids.ts';
 import { checkFinite } from '../operations.ts';
 import { isTypedInput, type TypedInput } from './filters.ts';
 
@@ -17,8 +14,7 @@ export interface TypedJson {
   readonly attachments: readonly string[];
 }
 
-/** @param reader tells whether the id of a reference is an `_id` or a global id */
-export function typedJson(fields: FieldDefinitions, input: TypedInput, { reader }: Pick<Context, 'reader'>): TypedJson {
+export function typedJson(fields: FieldDefinitions, input: TypedInput): TypedJson {
   const attachments: string[] = [];
   const jsonOf = (field: FieldDefinition | undefined, value: unknown): unknown => {
     // Clients send text; own code may give a bigint.
@@ -26,9 +22,6 @@ export function typedJson(fields: FieldDefinitions, input: TypedInput, { reader 
     if (field?.kind === 'attachment' && typeof value === 'string') {
       attachments.push(value);
       return { $attachment: value };
-    }
-    if (field?.kind === 'reference' && typeof value === 'string') {
-      return namedId(reader, { collection: field.to, id: value, globalId: decodeGlobalId(value) });
     }
     if (field?.kind === 'list' && Array.isArray(value)) return value.map((item) => jsonOf(field.of, item));
     return field?.kind === 'map' && isTypedInput(value) ? jsonOfFields(field.fields, value) : value;

@@ -1,6 +1,6 @@
 /** Documents as own code sees them: the fields of their definition are properties. */
 import type { CollectionDefinition, FieldDefinition } from '../../definitions/definitions.ts';
-import { fitsField } from '../../definitions/values.ts';
+import { readStored } from '../../definitions/kinds.ts';
 import { jsonFromValue } from '../../replica/values/json.ts';
 import { AttachmentToken, isValueObject, type Value, type ValueObject } from '../../replica/values/value.ts';
 import type { TypedDocument } from '../nodes.ts';
@@ -59,8 +59,9 @@ function classOf(definition: CollectionDefinition): typeof OwnDocument {
 const memberOf = (map: ValueObject, key: string): Value | undefined => (Object.hasOwn(map, key) ? map[key] : undefined);
 
 /** References and attachments are ids. */
-function shownTo(field: FieldDefinition, value: Value | undefined): unknown {
-  if (value === undefined || value === null || !fitsField(field, value)) return field.kind === 'counter' ? 0 : null;
+function shownTo(field: FieldDefinition, stored: Value | undefined): unknown {
+  const value = readStored(field, stored ?? null) ?? null;
+  if (value === null) return field.kind === 'counter' ? 0 : null;
   if (value instanceof AttachmentToken) return value.id;
   if (field.kind === 'json') return jsonFromValue(value);
   if (field.kind === 'list') return Array.isArray(value) ? value.map((item: Value) => shownTo(field.of, item)) : null;

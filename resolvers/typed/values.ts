@@ -1,6 +1,7 @@
 /** Values in the typed view: null stands for a value that does not fit the type of its field. */
 import type { FieldDefinition } from '../../definitions/definitions.ts';
-import { fieldAt, fitsField } from '../../definitions/values.ts';
+import { readStored } from '../../definitions/kinds.ts';
+import { fieldAt } from '../../definitions/values.ts';
 import { valueAt } from '../../replica/crdt/document.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { jsonFromValue } from '../../replica/values/json.ts';
@@ -33,12 +34,13 @@ export const memberField = ({ map }: MapInDocument, name: string): Value | undef
  */
 export function shownValue(
   field: FieldDefinition,
-  value: Value | undefined,
+  stored: Value | undefined,
   document: StoredDocument,
   context: Context,
 ): unknown {
-  if (value === undefined) return field.kind === 'counter' ? 0 : null;
-  if (value === null || !fitsField(field, value)) return null;
+  if (stored === undefined) return field.kind === 'counter' ? 0 : null;
+  const value = readStored(field, stored) ?? null;
+  if (value === null) return null;
   switch (field.kind) {
     case 'json':
       context.memory.retainValue(value);
@@ -70,8 +72,8 @@ function documentOf(collection: string, id: string, { definitions, reader }: Con
 }
 
 /** The value, with null in place of each member that does not fit. */
-function fittingPart(field: FieldDefinition, value: Value): Value {
-  if (!fitsField(field, value)) return null;
+function fittingPart(field: FieldDefinition, stored: Value): Value {
+  const value = readStored(field, stored) ?? null;
   if (!isValueObject(value) || (field.kind !== 'map' && field.kind !== 'mapOf')) return value;
   const part: Record<string, Value> = Object.create(null);
   for (const [key, member] of Object.entries(value)) {

@@ -98,7 +98,7 @@ export function checkUpsert(
   strategy: WriteStrategy,
   context: Context,
 ) {
-  const { json, attachments } = typedJson(fields, input, context);
+  const { json, attachments } = typedJson(fields, input);
   const checked = checkDefined(context, collection, json, argument);
   return (writer: GuardedWriter, newId: () => string): StoredDocument => {
     checkAttachments(writer, attachments);
@@ -108,7 +108,7 @@ export function checkUpsert(
 
 /** @returns a function that begins an update in a request, and returns the function that updates one document */
 export function checkChanges(definition: CollectionDefinition, args: TypedChanges, context: Context) {
-  const { json, attachments } = typedJson(definition.fields, args.set ?? {}, context);
+  const { json, attachments } = typedJson(definition.fields, args.set ?? {});
   const operations = [
     ...removals(definition, args.remove ?? [], json),
     ...replacements(definition, json, context),

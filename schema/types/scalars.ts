@@ -1,10 +1,12 @@
 /** Adds the scalars of the API to the schema, with their parsing and serialisation. */
 import { GraphQLError, Kind, type ValueNode } from 'graphql';
-import { instantFrom, isDate } from '../../definitions/text-formats.ts';
+import { noZone } from '../../definitions/kinds.ts';
 import { withoutStack } from '../../errors.ts';
 import { limits } from '../../limits.ts';
-import { isDecimal } from '../../replica/values/decimal.ts';
+import { decimalFrom } from '../../replica/values/decimal.ts';
+import { inForm } from '../../replica/values/forms.ts';
 import { keepsDigits, lostDigits } from '../../replica/values/json-text.ts';
+import { dayFrom, instantFrom, lacksZone } from '../../replica/values/times.ts';
 import { UploadedFile } from '../../uploads/attachments.ts';
 import type { Builder } from '../builder/builder.ts';
 
@@ -65,26 +67,37 @@ function notNull(value: unknown): NonNullable<unknown> {
   return value;
 }
 
-/** The functions of a scalar that is written as a string. @param read returns undefined for a text of another form */
-const readText = <Value>(read: (text: string) => Value | undefined, example: string) => {
-  const readOrRefuse = (text: unknown, node?: ValueNode): Value =>
-    (typeof text === 'string' ? read(text) : undefined) ?? refuse(`must be a string such as "${example}"`, node);
+/**
+ * The functions of a scalar whose values are read as those of fields are. Numbers are read by their digits.
+ * @param read returns undefined for a text that is no such value
+ */
+function readBy<Value>(read: (text: string) => Value | undefined, problemOf: (text: string) => string) {
+  const readOrRefuse = (text: string, node?: ValueNode): Value => read(text) ?? refuse(problemOf(text), node);
   return {
-    parseValue: (value: unknown) => readOrRefuse(value),
-    parseLiteral: (node: ValueNode) => readOrRefuse(node.kind === Kind.STRING && node.value, node),
+    parseValue: (value: unknown) =>
+      readOrRefuse(typeof value === 'string' || typeof value === 'number' ? String(value) : ''),
+    parseLiteral: (node: ValueNode) =>
+      readOrRefuse(
+        node.kind === Kind.STRING || node.kind === Kind.INT || node.kind === Kind.FLOAT ? node.value : '',
+        node,
+      ),
   };
-};
+}
 
-/** The functions of a scalar that is written as a string or as a number. @param read returns undefined for other texts */
-const readNumber = <Value>(read: (text: string) => Value | undefined, what: string) => ({
-  parseValue: (value: unknown) =>
-    read(typeof value === 'string' || typeof value === 'number' ? String(value) : '') ?? refuse(`must be ${what}`),
-  parseLiteral: (node: ValueNode) =>
-    read(node.kind === Kind.STRING || node.kind === Kind.INT || node.kind === Kind.FLOAT ? node.value : '') ??
-    refuse(`must be ${what}`, node),
-});
+/** The digits of an integer. Resolvers refuse one that is too large, as they know the names of the arguments. */
+function digitsOf(text: string): string | undefined {
+  const integer = inForm('integer', text);
+  return integer === undefined ? /^-?[0-9]+$/.exec(text)?.[0] : String(integer);
+}
 
-const isInteger = (text: string): boolean => /^-?[0-9]+$/.test(text);
+const integerAs = <Json>(jsonOf: (digits: string) => Json) =>
+  readBy(
+    (text) => {
+      const digits = digitsOf(text);
+      return digits === undefined ? undefined : jsonOf(digits);
+    },
+    () => 'must be an integer',
+  );
 
 export function addScalars(builder: Builder): void {
   builder.scalarType('JSON', {
@@ -98,31 +111,31 @@ export function addScalars(builder: Builder): void {
 
   builder.scalarType('DateTime', {
     description: 'An instant, RFC 3339, UTC, milliseconds.',
-    ...readText(instantFrom, '2026-02-28T12:00:00Z'),
+    ...readBy(instantFrom, (text) => (lacksZone(text) ? noZone : 'must be a string such as "2026-02-28T12:00:00Z"')),
     serialize: (time) => (typeof time === 'string' ? time : new Date(time).toISOString()),
   });
 
   builder.scalarType('Date', {
     description: 'A day of the calendar, without a time: `2026-02-28`.',
-    ...readText((text) => (isDate(text) ? text : undefined), '2026-02-28'),
+    ...readBy(dayFrom, () => 'must be a string such as "2026-02-28"'),
     serialize: (text) => text,
   });
 
   builder.scalarType('Decimal', {
     description: 'A decimal number of any precision, as a string: `12.50`. Arguments may also be numbers.',
-    ...readNumber((text) => (isDecimal(text) ? text : undefined), 'a decimal number, such as "12.50"'),
+    ...readBy(decimalFrom, () => 'must be a decimal number, such as "12.50"'),
     serialize: (text) => text,
   });
 
   builder.scalarType('Int64', {
     description: 'An integer of 64 bits. It is a string in answers; arguments may be strings or numbers.',
-    ...readNumber(($int64) => (isInteger($int64) ? { $int64 } : undefined), 'an integer'),
+    ...integerAs(($int64) => ({ $int64 })),
     serialize: String,
   });
 
   builder.scalarType('UInt64', {
     description: 'An integer from 0 to 2^64 - 1. It is a string in answers; arguments may be strings or numbers.',
-    ...readNumber(($uint64) => (isInteger($uint64) ? { $uint64 } : undefined), 'an integer'),
+    ...integerAs(($uint64) => ({ $uint64 })),
     serialize: String,
   });
 

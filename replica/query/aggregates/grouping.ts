@@ -8,7 +8,7 @@ import { canonicalJson } from '../../values/canonical-json.ts';
 import { jsonFromValue } from '../../values/json.ts';
 import type { Path } from '../../values/keypath.ts';
 import { AttachmentToken, compareValues, isValueObject, type Value } from '../../values/value.ts';
-import { type FieldReader, fieldReader } from '../filters/fields.ts';
+import { type FieldReader, fieldReader, formAt, valueReader } from '../filters/fields.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { type Accumulator, accumulatorOf, type ComputationKind, type Retained } from './accumulators.ts';
 
@@ -33,15 +33,18 @@ export const readPaths = ({ groupBy, compute }: GroupingDefinition): readonly Pa
 ];
 
 export interface Group {
-  /** The values at the keypaths of `groupBy`; null also if nothing is there. */
+  /** The values at the keypaths of `groupBy`; null also if nothing is there. Of 9.5 and 9.50, it has the first. */
   readonly key: readonly Value[];
+  /** What the key sorts by, unless that is the key itself. */
+  readonly rank?: readonly Value[] | undefined;
   readonly count: number;
   /** By the computations, in their order; null if no document has a value. */
   readonly values: readonly Value[];
 }
 
 /** In the order of their keys (L8). */
-export const compareGroups = (a: Group, b: Group): number => compareValues(a.key, b.key);
+export const compareGroups = (a: Group, b: Group): number =>
+  compareValues(a.rank ?? a.key, b.rank ?? b.key) || compareValues(a.key, b.key);
 
 /** @throws {BadUserInputError} there are too many groups */
 export function checkGroupCount(count: number): void {
@@ -52,8 +55,15 @@ export function checkGroupCount(count: number): void {
 /** The memory of a group besides its name, and of each of its computations. */
 const groupBytes = 256;
 
-interface OpenGroup {
+interface Spelling {
   readonly key: readonly Value[];
+  readonly count: number;
+}
+
+interface OpenGroup {
+  readonly rank: readonly Value[];
+  /** The keys that its documents have, by their text. Empty unless the groups are by a value in a form. */
+  readonly spellings: Map<string, Spelling>;
   readonly accumulators: readonly Accumulator[];
   count: number;
 }
@@ -61,7 +71,9 @@ interface OpenGroup {
 export class Grouping {
   readonly #definition: GroupingDefinition;
   readonly #mayShrink: boolean;
-  readonly #keys: readonly FieldReader[];
+  readonly #ranks: readonly FieldReader[];
+  /** Undefined if ranks are the keys. */
+  readonly #keys: readonly FieldReader[] | undefined;
   readonly #computations: readonly { readonly read: FieldReader; readonly begin: () => Accumulator }[];
   readonly #groups = new Map<string, OpenGroup>();
   readonly #retained: Retained = { bytes: 0 };
@@ -72,9 +84,10 @@ export class Grouping {
     this.#definition = definition;
     this.#mayShrink = mayShrink;
     const retained = mayShrink ? this.#retained : undefined;
-    this.#keys = groupBy.map(fieldReader);
+    this.#ranks = groupBy.map(fieldReader);
+    this.#keys = groupBy.some(formAt) ? groupBy.map(valueReader) : undefined;
     this.#computations = compute.map(({ kind, path, isDecimal = false }) => ({
-      read: fieldReader(path),
+      read: valueReader(path),
       begin: () => accumulatorOf(kind, { isDecimal, retained }),
     }));
   }
@@ -90,19 +103,19 @@ export class Grouping {
 
   /** The name of the document's group: equal for equal keys. */
   nameOf(document: StoredDocument): string {
-    return textOf(this.#keyOf(document));
+    return textOf(valuesOf(this.#ranks, document));
   }
 
   add(document: StoredDocument): void {
-    const key = this.#keyOf(document);
-    const name = textOf(key);
+    const rank = valuesOf(this.#ranks, document);
+    const name = textOf(rank);
     let group = this.#groups.get(name);
     if (group === undefined) {
-      group = { key, accumulators: this.#computations.map(({ begin }) => begin()), count: 0 };
+      group = { rank, spellings: new Map(), accumulators: this.#computations.map(({ begin }) => begin()), count: 0 };
       this.#groups.set(name, group);
       this.#retained.bytes += this.#bytesOf(name);
     }
-    group.count += 1;
+    this.#count(group, document, 1);
     this.#eachValue(group, document, (accumulator, value) => accumulator.add(value));
   }
 
@@ -111,7 +124,7 @@ export class Grouping {
     const name = this.nameOf(document);
     const group = this.#groups.get(name);
     if (group === undefined) return;
-    group.count -= 1;
+    this.#count(group, document, -1);
     this.#eachValue(group, document, (accumulator, value) => accumulator.remove(value));
     if (group.count > 0) return;
     this.#groups.delete(name);
@@ -120,7 +133,11 @@ export class Grouping {
 
   get(name: string): Group | undefined {
     const group = this.#groups.get(name);
-    return group && { key: group.key, count: group.count, values: group.accumulators.map(({ result }) => result) };
+    if (group === undefined) return undefined;
+    const { rank, spellings, count, accumulators } = group;
+    const values = accumulators.map(({ result }) => result);
+    const [key] = Array.from(spellings.values(), ({ key }) => key).sort(compareValues);
+    return key === undefined ? { key: rank, count, values } : { key, rank, count, values };
   }
 
   /** All groups, sorted. */
@@ -132,8 +149,10 @@ export class Grouping {
   copy(): Grouping {
     const copy = new Grouping(this.#definition, this.#mayShrink);
     copy.#retained.bytes = this.#retained.bytes;
-    for (const [name, group] of this.#groups)
-      copy.#groups.set(name, { ...group, accumulators: group.accumulators.map((one) => one.copy(copy.#retained)) });
+    for (const [name, group] of this.#groups) {
+      const accumulators = group.accumulators.map((one) => one.copy(copy.#retained));
+      copy.#groups.set(name, { ...group, spellings: new Map(group.spellings), accumulators });
+    }
     return copy;
   }
 
@@ -141,8 +160,17 @@ export class Grouping {
     return name.length + groupBytes * (1 + this.#computations.length);
   }
 
-  #keyOf(document: StoredDocument): readonly Value[] {
-    return this.#keys.map((read) => read(document) ?? null);
+  #count(group: OpenGroup, document: StoredDocument, change: 1 | -1): void {
+    group.count += change;
+    if (this.#keys === undefined) return;
+    const { spellings } = group;
+    const key = valuesOf(this.#keys, document);
+    const text = textOf(key);
+    const { size } = spellings;
+    const count = (spellings.get(text)?.count ?? 0) + change;
+    if (count === 0) spellings.delete(text);
+    else spellings.set(text, { key, count });
+    this.#retained.bytes += (spellings.size - size) * (groupBytes + text.length);
   }
 
   #eachValue(
@@ -156,6 +184,9 @@ export class Grouping {
     }
   }
 }
+
+const valuesOf = (readers: readonly FieldReader[], document: StoredDocument): readonly Value[] =>
+  readers.map((read) => read(document) ?? null);
 
 /** Equal for equal keys, although a whole number may be a float or a bigint. */
 const textOf = (key: readonly Value[]): string => canonicalJson(key.map((value) => jsonFromValue(doubleOf(value))));

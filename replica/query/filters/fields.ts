@@ -1,7 +1,7 @@
 /** Field readers: filters and orders read the value at a keypath, and its type, through these. */
 
 import { valueAt } from '../../crdt/document.ts';
-import { decimalKey, isDecimal } from '../../values/decimal.ts';
+import { type Form, forms, inForm, sortKey } from '../../values/forms.ts';
 import type { Path } from '../../values/keypath.ts';
 import { AttachmentToken, type Value } from '../../values/value.ts';
 import type { StoredDocument } from '../stored-document.ts';
@@ -13,31 +13,32 @@ export const idPath: Path = ['_id'];
 
 export const isIdPath = (path: Path): boolean => path.length === 1 && path[0] === '_id';
 
-/**
- * The end of a keypath under which filters, orders and indexes find the decimal text above it as a key that sorts by
- * value. No document has such a key of its own.
- */
-const decimalEnd = '\u0000decimal';
+/** No document has such a key of its own. Indexes are stored under their keypath: other keys need another end. */
+const endOf = (form: Form): string => `\u0000as ${form}`;
+const formsByEnd = new Map(forms.map((form) => [endOf(form), form]));
 
-export const decimalPath = (path: Path): Path => [...path, decimalEnd];
+/** The keypath under which filters, orders, groups and indexes find a value as its key in a form. */
+export const pathAs = (path: Path, form: Form): Path => [...path, endOf(form)];
+
+export const formAt = (path: Path): Form | undefined => formsByEnd.get(path.at(-1) ?? '');
 
 /** The keypath at which a document stores what is read at a path. */
-export const storedPath = (path: Path): Path => (path.at(-1) === decimalEnd ? path.slice(0, -1) : path);
+export const storedPath = (path: Path): Path => (formAt(path) === undefined ? path : path.slice(0, -1));
 
-export function fieldReader(path: Path): FieldReader {
+export const fieldReader = (path: Path): FieldReader => readerOf(path, sortKey);
+
+/** Like fieldReader, but returns a value in its form, where that returns its key. */
+export const valueReader = (path: Path): FieldReader => readerOf(path, (form, value) => inForm(form, value) ?? value);
+
+function readerOf(path: Path, convert: (form: Form, value: Value) => Value): FieldReader {
   if (isIdPath(path)) return (document) => document.id;
+  const form = formAt(path);
+  if (form === undefined) return (document) => valueAt(document.state, path);
   const stored = storedPath(path);
-  if (stored === path) return (document) => valueAt(document.state, path);
   return (document) => {
     const value = valueAt(document.state, stored);
-    return value === undefined ? undefined : decimalValue(value);
+    return value === undefined ? undefined : convert(form, value);
   };
-}
-
-/** A decimal text as a key that sorts by value, and a list of them as the list of their keys. */
-export function decimalValue(value: Value): Value {
-  if (Array.isArray(value)) return value.map(decimalValue);
-  return typeof value === 'string' && isDecimal(value) ? decimalKey(value) : value;
 }
 
 /** The types that comparisons distinguish: integers of any size and floats are one type. */

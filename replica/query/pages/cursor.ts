@@ -11,8 +11,9 @@ import { createHash } from 'node:crypto';
 import { BadUserInputError } from '../../../errors.ts';
 import { limits } from '../../../limits.ts';
 import { jsonFromValue, objectFromJson, valueFromJson } from '../../values/json.ts';
+import type { Path } from '../../values/keypath.ts';
 import { AttachmentToken, compareValues, isValueObject, type Value } from '../../values/value.ts';
-import { valueType } from '../filters/fields.ts';
+import { formAt, storedPath, valueType } from '../filters/fields.ts';
 import { compileKeys, type OrderField, type OrderKeys, type Ranked } from '../filters/order.ts';
 import type { StoredDocument } from '../stored-document.ts';
 
@@ -164,9 +165,13 @@ function digestOf(value: Value): string {
 
 /** Distinguishes orders; not a protection against forgery. */
 function markOf(order: readonly OrderField[]): string {
-  const text = JSON.stringify(order.map(({ path, direction }) => [path, direction]));
+  const text = JSON.stringify(order.map(({ path, direction }) => [markedPath(path), direction]));
   return createHash('sha256').update(text).digest('base64url').slice(0, 8);
 }
+
+/** Clients keep cursors from one release to the next, so a mark does not follow the names of forms. */
+const markedPath = (path: Path): Path =>
+  formAt(path) === 'decimal' ? [...storedPath(path), '\u0000decimal'] : storedPath(path);
 
 function parse(text: string, argument: string): unknown {
   if (text.length > limits.cursorCharacters || !/^[\w-]+$/.test(text)) throw noCursor(argument);
