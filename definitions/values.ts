@@ -76,10 +76,6 @@ export function fitsField(field: FieldDefinition, value: Value): boolean {
   }
 }
 
-/** An instant in UTC; all other values are stored as they are written. */
-export const storedForm = (field: FieldDefinition, value: Value): Value =>
-  field.kind === 'dateTime' && typeof value === 'string' ? (instantFrom(value) ?? value) : value;
-
 /** Whether a value is an integer from the minimum to the maximum. */
 const isWithin = (value: Value, minimum: bigint, maximum: bigint): boolean =>
   (typeof value === 'bigint' || (typeof value === 'number' && Number.isSafeInteger(value))) &&

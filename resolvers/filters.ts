@@ -5,6 +5,7 @@ import { BadUserInputError } from '../errors.ts';
 import { limits } from '../limits.ts';
 import { isIdPath } from '../replica/query/filters/fields.ts';
 import type { Comparison, Filter } from '../replica/query/filters/filter.ts';
+import { conflictsPath } from '../replica/query/filters/merge-paths.ts';
 import type { OrderField } from '../replica/query/filters/order.ts';
 import { valueFromJson } from '../replica/values/json.ts';
 import type { Path } from '../replica/values/keypath.ts';
@@ -25,6 +26,7 @@ export interface FilterInput {
   readonly exists?: boolean | null | undefined;
   readonly contains?: unknown;
   readonly startsWith?: string | null | undefined;
+  readonly hasConflicts?: boolean | null | undefined;
   readonly and?: readonly FilterInput[] | null | undefined;
   readonly or?: readonly FilterInput[] | null | undefined;
   readonly not?: FilterInput | null | undefined;
@@ -148,6 +150,8 @@ function filterOf(input: FilterInput, whole: Place): Filter | undefined {
   const { argument, depth, budget } = whole;
   budget.spend(depth, argument);
   const filters = conditionsOf(input, whole);
+  if (input.hasConflicts !== undefined)
+    filters.push({ kind: 'eq', path: conflictsPath, value: present(input.hasConflicts, `${argument}.hasConflicts`) });
   const memberOf = (member: FilterInput, place: string, isNegated = whole.isNegated): Filter =>
     filled(filterOf(member, { ...whole, argument: place, depth: depth + 1, isNegated }), place);
   for (const kind of ['and', 'or'] as const) {

@@ -5,6 +5,7 @@ import { type Form, forms, inForm, sortKey } from '../../values/forms.ts';
 import type { Path } from '../../values/keypath.ts';
 import { AttachmentToken, type Value } from '../../values/value.ts';
 import type { StoredDocument } from '../stored-document.ts';
+import { mergeTestAt } from './merge-paths.ts';
 
 /** Undefined if the document has nothing at the keypath. */
 export type FieldReader = (document: StoredDocument) => Value | undefined;
@@ -32,6 +33,8 @@ export const valueReader = (path: Path): FieldReader => readerOf(path, (form, va
 
 function readerOf(path: Path, convert: (form: Form, value: Value) => Value): FieldReader {
   if (isIdPath(path)) return (document) => document.id;
+  const test = mergeTestAt(path);
+  if (test !== undefined) return (document) => test(document.state);
   const form = formAt(path);
   if (form === undefined) return (document) => valueAt(document.state, path);
   const stored = storedPath(path);
