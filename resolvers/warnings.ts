@@ -7,7 +7,7 @@ import { pathsOf } from '../access/sight.ts';
 import type { Definitions } from '../definitions/definitions.ts';
 import { limits } from '../limits.ts';
 import { atOnce } from '../replica/environment/turns.ts';
-import { fieldReader, isIdPath } from '../replica/query/filters/fields.ts';
+import { fieldReader, isIdPath, storedPath } from '../replica/query/filters/fields.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import { mergeTestAt } from '../replica/query/filters/merge-paths.ts';
 import type { OrderField } from '../replica/query/filters/order.ts';
@@ -40,8 +40,8 @@ export class Warnings {
 
   query({ collection, filter, order = [] }: GenericQuery): void {
     if (!this.#exists(collection)) return;
-    if (filter !== undefined) for (const path of pathsOf(filter)) this.keypath(collection, path);
-    for (const { path } of order) this.keypath(collection, path);
+    if (filter !== undefined) for (const path of pathsOf(filter)) this.keypath(collection, storedPath(path));
+    for (const { path } of order) this.keypath(collection, storedPath(path));
   }
 
   /** Warns about a global id of another collection, unless it is also the `_id` of a document. */
