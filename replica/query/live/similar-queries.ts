@@ -8,6 +8,7 @@ import { limits } from '../../../limits.ts';
 import type { DocumentReader } from '../access/document-reader.ts';
 import { costOfMatching, matching } from '../access/query-plan.ts';
 import type { Filter } from '../filters/filter.ts';
+import { unsettledPath } from '../filters/merge-paths.ts';
 import type { LiveQuery, Watched } from './result-change.ts';
 
 interface OpenQuery<Result, Change> {
@@ -91,18 +92,28 @@ const dependsOnOthers = ({ most }: Watched): boolean => most !== undefined;
 /** Holds for all documents for which two filters of one outline may differ. */
 function differenceOfLists(one: Filter | undefined, other: Filter | undefined): Filter {
   const others = listsIn(other);
-  const filters = listsIn(one).map((list, place): Filter => {
-    const [before, after] = [new Set(list.values), new Set(others[place]?.values)];
-    return { ...list, values: [...before, ...after].filter((value) => before.has(value) !== after.has(value)) };
+  const filters = listsIn(one).flatMap(({ list, isCertain }, place): readonly Filter[] => {
+    const [before, after] = [new Set(list.values), new Set(others[place]?.list.values)];
+    const values = [...before, ...after].filter((value) => before.has(value) !== after.has(value));
+    // R2. One of the values may be that of another creator, under which no index has the document.
+    return isCertain && values.length > 0 ? [{ ...list, values }, unsettled] : [{ ...list, values }];
   });
   return { kind: 'or', filters };
 }
 
-function listsIn(filter: Filter | undefined): readonly Extract<Filter, { readonly kind: 'in' }>[] {
+const unsettled: Filter = { kind: 'eq', path: unsettledPath, value: true };
+
+interface List {
+  readonly list: Extract<Filter, { readonly kind: 'in' }>;
+  /** Whether it stands within `certain`. */
+  readonly isCertain: boolean;
+}
+
+function listsIn(filter: Filter | undefined, isCertain = false): readonly List[] {
   if (filter === undefined) return [];
-  if (filter.kind === 'not') return listsIn(filter.filter);
-  if ('filters' in filter) return filter.filters.flatMap(listsIn);
-  return filter.kind === 'in' ? [filter] : [];
+  if ('filter' in filter) return listsIn(filter.filter, isCertain || filter.kind === 'certain');
+  if ('filters' in filter) return filter.filters.flatMap((member) => listsIn(member, isCertain));
+  return filter.kind === 'in' ? [{ list: filter, isCertain }] : [];
 }
 
 const tooManyConcerned = (collection: string) =>
