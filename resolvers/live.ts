@@ -14,7 +14,7 @@ import { checkCollection, checkPageSize } from './arguments.ts';
 import type { Context } from './context.ts';
 import { checkName, liveQueryOf } from './document-names.ts';
 import type { DocumentArguments } from './documents.ts';
-import { checkFilter, checkOrder, type FilterInput, type OrderInput } from './filters.ts';
+import { checkFilter, checkOrder, type FilterInput, type OrderInput, scopeOf } from './filters.ts';
 import { type DocumentView, encodeGlobalId } from './global-ids.ts';
 import { selectedFields } from './selection.ts';
 import { type Merging, type OpenSource, Source } from './streams.ts';
@@ -163,10 +163,12 @@ export function documents(
   context: Context,
   info: GraphQLResolveInfo,
 ): Promise<Source<LiveResult>> {
+  const collection = checkCollection(args.collection);
+  const scope = scopeOf(collection, context);
   const definition = {
-    collection: checkCollection(args.collection),
-    filter: checkFilter(args.where, 'where'),
-    order: checkOrder(args.orderBy),
+    collection,
+    filter: checkFilter(args.where, 'where', scope),
+    order: checkOrder(args.orderBy, scope),
     first: checkPageSize(args.first, 'first'),
     isCounted: asksForTotal(info),
   };

@@ -146,7 +146,8 @@ export class LiveAggregate implements LiveQuery<Groups, GroupsChange> {
       if (was !== undefined) this.#sorted.deleteAt(this.#placeOf(was));
       if (is !== undefined) this.#sorted.insertAt(this.#placeOf(is), is);
       if (is !== undefined) changed.push(is);
-      else if (was !== undefined) removed.push(was);
+      // A group whose key is spelt otherwise is another one to clients.
+      if (was !== undefined && (is === undefined || compareGroups(was, is) !== 0)) removed.push(was);
     }
     // Readers refuse an aggregate that has become too large, so they must hear of it.
     const isLarge = this.#grouping.bytes > limits.liveAggregateBytes;
@@ -202,4 +203,4 @@ export function groupsBetween(before: Groups, after: Groups): GroupsChange | und
 
 /** Not equalValues: clients see whether a number is a float or an integer. */
 const isSame = (a: Group, b: Group): boolean =>
-  a.count === b.count && a.values.every((value, index) => value === b.values[index]);
+  compareGroups(a, b) === 0 && a.count === b.count && a.values.every((value, index) => value === b.values[index]);
