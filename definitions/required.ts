@@ -5,15 +5,31 @@ import type { Path } from '../replica/values/keypath.ts';
 import { isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
 import type { CollectionDefinition, FieldDefinition, FieldDefinitions } from './definitions.ts';
 
-/** The fields of a new document about which its writer says nothing; undefined if there are none. */
-export function defaultsOf(fields: FieldDefinitions): ValueObject | undefined {
+/**
+ * The defaults of a new document; undefined if there are none. They create a map only if that gives it all its required fields.
+ * @param given the fields that its writer gives
+ */
+export function defaultsOf(fields: FieldDefinitions, given?: Value): ValueObject | undefined {
   const defaults: Record<string, Value> = Object.create(null);
   for (const [name, field] of Object.entries(fields)) {
-    const value = field.kind === 'map' ? defaultsOf(field.fields) : defaultOf(field);
+    const value = field.kind === 'map' ? defaultsOfMap(field.fields, memberAt(given, [name])) : defaultOf(field);
     if (value !== undefined) defaults[name] = value;
   }
   return Object.keys(defaults).length === 0 ? undefined : defaults;
 }
+
+function defaultsOfMap(fields: FieldDefinitions, given: Value | undefined): ValueObject | undefined {
+  const defaults = defaultsOf(fields, given);
+  if (defaults === undefined || isValueObject(given)) return defaults;
+  return Object.entries(fields).every(([name, { required }]) => !required || name in defaults) ? defaults : undefined;
+}
+
+/** The defaults for the fields that a writer gives. Only with required fields do they depend on these. */
+export const defaultsFor = (
+  definition: CollectionDefinition | undefined,
+  given: ValueObject,
+): ValueObject | undefined =>
+  definition?.required === undefined ? definition?.defaults : defaultsOf(definition.fields, given);
 
 const defaultOf = (field: FieldDefinition): Value | undefined => ('default' in field ? field.default : undefined);
 

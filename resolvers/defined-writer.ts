@@ -1,7 +1,7 @@
 /** Writes documents as their collection's definition asks: new ones get its defaults, and required fields keep a value. */
 import type { GuardedWriter } from '../access/guarded-writer.ts';
 import type { CollectionDefinition } from '../definitions/definitions.ts';
-import { fieldLost } from '../definitions/required.ts';
+import { defaultsFor, fieldLost } from '../definitions/required.ts';
 import { BadUserInputError } from '../errors.ts';
 import type { UpdateOperation, WriteStrategy } from '../replica/crdt/writes.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
@@ -29,9 +29,9 @@ export class DefinedWriter {
   /** @throws {BadUserInputError} a required field has no value @see GuardedWriter.upsert */
   upsert(id: string, fields: ValueObject, strategy: WriteStrategy, argumentOf: ArgumentOf): StoredDocument {
     const before = this.#before(id);
-    const defaults = this.#definition?.defaults;
+    const defaults = defaultsFor(this.#definition, fields);
     const after = this.#writer.upsert(this.#collection, id, fields, strategy, this.#isCounter, defaults);
-    return this.#checked(before, after, argumentOf);
+    return this.#checked(before, after, argumentOf, defaults);
   }
 
   /** @throws {BadUserInputError} a required field would lose its value @see GuardedWriter.update */
@@ -46,9 +46,15 @@ export class DefinedWriter {
     return this.#definition?.required === undefined ? undefined : this.#writer.get(this.#collection, id);
   }
 
-  #checked(before: StoredDocument | undefined, after: StoredDocument, argumentOf: ArgumentOf): StoredDocument {
-    if (this.#definition?.required === undefined) return after;
-    const lost = fieldLost(this.#definition, before, after);
+  #checked(
+    before: StoredDocument | undefined,
+    after: StoredDocument,
+    argumentOf: ArgumentOf,
+    defaults?: ValueObject,
+  ): StoredDocument {
+    const required = this.#definition?.required;
+    if (required === undefined) return after;
+    const lost = fieldLost({ required, defaults }, before, after);
     if (lost === undefined) return after;
     throw new BadUserInputError(
       argumentOf(lost),
