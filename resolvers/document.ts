@@ -1,6 +1,6 @@
 /** Resolvers of `Document`: the fields of a document in the generic API. */
 import { millisecondsOf } from '../replica/crdt/clock.ts';
-import { conflictsOf, type FieldVariant, updatedAt as timeOfNewest, valueAt } from '../replica/crdt/document.ts';
+import { type FieldVariant, listedConflicts, updatedAt as timeOfNewest, valueAt } from '../replica/crdt/document.ts';
 import { sizeOfDocument } from '../replica/crdt/memory.ts';
 import { fieldReader } from '../replica/query/filters/fields.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
@@ -64,7 +64,7 @@ export interface VariantShape {
 }
 
 export function conflicts({ state }: StoredDocument): readonly ConflictShape[] {
-  return conflictsOf(state).map(({ path, shown, retained }) => ({
+  return listedConflicts(state).map(({ path, shown, retained }) => ({
     field: path[0] ?? '',
     path: formatKeypath(path),
     shown: variantShape(shown),

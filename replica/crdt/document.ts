@@ -123,6 +123,13 @@ export function conflictsOf(state: DocumentState): readonly FieldConflict[] {
   return conflicts;
 }
 
+/** The conflicts that clients see. M15. Default data that lost to a written value was meant to lose, and is none. */
+export const listedConflicts = (state: DocumentState): readonly FieldConflict[] =>
+  conflictsOf(state).flatMap((conflict) => {
+    const retained = conflict.retained.filter(({ time }) => time > 0 || conflict.shown.time === 0);
+    return retained.length === 0 ? [] : [{ ...conflict, retained }];
+  });
+
 /** A cheap pre-check, so that variantsOf does not build whole map values in vain. */
 function hasConflict({ registers, map, counter }: DocumentNode): boolean {
   const others = (mapIsLive(map) ? 1 : 0) + (counterIsLive(counter) ? 1 : 0);
