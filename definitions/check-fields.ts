@@ -63,8 +63,15 @@ const ofKeypaths = new Map([
   ['default', 'a default'],
 ]);
 
-/** Members that the functions of the language set themselves. */
-const structure = new Set(['kind', 'format', 'name', 'values', 'to', 'of', 'fields']);
+/** Members that the functions of the language set themselves, besides `kind`. */
+const structureByKind: Partial<Record<FieldDefinition['kind'], readonly string[]>> = {
+  string: ['format'],
+  enumeration: ['name', 'values'],
+  reference: ['to'],
+  list: ['of'],
+  mapOf: ['of'],
+  map: ['fields'],
+};
 
 const isKind = (kind: unknown): kind is FieldDefinition['kind'] =>
   typeof kind === 'string' && Object.hasOwn(optionsByKind, kind);
@@ -170,7 +177,7 @@ function checkOptions(source: Source, kind: FieldDefinition['kind'], inValue: bo
   if (source.index && !known.includes('index'))
     throw new DefinitionError(`a ${kind} cannot have an index: give one to the fields of a map`);
   for (const [name, option] of Object.entries(source)) {
-    if (structure.has(name) || option === undefined) continue;
+    if (name === 'kind' || structureByKind[kind]?.includes(name) || option === undefined) continue;
     if (!known.includes(name))
       throw new DefinitionError(`${name} is not an option of ${kindName({ kind })}: ${suggestion(name, known)}`);
     const needsKeypath = inValue && option !== false ? ofKeypaths.get(name) : undefined;
@@ -199,8 +206,18 @@ function withDefault<Field extends FieldDefinition>(field: Field, source: Source
   if (source.default === null) throw new DefinitionError('its default cannot be null: leave it out');
   return {
     ...field,
-    default: asDefinition(() => checkValue(field, valueFromJson(source.default, 'default'), 'default')),
+    default: asDefinition(() => checkValue(field, fixedValue(source, 'default'), 'default')),
   };
+}
+
+/** @throws {DefinitionError} @throws {BadUserInputError} */
+function fixedValue(source: Source, name: 'default' | 'min' | 'max'): Value {
+  const given = source[name];
+  if ([given].flat().some((one) => isRecord(one) && '$claim' in one))
+    throw new DefinitionError(
+      `its ${name} must be a fixed value, as only rules read claims: let clients send the value, and compare it with the claim in a rule`,
+    );
+  return valueFromJson(given, name);
 }
 
 /** Turns an error about an argument into one about a definition. */
@@ -273,12 +290,14 @@ function checksOf(source: Source, field: ScalarDefinition): ValueChecks {
     throw new DefinitionError(`its minLength, ${minLength}, is greater than its maxLength, ${maxLength}`);
   if (pattern !== undefined && !(pattern instanceof RegExp && !pattern.global && !pattern.sticky))
     throw new DefinitionError('its pattern must be a regular expression without the flags g and y, such as /^[a-z]+$/');
-  return { ...checks, pattern, format: format === 'email' || format === 'url' ? format : undefined };
+  if (format !== undefined && format !== 'email' && format !== 'url')
+    throw new DefinitionError(`${String(format)} is not a format: use email(), url(), or the option pattern`);
+  return { ...checks, pattern, format };
 }
 
 function limitOf(source: Source, name: 'min' | 'max', field: ScalarDefinition): Value | undefined {
   if (source[name] === undefined) return undefined;
-  const value = asDefinition(() => valueFromJson(source[name], name));
+  const value = asDefinition(() => fixedValue(source, name));
   const read = readAs(field, value);
   if ('value' in read && value !== null) return read.value;
   throw new DefinitionError(`its ${name} is ${described(value)}, and the field ${kindName(field)}`);
