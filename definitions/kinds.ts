@@ -3,10 +3,11 @@
  * has one meaning everywhere. Null is a value of every kind.
  */
 import { type Form, inForm } from '../replica/values/forms.ts';
+import type { TakesDigits } from '../replica/values/json.ts';
 import { lacksZone } from '../replica/values/times.ts';
 import { emptyObject, isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
 import type { FieldDefinition, ScalarDefinition } from './definitions.ts';
-import { described, fieldAt, fitsField, kindName } from './values.ts';
+import { described, fieldAt, fieldBelow, fitsField, kindName } from './values.ts';
 
 export interface Problem {
   /** The cause and the remedy, to follow the name of the field. */
@@ -67,6 +68,14 @@ const formsByKind = new Map<string | undefined, Form>([
 
 /** Undefined for a kind whose values are compared as they are stored. */
 export const formOf = (kind: string | undefined): Form | undefined => formsByKind.get(kind);
+
+/** Where, in the value of a field, a number is read by all its digits. */
+export const takesDigitsIn =
+  (field: FieldDefinition | undefined): TakesDigits =>
+  (keys) => {
+    const form = formOf(fieldBelow(field, keys)?.kind);
+    return form === 'decimal' || form === 'integer';
+  };
 
 function formed({ kind }: FieldDefinition, value: Value): Value {
   const form = formOf(kind);

@@ -2,7 +2,7 @@
 import { BadUserInputError, PayloadTooLargeError } from '../errors.ts';
 import { limits } from '../limits.ts';
 import { isSystemCollection, systemPrefix } from '../replica/values/collections.ts';
-import { objectFromJson } from '../replica/values/json.ts';
+import { objectFromJson, type TakesDigits } from '../replica/values/json.ts';
 import { emptyObject, type Value, type ValueObject } from '../replica/values/value.ts';
 
 /** @throws {BadUserInputError} */
@@ -45,8 +45,8 @@ export interface CheckedDocument {
 }
 
 /** @throws {BadUserInputError} @throws {PayloadTooLargeError} */
-export function checkDocument(json: unknown, argument: string): CheckedDocument {
-  const document = objectFromJson(json, argument);
+export function checkDocument(json: unknown, argument: string, takesDigits?: TakesDigits): CheckedDocument {
+  const document = objectFromJson(json, argument, takesDigits);
   checkBytes(json, argument);
   return splitId(document, argument);
 }

@@ -1,5 +1,6 @@
 /** Checks `Filter` and `Order` of the generic API. */
 import type { FieldDefinition } from '../definitions/definitions.ts';
+import { takesDigitsIn } from '../definitions/kinds.ts';
 import { fieldBelow, rootOf } from '../definitions/values.ts';
 import { BadUserInputError } from '../errors.ts';
 import { limits } from '../limits.ts';
@@ -11,7 +12,7 @@ import { valueFromJson } from '../replica/values/json.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import { parseKeypath } from '../replica/values/keypath.ts';
 import type { Context } from './context.ts';
-import { comparedPath, definedComparison } from './defined-comparisons.ts';
+import { comparedPath, definedComparison, operandField } from './defined-comparisons.ts';
 import { type HasDocument, hasIn } from './document-names.ts';
 
 export interface FilterInput {
@@ -182,7 +183,7 @@ function conditionsOf(input: FilterInput, { argument, isNegated, budget, scope }
     const place = `${argument}.${kind}`;
     budget.spend(1, place);
     if (kind === 'exists') return { kind, path: comparedPath(path, field), value: present(input.exists, place) };
-    return definedComparison(comparisonOf(kind, path, input, place), field, {
+    return definedComparison(comparisonOf(kind, path, input, place, field), field, {
       argument: place,
       isNegated,
       has: scope.has,
@@ -190,10 +191,19 @@ function conditionsOf(input: FilterInput, { argument, isNegated, budget, scope }
   });
 }
 
-function comparisonOf(kind: Comparison['kind'], path: Path, input: FilterInput, argument: string): Comparison {
+function comparisonOf(
+  kind: Comparison['kind'],
+  path: Path,
+  input: FilterInput,
+  argument: string,
+  field: FieldDefinition | undefined,
+): Comparison {
+  const takesDigits = takesDigitsIn(operandField(kind, field));
   if (kind === 'startsWith') return { kind, path, value: present(input.startsWith, argument) };
-  if (kind !== 'in') return { kind, path, value: valueFromJson(input[kind], argument) };
-  const values = present(input.in, argument).map((item, index) => valueFromJson(item, `${argument}.${index}`));
+  if (kind !== 'in') return { kind, path, value: valueFromJson(input[kind], argument, takesDigits) };
+  const values = present(input.in, argument).map((item, index) =>
+    valueFromJson(item, `${argument}.${index}`, takesDigits),
+  );
   return { kind, path, values };
 }
 

@@ -1,5 +1,7 @@
 /** Checks the operations of `update`. */
 import type { GuardedReader } from '../access/guarded-reader.ts';
+import type { FieldDefinition } from '../definitions/definitions.ts';
+import { takesDigitsIn } from '../definitions/kinds.ts';
 import { fieldBelow, rootOf } from '../definitions/values.ts';
 import { AttachmentNotFoundError, BadUserInputError, IdImmutableError } from '../errors.ts';
 import { limits } from '../limits.ts';
@@ -36,7 +38,7 @@ export function checkOperations(
   const root = rootOf(definitions.get(collection));
   const checked: UpdateOperation[] = [];
   for (const [index, input] of inputs.entries()) {
-    const named = operationOf(input, `operations.${index}`);
+    const named = operationOf(input, `operations.${index}`, root);
     const operation = definitions.checkUpdate(collection, named.operation, named.argument);
     if (beginsCounter(operation, isCounter)) checked.push({ kind: 'remove', path: operation.path });
     if (operation.kind !== 'set') checked.push(operation);
@@ -63,13 +65,13 @@ interface NamedOperation {
   readonly argument: string;
 }
 
-function operationOf(input: UpdateOperationInput, place: string): NamedOperation {
+function operationOf(input: UpdateOperationInput, place: string, root: FieldDefinition | undefined): NamedOperation {
   if (input.set) {
     const argument = `${place}.set`;
     const { path, value, as } = input.set;
     if (value === undefined) throw new BadUserInputError(`${argument}.value`, 'is missing: send null to set null');
     const keys = pathOf(path, argument);
-    const written = writtenValue(value, keys, `${argument}.value`);
+    const written = writtenValue(value, keys, `${argument}.value`, root);
     if (as === 'MAP' && !isValueObject(written)) {
       throw new BadUserInputError(`${argument}.as`, 'only an object can be stored as a map');
     }
@@ -113,8 +115,8 @@ function pathOf(text: string, argument: string): Path {
 }
 
 /** @throws {BadUserInputError} @throws {PayloadTooLargeError} */
-function writtenValue(json: unknown, path: Path, argument: string): Value {
-  const value = valueFromJson(json, argument);
+function writtenValue(json: unknown, path: Path, argument: string, root: FieldDefinition | undefined): Value {
+  const value = valueFromJson(json, argument, takesDigitsIn(fieldBelow(root, path)));
   if (path.length + levelsOf(value) > limits.documentDepth) {
     throw new BadUserInputError(argument, `a document may have at most ${limits.documentDepth} levels`);
   }

@@ -5,6 +5,8 @@
 
 import type { GuardedReader } from '../access/guarded-reader.ts';
 import type { GuardedTransaction, GuardedWriter } from '../access/guarded-writer.ts';
+import { takesDigitsIn } from '../definitions/kinds.ts';
+import { rootOf } from '../definitions/values.ts';
 import { TypeMismatchError } from '../errors.ts';
 import type { WriteStrategy } from '../replica/crdt/writes.ts';
 import { converted, done, type MaybePromise, mapped, type Steps } from '../replica/environment/turns.ts';
@@ -53,8 +55,8 @@ export function checkDefined(
   json: unknown,
   argument: string,
 ): CheckedDocument {
-  const { id, fields } = checkDocument(json, argument);
   const definition = definitions.get(collection);
+  const { id, fields } = checkDocument(json, argument, takesDigitsIn(rootOf(definition)));
   const stored = definitions.checkDocument(collection, fields, argument);
   return { id, fields: definition ? membersWithNamedIds(definition.fields, stored, hasIn(reader)) : stored };
 }

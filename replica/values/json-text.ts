@@ -1,13 +1,14 @@
 /**
  * Checks on the JSON text of requests. jsonProblem runs before JSON.parse and refuses texts with too many values or too
  * deep a nesting. checkIntegers runs after it and refuses integers that a double cannot hold, such as 9007199254740993:
- * JSON.parse would silently round them.
+ * JSON.parse would silently round them. keepDigits marks the other numbers that it has rounded.
  */
 
 import { BadUserInputError } from '../../errors.ts';
 import { limits } from '../../limits.ts';
 import { codeUnitAt } from './code-units.ts';
 import { isBareKey } from './keypath.ts';
+import { LongNumber, numberFrom } from './long-number.ts';
 
 const quote = 0x22;
 const comma = 0x2c;
@@ -56,20 +57,51 @@ export function keepsDigits(integer: string): boolean {
 export const lostDigits = (integer: string): string =>
   `the integer ${integer.length > 40 ? `${integer.slice(0, 40)}…` : integer} would lose digits: write {"$int64": "…"} or {"$uint64": "…"}, or a float with an exponent`;
 
-/** A cheap pre-check: a double holds every integer of up to fifteen digits. */
-export const hasManyDigits = (text: string): boolean => /\d{16}/.test(text);
+/** A cheap pre-check: a double holds every number of up to fifteen digits, unless it is next to 0. */
+export const hasManyDigits = (text: string): boolean => /[\d.]{16}|\d[eE]-\d{3}/.test(text);
 
 /** How far an array or an object has been read: the index of the item, or where the last key is in the text. */
 type Place = { index: number } | { keyStart: number; keyEnd: number };
 
 /**
- * Iterative: deep nesting cannot overflow the stack.
- * @param text valid JSON, so each token can be classified without its context
+ * @param text valid JSON
  * @param argument the name of the whole text in errors, such as `metadata`
  * @param within keys to leave out of the names in errors: `variables` is not part of an argument's name
  * @throws {BadUserInputError} if a double cannot hold one of the integers
  */
 export function checkIntegers(text: string, argument: string, within: readonly string[] = []): void {
+  eachNumber(text, (found, places) => {
+    if (found.length >= 16 && /^-?\d+$/.test(found) && !keepsDigits(found))
+      throw new BadUserInputError(nameOf(argument, keysOf(text, places), within), lostDigits(found));
+  });
+}
+
+/** Puts a LongNumber in the place of each member that JSON.parse has rounded. @param json parsed from the text */
+export function keepDigits(json: unknown, text: string): void {
+  const holders = new WeakMap<Place, unknown>();
+  const holderAt = (places: readonly Place[], depth: number): unknown => {
+    const [place, above] = [places[depth], places[depth - 1]];
+    if (place === undefined || above === undefined) return json;
+    if (!holders.has(place)) holders.set(place, ownMember(holderAt(places, depth - 1), keyOf(text, above)));
+    return holders.get(place);
+  };
+  eachNumber(text, (found, places) => {
+    const [number, place] = [numberFrom(found), places.at(-1)];
+    if (!(number instanceof LongNumber) || place === undefined) return;
+    const [holder, key] = [holderAt(places, places.length - 1), keyOf(text, place)];
+    // Of a key that is there twice, JSON.parse keeps the last.
+    if (ownMember(holder, key) === number.valueOf()) Reflect.set(Object(holder), key, number);
+  });
+}
+
+const ownMember = (holder: unknown, key: string): unknown =>
+  typeof holder === 'object' && holder !== null && Object.hasOwn(holder, key) ? Reflect.get(holder, key) : undefined;
+
+/**
+ * Visits the numbers of a text, if any may be long. Iterative: deep nesting cannot overflow the stack.
+ * @param text valid JSON, so each token can be classified without its context
+ */
+function eachNumber(text: string, visit: (found: string, places: readonly Place[]) => void): void {
   if (!hasManyDigits(text)) return;
   const places: Place[] = [];
   const token = /[{}[\],"]|-?\d[\d.eE+-]*/g;
@@ -104,9 +136,7 @@ export function checkIntegers(text: string, argument: string, within: readonly s
         expectsKey = false;
         break;
       default:
-        if (found.length >= 16 && /^-?\d+$/.test(found) && !keepsDigits(found)) {
-          throw new BadUserInputError(nameOf(argument, keysOf(text, places), within), lostDigits(found));
-        }
+        visit(found, places);
     }
   }
 }
@@ -123,11 +153,10 @@ function endOfString(text: string, start: number): number {
 
 /** Stops at the depth of a document: the response has no room for every level that a request may nest. */
 const keysOf = (text: string, places: readonly Place[]): readonly string[] =>
-  places
-    .slice(0, limits.documentDepth)
-    .map((place) =>
-      'index' in place ? String(place.index) : String(JSON.parse(text.slice(place.keyStart, place.keyEnd))),
-    );
+  places.slice(0, limits.documentDepth).map((place) => keyOf(text, place));
+
+const keyOf = (text: string, place: Place): string =>
+  'index' in place ? String(place.index) : String(JSON.parse(text.slice(place.keyStart, place.keyEnd)));
 
 function nameOf(argument: string, keys: readonly string[], within: readonly string[]): string {
   const isWithin = keys.length > within.length && within.every((key, depth) => key === keys[depth]);

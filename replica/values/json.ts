@@ -2,6 +2,7 @@
 import { BadUserInputError, PayloadTooLargeError } from '../../errors.ts';
 import { limits } from '../../limits.ts';
 import { isBareKey } from './keypath.ts';
+import { LongNumber } from './long-number.ts';
 import { memoryOf, memoryOfKey } from './memory-costs.ts';
 import {
   AttachmentToken,
@@ -17,6 +18,9 @@ import {
 
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json };
 
+/** Whether the member at a keypath, in which numbers stand for items of lists, takes a long number as its digits. */
+export type TakesDigits = (keys: readonly (string | number)[]) => boolean;
+
 /**
  * Checks parsed JSON and makes a value of it. Numbers must be finite and strings well-formed; an object whose only key
  * begins with `$` must be `$int64`, `$uint64` or `$attachment`; no key may be `__proto__`; limits.documentDepth and
@@ -24,13 +28,14 @@ export type Json = null | boolean | number | string | readonly Json[] | { readon
  * @param argument the name of the value in errors: `document`, then `document.address.city`
  * @throws {BadUserInputError} @throws {PayloadTooLargeError}
  */
-export function valueFromJson(json: unknown, argument: string): Value {
-  return read(json, { name: argument, parent: undefined, levels: 0, room: { left: limits.documentMemoryBytes } });
+export function valueFromJson(json: unknown, argument: string, takesDigits?: TakesDigits): Value {
+  const room = { left: limits.documentMemoryBytes, takesDigits };
+  return read(json, { name: argument, parent: undefined, levels: 0, room });
 }
 
 /** Like valueFromJson, but accepts only an object. */
-export function objectFromJson(json: unknown, argument: string): ValueObject {
-  const value = valueFromJson(json, argument);
+export function objectFromJson(json: unknown, argument: string, takesDigits?: TakesDigits): ValueObject {
+  const value = valueFromJson(json, argument, takesDigits);
   if (!isValueObject(value)) throw new BadUserInputError(argument, 'must be a JSON object');
   return value;
 }
@@ -40,9 +45,12 @@ interface Place {
   readonly name: string | number;
   readonly parent: Place | undefined;
   readonly levels: number;
-  /** Bytes of memory that the rest of the whole value may take. */
-  readonly room: { left: number };
+  /** Of the whole value. `left`: the bytes of memory that its rest may take. */
+  readonly room: { left: number; readonly takesDigits: TakesDigits | undefined };
 }
+
+const keysTo = ({ name, parent }: Place): readonly (string | number)[] =>
+  parent === undefined ? [] : [...keysTo(parent), name];
 
 function spell({ name, parent }: Place): string {
   if (parent === undefined) return String(name);
@@ -75,6 +83,8 @@ function read(json: unknown, place: Place): Value {
     case 'string':
       return checkedText(json, place);
     case 'object':
+      if (json instanceof LongNumber)
+        return read(place.room.takesDigits?.(keysTo(place)) ? json.digits : json.valueOf(), place);
       if (!isObject(json)) return null;
       return Array.isArray(json) ? readArray(json, place) : readObject(json, place);
     default:

@@ -6,6 +6,7 @@ import { limits } from '../../limits.ts';
 import { decimalFrom } from '../../replica/values/decimal.ts';
 import { inForm } from '../../replica/values/forms.ts';
 import { keepsDigits, lostDigits } from '../../replica/values/json-text.ts';
+import { type LongNumber, numberFrom } from '../../replica/values/long-number.ts';
 import { dayFrom, instantFrom, lacksZone } from '../../replica/values/times.ts';
 import { UploadedFile } from '../../uploads/attachments.ts';
 import type { Builder } from '../builder/builder.ts';
@@ -20,7 +21,7 @@ function refuse(problem: string, node?: ValueNode): never {
 
 type Variables = Readonly<Record<string, unknown>> | null | undefined;
 
-/** The value of a literal, as JSON.parse would return it. Undefined for an absent variable. @throws {GraphQLError} */
+/** The value of a literal, as it would be in a variable. Undefined for an absent variable. @throws {GraphQLError} */
 export function jsonFromLiteral(node: ValueNode, variables: Variables, depth = 0): unknown {
   // One level past the limit passes here, so that the resolver can refuse it under the name of its argument.
   if (depth > limits.documentDepth + 1) throw refusal(`JSON may be nested ${limits.documentDepth} levels deep`, node);
@@ -33,7 +34,7 @@ export function jsonFromLiteral(node: ValueNode, variables: Variables, depth = 0
     case Kind.INT:
       return integerOf(node.value, node);
     case Kind.FLOAT:
-      return finite(Number(node.value), node);
+      return numberOf(node.value, node);
     case Kind.LIST:
       return node.values.map((item) => jsonFromLiteral(item, variables, depth + 1) ?? null);
     case Kind.OBJECT: {
@@ -51,14 +52,14 @@ export function jsonFromLiteral(node: ValueNode, variables: Variables, depth = 0
   }
 }
 
-function integerOf(digits: string, node: ValueNode): number {
+function integerOf(digits: string, node: ValueNode): number | LongNumber {
   if (!keepsDigits(digits)) throw refusal(`${lostDigits(digits)}, in a variable`, node);
-  return finite(Number(digits), node);
+  return numberOf(digits, node);
 }
 
-function finite(number: number, node: ValueNode): number {
-  if (!Number.isFinite(number)) throw refusal('a number must be within the range of a double', node);
-  return number;
+function numberOf(digits: string, node: ValueNode): number | LongNumber {
+  if (!Number.isFinite(Number(digits))) throw refusal('a number must be within the range of a double', node);
+  return numberFrom(digits);
 }
 
 /** GraphQL handles a null before it calls a scalar. */
@@ -103,6 +104,7 @@ export function addScalars(builder: Builder): void {
   builder.scalarType('JSON', {
     description:
       'Any JSON value. An integer outside +-(2^53-1) is written {"$int64": "…"} or {"$uint64": "…"}, an attachment {"$attachment": "its id"}, in and out; other objects whose only key begins with $ are refused.',
+    extensions: { longNumbers: 'marked' },
     // Resolvers check the values of variables, as they know the names of the arguments.
     parseValue: notNull,
     parseLiteral: (node, variables) => notNull(jsonFromLiteral(node, variables)),
@@ -123,18 +125,21 @@ export function addScalars(builder: Builder): void {
 
   builder.scalarType('Decimal', {
     description: 'A decimal number of any precision, as a string: `12.50`. Arguments may also be numbers.',
+    extensions: { longNumbers: 'digits' },
     ...readBy(decimalFrom, () => 'must be a decimal number, such as "12.50"'),
     serialize: (text) => text,
   });
 
   builder.scalarType('Int64', {
     description: 'An integer of 64 bits. It is a string in answers; arguments may be strings or numbers.',
+    extensions: { longNumbers: 'digits' },
     ...integerAs(($int64) => ({ $int64 })),
     serialize: String,
   });
 
   builder.scalarType('UInt64', {
     description: 'An integer from 0 to 2^64 - 1. It is a string in answers; arguments may be strings or numbers.',
+    extensions: { longNumbers: 'digits' },
     ...integerAs(($uint64) => ({ $uint64 })),
     serialize: String,
   });

@@ -1,0 +1,39 @@
+/** Numbers of a request that have more digits than a double holds. */
+import { compareDecimals, decimalFrom } from './decimal.ts';
+
+/** To a float it is the nearest double, and to a decimal or an integer of 64 bits its digits. */
+export class LongNumber extends Number {
+  readonly digits: string;
+  constructor(digits: string) {
+    super(digits);
+    this.digits = digits;
+  }
+}
+
+/** @param digits a number of JSON or GraphQL */
+export function numberFrom(digits: string): number | LongNumber {
+  const number = Number(digits);
+  if (String(number) === digits || !Number.isFinite(number)) return number;
+  const [given, kept] = [decimalFrom(digits), decimalFrom(String(number))];
+  const isKept = given !== undefined && kept !== undefined && compareDecimals(given, kept) === 0;
+  return isKept ? number : new LongNumber(digits);
+}
+
+/** Not an instance of a class, such as an uploaded file. */
+const isPlain = (json: unknown): json is object =>
+  typeof json === 'object' && json !== null && [Object.prototype, null].includes(Object.getPrototypeOf(json));
+
+export function hasLongNumber(json: unknown): boolean {
+  if (typeof json !== 'object') return false;
+  if (Array.isArray(json)) return json.some(hasLongNumber);
+  return json instanceof LongNumber || (isPlain(json) && Object.values(json).some(hasLongNumber));
+}
+
+/** The JSON as JSON.parse reads it; the same if it has no long number. */
+export const withDoubles = (json: unknown): unknown => (hasLongNumber(json) ? rounded(json) : json);
+
+function rounded(json: unknown): unknown {
+  if (json instanceof LongNumber) return json.valueOf();
+  if (Array.isArray(json)) return json.map(rounded);
+  return isPlain(json) ? Object.fromEntries(Object.entries(json).map(([key, member]) => [key, rounded(member)])) : json;
+}
