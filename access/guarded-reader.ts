@@ -72,7 +72,7 @@ export class GuardedReader {
 
   /** A3. The cursor of an invisible document gets no values. @throws {BadUserInputError} */
   *page(request: PageRequest): Steps<Page> {
-    const filter = visibleFilter(this.rights, request, yield* this.#ruleFilter(request.collection));
+    const filter = visibleFilter(this.rights, request, yield* this.ruleFilter(request.collection));
     const page = yield* readPage(this.#reader, { ...request, filter }, (id) => this.get(request.collection, id));
     if (this.rights.hidden(request.collection).length === 0) return page;
     const documents = yield* mapped(page.documents, (document) => shownPart(this.rights, document));
@@ -97,7 +97,7 @@ export class GuardedReader {
 
   /** The filter that finds only what the principal sees. @throws {BadUserInputError} it names a hidden field */
   *visibleFilter(collection: string, filter: Filter | undefined): Steps<Filter | undefined> {
-    return visibleFilter(this.rights, { collection, filter }, yield* this.#ruleFilter(collection));
+    return visibleFilter(this.rights, { collection, filter }, yield* this.ruleFilter(collection));
   }
 
   /** The names of all collections in which the principal sees a document, in arbitrary order. */
@@ -110,7 +110,7 @@ export class GuardedReader {
 
   /** Whether the principal sees a document in the collection. */
   *hasDocuments(collection: string): Steps<boolean> {
-    const filter = yield* this.#ruleFilter(collection);
+    const filter = yield* this.ruleFilter(collection);
     if (filter === undefined) return this.#reader.count(collection) > 0;
     for (const matches of matching(this.#reader, collection, filter)) {
       if (matches.length > 0) return true;
@@ -121,7 +121,7 @@ export class GuardedReader {
 
   /** A4. The number of visible documents. */
   *count(collection: string): Steps<number> {
-    const filter = yield* this.#ruleFilter(collection);
+    const filter = yield* this.ruleFilter(collection);
     if (filter === undefined) return this.#reader.count(collection);
     return yield* (yield* readPage(this.#reader, { collection, filter, order: [], first: 0 })).totalCount();
   }
@@ -132,7 +132,7 @@ export class GuardedReader {
   }
 
   /** A14. Undefined if all documents may be seen. @throws {PayloadTooLargeError} too many match behind a reference */
-  *#ruleFilter(collection: string): Steps<Filter | undefined> {
+  protected *ruleFilter(collection: string): Steps<Filter | undefined> {
     const rule = this.rights.visible(collection);
     if (rule === undefined || isPlain(rule)) return rule;
     this.#searches ??= new Map();
