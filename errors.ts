@@ -76,6 +76,15 @@ export class TypeMismatchError extends TidelineError {
 
 export class TransactionConflictError extends TidelineError {
   readonly code = 'TRANSACTION_CONFLICT';
+  readonly #isLasting: boolean;
+  /** @param options `isLasting`: the operation conflicts with itself, and would do so each time */
+  constructor(message: string, options?: ErrorOptions & { readonly isLasting?: boolean }) {
+    super(message, options);
+    this.#isLasting = options?.isLasting ?? false;
+  }
+  override get details() {
+    return this.#isLasting ? { retry: 'never' } : {};
+  }
 }
 
 export class AttachmentNotFoundError extends TidelineError {
