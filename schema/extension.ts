@@ -13,6 +13,7 @@ import {
   isUnionType,
 } from 'graphql';
 import { limits } from '../limits.ts';
+import { withDoubles } from '../replica/values/long-number.ts';
 import type { Context } from '../resolvers/context.ts';
 import type { LiveResult } from '../resolvers/live.ts';
 import type { TypedDocument } from '../resolvers/nodes.ts';
@@ -38,12 +39,12 @@ function prepare(field: GraphQLField<unknown, Context>, name: string): void {
   const { subscribe } = field;
   const resolve: GraphQLFieldResolver<unknown, Context> = field.resolve ?? defaultFieldResolver;
   field.resolve = (source, args, context, info) => {
-    const value = resolve(own(source, context, info), args, context, info);
+    const value = resolve(own(source, context, info), withDoubles(args), context, info);
     return typed(value, name, (items) => context.memory.retainList(items, info));
   };
   if (subscribe)
     field.subscribe = async (source, args, context, info) => {
-      const events = await inTime(Promise.resolve(subscribe(source, args, context, info)), name);
+      const events = await inTime(Promise.resolve(subscribe(source, withDoubles(args), context, info)), name);
       if (!(events instanceof Source)) throw new Error(`${name} must subscribe with live(context, …)`);
       return events;
     };

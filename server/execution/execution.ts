@@ -26,6 +26,7 @@ import { Warnings } from '../../resolvers/warnings.ts';
 import type { Attachments } from '../../uploads/attachments.ts';
 import type { AuditLog } from '../operation/audit-log.ts';
 import { isTokenAsked, tokensOf } from '../operation/causality.ts';
+import { withExactVariables } from '../operation/exact-variables.ts';
 import { publicError, requestError } from '../operation/graphql-errors.ts';
 import { type Operation, Operations } from '../operation/operation-cache.ts';
 import type { PersistedDocuments } from '../operation/persisted-documents.ts';
@@ -178,7 +179,8 @@ export class Execution {
       if (operation.readsSchema && !this.#options.isSchemaPublic && !request.principal.isAdmin) {
         throw new ForbiddenError('the schema is for the admin only: send ADMIN_SECRET, or set INTROSPECTION=everyone');
       }
-      return new Prepared(operation, query === request.query ? request : { ...request, query });
+      const exact = withExactVariables(request, operation.definition, this.#options.schema);
+      return new Prepared(operation, query === request.query ? exact : { ...exact, query });
     } catch (error) {
       return [error];
     }
