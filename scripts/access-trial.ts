@@ -5,6 +5,7 @@ import { GuardedWriter } from '../access/guarded-writer.ts';
 import type { Principal } from '../access/principal.ts';
 import { rightsByRules } from '../access/rules.ts';
 import type { Definitions } from '../definitions/definitions.ts';
+import { defaultsFor } from '../definitions/required.ts';
 import type { AccessRules } from '../definitions/rules.ts';
 import { BadUserInputError, ForbiddenError } from '../errors.ts';
 import { invariant } from '../invariant.ts';
@@ -39,11 +40,12 @@ export function refusalOf(trial: Trial, definitions: Definitions, documents: Sam
   const { principal, collection, id, action } = trial;
   const writer = new TrialWriter(documents, rightsByRules(definitions)(principal), principal.subject);
   const isCounter = (path: Path) => definitions.isCounter(collection, path);
-  const defaults = definitions.get(collection)?.defaults;
   try {
     const seen = writer.get(collection, id);
-    if (action.kind === 'create') writer.upsert(collection, id, action.fields, 'MERGE', isCounter, defaults);
-    else if (seen === undefined) return 'no rule of read shows the document';
+    if (action.kind === 'create') {
+      const defaults = defaultsFor(definitions.get(collection), action.fields);
+      writer.upsert(collection, id, action.fields, 'MERGE', isCounter, defaults);
+    } else if (seen === undefined) return 'no rule of read shows the document';
     else if (action.kind === 'update') writer.update(collection, id, action.operations, isCounter);
     else if (action.kind === 'remove') atOnce(writer.removeInSteps(collection, id, withoutDependents));
     else if (action.field !== undefined && valueAt(seen.state, action.field) === undefined) {

@@ -4,7 +4,7 @@
  */
 import { emptyObject, equalValues, type Value, type ValueObject } from '../values/value.ts';
 import { counterValue } from './counter.ts';
-import { conflictsOf, documentValue } from './document.ts';
+import { documentValue, listedConflicts } from './document.ts';
 import type { DocumentNode, DocumentState } from './document-node.ts';
 import { MapNode } from './map-node.ts';
 import { shownType } from './node.ts';
@@ -15,7 +15,7 @@ export const isRemnant = ({ root }: DocumentState): boolean => root.map?.hasPres
 
 export const isUnsettled = (state: DocumentState): boolean => isRemnant(state) || rivalStates(state).length > 0;
 
-export const hasConflicts = (state: DocumentState): boolean => isUnsettled(state) || conflictsOf(state).length > 0;
+export const hasConflicts = (state: DocumentState): boolean => isUnsettled(state) || listedConflicts(state).length > 0;
 
 const none: readonly never[] = [];
 const rivalsByState = new WeakMap<DocumentState, readonly DocumentState[]>();
