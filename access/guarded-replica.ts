@@ -22,6 +22,7 @@ import type { Rights } from './rights.ts';
 import type { Referred } from './rule-filter.ts';
 import { checkRead, isWithin, seen, visibleFilter } from './sight.ts';
 import { isTokenOf, taggedFor, tokenFor } from './token-tags.ts';
+import { type ReadsListener, WatchedReads } from './watched-reads.ts';
 import { presentFilter, watchRule } from './watched-rules.ts';
 
 /** Restricts a query to what the rules allow. @param visible their filter; undefined allows all documents */
@@ -77,6 +78,11 @@ export class GuardedReplica {
   /** @see Replica.prepareLive @throws {BadUserInputError} the query names a hidden field */
   prepareLive(definition: LiveQueryDefinition): Steps<Disposable> {
     return this.#prepare(definition, restrictedQuery, (query) => this.#replica.prepareLive(query));
+  }
+
+  /** Watches reads, each with the rights with which it was made. */
+  watchReads<Owner>(listener: ReadsListener<Owner>): WatchedReads<Owner> {
+    return new WatchedReads(this.#replica, listener);
   }
 
   /**

@@ -5,6 +5,7 @@ import type { RecordedResult, WireOperation } from './crdt/delta.ts';
 import type { Steps } from './environment/turns.ts';
 import type { GroupsChange, LiveAggregateDefinition } from './query/live/live-aggregate.ts';
 import type { LiveQueryDefinition, ResultChange } from './query/live/result-change.ts';
+import type { Watches } from './query/live/watches.ts';
 import type { StoredDocument } from './query/stored-document.ts';
 import type { ReplicaCounters, ReplicaStatus } from './status.ts';
 import type { CommitCheck, Transaction } from './transaction.ts';
@@ -159,6 +160,9 @@ export interface Replica {
    * @throws {HistoryUnavailableError} it took too long
    */
   prepareLive(definition: LiveQueryDefinition): Steps<Disposable>;
+
+  /** Tell of changes that may concern a filter, in the same turn as live queries. */
+  readonly watches: Pick<Watches, 'add' | 'delete'>;
 
   /** Like `live`, for groups of documents. No document stays in memory. */
   liveAggregate(

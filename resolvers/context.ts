@@ -2,6 +2,7 @@
  * The context of all resolvers: one per operation, or per event of a subscription. It shows documents only as far as the
  * principal may see them.
  */
+import type { GraphQLResolveInfo } from 'graphql';
 import type { GuardedReader } from '../access/guarded-reader.ts';
 import type { GuardedReplica } from '../access/guarded-replica.ts';
 import type { GuardedTransaction } from '../access/guarded-writer.ts';
@@ -28,6 +29,8 @@ export interface Context {
   readonly transaction: GuardedTransaction | undefined;
   /** Undefined if warnings are off. */
   readonly warnings: Warnings | undefined;
+  /** Set in events that record their reads (L64): the context for the field at a place of the response. */
+  at?(path: GraphQLResolveInfo['path']): Context;
   /** The same operation without the limits of its principal, for own code. */
   asAdmin(): Context;
 }

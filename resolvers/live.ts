@@ -16,7 +16,8 @@ import { checkName, liveQueryOf } from './document-names.ts';
 import type { DocumentArguments } from './documents.ts';
 import { checkFilter, checkOrder, type FilterInput, type OrderInput, scopeOf } from './filters.ts';
 import { type DocumentView, encodeGlobalId } from './global-ids.ts';
-import { selectedFields } from './selection.ts';
+import { type OpenLive, withSelection } from './live-selection.ts';
+import { listSelection, selectedFields, selectsOthers } from './selection.ts';
 import { type Merging, type OpenSource, Source } from './streams.ts';
 
 /** One event of a live query, or several merged ones. */
@@ -51,9 +52,6 @@ export const moves =
  */
 export const idInView = ({ view, collection, id }: InView & { readonly id: string }): string =>
   encodeGlobalId({ view, collection, id });
-
-/** Opens a live query. @param ended is called if it cannot go on */
-export type OpenLive = (next: (event: LiveEvent) => void, ended: (error: Error) => void) => OpenLiveQuery;
 
 /**
  * Waits until this replica has reached the version of `after`. The first event is then the change from there to now, or
@@ -92,13 +90,35 @@ export const preparedWith = (
     for (const source of sources) keep(yield* replica.prepareLive(watching(source)));
   });
 
-/** @see openLiveBy */
-export const openLive = (
+/** Opens a live query as it is. */
+export const opening =
+  ({ replica }: Pick<Context, 'replica'>, definition: LiveQueryDefinition): OpenLive =>
+  (next, ended) =>
+    replica.live(definition, next, ended);
+
+/** L64. Opens the live query of a list, and watches what the client selects beyond its documents. */
+export const openingList = (
+  open: OpenLive,
+  { replica }: Context,
+  { order }: LiveQueryDefinition,
+  info: GraphQLResolveInfo,
+): OpenLive => (selectsOthers(info) ? withSelection(replica, { ...listSelection(info), order }, open) : open);
+
+/** Subscribes to one document, and to what the client selects beyond it. @see openLiveBy */
+export function openLiveDocument(
   context: Context,
   definition: LiveQueryDefinition,
   after: string | null | undefined,
-): Promise<Source<LiveResult>> =>
-  openLiveBy((next, ended) => context.replica.live(definition, next, ended), context, definition, after);
+  info: GraphQLResolveInfo,
+): Promise<Source<LiveResult>> {
+  const open = opening(context, definition);
+  return openLiveBy(
+    selectsOthers(info) ? withSelection(context.replica, undefined, open) : open,
+    context,
+    definition,
+    after,
+  );
+}
 
 /**
  * Waits until this replica has reached the version of a token. Does not wait for a token of another history.
@@ -173,17 +193,23 @@ export function documents(
     isCounted: asksForTotal(info),
   };
   context.warnings?.query(definition);
-  return openLive(context, definition, args.after);
+  const open = openingList(opening(context, definition), context, definition, info);
+  return openLiveBy(open, context, definition, args.after);
 }
 
 export interface LiveDocumentArguments extends DocumentArguments {
   readonly after?: string | null | undefined;
 }
 
-export function document(_: unknown, args: LiveDocumentArguments, context: Context): Promise<Source<LiveResult>> {
+export function document(
+  _: unknown,
+  args: LiveDocumentArguments,
+  context: Context,
+  info: GraphQLResolveInfo,
+): Promise<Source<LiveResult>> {
   const definition = liveQueryOf(checkName(context, checkCollection(args.collection), args.id));
   context.warnings?.query(definition);
-  return openLive(context, definition, args.after);
+  return openLiveDocument(context, definition, args.after, info);
 }
 
 /** The names of the reader's own writes that an event is the first to show. */

@@ -17,6 +17,7 @@ import { withDoubles } from '../replica/values/long-number.ts';
 import type { Context } from '../resolvers/context.ts';
 import type { LiveResult } from '../resolvers/live.ts';
 import type { TypedDocument } from '../resolvers/nodes.ts';
+import { contextAt, readsOthers } from '../resolvers/recording.ts';
 import { Source } from '../resolvers/streams.ts';
 import { ownEvent } from '../resolvers/typed/extension-tools.ts';
 import { OwnDocument, ownDocument } from '../resolvers/typed/own-documents.ts';
@@ -39,7 +40,7 @@ function prepare(field: GraphQLField<unknown, Context>, name: string): void {
   const { subscribe } = field;
   const resolve: GraphQLFieldResolver<unknown, Context> = field.resolve ?? defaultFieldResolver;
   field.resolve = (source, args, context, info) => {
-    const value = resolve(own(source, context, info), withDoubles(args), context, info);
+    const value = resolve(own(source, context, info), withDoubles(args), contextAt(context, info), info);
     return typed(value, name, (items) => context.memory.retainList(items, info));
   };
   if (subscribe)
@@ -48,7 +49,7 @@ function prepare(field: GraphQLField<unknown, Context>, name: string): void {
       if (!(events instanceof Source)) throw new Error(`${name} must subscribe with live(context, …)`);
       return events;
     };
-  field.extensions = { ...field.extensions, [ownMark]: true };
+  field.extensions = { ...field.extensions, ...readsOthers, [ownMark]: true };
 }
 
 /** Documents know their type. */

@@ -208,6 +208,10 @@ export class RunningReplica implements Replica {
     return readers.live.documents.prepare(definition, () => state.durableViews.open(state.token));
   }
 
+  get watches(): Replica['watches'] {
+    return this.#check().readers.live.watches;
+  }
+
   liveAggregate(
     definition: LiveAggregateDefinition,
     next: (event: LiveEvent<GroupsChange>) => void,

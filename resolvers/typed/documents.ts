@@ -3,7 +3,6 @@
 import type { GraphQLResolveInfo } from 'graphql';
 import { type JoinedDefinition, type JoinedFilter, JoinedLiveQuery } from '../../access/joined-live.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
-import { singularField } from '../../definitions/names.ts';
 import { limits } from '../../limits.ts';
 import type { MaybePromise, Steps } from '../../replica/environment/turns.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
@@ -16,15 +15,19 @@ import { checkName, liveQueryOf, namedId } from '../document-names.ts';
 import { type Connection, countedPage } from '../documents.ts';
 import { allOf } from '../filters.ts';
 import { encodeGlobalId } from '../global-ids.ts';
-import { asksForTotal, type LiveResult, type OpenLive, openLiveBy } from '../live.ts';
+import { asksForTotal, type LiveResult, openingList, openLiveBy, openLiveDocument } from '../live.ts';
+import type { OpenLive } from '../live-selection.ts';
 import type { TypedDocument } from '../nodes.ts';
+import { selectedFields } from '../selection.ts';
 import type { Source } from '../streams.ts';
 import { type Sight, type TypedInput, typedFilter, typedOrder } from './filters.ts';
 import { followedFilter } from './followed-filter.ts';
-import { shownReferences, sourcesOf, withReferences } from './shown-references.ts';
 
 export const globalId = ({ document: { collection, id } }: TypedDocument): string =>
   encodeGlobalId({ view: 'typed', collection, id });
+
+/** The fields of a connection that need none of its documents. */
+const countFields: ReadonlySet<string> = new Set(['totalCount', '__typename']);
 
 export interface TypedQueryArguments {
   readonly where?: TypedInput | null | undefined;
@@ -57,7 +60,10 @@ export function typedReads(definition: CollectionDefinition) {
   ): Steps<Connection> {
     const { filter, order } = yield* query(args, context);
     const both = allOf([condition, filter].filter((part) => part !== undefined));
-    return yield* countedPage(context, { collection, filter: both, order, ...checkPage(args) }, info);
+    const request = { collection, filter: both, order, ...checkPage(args) };
+    // A live query keeps the documents of the pages that it reads, and hears of their changes.
+    const isCount = context.at !== undefined && [...selectedFields(info, [])].every((name) => countFields.has(name));
+    return yield* countedPage(context, isCount ? { ...request, first: 0, last: undefined } : request, info);
   }
   return {
     typed,
@@ -100,9 +106,7 @@ export function typedReads(definition: CollectionDefinition) {
         sources,
         open,
       } = await context.turns.run(liveBy(definition, args, context, asksForTotal(info)));
-      const shown = shownReferences(definition, info, [['nodes'], ['inserted', 'node'], ['updated', 'node']]);
-      const all = [...sources, ...sourcesOf(shown)];
-      return openLiveBy(withReferences(context.replica, shown, open), context, present, args.after, all);
+      return openLiveBy(openingList(open, context, present, info), context, present, args.after, sources);
     },
 
     liveOne(
@@ -111,11 +115,7 @@ export function typedReads(definition: CollectionDefinition) {
       context: Context,
       info: GraphQLResolveInfo,
     ): Promise<Source<LiveResult>> {
-      const { replica } = context;
-      const query = liveQueryOf(checkName(context, collection, args.id));
-      const shown = shownReferences(definition, info, [[singularField(definition.type)]]);
-      const open: OpenLive = (next, ended) => replica.live(query, next, ended);
-      return openLiveBy(withReferences(replica, shown, open), context, query, args.after, sourcesOf(shown));
+      return openLiveDocument(context, liveQueryOf(checkName(context, collection, args.id)), args.after, info);
     },
   };
 }

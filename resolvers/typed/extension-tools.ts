@@ -10,6 +10,7 @@ import { checkPage } from '../arguments.ts';
 import type { Context } from '../context.ts';
 import { checkName, namedId, writableId } from '../document-names.ts';
 import { type LiveResult, openLiveBy } from '../live.ts';
+import { withSelection } from '../live-selection.ts';
 import type { Source } from '../streams.ts';
 import { liveBy, type TypedLiveArguments, type TypedQueryArguments, typedReads } from './documents.ts';
 import type { TypedInput } from './filters.ts';
@@ -87,7 +88,7 @@ function transaction(
 async function live(context: Context, collection: string, query: TypedLiveArguments = {}): Promise<Source<LiveResult>> {
   const reading = liveBy(definitionOf(context, collection), query, context, false);
   const { definition, sources, open } = await context.turns.run(reading);
-  return openLiveBy(open, context, definition, query.after, sources);
+  return openLiveBy(withSelection(context.replica, undefined, open), context, definition, query.after, sources);
 }
 
 export const ownEvent = ({ initial, change, token }: LiveResult, context: Context): OwnEvent => ({

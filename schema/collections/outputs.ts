@@ -5,6 +5,8 @@ import type { FieldDefinition } from '../../definitions/definitions.ts';
 import { idField, nestedType, shownNames } from '../../definitions/names.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { Value } from '../../replica/values/value.ts';
+import type { Context } from '../../resolvers/context.ts';
+import { contextAt, readsOthers } from '../../resolvers/recording.ts';
 import { type MapInDocument, memberField, shownText, shownValue } from '../../resolvers/typed/values.ts';
 import type { Builder } from '../builder/builder.ts';
 import { fieldDescription } from './field-descriptions.ts';
@@ -51,13 +53,15 @@ export function exposeFields<Parent extends { readonly document: StoredDocument 
 ): FieldMap {
   const entries = fields.flatMap(({ name, deprecated, key, field, type }) => {
     const options = { nullable: true, deprecationReason: deprecated } as const;
+    const shown = { ...options, type: type(t), description: fieldDescription(field) };
+    const resolve = (parent: Parent, _args: unknown, context: Context) =>
+      shownValue(field, read(parent, key), parent.document, context);
+    if (field.kind !== 'reference') return [[name, t.field({ ...shown, resolve })]] as const;
     const value = t.field({
-      ...options,
-      type: type(t),
-      description: fieldDescription(field),
-      resolve: (parent, _args, context) => shownValue(field, read(parent, key), parent.document, context),
+      ...shown,
+      extensions: readsOthers,
+      resolve: (parent, args, context, info) => resolve(parent, args, contextAt(context, info)),
     });
-    if (field.kind !== 'reference') return [[name, value]] as const;
     const id = t.id({
       ...options,
       description: `The \`_id\` in \`${name}\`, whether or not its document exists.`,

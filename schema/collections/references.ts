@@ -3,6 +3,7 @@ import type { FieldMap } from '@pothos/core';
 import type { CollectionDefinition, Definitions } from '../../definitions/definitions.ts';
 import { invariant } from '../../invariant.ts';
 import type { TypedDocument } from '../../resolvers/nodes.ts';
+import { contextAt, readsOthers } from '../../resolvers/recording.ts';
 import { typedReads } from '../../resolvers/typed/documents.ts';
 import { type Arguments, argumentDescriptions, pageArguments } from '../builder/arguments.ts';
 import type { Builder } from '../builder/builder.ts';
@@ -31,7 +32,8 @@ export const reverseFields = (
         type: types.of(collection).connection,
         description: `The documents of \`${collection}\` that refer to this one by \`${path.join('.')}\`, page by page.`,
         args: { ...queryArguments(t.arg, types.of(collection)), ...pageArguments(t.arg) },
-        resolve: ({ document }, args, context, info) => pageOf(path, document.id, args, context, info),
+        extensions: readsOthers,
+        resolve: ({ document }, args, context, info) => pageOf(path, document.id, args, contextAt(context, info), info),
       });
       return [name, field];
     }),

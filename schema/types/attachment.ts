@@ -44,11 +44,12 @@ export function addAttachment(builder: Builder): void {
       metadata: t.expose('metadata', { type: 'JSON', description: 'The JSON object given with the upload.' }),
       state: t.field({
         type: 'AttachmentState',
-        description: 'Where the bytes are, as this replica knows it.',
+        description:
+          'Where the bytes are, as this replica knows it. Not live: its change sends no event. Subscribe to `attachmentFetch`.',
         resolve: attachments.state,
       }),
       url: t.string({
-        description: 'Where HTTP GET reads it, ranges included.',
+        description: 'Where HTTP GET reads it, ranges included. Not live: no event comes when a signed URL expires.',
         args: {
           width: t.arg.int({ description: 'With a width or a height, in pixels, GET reads a smaller image there.' }),
           height: t.arg.int({ description: 'Pixels.' }),
@@ -58,7 +59,8 @@ export function addAttachment(builder: Builder): void {
       }),
       base64: t.string({
         nullable: true,
-        description: 'The bytes, Base64, where they are here and no larger than 1 MiB; null otherwise.',
+        description:
+          'The bytes, Base64, where they are here and no larger than 1 MiB; null otherwise. Not live: no event comes when they arrive.',
         resolve: attachments.base64,
       }),
     }),

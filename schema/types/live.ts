@@ -28,7 +28,8 @@ export const initialDescription = 'True if the event has the whole result; false
 
 export const changeDescriptions = {
   inserted: 'Documents that entered the result.',
-  updated: 'Documents that stayed in the result and changed.',
+  updated:
+    'Documents that stayed in the result and changed, themselves or in what is selected behind their references and own fields.',
   removed: 'Documents that left the result.',
   moved: 'Documents whose place changed; the fewest that must move.',
 } as const;

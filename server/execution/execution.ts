@@ -19,6 +19,7 @@ import type { DocumentReader } from '../../replica/query/access/document-reader.
 import type { Replica } from '../../replica/replica.ts';
 import type { Requests } from '../../replica/transaction.ts';
 import type { Context } from '../../resolvers/context.ts';
+import { executeEvent } from '../../resolvers/live-selection.ts';
 import { OperationTurns } from '../../resolvers/operation-turns.ts';
 import { RequestMemory } from '../../resolvers/request-memory.ts';
 import { Source } from '../../resolvers/streams.ts';
@@ -282,8 +283,9 @@ export class Execution {
       const context = this.#context(request, view);
       const token = request.isTokenAsked ? (tokenOf(event) ?? context.replica.tokenFor(view.token)) : undefined;
       const shownAs = (result: Result) => shows(token, result, request.warnings);
-      const shown =
-        this.#repeat(operation, request, context, event) ?? this.#execute(operation, request, context, event);
+      const run = (given: Context, root: unknown) =>
+        this.#repeat(operation, request, given, root) ?? this.#execute(operation, request, given, root);
+      const shown = executeEvent(event, { view, context, rightsOf: this.#options.rightsOf, run });
       if (shown instanceof Promise) {
         return shown
           .then(shownAs)

@@ -40,8 +40,12 @@ interface CaughtUp {
   readonly shared: SharedEvent | undefined;
 }
 
+/** How many topics were opened. */
+let topics = 0;
+
 export class Topic implements SubscribedTopic {
   readonly key: string;
+  readonly #number = topics++;
   readonly #host: TopicHost;
   readonly #execute: Asked['execute'];
   readonly #source: OpenSource<unknown>;
@@ -100,7 +104,8 @@ export class Topic implements SubscribedTopic {
   }
 
   first(after: string | undefined): SharedEvent | undefined {
-    const name = `${after ?? ''} ${this.key}`;
+    // L64. A source learns what to watch from the execution of its first event, so that of an earlier source is of no use.
+    const name = `${this.#number} ${this.count} ${after ?? ''}`;
     // Keep it beyond this turn only if there are other subscribers, who may resume with the same token.
     if (this.#members.size <= 1) queueMicrotask(() => this.#members.size <= 1 && this.#host.forgetFirst(name));
     return this.#host.shareFirst(name, () => {

@@ -1,5 +1,4 @@
 /** Rules that follow a reference into a large collection, where no index helps. */
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { GuardedReplica } from '../../access/guarded-replica.ts';
 import { rightsByRules } from '../../access/rules.ts';
@@ -96,18 +95,8 @@ describe('A14: a rule that follows a reference', () => {
     expect(searches).toBe(1);
   });
 
-  it('L64: searches once, before a live query opens that may show such documents behind a reference', async () => {
-    const selection = 'tasks { nodes { note { _id } } }';
-    const before = searchesOf(api);
-    let isOpen = false;
-    const opening = user()
-      .subscribe(`subscription { ${selection} }`)
-      .finally(() => {
-        isOpen = true;
-      });
-    let turns = 0;
-    for (; !isOpen; turns += Number(searchesOf(api) === before + 2)) await nextTurn();
-    await using watched = await opening;
+  it('L73: needs no search for a live query that shows such documents behind a reference', async () => {
+    await using watched = await user().subscribe('subscription { tasks { nodes { note { _id } } } }');
     expect(await watched.next()).toEqual({ tasks: { nodes: [] } });
 
     const searches = await searchesBy(async () => {
@@ -115,9 +104,7 @@ describe('A14: a rule that follows a reference', () => {
       expect(await watched.next()).toEqual({ tasks: { nodes: [{ note: { _id: 'one' } }] } });
     });
 
-    expect(turns).toBeGreaterThan(2);
-    // That for the note by its `_id`.
-    expect(searches).toBe(1);
+    expect(searches).toBe(0);
   });
 
   it('gives way while it searches for `changes`, and hides what the user loses meanwhile (A12)', async () => {

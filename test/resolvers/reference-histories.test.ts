@@ -10,7 +10,6 @@ import { invariant } from '../../invariant.ts';
 import { limits } from '../../limits.ts';
 import { atOnce, Turns } from '../../replica/environment/turns.ts';
 import type { GroupingDefinition } from '../../replica/query/aggregates/grouping.ts';
-import { fieldReader } from '../../replica/query/filters/fields.ts';
 import { LiveQueries } from '../../replica/query/live/live-queries.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { PrivateView } from '../../replica/transactions/private-view.ts';
@@ -20,7 +19,6 @@ import { type LiveResult, openLiveBy } from '../../resolvers/live.ts';
 import { OperationTurns } from '../../resolvers/operation-turns.ts';
 import { liveBy } from '../../resolvers/typed/documents.ts';
 import { followedFilter } from '../../resolvers/typed/followed-filter.ts';
-import { withReferences } from '../../resolvers/typed/shown-references.ts';
 import { person } from '../access/rights.ts';
 import { asClient, expectSame } from '../replica/query/clients.ts';
 import { asClientOfGroups, groupsOf, spelt } from '../replica/query/groups.ts';
@@ -35,16 +33,8 @@ interface Asked {
   readonly name: Name;
   readonly where: Where;
   readonly first: number | undefined;
-  /** Whether the client also selects the document to which each one refers. */
-  readonly selectsReference: boolean;
   /** Whether the client sees only what the rules allow, which follow references, too. */
   readonly hasRules: boolean;
-}
-
-interface Shown {
-  readonly documents: readonly StoredDocument[];
-  /** By the `_id` of a document: the one to which it refers, as it was in the last event that listed the document. */
-  readonly behind: ReadonlyMap<string, StoredDocument | undefined>;
 }
 
 interface Write {
@@ -107,7 +97,6 @@ const asked: fc.Arbitrary<Asked> = fc.constantFrom<Name>('notes', 'projects').ch
     name: fc.constant(name),
     where: fc.oneof({ weight: 1, arbitrary: conditions(name, 0) }, { weight: 3, arbitrary: conditions(name, 2) }),
     first: fc.constantFrom(undefined, undefined, 2),
-    selectsReference: fc.boolean(),
     hasRules: fc.boolean(),
   }),
 );
@@ -138,16 +127,11 @@ function request(view: PrivateView, { name, id, fields }: Write): void {
 /** One replica, and how clients follow a query there. */
 class Server {
   readonly replica: SiteReplica;
-  readonly documents: Followed<Shown, LiveResult>;
+  readonly documents: Followed<readonly StoredDocument[], LiveResult>;
   readonly groups: Followed<readonly string[], LiveAggregateShape>;
 
   /** @param changed called after each transaction */
-  constructor(
-    site: Site,
-    origin: string,
-    { name, where, first, selectsReference, hasRules }: Asked,
-    changed: () => void,
-  ) {
+  constructor(site: Site, origin: string, { name, where, first, hasRules }: Asked, changed: () => void) {
     this.replica = new SiteReplica(site, origin, {});
     const { state } = this.replica;
     const { durable } = state;
@@ -164,35 +148,14 @@ class Server {
     const replica = new GuardedReplica(replicaOf(state, live), rights);
     const context = () => ({ definitions, replica, turns, reader: new GuardedReader(durable, rights, 'somebody') });
     const fresh = () => matchesOf(sightOf(durable, hasRules), name, where);
-    const reference =
-      name === 'notes'
-        ? { read: fieldReader(['project']), to: 'projects' as const }
-        : { read: fieldReader(['main']), to: 'notes' as const };
-    const referred = (document: StoredDocument) =>
-      sightOf(durable, hasRules)[reference.to].find(({ id }) => id === reference.read(document));
     this.documents = {
       open: (after) => {
         const { definition: present, sources, open } = atOnce(liveBy(definition, { where, first }, context(), false));
-        const shown = selectsReference ? [reference] : [];
-        return openLiveBy(withReferences(replica, shown, open), context(), present, after, sources);
+        return openLiveBy(open, context(), present, after, sources);
       },
-      nothing: { documents: [], behind: new Map() },
-      apply: ({ documents, behind }, { change }) => {
-        const listed = [...change.inserted, ...change.updated].map(({ document }) => document);
-        return {
-          documents: asClient(documents, change),
-          behind: new Map([...behind, ...listed.map((document) => [document.id, referred(document)] as const)]),
-        };
-      },
-      check: ({ documents, behind }) => {
-        const wanted = freshly(fresh(), undefined, []).slice(0, first);
-        expectSame(documents, wanted);
-        if (!selectsReference) return;
-        expectSame(
-          documents.flatMap(({ id }) => behind.get(id) ?? []),
-          wanted.flatMap((document) => referred(document) ?? []),
-        );
-      },
+      nothing: [],
+      apply: (documents, { change }) => asClient(documents, change),
+      check: (documents) => expectSame(documents, freshly(fresh(), undefined, []).slice(0, first)),
     };
     this.groups = {
       open: (after) => {
@@ -276,23 +239,8 @@ describe('live queries and aggregates that follow references', () => {
     expect(mostFor({ project: { is: {} } })).toBe(limits.liveDocuments);
   });
 
-  it('L64: update a document that left and came back, with another one behind its reference, while the client did not read', async () => {
-    const where = { not: { main: { is: { mainOf: { none: { isOpen: { eq: true } } } } } } };
-    const project = (id: string, fields: object): Write => ({ name: 'projects', id, fields: { ...fields, main: '2' } });
-    const write = (...writes: readonly Write[]): Step => ({ kind: 'write', writes });
-    await run({ name: 'projects', where, first: undefined, selectsReference: true, hasRules: false }, [
-      [0, write(project('3', {}))],
-      [0, { kind: 'settle' }],
-      [1, write(project('1', { isOpen: true }))],
-      [0, write({ name: 'notes', id: '2', fields: {} })],
-      [0, { kind: 'read', isReading: false }],
-      [0, { kind: 'settle' }],
-      [0, { kind: 'read', isReading: true }],
-    ]);
-  });
-
   it(
-    'L36, L62, L63, L64: equal a fresh evaluation after every transaction, also at a client that comes back to another replica',
+    'L36, L62, L63: equal a fresh evaluation after every transaction, also at a client that comes back to another replica',
     async () => {
       let resumed = 0;
       await assertHistories(

@@ -28,6 +28,7 @@ export function replicaOf(state: ReplicaState, live: LiveQueries): Replica {
     read: openView,
     live: (definition, next) => openedLiveQuery(durable, definition, next),
     prepareLive: (definition) => live.documents.prepare(definition, openView),
+    watches: live.watches,
     liveAggregate: (definition, next) => openedLiveAggregate(durable, definition, next),
     prepareLiveAggregate: (definition) => live.aggregates.prepare(definition, openView),
     writesBy: (author, range) => state.writes.by(author, range),

@@ -1,4 +1,4 @@
-/** All live queries of a replica: sorted results, and aggregates. */
+/** All live queries of a replica: sorted results, aggregates, and the watches of what their selections read. */
 import type { Steps } from '../../environment/turns.ts';
 import { textOfKey } from '../access/attachment-index.ts';
 import type { DocumentReader } from '../access/document-reader.ts';
@@ -16,10 +16,12 @@ import { countChange, openLiveQuery } from './live-query.ts';
 import type { RemovalReason } from './removal-reason.ts';
 import type { DocumentChange, LiveQueryDefinition, ResultChange } from './result-change.ts';
 import { SharedResults, type Spell } from './shared-results.ts';
+import { Watches } from './watches.ts';
 
 export class LiveQueries {
   readonly documents: SharedResults<LiveQueryDefinition, DocumentList, ResultChange>;
   readonly aggregates: SharedResults<LiveAggregateDefinition, Groups, GroupsChange>;
+  readonly watches: Watches;
   readonly #reader: DocumentReader;
 
   /** @param reader the durable state @param slack see openLiveQuery */
@@ -30,11 +32,12 @@ export class LiveQueries {
       read: (definition, first) => openLiveQuery(definition, reader, first, slack),
     });
     this.aggregates = new SharedResults(reader, { keyOf: keyOfAggregate, read: LiveAggregate.read });
+    this.watches = new Watches(reader);
   }
 
   /** Applies all changes of one turn at once, and notifies the readers (L12); `reader` must already show them. */
   apply(changes: readonly DocumentChange[]): void {
-    const notifications = [this.documents.apply(changes), this.aggregates.apply(changes)];
+    const notifications = [this.documents.apply(changes), this.aggregates.apply(changes), this.watches.apply(changes)];
     for (const notify of notifications) notify();
   }
 
@@ -63,14 +66,16 @@ export class LiveQueries {
     const notifications = [
       this.documents.replace(changes, between),
       this.aggregates.replace(changes, (_, before, after) => groupsBetween(before, after)),
+      this.watches.replace(),
     ];
     for (const notify of notifications) notify();
   }
 
-  /** The number of distinct live queries, and of their readers. */
+  /** The number of distinct live queries, and of their readers. A watch counts as a reader. */
   get size(): { readonly queries: number; readonly readers: number } {
     const [documents, aggregates] = [this.documents.size, this.aggregates.size];
-    return { queries: documents.queries + aggregates.queries, readers: documents.readers + aggregates.readers };
+    const readers = documents.readers + aggregates.readers + this.watches.size;
+    return { queries: documents.queries + aggregates.queries, readers };
   }
 }
 

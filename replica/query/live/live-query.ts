@@ -37,15 +37,21 @@ export function* openLiveQuery(
   return new SortedResult(definition, yield* Matches.read(definition, reader, slack, first));
 }
 
-/** The whole result as a change from nothing: the first event of a reader. */
-export const wholeResult = (result: DocumentList): ResultChange => ({
-  before: DocumentList.of([]),
-  after: result,
-  inserted: Array.from(result, (document, index) => ({ index, document })),
-  updated: [],
-  removed: [],
-  moved: [],
-});
+/** The whole result as a change from nothing: the first event of a reader. It costs nothing until `inserted` is read. */
+export function wholeResult(result: DocumentList): ResultChange {
+  let inserted: ResultChange['inserted'] | undefined;
+  return {
+    before: DocumentList.of([]),
+    after: result,
+    get inserted() {
+      inserted ??= Array.from(result, (document, index) => ({ index, document }));
+      return inserted;
+    },
+    updated: [],
+    removed: [],
+    moved: [],
+  };
+}
 
 /** A change of the number of matches alone; undefined if it is the same, or if nobody asked for it. */
 export const countChange = (

@@ -1,0 +1,159 @@
+/** A reader that notes what it reads and finds, so that a live query can watch it, and need not read it again (L64). */
+import { atOnce, converted, done, SharedSteps, type Steps } from '../replica/environment/turns.ts';
+import type { DocumentReader } from '../replica/query/access/document-reader.ts';
+import type { Filter, Predicate } from '../replica/query/filters/filter.ts';
+import { compilePrecedes } from '../replica/query/filters/order.ts';
+import { spellFilter } from '../replica/query/filters/spelling.ts';
+import type { Watched } from '../replica/query/live/result-change.ts';
+import type { Page, PageRequest } from '../replica/query/pages/page-request.ts';
+import type { StoredDocument } from '../replica/query/stored-document.ts';
+import type { Path } from '../replica/values/keypath.ts';
+import { GuardedReader } from './guarded-reader.ts';
+import type { Rights } from './rights.ts';
+import { isPlain } from './rule-filter.ts';
+
+/** What a read found at one version. */
+export interface Found {
+  readonly documents: readonly StoredDocument[];
+  /** A number of documents, or 1 for true. */
+  readonly count: number;
+  /**
+   * The matches on which it depends: on their `number` alone, or on all that `each` shows, or on what those show for which a
+   * predicate holds.
+   */
+  readonly dependsOn: 'number' | 'each' | Predicate;
+  /** True if the caller did not read to the end. */
+  readonly isPartial?: boolean;
+  /** What the search behind a rule's references has made of the rule. No client sees it, so its change is no event. */
+  readonly rule?: Filter | undefined;
+}
+
+export interface Read extends Watched {
+  /** Equal for reads that find the same in every version. */
+  readonly key: string;
+  readonly rights: Rights;
+  readonly found: Found;
+}
+
+export interface Recorder {
+  /** A read with this key that is known to hold for the reader's version. */
+  known(key: string): Read | undefined;
+  record(read: Read): void;
+}
+
+/** A read that throws is not recorded: its filter may name a hidden field, whose changes no event may tell of. */
+export class RecordingReader extends GuardedReader {
+  readonly #shared: GuardedReader;
+  readonly #recorder: Recorder;
+
+  /** @param shared reads `version` with these rights: all fields of the operation share its searches behind rules */
+  constructor(
+    version: DocumentReader,
+    rights: Rights,
+    subject: string | undefined,
+    shared: GuardedReader,
+    recorder: Recorder,
+  ) {
+    super(version, rights, subject);
+    this.#shared = shared;
+    this.#recorder = recorder;
+  }
+
+  override get(collection: string, id: string): StoredDocument | undefined {
+    const read = (): Steps<Found> => {
+      const document = super.get(collection, id);
+      return done({ documents: document ? [document] : [], count: 0, dependsOn: 'each' });
+    };
+    const filter: Filter = { kind: 'eq', path: idPath, value: id };
+    return atOnce(this.#read(this.#keyOf('get', collection, id), { collection, filter }, read)).documents[0];
+  }
+
+  override *page(request: PageRequest): Steps<Page> {
+    const { collection, filter, order, first, last, after, before } = request;
+    const key = this.#keyOf('page', collection, spellFilter(filter), order, first, last, after, before);
+    // Even if the page is known: the rule's search stays as long as a page needs it.
+    yield* this.ruleFilter(collection);
+    const page = new SharedSteps(super.page(request));
+    const { documents } = yield* this.#read(key, request, () =>
+      converted(page.all(), ({ documents }) => ({ documents, count: 0, dependsOn: placesOf(request, documents) })),
+    );
+    const beside = (name: 'totalCount' | 'hasNextPage' | 'hasPreviousPage'): Steps<number> => {
+      // A document that passes a cursor changes no number of matches.
+      const dependsOn = name === 'totalCount' || (after ?? before) === undefined ? 'number' : 'each';
+      const reading = this.#read(name + key, request, function* () {
+        return { documents: [], count: Number(yield* (yield* page.all())[name]()), dependsOn };
+      });
+      return converted(reading, ({ count }) => count);
+    };
+    return {
+      documents,
+      order,
+      totalCount: () => beside('totalCount'),
+      hasNextPage: () => converted(beside('hasNextPage'), Boolean),
+      hasPreviousPage: () => converted(beside('hasPreviousPage'), Boolean),
+    };
+  }
+
+  override *matching(
+    collection: string,
+    filter: Filter | undefined,
+    paths: readonly Path[] = [],
+  ): Generator<readonly StoredDocument[], void, undefined> {
+    const key = this.#keyOf('matching', collection, spellFilter(filter), paths);
+    const known = this.#recorder.known(key);
+    if (known !== undefined) {
+      this.#recorder.record(known);
+      yield known.found.documents;
+      return;
+    }
+    const documents: StoredDocument[] = [];
+    let isPartial = true;
+    try {
+      for (const batch of super.matching(collection, filter, paths)) {
+        for (const document of batch) documents.push(document);
+        yield batch;
+      }
+      isPartial = false;
+    } finally {
+      const found: Found = { documents, count: 0, dependsOn: 'each', isPartial };
+      if (!isPartial || documents.length > 0)
+        this.#recorder.record({ key, rights: this.rights, collection, filter, found });
+    }
+  }
+
+  protected override *ruleFilter(collection: string): Steps<Filter | undefined> {
+    const rule = this.rights.visible(collection);
+    if (rule === undefined || isPlain(rule)) return rule;
+    const search = () =>
+      converted(this.#shared.visibleFilter(collection, undefined), (rule) => ({
+        documents: [],
+        count: 0,
+        dependsOn: none,
+        rule,
+      }));
+    return (yield* this.#read(this.#keyOf('rule', collection), { collection, filter: noDocument }, search)).rule;
+  }
+
+  *#read(key: string, { collection, filter }: Watched, find: () => Steps<Found>): Steps<Found> {
+    const read = this.#recorder.known(key) ?? { key, rights: this.rights, collection, filter, found: yield* find() };
+    this.#recorder.record(read);
+    return read.found;
+  }
+
+  #keyOf(...parts: readonly unknown[]): string {
+    return JSON.stringify([this.rights.key, parts]);
+  }
+}
+
+const idPath = ['_id'];
+const noDocument: Filter = { kind: 'or', filters: [] };
+const none: Predicate = () => false;
+
+/** A page that is full does not depend on the matches behind its end. */
+function placesOf({ order, first, last }: PageRequest, documents: readonly StoredDocument[]): Found['dependsOn'] {
+  if (last !== undefined || documents.length !== first) return 'each';
+  const end = documents.at(-1);
+  if (end === undefined) return none;
+  const precedes = compilePrecedes(order);
+  return (document) => !precedes(document)(end);
+}

@@ -1,0 +1,101 @@
+/** Tells watchers which changes may concern their filters. Unlike a live query, a watch reads nothing and keeps no document. */
+import type { DocumentReader } from '../access/document-reader.ts';
+import { QueryIndex } from './query-index.ts';
+import type { DocumentChange, Watched } from './result-change.ts';
+
+/** What happened between two versions. */
+export interface Touched {
+  /** For each watch, at least the changes of documents that match its filter before or after. */
+  readonly changes: ReadonlyMap<Watched, readonly DocumentChange[]>;
+  /** Reads the earlier version. */
+  readonly before: Pick<DocumentReader, 'get'>;
+  /** Reads the later version, which is the present one. */
+  readonly after: DocumentReader;
+}
+
+/** Neither method may throw. */
+export interface Watcher {
+  /** Called before any reader of a live query is notified (L12). @param touched undefined if anything may have changed (P95) */
+  judge(touched: Touched | undefined): void;
+  /** Called after `judge`, in the same turn, with the readers of live queries. */
+  notify(): void;
+}
+
+export interface Watch extends Watched {
+  readonly watcher: Watcher;
+}
+
+export class Watches {
+  readonly #reader: DocumentReader;
+  readonly #index = new QueryIndex<Watch>();
+  readonly #all = new Set<Watch>();
+
+  /** @param reader the durable state */
+  constructor(reader: DocumentReader) {
+    this.#reader = reader;
+  }
+
+  get size(): number {
+    return this.#all.size;
+  }
+
+  add(watch: Watch): void {
+    this.#all.add(watch);
+    this.#index.add(watch, watch.collection, watch.filter);
+  }
+
+  delete(watch: Watch): void {
+    if (this.#all.delete(watch)) this.#index.delete(watch, watch.collection);
+  }
+
+  /** @see SharedResults.apply */
+  apply(changes: readonly DocumentChange[]): () => void {
+    if (this.#all.size === 0) return () => {};
+    const byWatcher = new Map<Watcher, Map<Watch, readonly DocumentChange[]>>();
+    for (const [watch, concerning] of this.#index.concerned(changes))
+      byWatcher.set(watch.watcher, (byWatcher.get(watch.watcher) ?? new Map()).set(watch, concerning));
+    const before = readerBefore(changes, this.#reader);
+    for (const [watcher, ofWatcher] of byWatcher) watcher.judge({ changes: ofWatcher, before, after: this.#reader });
+    return notifying(byWatcher.keys());
+  }
+
+  /** Like `apply`, after the state was replaced. */
+  replace(): () => void {
+    const watchers = new Set(Array.from(this.#all, ({ watcher }) => watcher));
+    for (const watcher of watchers) watcher.judge(undefined);
+    return notifying(watchers);
+  }
+}
+
+const notifying = (watchers: Iterable<Watcher>) => (): void => {
+  for (const watcher of watchers) watcher.notify();
+};
+
+function readerBefore(changes: readonly DocumentChange[], present: DocumentReader): Touched['before'] {
+  const byCollection = new Map<string, ReadonlyMap<string, DocumentChange>>();
+  const changesOf = (collection: string) => {
+    const known = byCollection.get(collection);
+    if (known !== undefined) return known;
+    // The first change of a document has its earliest state.
+    const latestFirst = changes.filter((change) => change.collection === collection).reverse();
+    const byId = new Map(latestFirst.map((change) => [change.id, change]));
+    byCollection.set(collection, byId);
+    return byId;
+  };
+  return {
+    get(collection, id) {
+      const change = changesOf(collection).get(id);
+      return change === undefined ? present.get(collection, id) : change.before;
+    },
+  };
+}
+
+/** Like `Touched.changes`, for filters that were not watched when the changes happened. */
+export function concerning<Filtered extends Watched>(
+  filtered: Iterable<Filtered>,
+  changes: readonly DocumentChange[],
+): ReadonlyMap<Filtered, readonly DocumentChange[]> {
+  const index = new QueryIndex<Filtered>();
+  if (changes.length > 0) for (const one of filtered) index.add(one, one.collection, one.filter);
+  return index.concerned(changes);
+}
