@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { checkDefinitions } from '../../definitions/check.ts';
 import { boolean, collection, defineCollections, float, int, reference, signedIn } from '../../definitions/language.ts';
 import { valueAt } from '../../replica/crdt/document.ts';
+import { isRemnant, rivalStates } from '../../replica/crdt/unsettled.ts';
 import type { DocumentReader } from '../../replica/query/access/document-reader.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 
@@ -77,7 +78,14 @@ export type Sight = Readonly<Record<Name, readonly StoredDocument[]>>;
 /** @param hasRules whether the rules of the definitions apply */
 export function sightOf(reader: DocumentReader, hasRules: boolean): Sight {
   const all = { notes: [...reader.all('notes')], projects: [...reader.all('projects')] };
-  return hasRules ? { ...all, notes: matchesOf(all, 'notes', { or: [inOpenProject, isSmall] }) } : all;
+  if (!hasRules) return all;
+  // R2. A rule must hold for what each creator of a document wrote.
+  const isCertain = (sight: Sight, where: Where) => (document: StoredDocument) =>
+    [document.state, ...(isRemnant(document.state) ? [] : rivalStates(document.state))].every((state) =>
+      holds(sight, where, { ...document, state }),
+    );
+  const open = { ...all, projects: all.projects.filter(isCertain(all, inOpenProject.project.is)) };
+  return { ...all, notes: all.notes.filter(isCertain(open, { or: [inOpenProject, isSmall] })) };
 }
 
 /** The documents for which a condition holds, by a look at each. */
