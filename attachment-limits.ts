@@ -34,15 +34,26 @@ export const attachmentLimits = {
   sendfileBytes: 16 * mebibyte,
   /** The bytes of files that pass through the server between two collections of their buffers. One takes about a millisecond. */
   uncollectedFileBytes: 2 * mebibyte,
+  /** A file up to this size is compared with its hash whenever it is opened, in a twentieth of a millisecond. */
+  alwaysCheckedFileBytes: 64 * kibibyte,
+  /** Larger files of which the server remembers that it has compared them: 3 MB of memory. */
+  checkedFiles: 10_000,
+  /** The memory through which a file is hashed. */
+  checkedPieceBytes: 512 * kibibyte,
   /** Ranges in one request for an attachment; more are answered with the whole. Programs for PDF ask for a few at once. */
   ranges: 32,
   /** The longest side of a resized image in pixels: that of the largest screens. */
   imageSide: 4_096,
-  /** Larger images are sent as they are: a photograph has 20 MB and 100 megapixels at most, which take 400 MB in memory. */
-  resizedImageBytes: 32 * mebibyte,
+  /** Larger images are sent as they are. The largest photos of phones have 200 megapixels, and up to 60 MB. */
+  resizedImageBytes: 64 * mebibyte,
+  /** For a JPEG that is not progressive: it is decoded line by line, and in a smaller size from the start. */
+  resizedPhotoPixels: 250_000_000,
+  /** For other images, which may be decoded as a whole: 400 MB of memory. */
   resizedImagePixels: 100_000_000,
   /** Resized images in memory: some thousand thumbnails. */
   cachedImageBytes: 32 * mebibyte,
+  /** What an entry of that cache counts at least, also one that says only that an image cannot be resized. */
+  cachedImageEntryBytes: kibibyte,
   filenameBytes: 255,
   contentTypeCharacters: 127,
   /** Part of the API: `base64` returns up to 1 MiB. */
@@ -95,8 +106,8 @@ export const attachmentLimits = {
   bucketConnectMilliseconds: 5_000,
   /** A request to a bucket fails after this time without a byte. A client that reads a download too slowly is cut off sooner. */
   bucketSilenceMilliseconds: 40_000,
-  /** The age at which a blob is sent to a bucket again if its content is uploaded again. It is part of a grace of weeks. */
-  bucketRenewMilliseconds: 24 * 60 * 60 * 1_000,
+  /** A fault of a bucket or disk meets every request, so each kind of it is logged once in this time. */
+  faultLogMilliseconds: 60_000,
   /** The interval at which a replica looks for unused attachments, and the delay of the first time after its start. */
   unusedLookMilliseconds: 24 * 60 * 60 * 1_000,
   unusedFirstLookMilliseconds: 10 * 60 * 1_000,
@@ -109,6 +120,11 @@ export const attachmentLimits = {
    * still bring documents that use them.
    */
   expiredKeepMilliseconds: 30 * 24 * 60 * 60 * 1_000,
+  /** How long a backup waits for a replica to have the newest writes on its disk. It takes a second, unless the site heals. */
+  backupWaitMilliseconds: 30_000,
+  backupLookMilliseconds: 50,
+  /** The lines that say what a backup lacks; the rest is counted. */
+  backupGapLines: 100,
   /** How long the rest of a refused upload is read, so that the client gets to read the response. */
   uploadDrainMilliseconds: 2_000,
 } as const;

@@ -19,7 +19,7 @@ export async function openBlobStore(
   closers: (() => Promise<void>)[],
 ): Promise<BlobStore> {
   const folder = dataFolder === undefined ? await makeTemporaryFolder(closers) : join(dataFolder, 'blobs');
-  if (bucket === undefined) return await openFolderBlobs(folder, nowMilliseconds);
+  if (bucket === undefined) return await openFolderBlobs(folder, nowMilliseconds, logger);
   // The client takes a fifth of a second to load, and memory.
   const { openBucketBlobs } = await import('../uploads/blobs/bucket.ts');
   const partialFolder = join(folder, 'partial');

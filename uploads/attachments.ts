@@ -190,7 +190,7 @@ export interface Attachments {
   /**
    * Opens the bytes. If only other replicas have them, fetches them, and sends them on while they come.
    * @param range inclusive at both ends, within the size
-   * @throws {AttachmentUnavailableError} no replica that answers has the bytes
+   * @throws {AttachmentUnavailableError} no replica that answers has the bytes, or they are damaged
    */
   open(record: AttachmentRecord, range?: ByteRange): Promise<Readable>;
   /** Opens the bytes as a file, which the caller closes. Undefined if they are in no file of this replica: then `open` may have them. */

@@ -15,6 +15,8 @@ import {
   resumablePath,
 } from './attachments.ts';
 import type { ByteRange, Presentation } from './blobs/blobs.ts';
+import { FaultLog } from './blobs/fault-log.ts';
+import { checkedStream, hasHash } from './checked-stream.ts';
 import { Holds } from './holds.ts';
 import { type ImageBox, parametersOf } from './image-box.ts';
 import { ResumableUploads } from './resumable-uploads.ts';
@@ -64,12 +66,14 @@ class LocalAttachments implements AttachmentService {
   readonly #options: AttachmentsOptions;
   readonly #transfer: Transfer | undefined;
   readonly #holds: Holds;
+  readonly #diskFaults: FaultLog;
   readonly #uploads = new Set<UploadSession>();
 
   constructor(options: AttachmentsOptions, transfer: Transfer | undefined) {
     this.#options = options;
     this.#transfer = transfer;
     this.#holds = new Holds(options.blobs);
+    this.#diskFaults = new FaultLog(options.logger, 'an upload cannot be written to the disk');
     this.resumable = new ResumableUploads(options.blobs);
   }
 
@@ -83,7 +87,9 @@ class LocalAttachments implements AttachmentService {
 
   beginUploads(charge: (bytes: number) => void): UploadSession {
     const { blobs, maximumUploadBytes } = this.#options;
-    const session = new UploadSession(blobs, this.#holds, maximumUploadBytes, charge);
+    const session = new UploadSession(blobs, this.#holds, maximumUploadBytes, charge, (error) =>
+      this.#diskFaults.add(error),
+    );
     this.#uploads.add(session);
     void session.ended.then(() => this.#uploads.delete(session));
     return session;
@@ -115,13 +121,20 @@ class LocalAttachments implements AttachmentService {
   async base64({ sha256, size }: AttachmentRecord): Promise<string | undefined> {
     if (size > limits.base64Bytes) return undefined;
     const bytes = Buffer.allocUnsafe(size);
-    return (await this.#options.blobs.read(sha256, 0, bytes)) ? bytes.toString('base64') : undefined;
+    const isWhole = (await this.#options.blobs.read(sha256, 0, bytes)) && hasHash(bytes, sha256);
+    return isWhole ? bytes.toString('base64') : undefined;
   }
 
-  async open({ id, sha256, size }: AttachmentRecord, range?: ByteRange): Promise<Readable> {
-    const { blobs } = this.#options;
+  async open(record: AttachmentRecord, range?: ByteRange): Promise<Readable> {
+    const { id, sha256, size } = record;
+    const { blobs, logger } = this.#options;
     const stream = await blobs.open(sha256, range);
-    if (stream !== undefined) return stream;
+    if (stream !== undefined) {
+      return await checkedStream(stream, record, range, () => {
+        logger.error({ sha256 }, 'the stored bytes of an attachment are damaged: upload it again');
+        return new AttachmentUnavailableError(id);
+      });
+    }
     const download = this.#transfer?.download(sha256, size);
     const bytes = download && (await readEarly(download, blobs, range ?? { start: 0, end: size - 1 }));
     if (bytes === undefined) throw new AttachmentUnavailableError(id);

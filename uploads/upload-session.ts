@@ -25,6 +25,7 @@ export class UploadSession implements AsyncDisposable {
   storedBytes = 0;
   #end: () => void = () => {};
   readonly #charge: (bytes: number) => void;
+  readonly #failed: (error: unknown) => void;
   readonly #blobs: BlobStore;
   readonly #holds: Holds;
   readonly #receiving = new Set<Promise<unknown>>();
@@ -34,8 +35,16 @@ export class UploadSession implements AsyncDisposable {
   /**
    * @param maximumFileBytes the limit for each file
    * @param charge called with the size of each piece before it is stored; throws if the client may not store it
+   * @param failed hears why the disk took no bytes, which the client is not told
    */
-  constructor(blobs: BlobStore, holds: Holds, maximumFileBytes: number, charge: (bytes: number) => void) {
+  constructor(
+    blobs: BlobStore,
+    holds: Holds,
+    maximumFileBytes: number,
+    charge: (bytes: number) => void,
+    failed: (error: unknown) => void,
+  ) {
+    this.#failed = failed;
     this.#charge = charge;
     this.#blobs = blobs;
     this.#holds = holds;
@@ -73,7 +82,7 @@ export class UploadSession implements AsyncDisposable {
     for (const { partial, file } of this.#received) {
       this.#kept.push(file);
       await this.#holds.take(file.sha256);
-      this.#holds.kept(file.sha256, await stored(partial.keep(file.sha256)));
+      this.#holds.kept(file.sha256, await this.#stored(partial.keep(file.sha256)));
     }
     return this.#received;
   }
@@ -119,7 +128,7 @@ export class UploadSession implements AsyncDisposable {
       countGarbage(chunk);
       added(chunk);
       this.storedBytes += chunk.length;
-      await stored(partial.append(chunk));
+      await this.#stored(partial.append(chunk));
     }
   }
 
@@ -149,7 +158,7 @@ export class UploadSession implements AsyncDisposable {
     filename: string | undefined,
     claimedType: string,
   ): Promise<UploadedFile> {
-    const partial = await stored(this.#blobs.createPartial());
+    const partial = await this.#stored(this.#blobs.createPartial());
     try {
       const examination = new Examination();
       await this.append(partial, field, source, (bytes) => examination.add(bytes));
@@ -172,12 +181,14 @@ export class UploadSession implements AsyncDisposable {
     this.#received.push({ field, partial, file });
     return file;
   }
-}
 
-async function stored<Result>(writing: Promise<Result>): Promise<Result> {
-  try {
-    return await writing;
-  } catch (error) {
-    throw new StoreUnavailableError('the file could not be stored', { cause: error });
+  async #stored<Result>(writing: Promise<Result>): Promise<Result> {
+    try {
+      return await writing;
+    } catch (error) {
+      // A bucket reports its own faults.
+      if (!(error instanceof StoreUnavailableError)) this.#failed(error);
+      throw new StoreUnavailableError('the file could not be stored', { cause: error });
+    }
   }
 }

@@ -64,3 +64,14 @@ export function patterned(length: number, seed = 1): Uint8Array<ArrayBuffer> {
   }
   return bytes;
 }
+
+/** Posts a file to a server on which everybody may. @returns the attachment, with an absolute URL */
+export async function upload(server: { readonly url: string }, bytes: Uint8Array, type = '') {
+  const body = new FormData();
+  body.set('file', new Blob([new Uint8Array(bytes)], { type }), 'file');
+  const response = await fetch(`${server.url}/attachments`, { method: 'POST', body });
+  const text = await response.text();
+  if (!response.ok) throw new Error(text);
+  const { id, url, contentType }: Readonly<Record<'id' | 'url' | 'contentType', string>> = JSON.parse(text);
+  return { id, contentType, url: `${server.url}${url}` };
+}

@@ -34,7 +34,7 @@ export interface PartialBlob extends AsyncDisposable {
   /**
    * Turns the partial into the blob of this content, whose hash the caller has checked. Resolves once the blob survives
    * a crash. The partial then ends.
-   * A content that was in the store before counts as kept anew.
+   * A content that was in the store before counts as kept anew, and these bytes replace the former ones, which may be damaged.
    * @returns true if the content was not in the store before
    */
   keep(sha256: Sha256): Promise<boolean>;

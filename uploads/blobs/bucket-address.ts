@@ -8,6 +8,8 @@ export interface BucketAddress {
   readonly endpoint: string | undefined;
   /** Undefined for the one that is set for all AWS tools. */
   readonly region: string | undefined;
+  /** Whether requests may have Amazon's checksums, for which some other servers refuse them. */
+  readonly hasChecksums: boolean;
 }
 
 const pattern = /^s3:\/\/([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])(?:\/([\w!.*'()/-]*))?$/;
@@ -32,5 +34,6 @@ export function parseBucketAddress(
     endpoint,
     // Servers other than Amazon's need one for signatures, and most take any.
     region: AWS_REGION || AWS_DEFAULT_REGION || (endpoint === undefined ? undefined : 'us-east-1'),
+    hasChecksums: endpoint === undefined || Boolean(environment.AWS_REQUEST_CHECKSUM_CALCULATION),
   };
 }

@@ -2,7 +2,7 @@
  * Blobs as objects in an S3-compatible bucket, which replicas share: `ab/ab12…` by content, as in a folder, so that tools can copy
  * one to the other. Bytes are collected on disk, and sent in parts once their hash is known: a bucket has only complete blobs.
  */
-import { rm, stat } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import {
   DeleteObjectCommand,
@@ -28,6 +28,7 @@ import {
   type StoredBlob,
 } from './blobs.ts';
 import type { BucketAddress } from './bucket-address.ts';
+import { FaultLog } from './fault-log.ts';
 import { Partials } from './partials.ts';
 import { abortAbandoned, type ObjectName, sendToBucket } from './send-parts.ts';
 
@@ -44,6 +45,11 @@ export interface BucketBlobsOptions {
   readonly logger: Logger;
 }
 
+const withoutChecksums = {
+  requestChecksumCalculation: 'WHEN_REQUIRED',
+  responseChecksumValidation: 'WHEN_REQUIRED',
+} as const;
+
 /** Credentials come from the places where all AWS tools look. Resolves also if the bucket cannot be reached. */
 export async function openBucketBlobs(options: BucketBlobsOptions): Promise<BlobStore & Disposable> {
   const store = new BucketBlobs(options);
@@ -58,16 +64,19 @@ class BucketBlobs implements BlobStore, Disposable {
   readonly #client: S3Client;
   readonly #partials: Partials;
   readonly #logger: Logger;
+  readonly #faults: FaultLog;
 
   constructor({ address, redirects = false, silenceMilliseconds, partialFolder, logger }: BucketBlobsOptions) {
     this.#address = address;
     this.#redirects = redirects;
     this.#logger = logger;
-    const { endpoint, region } = address;
+    this.#faults = new FaultLog(logger, 'the bucket of BLOB_STORE cannot be used');
+    const { endpoint, region, hasChecksums } = address;
     this.#client = new S3Client({
       ...(region === undefined ? {} : { region }),
       // Names such as bucket.localhost rarely resolve where people run a server of their own.
       ...(endpoint === undefined ? {} : { endpoint, forcePathStyle: true }),
+      ...(hasChecksums ? {} : withoutChecksums),
       requestHandler: {
         connectionTimeout: limits.bucketConnectMilliseconds,
         socketTimeout: silenceMilliseconds ?? limits.bucketSilenceMilliseconds,
@@ -80,10 +89,7 @@ class BucketBlobs implements BlobStore, Disposable {
 
   async prepare(nowMilliseconds: number): Promise<void> {
     await this.#partials.prepare(nowMilliseconds);
-    const { name } = this.#address;
-    this.#client.send(new HeadBucketCommand({ Bucket: name })).catch((err: unknown) => {
-      this.#logger.error({ err, bucket: name }, 'the bucket of BLOB_STORE cannot be used: attachments are unavailable');
-    });
+    this.#client.send(new HeadBucketCommand({ Bucket: this.#address.name })).catch((error) => this.#logFault(error));
   }
 
   createPartial(): Promise<PartialBlob> {
@@ -105,7 +111,7 @@ class BucketBlobs implements BlobStore, Disposable {
   async open(sha256: Sha256, range?: ByteRange): Promise<Readable | undefined> {
     const object = this.#object(sha256);
     const part = range === undefined ? {} : { Range: `bytes=${range.start}-${range.end}` };
-    const found = await whereThere(() => this.#client.send(new GetObjectCommand({ ...object, ...part })));
+    const found = await this.#whereThere(() => this.#client.send(new GetObjectCommand({ ...object, ...part })));
     return found?.Body instanceof Readable ? found.Body : undefined;
   }
 
@@ -140,7 +146,7 @@ class BucketBlobs implements BlobStore, Disposable {
     const object = this.#object(sha256);
     const found = await this.#head(sha256);
     if (found === undefined || found.keptAt >= keptBefore) return false;
-    await whereThere(() => this.#client.send(new DeleteObjectCommand(object)));
+    await this.#whereThere(() => this.#client.send(new DeleteObjectCommand(object)));
     return true;
   }
 
@@ -149,13 +155,15 @@ class BucketBlobs implements BlobStore, Disposable {
     let ContinuationToken: string | undefined;
     do {
       const page = new ListObjectsV2Command({ Bucket, Prefix, ...(ContinuationToken && { ContinuationToken }) });
-      const found = await whereThere(() => this.#client.send(page));
+      const found = await this.#whereThere(() => this.#client.send(page));
       for (const { Key = '', Size: size = 0, LastModified } of found?.Contents ?? []) {
         const sha256 = this.#contentAt(Key);
         if (sha256 && LastModified) yield { sha256, size, keptAt: LastModified.getTime() };
       }
-      ContinuationToken = found?.NextContinuationToken;
-    } while (ContinuationToken !== undefined);
+      // Some servers send a token with the last page, too: an empty one, or the one that they were given.
+      const next = found?.IsTruncated ? found.NextContinuationToken : undefined;
+      ContinuationToken = next === ContinuationToken ? undefined : next;
+    } while (ContinuationToken);
   }
 
   async prune(now: number): Promise<void> {
@@ -175,10 +183,11 @@ class BucketBlobs implements BlobStore, Disposable {
 
   async #place(path: string, sha256: Sha256): Promise<boolean> {
     const found = await this.#head(sha256);
-    const { mtimeMs } = await stat(path);
-    // An object gets a new time only when it is written again.
-    if (found === undefined || mtimeMs - found.keptAt > limits.bucketRenewMilliseconds) {
+    try {
+      // Also if the object is there: it may be damaged, and it gets a new time only when it is written again.
       await sendToBucket(this.#client, this.#object(sha256), path);
+    } catch (error) {
+      throw this.#unavailable(error, 'write');
     }
     await rm(path, { force: true });
     return found === undefined;
@@ -186,7 +195,7 @@ class BucketBlobs implements BlobStore, Disposable {
 
   async #head(sha256: Sha256): Promise<StoredBlob | undefined> {
     const object = this.#object(sha256);
-    const found = await whereThere(() => this.#client.send(new HeadObjectCommand(object)));
+    const found = await this.#whereThere(() => this.#client.send(new HeadObjectCommand(object)));
     return found && { sha256, size: found.ContentLength ?? 0, keptAt: found.LastModified?.getTime() ?? 0 };
   }
 
@@ -200,16 +209,26 @@ class BucketBlobs implements BlobStore, Disposable {
     const { name, prefix } = this.#address;
     return { Bucket: name, Key: `${prefix}${checkedSha256(sha256).slice(0, 2)}/${sha256}` };
   }
-}
 
-/** Undefined if the object, or the range of it, does not exist. @throws {StoreUnavailableError} */
-async function whereThere<Result>(ask: () => Promise<Result>): Promise<Result | undefined> {
-  try {
-    return await ask();
-  } catch (error) {
-    const isAnswer = error instanceof S3ServiceException && error.name !== 'NoSuchBucket';
-    const status = isAnswer ? error.$metadata.httpStatusCode : undefined;
-    if (status === 404 || status === 416) return undefined;
-    throw new StoreUnavailableError('the bucket of the attachments cannot be used', { cause: error }, 'read');
+  /** Undefined if the object, or the range of it, does not exist. @throws {StoreUnavailableError} */
+  async #whereThere<Result>(ask: () => Promise<Result>): Promise<Result | undefined> {
+    try {
+      return await ask();
+    } catch (error) {
+      const isAnswer = error instanceof S3ServiceException && error.name !== 'NoSuchBucket';
+      const status = isAnswer ? error.$metadata.httpStatusCode : undefined;
+      if (status === 404 || status === 416) return undefined;
+      throw this.#unavailable(error, 'read');
+    }
+  }
+
+  /** The client hears only that it should try again, so the cause goes to the log. */
+  #unavailable(cause: unknown, asked: 'read' | 'write'): StoreUnavailableError {
+    this.#logFault(cause);
+    return new StoreUnavailableError('the bucket of the attachments cannot be used', { cause }, asked);
+  }
+
+  #logFault(error: unknown): void {
+    this.#faults.add(error, error instanceof S3ServiceException ? error.$metadata.httpStatusCode : undefined);
   }
 }

@@ -1,11 +1,12 @@
 /**
  * Blobs as files: `ab/ab12…` by content, and `partial/` for partials. A blob is flushed before it is renamed to its
  * place, and its folder is flushed before `keep` resolves, so that after any crash every file under its final name is
- * complete.
+ * complete. A file that was damaged afterwards counts as absent once a reader has found that out, and `keep` replaces it.
  */
-import { type FileHandle, mkdir, open, readdir, rename, rm, stat, utimes } from 'node:fs/promises';
+import { type FileHandle, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
+import type { Logger } from '../../replica/environment/logger.ts';
 import {
   type BlobStore,
   type ByteRange,
@@ -15,15 +16,17 @@ import {
   type Sha256,
   type StoredBlob,
 } from './blobs.ts';
+import { FileChecks } from './file-checks.ts';
 import { fill } from './fill.ts';
 import { Partials, whereThere } from './partials.ts';
 
 /**
  * Creates the folder if necessary, and deletes partials that nobody will continue.
  * @param nowMilliseconds wall-clock time, to judge the age of partials
+ * @param logger hears of damaged files
  */
-export async function openFolderBlobs(folder: string, nowMilliseconds: number): Promise<BlobStore> {
-  const store = new FolderBlobs(folder);
+export async function openFolderBlobs(folder: string, nowMilliseconds: number, logger?: Logger): Promise<BlobStore> {
+  const store = new FolderBlobs(folder, logger);
   await store.prepare(nowMilliseconds);
   return store;
 }
@@ -32,9 +35,13 @@ class FolderBlobs implements BlobStore {
   readonly isShared = false;
   readonly #folder: string;
   readonly #partials: Partials;
+  readonly #checks: FileChecks;
 
-  constructor(folder: string) {
+  constructor(folder: string, logger: Logger | undefined) {
     this.#folder = folder;
+    this.#checks = new FileChecks((sha256) => {
+      logger?.error({ file: this.#path(sha256) }, 'the file of an attachment is damaged: upload it again');
+    });
     this.#partials = new Partials(join(folder, 'partial'), (path, sha256) => this.#place(path, sha256));
   }
 
@@ -56,7 +63,8 @@ class FolderBlobs implements BlobStore {
   }
 
   async size(sha256: Sha256): Promise<number | undefined> {
-    return await whereThere(async () => (await stat(this.#path(sha256))).size);
+    const found = await whereThere(() => stat(this.#path(sha256)));
+    return found === undefined || this.#checks.isKnownDamaged(sha256, found) ? undefined : found.size;
   }
 
   async open(sha256: Sha256, range?: ByteRange): Promise<Readable | undefined> {
@@ -64,7 +72,15 @@ class FolderBlobs implements BlobStore {
   }
 
   async openFile(sha256: Sha256): Promise<FileHandle | undefined> {
-    return await whereThere(() => open(this.#path(sha256), 'r'));
+    const file = await whereThere(() => open(this.#path(sha256), 'r'));
+    if (file === undefined) return undefined;
+    let isWhole = false;
+    try {
+      isWhole = await this.#checks.isWhole(sha256, file);
+      return isWhole ? file : undefined;
+    } finally {
+      if (!isWhole) await file.close();
+    }
   }
 
   async read(sha256: Sha256, start: number, into: Uint8Array): Promise<boolean> {
@@ -96,27 +112,27 @@ class FolderBlobs implements BlobStore {
 
   async #place(path: string, sha256: Sha256): Promise<boolean> {
     const target = this.#path(sha256);
-    if ((await this.size(sha256)) !== undefined) {
-      const { atime, mtime } = await stat(path);
-      await utimes(target, atime, mtime);
-      await rm(path, { force: true });
-      return false;
-    }
+    const isNew = (await whereThere(() => stat(target))) === undefined;
     await flush(path);
     await mkdir(dirname(target), { recursive: true });
+    // The file that is there may be damaged, and to replace it costs less than to find that out.
     await rename(path, target);
+    this.#checks.placed(sha256, await whereThere(() => stat(target)));
     await flush(dirname(target));
     await flush(this.#folder);
-    return true;
+    return isNew;
   }
 
   #path(sha256: Sha256): string {
-    return join(this.#folder, checkedSha256(sha256).slice(0, 2), sha256);
+    return blobPath(this.#folder, sha256);
   }
 }
 
+export const blobPath = (folder: string, sha256: Sha256): string =>
+  join(folder, checkedSha256(sha256).slice(0, 2), sha256);
+
 /** Flushes a file, or the names in a folder. */
-async function flush(path: string): Promise<void> {
+export async function flush(path: string): Promise<void> {
   await using opened = await open(path, 'r');
   await opened.sync();
 }

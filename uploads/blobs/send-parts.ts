@@ -2,6 +2,7 @@
  * Sends a file to a bucket, a large one in parts. All parts go through the same memory: new memory for each would grow faster than it is
  * collected.
  */
+import { createHash } from 'node:crypto';
 import { type FileHandle, open } from 'node:fs/promises';
 import {
   AbortMultipartUploadCommand,
@@ -32,9 +33,19 @@ export async function sendToBucket(client: S3Client, object: ObjectName, path: s
   await using file = await open(path, 'r');
   const { size } = await file.stat();
   const partBytes = Math.max(limits.bucketPartBytes, Math.ceil(size / maximumParts));
-  if (size > partBytes) await sendParts(client, object, file, size, partBytes);
-  else
-    await client.send(new PutObjectCommand({ ...object, Body: await filled(Buffer.allocUnsafeSlow(size), file, 0) }));
+  if (size > partBytes) return await sendParts(client, object, file, size, partBytes);
+  const body = await bodyOf(client, await filled(Buffer.allocUnsafeSlow(size), file, 0));
+  await client.send(new PutObjectCommand({ ...object, ...body }));
+}
+
+const sendsChecksums = async (client: S3Client): Promise<boolean> =>
+  (await client.config.requestChecksumCalculation()) === 'WHEN_SUPPORTED';
+
+/** Without Amazon's checksums, it has the one that all servers know: a bucket with Object Lock asks for one of them. */
+async function bodyOf(client: S3Client, Body: Buffer): Promise<{ Body: Buffer; ContentMD5?: string }> {
+  return (await sendsChecksums(client))
+    ? { Body }
+    : { Body, ContentMD5: createHash('md5').update(Body).digest('base64') };
 }
 
 async function sendParts(
@@ -45,7 +56,7 @@ async function sendParts(
   partBytes: number,
 ): Promise<void> {
   // Parts with checksums need an upload that has them, too.
-  const hasChecksums = (await client.config.requestChecksumCalculation()) === 'WHEN_SUPPORTED';
+  const hasChecksums = await sendsChecksums(client);
   const begun = new CreateMultipartUploadCommand({ ...object, ...(hasChecksums && { ChecksumAlgorithm: 'CRC32' }) });
   const { UploadId } = await client.send(begun);
   const parts: CompletedPart[] = [];
@@ -56,11 +67,12 @@ async function sendParts(
       const start = next * partBytes;
       next += 1;
       const PartNumber = next;
-      const Body = await filled(memory.subarray(0, Math.min(partBytes, size - start)), file, start);
-      const sent = await client.send(new UploadPartCommand({ ...object, UploadId, PartNumber, Body }));
+      const bytes = await filled(memory.subarray(0, Math.min(partBytes, size - start)), file, start);
+      const part = new UploadPartCommand({ ...object, UploadId, PartNumber, ...(await bodyOf(client, bytes)) });
+      const sent = await client.send(part);
       parts[PartNumber - 1] = { PartNumber, ETag: sent.ETag, ChecksumCRC32: sent.ChecksumCRC32 };
       // The objects of a thousand requests would fill all of the young generation.
-      countGarbage(Body);
+      countGarbage(bytes);
     }
   };
   try {

@@ -108,11 +108,12 @@ it('U5: prunes its folder while the bucket does not list its parts', async () =>
 
 it('takes the address of a bucket with the server and region that all AWS tools use', () => {
   const name = 'my.bucket';
-  expect(parseBucketAddress('s3://my.bucket', {})).toEqual({ name, prefix: '' });
+  expect(parseBucketAddress('s3://my.bucket', {})).toEqual({ name, prefix: '', hasChecksums: true });
   expect(parseBucketAddress('s3://my.bucket/a//b', { AWS_REGION: 'eu-west-1' })).toEqual({
     name,
     prefix: 'a/b/',
     region: 'eu-west-1',
+    hasChecksums: true,
   });
   const endpoint = 'http://127.0.0.1:9000';
   expect(parseBucketAddress('s3://my.bucket/', { AWS_ENDPOINT_URL: endpoint })).toEqual({
@@ -120,7 +121,10 @@ it('takes the address of a bucket with the server and region that all AWS tools 
     prefix: '',
     endpoint,
     region: 'us-east-1',
+    hasChecksums: false,
   });
+  const withChecksums = { AWS_ENDPOINT_URL: endpoint, AWS_REQUEST_CHECKSUM_CALCULATION: 'WHEN_SUPPORTED' };
+  expect(parseBucketAddress('s3://my.bucket', withChecksums).hasChecksums).toBe(true);
   for (const wrong of ['my-bucket', 's3://', 's3://UPPER', 's3://a', 'https://my-bucket', 's3://my-bucket/a?b']) {
     expect(() => parseBucketAddress(wrong, {})).toThrow(RangeError);
   }

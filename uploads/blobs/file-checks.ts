@@ -1,0 +1,83 @@
+/**
+ * Compares the files of blobs with their hashes before anybody reads them: the kernel sends a file without showing its bytes to the
+ * process. A large file is hashed once, and again when the file system says that it has changed.
+ */
+import { createHash } from 'node:crypto';
+import type { Stats } from 'node:fs';
+import type { FileHandle } from 'node:fs/promises';
+import { limits } from '../../limits.ts';
+import type { Sha256 } from './blobs.ts';
+
+interface Check {
+  readonly version: string;
+  /** A promise while the file is hashed. */
+  isWhole: boolean | Promise<boolean>;
+}
+
+export class FileChecks {
+  /** In the order of their last use. */
+  readonly #checksByContent = new Map<Sha256, Check>();
+  readonly #damaged: (sha256: Sha256) => void;
+
+  /** @param damaged called once for each version of a file that has the wrong hash */
+  constructor(damaged: (sha256: Sha256) => void) {
+    this.#damaged = damaged;
+  }
+
+  async isWhole(sha256: Sha256, file: FileHandle): Promise<boolean> {
+    const stats = await file.stat();
+    const check = this.#checkOf(sha256, stats) ?? {
+      version: versionOf(stats),
+      isWhole: this.#compare(sha256, file, stats),
+    };
+    this.#remember(sha256, check);
+    try {
+      check.isWhole = await check.isWhole;
+      return check.isWhole;
+    } finally {
+      const isWorthKeeping = check.isWhole === false || (check.isWhole === true && isLarge(stats));
+      if (!isWorthKeeping) this.#checksByContent.delete(sha256);
+    }
+  }
+
+  isKnownDamaged(sha256: Sha256, stats: Stats): boolean {
+    return this.#checkOf(sha256, stats)?.isWhole === false;
+  }
+
+  /** Notes a file whose bytes were hashed while they were written. @param stats undefined if it is gone already */
+  placed(sha256: Sha256, stats: Stats | undefined): void {
+    if (stats && isLarge(stats)) this.#remember(sha256, { version: versionOf(stats), isWhole: true });
+    else this.#checksByContent.delete(sha256);
+  }
+
+  #checkOf(sha256: Sha256, stats: Stats): Check | undefined {
+    const check = this.#checksByContent.get(sha256);
+    return check?.version === versionOf(stats) ? check : undefined;
+  }
+
+  #remember(sha256: Sha256, check: Check): void {
+    this.#checksByContent.delete(sha256);
+    this.#checksByContent.set(sha256, check);
+    const [oldest] = this.#checksByContent.keys();
+    if (oldest !== undefined && this.#checksByContent.size > limits.checkedFiles) this.#checksByContent.delete(oldest);
+  }
+
+  async #compare(sha256: Sha256, file: FileHandle, { size }: Stats): Promise<boolean> {
+    const hash = createHash('sha256');
+    const memory = Buffer.allocUnsafe(Math.min(size, limits.checkedPieceBytes));
+    for (let next = 0; next < size; ) {
+      const { bytesRead } = await file.read(memory, 0, memory.length, next);
+      if (bytesRead === 0) break;
+      hash.update(memory.subarray(0, bytesRead));
+      next += bytesRead;
+    }
+    const isWhole = hash.digest('hex') === sha256;
+    if (!isWhole) this.#damaged(sha256);
+    return isWhole;
+  }
+}
+
+const isLarge = ({ size }: Stats): boolean => size > limits.alwaysCheckedFileBytes;
+
+/** No program can set the time of the last change back, as it can that of the last write. */
+const versionOf = ({ ino, size, ctimeMs }: Stats): string => `${ino} ${size} ${ctimeMs}`;
