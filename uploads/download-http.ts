@@ -13,7 +13,7 @@ import type { ByteRange } from './blobs/blobs.ts';
 import { countGarbage } from './blobs/garbage.ts';
 import { bodyOf, streamOf } from './body.ts';
 import type { AttachmentsHandlerOptions } from './handler-options.ts';
-import { imageBoxIn, parametersOf } from './image-box.ts';
+import { type ImageBox, imageBoxIn, parametersOf } from './image-box.ts';
 import { Images } from './images.ts';
 import { rangesOf } from './range.ts';
 import { FileSender } from './send-file.ts';
@@ -36,12 +36,22 @@ export class DownloadHandler {
   }
 
   async answer(request: IncomingMessage, response: ServerResponse, principal: Principal, id: string): Promise<void> {
-    const { replica, attachments } = this.#options;
-    await waitForToken(replica, request);
+    await waitForToken(this.#options.replica, request);
     const parameters = new URLSearchParams(request.url?.split('?', 2)[1]);
     const record = readRecord(this.#options, parameters, principal, id);
     const asked = imageBoxIn(parameters);
-    const box = asked !== undefined && (await this.#images.canResize(record)) ? asked : undefined;
+    const box = asked !== undefined && (await this.#images.canResize(record, asked)) ? asked : undefined;
+    await this.#send(request, response, record, box);
+  }
+
+  /** @param box undefined for the original, which is also sent if no smaller image can be made */
+  async #send(
+    request: IncomingMessage,
+    response: ServerResponse,
+    record: AttachmentRecord,
+    box: ImageBox | undefined,
+  ): Promise<void> {
+    const { attachments } = this.#options;
     const etag = box === undefined ? `"${record.sha256}"` : `"${record.sha256}?${parametersOf(box)}"`;
     const headers = headersOf(record, etag, attachments.signedUrls === undefined);
     // If-Unmodified-Since is ignored: an attachment has no modification date (RFC 9110, section 13.1.4).
@@ -57,6 +67,7 @@ export class DownloadHandler {
       return;
     }
     const image = box && (await this.#images.resized(record, box));
+    if (box !== undefined && image === undefined) return await this.#send(request, response, record, undefined);
     const size = image?.length ?? record.size;
     const open = async (range: ByteRange | undefined) =>
       image === undefined ? await attachments.open(record, range) : partOf(image, range);
@@ -69,7 +80,8 @@ export class DownloadHandler {
       return;
     }
     const hasParts = ranges !== undefined && ranges.length > 1;
-    if ((isHead || hasParts) && !(await attachments.isAvailable(record))) throw new AttachmentUnavailableError(id);
+    if ((isHead || hasParts) && !(await attachments.isAvailable(record)))
+      throw new AttachmentUnavailableError(record.id);
     const isPlain = !isHead && !hasParts && image === undefined;
     if (isPlain && (await this.#redirect(request, response, record))) return;
     const body = bodyOf({ ...record, size }, ranges);

@@ -1,6 +1,5 @@
 /** Images in a smaller size, made when somebody asks for them, if the optional package sharp is installed. */
 import { buffer } from 'node:stream/consumers';
-import { BadUserInputError } from '../errors.ts';
 import { limits } from '../limits.ts';
 import type { AttachmentRecord, Attachments } from './attachments.ts';
 import { type ImageBox, parametersOf } from './image-box.ts';
@@ -10,8 +9,8 @@ const resizableTypes = /^image\/(?:jpeg|png|webp|avif|gif)$/;
 
 export class Images {
   readonly #attachments: Pick<Attachments, 'open'>;
-  /** By content and box, in the order of their last use. */
-  readonly #images = new Map<string, Buffer>();
+  /** By content and box, in the order of their last use. Undefined for those that could not be made. */
+  readonly #images = new Map<string, Buffer | undefined>();
   #cachedBytes = 0;
   /** Resolves once the images that were asked for so far are made: one at a time, as each takes memory and a processor. */
   #last: Promise<unknown> = Promise.resolve();
@@ -20,15 +19,20 @@ export class Images {
     this.#attachments = attachments;
   }
 
-  /** Whether an attachment is an image of which this server can make a smaller one. */
-  async canResize({ contentType, size }: AttachmentRecord): Promise<boolean> {
+  /** Whether an attachment is an image of which this server can make a smaller one, as far as it knows without trying. */
+  async canResize(record: AttachmentRecord, box: ImageBox): Promise<boolean> {
+    const key = keyOf(record, box);
+    if (this.#images.has(key)) return this.#images.get(key) !== undefined;
+    const { contentType, size } = record;
     return resizableTypes.test(contentType) && size <= limits.resizedImageBytes && (await loadSharp()) !== undefined;
   }
 
-  /** In the format of the original. @throws {AttachmentUnavailableError} @throws {BadUserInputError} it is damaged */
-  resized(record: AttachmentRecord, box: ImageBox): Promise<Buffer> {
-    const key = `${record.sha256}?${parametersOf(box)}`;
-    const image = this.#last.then(() => this.#images.get(key) ?? this.#resize(record, box));
+  /** In the format of the original. Undefined if it cannot be made. @throws {AttachmentUnavailableError} */
+  resized(record: AttachmentRecord, box: ImageBox): Promise<Buffer | undefined> {
+    const key = keyOf(record, box);
+    const image = this.#last.then(async () =>
+      this.#images.has(key) ? this.#images.get(key) : await this.#resize(record, box),
+    );
     this.#last = image.then(
       (bytes) => this.#keep(key, bytes),
       () => {},
@@ -36,30 +40,41 @@ export class Images {
     return image;
   }
 
-  async #resize(record: AttachmentRecord, { width, height, fit }: ImageBox): Promise<Buffer> {
+  async #resize(record: AttachmentRecord, { width, height, fit }: ImageBox): Promise<Buffer | undefined> {
     const sharp = await loadSharp();
+    if (sharp === undefined) return undefined;
     const original = await buffer(await this.#attachments.open(record));
-    if (sharp === undefined) return original;
+    const isJpeg = record.contentType === 'image/jpeg';
+    // Cameras write JPEGs with small flaws, which browsers pass over as well.
+    const failOn = isJpeg ? 'none' : 'warning';
     try {
-      return await sharp(original, { limitInputPixels: limits.resizedImagePixels, animated: true })
+      const isPhoto = isJpeg && !(await sharp(original, { failOn }).metadata()).isProgressive;
+      const limitInputPixels = isPhoto ? limits.resizedPhotoPixels : limits.resizedImagePixels;
+      return await sharp(original, { failOn, limitInputPixels, animated: true })
         .autoOrient()
         .resize({ width, height, fit: fit === 'COVER' ? 'cover' : 'inside', withoutEnlargement: true })
         .toBuffer();
-    } catch (error) {
-      throw new BadUserInputError('width', 'the image cannot be resized: ask for it without a size', { cause: error });
+    } catch {
+      return undefined;
     }
   }
 
-  #keep(key: string, bytes: Buffer): void {
-    if (!this.#images.delete(key)) this.#cachedBytes += bytes.length;
+  #keep(key: string, bytes: Buffer | undefined): void {
+    if (!this.#images.delete(key)) this.#cachedBytes += cachedBytesOf(bytes);
     this.#images.set(key, bytes);
-    for (const [oldest, { length }] of this.#images) {
+    for (const [oldest, image] of this.#images) {
       if (this.#cachedBytes <= limits.cachedImageBytes) return;
       this.#images.delete(oldest);
-      this.#cachedBytes -= length;
+      this.#cachedBytes -= cachedBytesOf(image);
     }
   }
 }
+
+/** The type is a part of it, as the same bytes may have been uploaded as no image. */
+const keyOf = ({ sha256, contentType }: AttachmentRecord, box: ImageBox): string =>
+  `${contentType} ${sha256}?${parametersOf(box)}`;
+
+const cachedBytesOf = (image: Buffer | undefined): number => Math.max(image?.length ?? 0, limits.cachedImageEntryBytes);
 
 /** It takes a tenth of a second to load, so that happens at the first request for an image. */
 const loadSharp = () =>
