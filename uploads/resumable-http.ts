@@ -18,6 +18,7 @@ import { askForBody } from './expectation.ts';
 import { type AttachmentsHandlerOptions, tokenHeader } from './handler-options.ts';
 import { contentTypeOf, filenameOf } from './names.ts';
 import type { ResumableUpload, UploadPlan, UploadResult } from './resumable-uploads.ts';
+import { normalise, refuseForeign, tusVersion } from './tus-dialects.ts';
 import { answerAttachment, metadataOf, recordUpload } from './upload-http.ts';
 import { UploadLocks } from './upload-locks.ts';
 import type { UploadSession } from './upload-session.ts';
@@ -25,7 +26,14 @@ import type { UploadSession } from './upload-session.ts';
 const extensions = ['creation', 'creation-defer-length', 'creation-with-upload', 'termination'];
 
 /** What an OPTIONS request learns of the protocol: name, value, name, value, … */
-export const protocolHeaders = ['Tus-Resumable', '1.0.0', 'Tus-Version', '1.0.0', 'Tus-Extension', extensions.join()];
+export const protocolHeaders = [
+  'Tus-Resumable',
+  tusVersion,
+  'Tus-Version',
+  tusVersion,
+  'Tus-Extension',
+  extensions.join(),
+];
 
 export class ResumableHandler {
   readonly #options: AttachmentsHandlerOptions;
@@ -40,8 +48,11 @@ export class ResumableHandler {
   /** @param id empty for requests to the endpoint itself @throws {TidelineError} */
   async answer(request: IncomingMessage, response: ServerResponse, principal: Principal, id: string): Promise<void> {
     const { rightsOf, beginUploads, attachments } = this.#options;
+    normalise(request);
+    response.setHeader('Tus-Resumable', tusVersion);
     checkUploader(rightsOf(principal), principal.subject);
     if (request.method === 'GET') return this.#answerResult(response, principal, id);
+    if (refuseForeign(request, response)) return;
     await using uploads = beginUploads(request, principal);
     askForBody(request, response);
     const end = (id: string) => this.#end(id, request, principal);
@@ -151,7 +162,9 @@ class UploadStore extends DataStore {
     const { plan, offset, result } = await this.#find(id);
     // The process ended between the last byte and the attachment.
     if (offset === plan.size && result === undefined) await this.#end(id);
-    return new Upload({ id, offset, size: plan.size, metadata: plan.metadata });
+    // An empty header is no valid metadata for all clients.
+    const hasMetadata = Object.keys(plan.metadata).length > 0;
+    return new Upload({ id, offset, size: plan.size, ...(hasMetadata && { metadata: plan.metadata }) });
   }
 
   override async declareUploadLength(id: string, length: number): Promise<void> {
@@ -180,15 +193,15 @@ class UploadStore extends DataStore {
   }
 }
 
-/** What the metadata of an upload says of the attachment, under the names that tus-js-client and Uppy use. @throws {BadUserInputError} */
+/** What the metadata of an upload says of the attachment, under the names that clients use: the protocol has none. @throws {BadUserInputError} */
 function detailsOf({ metadata }: UploadPlan): {
   readonly filename: string | undefined;
   readonly contentType: string;
   readonly metadata: Json;
 } {
   return {
-    filename: filenameOf(metadata.filename ?? metadata.name ?? '', 'filename'),
-    contentType: contentTypeOf(metadata.filetype ?? metadata.type ?? ''),
+    filename: filenameOf(metadata.filename ?? metadata.name ?? metadata.fileName ?? '', 'filename'),
+    contentType: contentTypeOf(metadata.filetype ?? metadata.type ?? metadata.contentType ?? ''),
     metadata: metadataOf(metadata.metadata ?? undefined),
   };
 }
