@@ -1,20 +1,25 @@
-/** `tideline restore`: docs/guide/operations.md, section "Backup and restore". */
+/** `tideline restore`: docs/guide/backup.md. */
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import { Command } from 'commander';
-import { restore } from '../server/backup.ts';
+import { linesOf } from '../server/backup-folder.ts';
 import { readConfiguration } from '../server/configuration.ts';
+import { restore } from '../server/restore.ts';
 import { openSystem } from '../server/system.ts';
+import { stopOnInterrupt } from './client/command-line.ts';
 
 export const command = new Command('restore')
   .description(
     'Restores a backup, for a server with the same environment that is not running. There must be no site yet.',
   )
   .argument('<folder>', 'as tideline backup wrote it')
-  .action(async (folder: string) => {
+  .option('--allow-incomplete', 'restore the backup even if files of it are missing or damaged', false)
+  .action(async (folder: string, { allowIncomplete }: { readonly allowIncomplete: boolean }) => {
     const configuration = readConfiguration(process.env, hostname(), process.cwd(), existsSync);
-    const isSame = await restore(configuration, resolve(folder), openSystem('error'));
-    console.log('The site is restored: start the server');
-    if (!isSame) console.error('COLLECTIONS: the definitions are others than at the time of the backup');
+    const options = { ...openSystem('error'), allowsIncomplete: allowIncomplete, signal: stopOnInterrupt() };
+    const { hasSameDefinitions, gaps } = await restore(configuration, resolve(folder), options);
+    for (const line of linesOf(gaps)) console.error(line);
+    console.log(`${gaps.length === 0 ? 'The site' : 'The rest of the site'} is restored: start the server`);
+    if (!hasSameDefinitions) console.error('COLLECTIONS: the definitions are others than at the time of the backup');
   });

@@ -1,184 +1,165 @@
-/**
- * Backups of a site in one folder: the store of a data folder, as of one version; the bytes of all attachments; and a
- * description. A restored folder begins a new history: docs/guide/operations.md, section "Backup and restore".
- */
-import { createHash } from 'node:crypto';
-import { createReadStream } from 'node:fs';
-import { copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+/** Writes a backup that has every write that was answered before it began, and every file. docs/guide/backup.md. */
 import { join } from 'node:path';
-import { z } from 'zod';
-import { everyRight } from '../access/rules.ts';
-import { loadDefinitions } from '../definitions/load.ts';
 import { ConfigurationError, LogUnavailableError } from '../errors.ts';
+import { invariant } from '../invariant.ts';
 import { limits } from '../limits.ts';
 import type { Head } from '../replica/crdt/version.ts';
-import { pause, type Timers } from '../replica/environment/timers.ts';
-import { copyStore } from '../replica/lmdb/copy.ts';
+import { pause } from '../replica/environment/timers.ts';
+import { copyStore, type FolderSummary, summaryOf } from '../replica/lmdb/copy.ts';
 import { storeFile } from '../replica/lmdb/store.ts';
-import type { Log } from '../replica/log/log.ts';
-import { openRedisSite, type RedisSite } from '../replica/redis/site.ts';
-import type { BlobStore } from '../uploads/blobs/blobs.ts';
+import type { Token } from '../replica/token.ts';
 import { openFolderBlobs } from '../uploads/blobs/folder.ts';
-import { openBlobStore } from './blob-store.ts';
+import {
+  blobsFolder,
+  type CopyOptions,
+  checkComplete,
+  contentsOf,
+  definitionsKeyOf,
+  descriptionFile,
+  hashOfFile,
+  keepIfWhole,
+  writeDescription,
+} from './backup-folder.ts';
+import { type BackupSource, FileNotSent } from './backup-source.ts';
 import type { Configuration } from './configuration.ts';
-import type { System } from './system.ts';
+import { fillFolder } from './fill-folder.ts';
+import { siteHead } from './site-head.ts';
 
-const descriptionFile = 'backup.json';
-
-const descriptionType = z.object({
-  format: z.literal(1),
-  storage: z.enum(['EMBEDDED', 'REDIS']),
-  namespace: z.string(),
-  /** The SHA-256 of the store. */
-  sha256: z.string(),
-  /** A hash of the definitions, as far as clients see them. */
-  definitions: z.string(),
-});
-
-export interface Source {
-  readonly sha256: string;
-  /** Undefined if no replica has the bytes. */
-  read(): Promise<AsyncIterable<Uint8Array> | undefined>;
+export interface BackupOptions extends CopyOptions {
+  readonly server: BackupSource;
+  /** How long the data folder may take to have the newest writes. */
+  readonly waitMilliseconds: number;
 }
 
-/** The number of contents that are in the backup, and the hashes of those that no replica had. */
 export interface BackedUp {
-  readonly contents: number;
-  readonly missing: readonly string[];
+  readonly files: number;
+  /** A line for each thing that the backup lacks; none unless that was allowed. */
+  readonly gaps: readonly string[];
 }
+
+const refused = 'No backup was written. --allow-incomplete writes one of what there is.';
 
 /**
  * @param target a folder that is created, or empty
- * @param attachments lists them once the store is copied, so that none is missing that a copied document contains
- * @throws {ConfigurationError}
+ * @throws {ConfigurationError} nothing was written
  */
-export async function backUp(
-  configuration: Configuration,
-  target: string,
-  attachments: () => AsyncIterable<Source>,
-): Promise<BackedUp> {
-  const { dataFolder, redisUrl, namespace, definitionsFile } = configuration;
+export async function backUp(configuration: Configuration, target: string, options: BackupOptions): Promise<BackedUp> {
+  const { dataFolder, redisUrl, namespace } = configuration;
   if (dataFolder === undefined)
     throw new ConfigurationError(['DATA_DIR: a backup copies the data folder of a replica']);
-  await checkEmpty(target, 'the backup');
-  await copyStore(dataFolder, target);
-  const blobs = await openFolderBlobs(join(target, 'blobs'), Date.now());
-  const missing = new Set<string>();
-  let contents = 0;
-  for await (const { sha256, read } of attachments()) {
-    if (missing.has(sha256) || (await blobs.size(sha256)) !== undefined) continue;
-    const bytes = await read();
-    if (bytes === undefined) missing.add(sha256);
-    else await store(blobs, sha256, bytes);
-    if (bytes !== undefined) contents += 1;
+  checkSettings(configuration, await summaryOf(dataFolder));
+  const definitions = await definitionsKeyOf(configuration);
+  await options.server.checkAdmin();
+  // The description comes last: a folder without it is no backup.
+  return await fillFolder(target, 'the backup', [blobsFolder, storeFile, descriptionFile], async (folder) => {
+    const gaps = await awaitWrites(configuration, dataFolder, options);
+    checkComplete(gaps, options, refused);
+    await copyStore(dataFolder, folder);
+    const { head, attachmentsByFile, damage } = await contentsOf(folder);
+    if (head === undefined) throw new ConfigurationError([`DATA_DIR: ${dataFolder} has no site yet: try again`]);
+    const missing = await fetchFiles(join(folder, blobsFolder), attachmentsByFile, head, options);
+    const all = [...gaps, ...damage, ...missing];
+    checkComplete(all, options, refused);
+    const sha256 = await hashOfFile(join(folder, storeFile), options.signal);
+    invariant(sha256 !== undefined, 'the store was copied');
+    const storage = redisUrl === undefined ? 'EMBEDDED' : 'REDIS';
+    await writeDescription(folder, { format: 1, storage, namespace, sha256, definitions });
+    return { files: attachmentsByFile.size - missing.length, gaps: all };
+  });
+}
+
+/** @throws {ConfigurationError} the settings are not those of the folder's server */
+function checkSettings({ dataFolder, redisUrl, namespace }: Configuration, folder: FolderSummary): void {
+  if (folder.namespace !== namespace) {
+    throw new ConfigurationError([`NAMESPACE: ${dataFolder} belongs to namespace ${folder.namespace}: set that`]);
   }
-  const description: z.input<typeof descriptionType> = {
-    format: 1,
-    storage: redisUrl === undefined ? 'EMBEDDED' : 'REDIS',
-    namespace,
-    sha256: await hashOf(createReadStream(join(target, storeFile))),
-    definitions: everyRight(await loadDefinitions(definitionsFile)).key,
-  };
-  // Written last: a folder without it is no complete backup.
-  await writeFile(join(target, descriptionFile), `${JSON.stringify(description, undefined, 2)}\n`);
-  return { contents, missing: [...missing] };
+  if ((folder.kind === 'EMBEDDED') === (redisUrl === undefined)) return;
+  const problem = redisUrl === undefined ? 'belongs to a replica of a Redis: set it' : 'has an embedded site: unset it';
+  throw new ConfigurationError([`REDIS_URL: ${dataFolder} ${problem}`]);
 }
 
 /**
- * Copies a backup to where a server with this configuration looks for its data.
- * @returns whether the definitions are those of the backup
- * @throws {ConfigurationError} there is a site already, or the backup is incomplete or damaged; nothing was changed
+ * Waits until the data folder has all writes that were answered so far. An embedded site has them there before it answers. On
+ * Redis they are in the log, or in the journal of a replica that was cut off; the folder follows the log by a second.
+ * @returns a line for each reason why it may lack some
  */
-export async function restore(
-  configuration: Configuration,
-  source: string,
-  { timers, logger }: Pick<System, 'timers' | 'logger'>,
-): Promise<boolean> {
-  const { dataFolder, redisUrl, namespace, definitionsFile } = configuration;
-  if (dataFolder === undefined) throw new ConfigurationError(['DATA_DIR: name the folder to restore into']);
-  const description = await readDescription(source);
-  if (description.namespace !== namespace) {
-    throw new ConfigurationError([`NAMESPACE: the backup is of ${description.namespace}: set this namespace`]);
+async function awaitWrites(
+  { redisUrl, namespace }: Configuration,
+  dataFolder: string,
+  options: BackupOptions,
+): Promise<readonly string[]> {
+  const { server, timers } = options;
+  const until = timers.now() + options.waitMilliseconds;
+  const folderHead = async () => (await summaryOf(dataFolder)).head;
+  const otherSite = new ConfigurationError([
+    `--url: ${server.url} serves another site than that of DATA_DIR, ${dataFolder}: name the server of this folder`,
+  ]);
+  const version = async (): Promise<Token> => {
+    const token = await server.version(await folderHead());
+    if (token === undefined) throw otherSite;
+    return token;
+  };
+  const first = await version();
+  if (redisUrl === undefined) {
+    if (!hasReached(await folderHead(), first)) throw otherSite;
+    return [];
   }
-  if (description.storage === 'REDIS' && redisUrl === undefined) {
-    throw new ConfigurationError(['REDIS_URL: the backup is of a site in Redis: set it to an empty one']);
-  }
-  if (redisUrl !== undefined) await checkNoSite(openRedisSite({ url: redisUrl, namespace, logger }), timers);
-  if ((await hashOf(createReadStream(join(source, storeFile)))) !== description.sha256) {
-    throw new ConfigurationError([`${join(source, storeFile)} is damaged: restore another backup`]);
-  }
-  await checkEmpty(dataFolder, 'DATA_DIR');
-  const closers: (() => Promise<void>)[] = [];
+  let end: Head | undefined;
   try {
-    const from = await openFolderBlobs(join(source, 'blobs'), Date.now());
-    const to = await openBlobStore(configuration, Date.now(), logger, closers);
-    for await (const { sha256 } of from.list()) {
-      const bytes = await from.open(sha256);
-      if (bytes !== undefined) await store(to, sha256, bytes);
-    }
-    await copyFile(join(source, storeFile), join(dataFolder, storeFile));
+    // Only when Redis answers can a journal be sent.
+    await siteHead(redisUrl, namespace, options);
+    if (!(await comesTrue(async () => (await version()).journaled.size === 0, until, options)))
+      return [`${server.url} has writes in its journal that are not in Redis yet: see its /health/ready`];
+    end = await siteHead(redisUrl, namespace, options);
   } catch (error) {
-    await rm(dataFolder, { recursive: true, force: true });
-    throw error;
-  } finally {
-    for (const close of closers) await close();
+    if (!(error instanceof LogUnavailableError)) throw error;
+    return [`REDIS_URL: the newest writes may be missing, as Redis cannot be asked for them (${error.message})`];
   }
-  return everyRight(await loadDefinitions(definitionsFile)).key === description.definitions;
+  if (end === undefined) return [`REDIS_URL: that Redis has no site under the NAMESPACE ${namespace}`];
+  if (await comesTrue(async () => hasReached(await folderHead(), end), until, options)) return [];
+  return [gapBetween(await folderHead(), end, dataFolder)];
 }
 
-async function readDescription(folder: string): Promise<z.output<typeof descriptionType>> {
-  const json = readFile(join(folder, descriptionFile), 'utf8').then(JSON.parse);
-  const { data } = descriptionType.safeParse(await json.catch(() => undefined));
-  if (data !== undefined) return data;
-  throw new ConfigurationError([`${folder} has no complete backup that this version can read: see ${descriptionFile}`]);
+const hasReached = (head: Head | undefined, { log, position }: Pick<Head, 'log' | 'position'>): boolean =>
+  head?.log === log && head.position >= position;
+
+function gapBetween(head: Head | undefined, end: Head, dataFolder: string): string {
+  const problem =
+    head?.log === end.log
+      ? `lacks the last ${end.position - head.position} transactions of the site`
+      : 'does not have the log that is in REDIS_URL';
+  return `DATA_DIR: ${dataFolder} ${problem}: see whether its replica runs and is connected, or give it more time with --wait`;
 }
 
-/** Creates the folder if necessary. @throws {ConfigurationError} something is in it */
-async function checkEmpty(folder: string, what: string): Promise<void> {
-  await mkdir(folder, { recursive: true });
-  if ((await readdir(folder)).length === 0) return;
-  throw new ConfigurationError([`${what}: the folder ${folder} is not empty: name a new one`]);
-}
-
-/** @throws {ConfigurationError} Redis has a site, whose replicas may be running @throws {LogUnavailableError} */
-async function checkNoSite(site: RedisSite, timers: Timers): Promise<void> {
-  try {
-    if ((await headOf(site.log, timers)) === undefined) return;
-    throw new ConfigurationError([
-      'REDIS_URL: that Redis has a site under this NAMESPACE already: stop its replicas and empty it, or name another',
-    ]);
-  } finally {
-    await site.close();
+async function comesTrue(
+  condition: () => Promise<boolean>,
+  until: number,
+  { timers, signal }: BackupOptions,
+): Promise<boolean> {
+  while (!(await condition())) {
+    if (timers.now() >= until) return false;
+    await pause(timers, limits.backupLookMilliseconds);
+    signal.throwIfAborted();
   }
+  return true;
 }
 
-/** Tries again for a while, because the connection may not be open yet. @throws {LogUnavailableError} */
-async function headOf(log: Log, timers: Timers): Promise<Head | undefined> {
-  const until = timers.now() + limits.siteMilliseconds;
-  for (;;) {
+/** @returns a line for each file that is missing */
+async function fetchFiles(
+  folder: string,
+  attachmentsByFile: ReadonlyMap<string, string>,
+  head: Head,
+  { server, timers, logger }: BackupOptions,
+): Promise<readonly string[]> {
+  const blobs = await openFolderBlobs(folder, timers.now(), logger);
+  const missing: string[] = [];
+  for (const [sha256, attachment] of attachmentsByFile) {
     try {
-      return await log.head();
+      if (!(await keepIfWhole(blobs, sha256, server.bytesOf(attachment, head)))) throw new FileNotSent('it is damaged');
     } catch (error) {
-      if (!(error instanceof LogUnavailableError) || timers.now() >= until) throw error;
+      if (!(error instanceof FileNotSent)) throw error;
+      missing.push(`The file of ${attachment}, with the SHA-256 ${sha256}, is missing: ${error.message}`);
     }
-    await pause(timers, limits.redisProbeMilliseconds);
   }
-}
-
-/** @throws {ConfigurationError} the bytes have another hash */
-async function store(blobs: BlobStore, sha256: string, bytes: AsyncIterable<Uint8Array>): Promise<void> {
-  await using partial = await blobs.createPartial();
-  const hash = createHash('sha256');
-  for await (const chunk of bytes) {
-    hash.update(chunk);
-    await partial.append(chunk);
-  }
-  if (hash.digest('hex') !== sha256) throw new ConfigurationError([`the bytes of attachment ${sha256} are damaged`]);
-  await partial.keep(sha256);
-}
-
-async function hashOf(bytes: AsyncIterable<Uint8Array>): Promise<string> {
-  const hash = createHash('sha256');
-  for await (const chunk of bytes) hash.update(chunk);
-  return hash.digest('hex');
+  return missing;
 }

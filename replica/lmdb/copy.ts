@@ -1,13 +1,129 @@
-/** Copies the store of a data folder, also while a process uses it. */
+/** Copies the store of a data folder, also while a process uses it, and reads such a copy without starting a replica. */
+import { existsSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { open } from 'lmdb';
-import { storeFile } from './store.ts';
+import { ConfigurationError, MalformedBytesError } from '../../errors.ts';
+import { limits } from '../../limits.ts';
+import { decodeDelta } from '../codec/delta-codec.ts';
+import { decodeDocument } from '../codec/document-codec.ts';
+import type { Delta } from '../crdt/delta.ts';
+import { documentValue } from '../crdt/document.ts';
+import type { Head } from '../crdt/version.ts';
+import { deltasOf } from '../log/entry.ts';
+import type { DocumentTable, StoredState } from '../table/table.ts';
+import type { Value } from '../values/value.ts';
+import { type FolderKind, identityIn } from './folder.ts';
+import { LmdbJournal } from './journal.ts';
+import { LmdbLog, logHeadIn } from './log.ts';
+import { Store, storeFile } from './store.ts';
+import { checkpointHeadIn, LmdbTables } from './tables.ts';
+import { TooLateFile } from './too-late.ts';
 
-/** The copy is as of one commit, and takes no more room than its content. @param target an existing folder without a store */
-export async function copyStore(folder: string, target: string): Promise<void> {
-  const store = open({ path: join(folder, storeFile), readOnly: true });
+export interface FolderSummary {
+  readonly kind: FolderKind;
+  readonly namespace: string;
+  /** The folder has its site's log up to here. Undefined before a new replica's first checkpoint. */
+  readonly head: Head | undefined;
+}
+
+/** @throws {ConfigurationError} it is no data folder @throws {UnknownFormatError} @throws {MalformedBytesError} */
+export function summaryOf(folder: string): Promise<FolderSummary> {
+  return withStore(folder, { readOnly: true }, async (store) => {
+    const meta = store.table('meta');
+    const { kind, namespace } = identityIn(folder, meta);
+    return { kind, namespace, head: kind === 'EMBEDDED' ? logHeadIn(meta) : checkpointHeadIn(meta) };
+  });
+}
+
+/** @param target an existing folder without a store @throws {ConfigurationError} it is no data folder */
+export function copyStore(folder: string, target: string): Promise<void> {
+  return withStore(folder, { readOnly: true }, (store) => store.copyTo(target));
+}
+
+export interface CopyContents extends FolderSummary {
+  readonly valuesById: ReadonlyMap<string, Value>;
+  /** A line for each collection that has a damaged document. */
+  readonly damage: readonly string[];
+}
+
+/**
+ * Compares all documents of a copy with their checksums, and reads one field of a collection as a replica would show it: from the
+ * table, the rest of the log, and the journal.
+ * @param field has the same value in all writes of a document, so that nothing needs merging
+ */
+export async function readCopy(folder: string, collection: string, field: string): Promise<CopyContents> {
+  const summary = await summaryOf(folder);
+  const valuesById = new Map<string, Value>();
+  const damage: string[] = [];
+  await withStore(folder, { readOnly: false }, async (store) => {
+    const tables = new LmdbTables(store, store.table('meta'), summary.kind === 'REPLICA');
+    const { table } = (await tables.load()) ?? {};
+    for (const name of table?.collections() ?? []) {
+      try {
+        for (const [id, state] of table ? statesIn(table, name) : []) {
+          const value = name === collection ? documentValue(decodeDocument(state))[field] : undefined;
+          if (value !== undefined) valuesById.set(id, value);
+        }
+      } catch (error) {
+        if (!(error instanceof MalformedBytesError)) throw error;
+        damage.push(error.message);
+      }
+    }
+    for await (const delta of deltasBeyond(folder, store, tables)) follow(valuesById, delta, collection, field);
+  });
+  await rm(join(folder, `${storeFile}-lock`), { force: true });
+  return { ...summary, valuesById, damage };
+}
+
+function* statesIn(table: DocumentTable, collection: string): Generator<StoredState> {
+  for (let after: string | undefined = ''; after !== undefined; ) {
+    const states = table.states(collection, after, limits.readBytes);
+    yield* states;
+    after = states.at(-1)?.[0];
+  }
+}
+
+/** The transactions that the table lacks, oldest first. */
+async function* deltasBeyond(folder: string, store: Store, tables: LmdbTables): AsyncGenerator<Delta> {
+  const meta = store.table('meta');
+  const log = new LmdbLog(store, meta, limits.embeddedLogBytes, tables);
+  const head = await log.head();
+  for (let { position } = tables; head !== undefined && position < head.position; ) {
+    const entries = await log.read(head.log, position, limits.keysPerTurn);
+    for (const entry of entries) yield* deltasOf(entry);
+    position = entries.at(-1)?.last ?? head.position;
+  }
+  const journal = new LmdbJournal(store, meta, new TooLateFile(folder), limits.journalBytes, '');
+  for (const { bytes } of await journal.load()) yield decodeDelta(bytes);
+}
+
+function follow(valuesById: Map<string, Value>, delta: Delta, collection: string, field: string): void {
+  for (const { id, operations } of delta.operations.filter((document) => document.collection === collection)) {
+    for (const operation of operations) {
+      if (operation.kind === 'remove' && operation.path.length === 0) valuesById.delete(id);
+      if (operation.kind === 'assign' && operation.path[0] === field) valuesById.set(id, operation.value);
+    }
+  }
+}
+
+async function withStore<Result>(
+  folder: string,
+  access: { readonly readOnly: boolean },
+  use: (store: Store) => Promise<Result>,
+): Promise<Result> {
+  let store: Store;
   try {
-    await store.backup(join(target, storeFile), true);
+    // LMDB would create the folder.
+    if (!existsSync(join(folder, storeFile))) throw new Error(`it has no ${storeFile}`);
+    store = new Store(folder, access);
+  } catch (error) {
+    const reason = error instanceof Error ? error.message : String(error);
+    throw new ConfigurationError([
+      `DATA_DIR: ${folder} cannot be read as a data folder (${reason}): set that of the server`,
+    ]);
+  }
+  try {
+    return await use(store);
   } finally {
     await store.close();
   }

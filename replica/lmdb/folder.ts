@@ -235,6 +235,10 @@ function identify(path: string, store: Store, meta: Table, { kind, namespace }: 
   return identity;
 }
 
+/** The record of a folder that another process may hold. @throws {ConfigurationError} @throws {UnknownFormatError} */
+export const identityIn = (path: string, meta: Table): Identity =>
+  parseIdentity(path, meta.get(identityKey) ?? Buffer.alloc(0));
+
 function parseIdentity(path: string, bytes: Buffer): Identity {
   let value: unknown;
   try {

@@ -193,6 +193,12 @@ export class LmdbLog implements Log {
   }
 }
 
+/** The head of the log in a store, which another process may hold. @throws {MalformedBytesError} */
+export function logHeadIn(meta: Table): Head | undefined {
+  const bytes = meta.get(headKey);
+  return bytes && publicHead(decodeHead(bytes));
+}
+
 const publicHead = ({ log, position, mark }: StoredHead): Head => ({ log, position, mark });
 
 const encodeHead = ({ log, position, mark, logBytes }: StoredHead): Buffer =>

@@ -21,11 +21,12 @@ export class Store {
   #last: Promise<unknown> = Promise.resolve();
 
   /** @throws {Error} the file cannot be opened, or is not an LMDB file */
-  constructor(folder: string) {
+  constructor(folder: string, { readOnly = false } = {}) {
     const path = join(folder, storeFile);
     checkFile(path);
     this.#root = open<Buffer, Buffer>({
       path,
+      readOnly,
       maxDbs: 32,
       // A commit resolves only once it is on disk, as the log and the journal promise.
       overlappingSync: false,
@@ -75,6 +76,11 @@ export class Store {
       }
       throw new StoreUnavailableError('the disk of DATA_DIR is full or failing', { cause: error });
     }
+  }
+
+  /** The copy is as of one commit, and takes no more room than its content. @param folder exists, and has no store */
+  copyTo(folder: string): Promise<void> {
+    return this.#root.backup(join(folder, storeFile), true);
   }
 
   async close(): Promise<void> {

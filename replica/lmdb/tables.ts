@@ -9,7 +9,7 @@ import { MalformedBytesError, StoreUnavailableError } from '../../errors.ts';
 import { invariant } from '../../invariant.ts';
 import { limits } from '../../limits.ts';
 import type { StoredKeyBlock } from '../codec/idempotency-codec.ts';
-import type { Origin, Position } from '../crdt/version.ts';
+import type { Head, Origin, Position } from '../crdt/version.ts';
 import { isLogId, isMark, isOrigin } from '../log/ids.ts';
 import type { RemovedDocument } from '../log/log.ts';
 import { decodeBesideHead } from '../log/manifest.ts';
@@ -28,6 +28,7 @@ import { documentKey, documentOfKey, endOfCollection, maximumKeyBytes, numberKey
 import type { Store, Table, Write } from './store.ts';
 
 const format = 3;
+const besideSuffix = '-beside';
 
 /** The LMDB tables of one of our tables. */
 interface Place {
@@ -55,7 +56,7 @@ export class LmdbTables implements Tables {
     this.#store = store;
     this.#meta = meta;
     this.keepEntries = keepEntries;
-    this.#places = [placeIn(store, ''), placeIn(store, '-beside')];
+    this.#places = [placeIn(store, ''), placeIn(store, besideSuffix)];
     this.#position = this.#wholePosition();
   }
 
@@ -260,8 +261,16 @@ const rangeAfter = (collection: string, after: string) => ({
   exclusiveStart: true,
 });
 
+/** Where the whole table of a store stands, which another process may hold. @throws {MalformedBytesError} */
+export function checkpointHeadIn(meta: Table): Head | undefined {
+  const bytes = meta.get(wholeKeyOf('')) ?? meta.get(wholeKeyOf(besideSuffix));
+  return bytes && decodeWhole(bytes).head;
+}
+
+const wholeKeyOf = (suffix: string): Buffer => Buffer.from(`kept-prefix${suffix}`);
+
 const placeIn = (store: Store, suffix: string): Place => ({
-  wholeKey: Buffer.from(`kept-prefix${suffix}`),
+  wholeKey: wholeKeyOf(suffix),
   states: store.table(`kept-states${suffix}`),
   origins: store.table(`kept-origins${suffix}`),
   removed: store.table(`kept-removed${suffix}`),
