@@ -145,7 +145,7 @@ export function addUpload(transaction: GuardedTransaction, file: UploadedFile, m
 }
 
 /** Hashes each part after its length, so that no two attachments hash the same text. */
-function idOf(content: Omit<AttachmentRecord, 'id'>): string {
+export function idOf(content: Omit<AttachmentRecord, 'id'>): string {
   const hash = createHash('sha256');
   const parts = [
     'tideline attachment 1',
