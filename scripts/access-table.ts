@@ -9,7 +9,7 @@ import { valueAt } from '../replica/crdt/document.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import { objectFromJson, valueFromJson } from '../replica/values/json.ts';
 import { formatKeypath, parseKeypath } from '../replica/values/keypath.ts';
-import type { ValueObject } from '../replica/values/value.ts';
+import { maximumUint64, minimumInt64, type Value, type ValueObject } from '../replica/values/value.ts';
 import { type Action, allowingRule, refusalOf, SampleDocuments, type Trial } from './access-trial.ts';
 
 /** A line of the table that the rules contradict, or that is malformed. */
@@ -79,7 +79,12 @@ type Place = readonly PropertyKey[];
 
 export function checkTable(text: string, definitions: Definitions): Outcome {
   const lines = new LineCounter();
-  const yaml = parseDocument(text, { lineCounter: lines, prettyErrors: false });
+  // YAML ends lines with a lone CR, too, but its parser does not.
+  const yaml = parseDocument(text.replace(/\r\n?/g, '\n'), {
+    lineCounter: lines,
+    prettyErrors: false,
+    intAsBigInt: true,
+  });
   const lineAt = (offset: number) => lines.linePos(offset).line;
   /** The line of a place in the table, or of the nearest part above it that exists. */
   const lineOf = (place: Place): number => {
@@ -95,7 +100,12 @@ export function checkTable(text: string, definitions: Definitions): Outcome {
     const faults = yaml.errors.map(({ pos: [offset], message }) => ({ line: lineAt(offset), problem: message }));
     return { expectations: 0, faults };
   }
-  const { data: table, error } = tableType.safeParse(yaml.toJS());
+  const source: unknown = yaml.toJS({ reviver: (_, value) => (typeof value === 'bigint' ? exactly(value) : value) });
+  if (source === null) {
+    const problem = 'the table is empty: list its documents and tests, as docs/guide/access.md shows';
+    return { expectations: 0, faults: [{ line: 1, problem }] };
+  }
+  const { data: table, error } = tableType.safeParse(source);
   if (error) {
     const faults = error.issues.map((issue) => {
       const unknown = issue.code === 'unrecognized_keys' ? issue.keys.slice(0, 1) : [];
@@ -139,6 +149,12 @@ export function checkTable(text: string, definitions: Definitions): Outcome {
     }
   }
   return { expectations, faults };
+}
+
+/** An integer as a token has it: with all its digits, and as text if they take more than 64 bits. */
+function exactly(integer: bigint): Value {
+  if (integer < minimumInt64 || integer > maximumUint64) return String(integer);
+  return Number.isSafeInteger(Number(integer)) ? Number(integer) : integer;
 }
 
 /** `nobody` has no token. Another text is a subject, and an object has the claims, with the roles in `roles`. */

@@ -114,3 +114,34 @@ describe('a table of who may do what', () => {
     ]);
   });
 });
+
+describe('the text of a table', () => {
+  const table =
+    'documents:\n  notes:\n    plan: { owner: ann }\ntests:\n  - as: bob\n    may:\n      - read notes/plan\n';
+
+  it.each([
+    ['CR', table.replaceAll('\n', '\r')],
+    ['CR LF', table.replaceAll('\n', '\r\n')],
+    ['a byte order mark', `\uFEFF${table}`],
+  ])('may have %s', (_, text) => {
+    expect(checkTable(text, definitions)).toEqual({
+      expectations: 1,
+      faults: [{ line: 7, problem: 'bob may read notes/plan: no rule of read shows the document' }],
+    });
+  });
+
+  it.each(['', '\n', '# to do\n'])('must not be empty: %j', (text) => {
+    expect(checkTable(text, definitions).faults).toEqual([
+      { line: 1, problem: expect.stringMatching(/^the table is empty/) },
+    ]);
+  });
+
+  it.each(['9007199254740993', '36893488147419103233'])('keeps all digits of %s', (digits) => {
+    const text = `documents: { notes: {} }
+tests:
+  - as: { sub: ann, team: { id: ${digits} } }
+    may: [{ create notes/own: { owner: '${digits}' } }]
+    may not: [{ create notes/other: { owner: '${BigInt(digits) - 1n}' } }]`;
+    expect(checkTable(text, definitions)).toEqual({ expectations: 2, faults: [] });
+  });
+});
