@@ -75,7 +75,7 @@ export class GuardedWriter extends GuardedReader {
     }
     const former = before && { document: before, rules: rights.updateRulesFor(before, this.#writer) };
     // R1, R2. An upsert of nothing replaces the presence entries of the root, which tell of removals and creators.
-    const isIdle = !this.isUnlimited && Object.keys(fields).length === 0;
+    const isIdle = before !== undefined && !this.isUnlimited && Object.keys(fields).length === 0;
     const how = isIdle ? 'INSERT_IF_ABSENT' : strategy;
     const after = this.#united(before, this.#writer.upsert(collection, id, fields, how, isCounter, defaults));
     this.forgetSearches();

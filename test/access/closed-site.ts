@@ -2,38 +2,61 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { createClient } from 'graphql-ws';
 import { WebSocket } from 'ws';
 import { adminSecret, bearer, jwtSecret, tokenOf } from '../server/identity/tokens.ts';
+import { startProxy } from '../servers/proxy.ts';
 import { startRedis } from '../servers/redis.ts';
 import { type Answer, type EmbeddedServer, openServer } from '../servers/tideline.ts';
+import { eventually } from '../servers/wait.ts';
 
 type Headers = Readonly<Record<string, string>>;
 
 export interface ClosedSite extends AsyncDisposable {
   /** @param collections the text of the definitions file */
   open(name: string, collections: string): Promise<EmbeddedServer>;
+  /** Makes writes while no server reaches Redis, so that those of different servers are concurrent. Then waits for the merge. */
+  apart(writes: () => Promise<unknown>): Promise<void>;
 }
 
 export async function openClosedSite(): Promise<ClosedSite> {
   const redis = await startRedis();
+  const proxy = await startProxy(redis);
   const folder = await mkdtemp(join(tmpdir(), 'tideline-rules-'));
   const servers: EmbeddedServer[] = [];
+  const statuses = () => servers.map(({ tideline }) => tideline.replica.status);
+  const merged = () =>
+    eventually('the servers have merged all writes', () =>
+      statuses().every(
+        ({ connected, unsent, version }, _, [first]) =>
+          connected && unsent === 0 && isDeepStrictEqual(new Set(version), new Set(first?.version)),
+      ),
+    );
   return {
+    async apart(writes) {
+      await merged();
+      proxy.cut();
+      await eventually('the servers are cut off', () => statuses().every(({ connected }) => !connected));
+      await writes();
+      proxy.heal();
+      await merged();
+    },
     async open(name, collections) {
       const COLLECTIONS = join(folder, `${name}.ts`);
       await writeFile(COLLECTIONS, collections);
       const keys = { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret };
       // What users may do must not depend on the speed of the machine.
       const server = await openServer(
-        { REDIS_URL: redis.url, REPLICA_ID: name, COLLECTIONS, ...keys },
-        { processorTime: () => 0 },
+        { REDIS_URL: `redis://127.0.0.1:${proxy.port}`, REPLICA_ID: name, COLLECTIONS, ...keys },
+        { processorTime: () => 0, timing: { retryMilliseconds: [20, 50] } },
       );
       servers.push(server);
       return server;
     },
     async [Symbol.asyncDispose]() {
       for (const server of servers) await server[Symbol.asyncDispose]();
+      await proxy[Symbol.asyncDispose]();
       await redis[Symbol.asyncDispose]();
       await rm(folder, { recursive: true });
     },

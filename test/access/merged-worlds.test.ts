@@ -60,7 +60,18 @@ const orders: Readonly<Record<string, readonly OrderField[]>> = {
 };
 
 const write = fc.record({
-  do: fc.constantFrom('create', 'create', 'create', 'edit', 'edit', 'invite', 'replace members', 'touch', 'remove'),
+  do: fc.constantFrom(
+    'create',
+    'create',
+    'create',
+    'edit',
+    'edit',
+    'invite',
+    'replace members',
+    'touch',
+    'remove',
+    'remove',
+  ),
   user: fc.constantFrom('ann', 'bob'),
   at: fc.nat(1),
   collection: fc.constantFrom('projects', 'projects', 'tasks'),
@@ -77,6 +88,15 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ do: fc.constantFrom('settle', "take Ann's id") }) },
 );
 type Step = typeof step extends fc.Arbitrary<infer Made> ? Made : never;
+
+/** Both replicas begin with a project of Ann's, and a task in it. */
+const beginning: readonly Step[] = [
+  ...(['projects', 'tasks'] as const).map(
+    (collection) =>
+      ({ do: 'create', user: 'ann', at: 0, collection, isShared: false, isInShared: false, isPrivate: true }) as const,
+  ),
+  { do: 'settle' },
+];
 
 const noCounters = () => false;
 const shown = ({ id, state }: StoredDocument) => ({
@@ -180,7 +200,7 @@ class World {
     // Bob may save all fields again before a merge. Ann leaves her members as they are.
     const isSaved = user === 'bob' || writer.get(collection, id) === undefined;
     if (action === 'touch') upsert({});
-    else if (action === 'remove' && !isShared) atOnce(writer.removeInSteps(collection, id, this.#definitions));
+    if (action === 'remove' && !isShared) atOnce(writer.removeInSteps(collection, id, this.#definitions));
     else if (action === 'create' && collection === 'tasks') upsert({ project: isInShared ? 'both' : user, text });
     else if (action === 'create' && isSaved)
       upsert({ owner: user, isPrivate: isPrivate || user === 'ann', members: { [user]: true }, text });
@@ -195,7 +215,8 @@ it('R1, R2, R3: a reader cannot tell apart two sites whose replicas merge writes
   const histories = fc.array(step, { minLength: 10, maxLength: 30, size: 'max' });
   const property = fc.property(definitions, fc.constantFrom('bob', 'eve'), histories, (rules, reader, history) => {
     const [one, other] = [new World(rules, reader, 'red'), new World(rules, reader, 'green')];
-    for (const next of [...history, { do: 'settle' } as const]) expect(one.play(next)).toEqual(other.play(next));
+    for (const next of [...beginning, ...history, { do: 'settle' } as const])
+      expect(one.play(next)).toEqual(other.play(next));
   });
   fc.assert(property, { numRuns: Number(ACCESS_RUNS), seed: Number(ACCESS_SEED) });
 }, 3_600_000);

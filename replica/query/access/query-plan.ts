@@ -127,7 +127,7 @@ export function orderedPlan(
     if (isById(exactly)) return undefined;
     const index = lookups.index(exactly.path);
     if (index !== undefined) {
-      const misses = settled === filter ? [] : unsettledMisses(reader, collection, filter);
+      const misses = settled === filter ? [] : unsettledMisses(reader, collection, filter, lookups.costOf(exactly));
       const without = withoutEntries(misses ?? [], exactly.path);
       const indexAgain = () => without(indexNow(reader, collection, exactly.path));
       const kept = without(index);

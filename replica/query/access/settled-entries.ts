@@ -13,17 +13,21 @@ import { KeptIndex, LaidOverIndex, type SortedIndex } from './sorted-index.ts';
 /** A plan is made in one turn. So many documents are read and tested in some milliseconds. */
 const mostUnsettled = 1_000;
 
-/** The unsettled documents that do not match; undefined if they have no index, or are too many to test. */
+/**
+ * The unsettled documents that do not match; undefined if they have no index, or are too many to test.
+ * @param candidates the number of documents that the plan would have to test otherwise
+ */
 export function unsettledMisses(
   reader: DocumentReader,
   collection: string,
   filter: Filter | undefined,
+  candidates: number,
 ): readonly StoredDocument[] | undefined {
   const index = reader.index(collection, unsettledPath);
   if (index === undefined) return undefined;
   const settled = index.countWhile((key) => key !== true);
   if (settled === index.length) return [];
-  if (index.length - settled > mostUnsettled) return undefined;
+  if (index.length - settled > Math.min(candidates, mostUnsettled)) return undefined;
   const isMatch = compileFilter(filter);
   const unsettled = [...index.ids(settled, index.length)].flatMap((id) => reader.get(collection, id) ?? []);
   return unsettled.filter((document) => !isMatch(document));

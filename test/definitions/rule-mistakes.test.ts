@@ -1,0 +1,64 @@
+/** Rules that would allow more than their author means. */
+import { describe, expect, it } from 'vitest';
+import { checkDefinitions } from '../../definitions/check.ts';
+import {
+  boolean,
+  claim,
+  collection,
+  defineCollections,
+  mapOf,
+  not,
+  path,
+  reference,
+  signedIn,
+  string,
+} from '../../definitions/language.ts';
+import { ruleWarnings } from '../../definitions/rule-warnings.ts';
+
+const definitionsWith = (projects: object, tasks: object = {}) =>
+  checkDefinitions({
+    projects: collection('Project', { members: mapOf(boolean()), roles: mapOf(string()) }, { access: projects }),
+    tasks: collection('Task', { project: reference('projects', { reverse: 'tasks' }) }, { access: tasks }),
+  });
+
+describe('a rule that keeps former members', () => {
+  const hasKey = (map: string) => path(map, claim('sub')).exists();
+
+  it('gets one warning for each collection, also behind a reference', () => {
+    const member = signedIn(hasKey('members'));
+    const tasks = { update: signedIn({ before: not({ project: { is: hasKey('roles') } }), after: true }) };
+    expect(ruleWarnings(definitionsWith({ read: member, remove: member }, tasks))).toEqual([
+      expect.stringMatching(/^collection "projects": .*members\.claim\('sub'\).* null or false: .*\.eq\(true\)$/),
+      expect.stringMatching(/^collection "tasks": .*roles\.claim\('sub'\).* null: .*\.ne\(null\)/),
+    ]);
+  });
+
+  it('gets a warning in collections without a definition', () => {
+    const otherCollections = { access: { read: signedIn(hasKey('members')) } };
+    expect(ruleWarnings(checkDefinitions(defineCollections({}, { otherCollections })))).toEqual([
+      expect.stringMatching(/^otherCollections: /),
+    ]);
+  });
+
+  it('gets none once it tests the value', () => {
+    const read = [path('members', claim('sub')).eq(true), path('roles', claim('sub')).ne(null), path('roles').exists()];
+    expect(ruleWarnings(definitionsWith({ read: read.map((where) => signedIn(where)) }))).toEqual([]);
+  });
+});
+
+describe('the start refuses', () => {
+  it.each([
+    [{ onyl: { set: ['roles'] } }, 'onyl is not an option of a rule: did you mean only?'],
+    [{ where: true }, 'where is not an option of a rule'],
+    [{ to: 'anyone' }, 'to is not an option of a rule'],
+  ])('the option %o of a rule', (options: object, problem) => {
+    expect(() => definitionsWith({ update: signedIn(true, options) })).toThrow(`access.update: ${problem}`);
+  });
+
+  it.each(['some', 'none'])('%s over a reverse field, and says why', (test) => {
+    const read = signedIn({ tasks: { [test]: { _id: { eq: claim('sub') } } } });
+    expect(() => definitionsWith({ read })).toThrow(
+      'tasks lists the documents that refer to this one, and a rule cannot',
+    );
+  });
+});
