@@ -217,5 +217,6 @@ export class PrivateView implements DocumentWriter {
 function conflict(collection: string, id: string): TransactionConflictError {
   return new TransactionConflictError(
     `document ${JSON.stringify(id)} of ${JSON.stringify(collection)} is both removed and upserted in one operation: send two`,
+    { isLasting: true },
   );
 }

@@ -258,11 +258,11 @@ describe('one mutation operation', () => {
 
   it('cannot both remove and upsert a document', async () => {
     await upsert('tx', { _id: 'both' });
-    const refused = await api.refused(`mutation {
+    const { errors } = await api.answer(`mutation {
       remove(collection: "tx", id: "both") { ids }
       upsert(collection: "tx", document: { _id: "both" }) { document { _id } }
     }`);
-    expect(refused.code).toBe('TRANSACTION_CONFLICT');
+    expect(errors?.[0]?.extensions).toEqual({ code: 'TRANSACTION_CONFLICT', retry: 'never' });
   });
 
   it('returns a token of a version that has its writes', async () => {
