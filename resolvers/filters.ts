@@ -98,8 +98,6 @@ export function scopeOf(collection: string, { definitions, reader }: Pick<Contex
   return { fieldAt: (path) => (root && isIdPath(path) ? { kind: 'id' } : fieldBelow(root, path)), has: hasIn(reader) };
 }
 
-const noScope: Scope = { fieldAt: () => undefined, has: () => false };
-
 /** The keypath by which an order or a group reads a field. @throws {BadUserInputError} */
 export function checkComparedPath(text: string, argument: string, { fieldAt }: Scope): Path {
   const path = parseKeypath(text, argument);
@@ -115,11 +113,7 @@ interface Place {
 }
 
 /** Undefined if all documents match. @throws {BadUserInputError} */
-export function checkFilter(
-  input: FilterInput | null | undefined,
-  argument: string,
-  scope = noScope,
-): Filter | undefined {
+export function checkFilter(input: FilterInput | null | undefined, argument: string, scope: Scope): Filter | undefined {
   if (input === null || input === undefined) return undefined;
   return filterOf(input, { argument, depth: 1, isNegated: false, budget: new FilterBudget(), scope });
 }
@@ -208,7 +202,7 @@ function comparisonOf(
 }
 
 /** @throws {BadUserInputError} */
-export function checkOrder(inputs: readonly OrderInput[] | null | undefined, scope = noScope): readonly OrderField[] {
+export function checkOrder(inputs: readonly OrderInput[] | null | undefined, scope: Scope): readonly OrderField[] {
   checkOrderLength(inputs?.length ?? 0);
   return (inputs ?? []).map(({ path, direction }, index) => ({
     path: checkComparedPath(path, `orderBy.${index}.path`, scope),

@@ -115,6 +115,12 @@ describe('an option of a field', () => {
     [{ kind: 'string', deprecated: true }, 'its deprecated must be a string'],
     [{ kind: 'int', min: 'a' }, 'its min is a string, and the field an int'],
     [{ kind: 'int', min: 2, max: 1 }, 'its min, 2, is greater than its max, 1'],
+    [{ kind: 'string', values: ['A'] }, 'values is not an option of a string'],
+    [{ kind: 'int', format: 'email' }, 'format is not an option of an int'],
+    [{ kind: 'string', format: 'uuid' }, 'uuid is not a format: use email(), url(), or the option pattern'],
+    [{ kind: 'list', of: { kind: 'int' }, requierd: true }, 'did you mean required?'],
+    [{ kind: 'string', default: { $claim: 'sub' } }, 'its default must be a fixed value, as only rules read claims'],
+    [{ kind: 'int', max: { $claim: 'limit' } }, 'its max must be a fixed value'],
     [{ kind: 'enumeration', values: ['A'] }, 'the name of its enumeration'],
     [{ kind: 'enumeration', name: 'Status', values: [] }, 'needs a list of names'],
     [{ kind: 'enumeration', name: 'Status', values: ['A', 'A'] }, 'has A twice'],
@@ -185,6 +191,9 @@ describe('a renamed field', () => {
         'notes',
       );
     };
-    expect(allowed('owner', 'author')?.access).toEqual(allowed(undefined, 'owner')?.access);
+    // As JSON: each rule has functions of its own.
+    expect(JSON.stringify(allowed('owner', 'author')?.access)).toBe(
+      JSON.stringify(allowed(undefined, 'owner')?.access),
+    );
   });
 });

@@ -5,7 +5,14 @@ import { limits } from '../../../limits.ts';
 import { decodeChunk, encodeChunk } from '../../../replica/codec/chunk-codec.ts';
 import { decodeDocument, encodeDocument } from '../../../replica/codec/document-codec.ts';
 import { countInto, ownCell } from '../../../replica/crdt/counter.ts';
-import { conflictsOf, documentExists, documentValue, updatedAt, valueAt } from '../../../replica/crdt/document.ts';
+import {
+  conflictsOf,
+  documentExists,
+  documentValue,
+  listedConflicts,
+  updatedAt,
+  valueAt,
+} from '../../../replica/crdt/document.ts';
 import type { DocumentState } from '../../../replica/crdt/document-node.ts';
 import { compareStamps, makeStamp } from '../../../replica/crdt/stamp.ts';
 import { type Json, jsonFromValue, objectFromJson } from '../../../replica/values/json.ts';
@@ -50,6 +57,7 @@ describe('default data', () => {
     for (const sight of orders([written, defaults])) {
       expect(sight.json).toEqual({ x: expected });
       expect(updatedAt(there(sight.state, 'document'))).toBe(5);
+      expect(listedConflicts(there(sight.state, 'document'))).toEqual([]);
     }
     const after = defaults.by('Bob', 5, (pen) => pen.set('x', 'real'));
     expect(after.json).toEqual({ x: 'real' });
@@ -85,6 +93,7 @@ describe('default data', () => {
     );
     if (!zoe || !yan) throw new Error('there are two');
     for (const sight of orders([zoe, yan])) expect(variantsAt(sight, 'x')).toEqual(['Zoe', 'Yan']);
+    expect(listedConflicts(there(zoe.and(yan).state, 'document'))).toMatchObject([{ retained: [{ value: 'Yan' }] }]);
   });
 });
 

@@ -9,7 +9,7 @@ const definitions = checkDefinitions({
     title: string({ required: true }),
     status: enumeration('Status', ['DRAFT', 'DONE'], { required: true, default: 'DRAFT' }),
     tags: list(string(), { default: [] }),
-    address: map({ city: string({ required: true }), country: string() }),
+    address: map({ city: string({ required: true }), country: string({ default: 'NO' }) }),
     size: map({ width: int({ default: 1 }), height: int() }),
     likes: counter(),
   }),
@@ -70,6 +70,14 @@ describe('a new document', () => {
     });
     const many = 'mutation ($d: [JSON!]!) { upsertMany(collection: "notes", documents: $d) { documents { _id } } }';
     expect(await api.refused(many, { d: [{ title: 'a' }, {}] })).toMatchObject({ argument: 'documents.1.title' });
+  });
+
+  it('gets the defaults of a map with a required field only if it has the map', async () => {
+    const write = 'mutation ($note: NoteInput!) { upsertNote(note: $note) { note { address { country } } } }';
+    expect(await api.run(write, { note: { title: 'a' } })).toEqual(note({ address: null }));
+    expect(await api.run(write, { note: { title: 'a', address: { city: 'Oslo' } } })).toEqual(
+      note({ address: { country: 'NO' } }),
+    );
   });
 
   it('needs a required field of a map only if it has the map', async () => {
