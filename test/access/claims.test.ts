@@ -20,7 +20,7 @@ function truthOf(field: FieldDefinition, stored: Value, condition: object, given
   const documents = new SampleDocuments();
   const document = documents.upsert('things', 'one', { value: stored }, 'MERGE', () => false);
   const [holds, fails] = [condition, not(condition)].map((where) => {
-    const things = collection('Thing', { value: field }, { access: { read: anyone(where) } });
+    const things = { ...collection('Thing', { value: field }), access: { read: anyone(where) } };
     const rights = rightsByRules(checkDefinitions({ things }))({ ...person('ann'), claims: { given } });
     return isVisible(rights, document, noReferred);
   });

@@ -7,7 +7,6 @@ import {
   collection,
   defineCollections,
   mapOf,
-  not,
   path,
   reference,
   signedIn,
@@ -22,11 +21,11 @@ const definitionsWith = (projects: object, tasks: object = {}) =>
   });
 
 describe('a rule that keeps former members', () => {
-  const hasKey = (map: string) => path(map, claim('sub')).exists();
+  const hasKey = (map: string): object => path(map, claim('sub')).exists();
 
   it('gets one warning for each collection, also behind a reference', () => {
     const member = signedIn(hasKey('members'));
-    const tasks = { update: signedIn({ before: not({ project: { is: hasKey('roles') } }), after: true }) };
+    const tasks = { update: signedIn({ before: { not: { project: { is: hasKey('roles') } } }, after: true }) };
     expect(ruleWarnings(definitionsWith({ read: member, remove: member }, tasks))).toEqual([
       expect.stringMatching(/^collection "projects": .*members\.claim\('sub'\).* null or false: .*\.eq\(true\)$/),
       expect.stringMatching(/^collection "tasks": .*roles\.claim\('sub'\).* null: .*\.ne\(null\)/),
