@@ -5,7 +5,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { BadUserInputError } from '../errors.ts';
 import { limits } from '../limits.ts';
-import { checkIntegers, jsonProblem } from '../replica/values/json-text.ts';
+import { checkIntegers, jsonProblem, keepDigits } from '../replica/values/json-text.ts';
 import type { UploadedFile } from './attachments.ts';
 import { withoutByteOrderMark } from './byte-order-mark.ts';
 import { type HasRoom, readForm } from './form.ts';
@@ -76,6 +76,7 @@ function parsedObject(fieldsByName: ReadonlyMap<string, string>, name: string): 
     throw new BadUserInputError(name, 'is not valid JSON', { cause: error });
   }
   checkIntegers(text, name);
+  keepDigits(value, text);
   if (Array.isArray(value) && name === 'operations') {
     throw new BadUserInputError(name, 'must be one operation: batches cannot be sent as multipart');
   }
