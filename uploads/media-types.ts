@@ -37,7 +37,7 @@ const withoutSignature = /^(?:audio\/(?:mpeg|aac)|video\/(?:mpeg|mp2t|quicktime)
  */
 export async function mediaTypeOf(sample: Uint8Array, claimed: string): Promise<string> {
   const isText = looksLikeText(sample);
-  if (isText && claimed.startsWith('text/')) return claimed;
+  if (claimed.startsWith('text/') && (isText || isPaddedText(sample))) return claimed;
   const guess = await guessOf(sample);
   if (guess === claimed) return claimed;
   if (guess !== undefined && (!isText || textFormats.test(guess))) {
@@ -79,6 +79,12 @@ function looksLikeText(sample: Uint8Array): boolean {
   } catch {
     return false;
   }
+}
+
+/** Exports of fixed width fill their fields with zeros. So does tar, which is why only a client can call this text. */
+function isPaddedText(sample: Uint8Array): boolean {
+  const rest = sample.filter((byte) => byte !== 0);
+  return rest.length > sample.length / 2 && looksLikeText(rest);
 }
 
 const hexOf = (sample: Uint8Array, bytes: number): string => Buffer.from(sample.subarray(0, bytes)).toString('hex');

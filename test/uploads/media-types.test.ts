@@ -24,6 +24,7 @@ it.each([
   ['BMI;Größe\r\n', 'application/vnd.ms-excel', 'application/vnd.ms-excel'],
   ['BMW,Munich\n', 'application/octet-stream', 'application/octet-stream'],
   ['MZ,Mozambique\n', 'text/plain', 'text/plain'],
+  ['BMW\0\0,Munich\n', 'text/csv', 'text/csv'],
   ['ID3,name\n', 'text/csv', 'text/csv'],
   ['GIF: a format\n', 'application/yaml', 'application/yaml'],
   ['solid advice\n', 'text/markdown', 'text/markdown'],
