@@ -83,6 +83,7 @@ export const filterSchema: z.ZodType<FilterInput> = z
     exists: z.boolean().optional(),
     contains: json.optional(),
     startsWith: z.string().optional(),
+    hasConflicts: z.boolean().optional(),
     get and() {
       return z.array(filterSchema).optional();
     },
