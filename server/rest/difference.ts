@@ -4,6 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
+import { LongNumber } from '../../replica/values/long-number.ts';
 import type { Command, Operation, PushedRow } from './requests.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -37,9 +38,15 @@ export function commandsFor(
 const fieldsOf = (state: State): Fields =>
   Object.fromEntries(Object.entries(state).filter(([name]) => name !== '_id' && name !== '_deleted'));
 
+const isNumber = (value: unknown): boolean => typeof value === 'number' || value instanceof LongNumber;
+
 /** Values such as {"$attachment": …} are no maps. */
 const isMap = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) && !/^\$/.test(Object.keys(value)[0] ?? '');
+  typeof value === 'object' &&
+  value !== null &&
+  !Array.isArray(value) &&
+  !isNumber(value) &&
+  !/^\$/.test(Object.keys(value)[0] ?? '');
 
 function difference(before: Fields, after: Fields, path: Path, isCounter: IsCounter): Difference {
   const changed: Record<string, unknown> = {};
@@ -51,9 +58,9 @@ function difference(before: Fields, after: Fields, path: Path, isCounter: IsCoun
     const at = [...path, key];
     const former = Object.hasOwn(before, key) ? before[key] : undefined;
     if (isDeepStrictEqual(former, value)) continue;
-    if (typeof value === 'number' && isCounter(at)) {
-      const counted = typeof former === 'number' ? former : 0;
-      operations.push({ method: 'increment', path: formatKeypath(at), value: value - counted });
+    if (isNumber(value) && isCounter(at)) {
+      const counted = isNumber(former) ? Number(former) : 0;
+      operations.push({ method: 'increment', path: formatKeypath(at), value: Number(value) - counted });
     } else if (isMap(value)) {
       const inside = difference(isMap(former) ? former : {}, value, at, isCounter);
       operations.push(...inside.operations);

@@ -48,6 +48,10 @@ export const pullRoute: Route = {
   },
 };
 
+/** An app that pushes states has no `upsert` to call first. */
+const goneMessage = (collection: string, id: string | undefined): string =>
+  `document ${JSON.stringify(id)} of ${JSON.stringify(collection)} was removed, or you may not see it: the edit was not saved`;
+
 export const pushRoute = (definitions: Definitions): Route => ({
   summary: 'Writes what changed in documents, in one transaction.',
   request: pushSchema,
@@ -67,9 +71,17 @@ export const pushRoute = (definitions: Definitions): Route => ({
       ...mutationOf(commands.flat()),
       errorFor(error) {
         const command = commandOf(error);
-        if (command === undefined) return error;
-        const argument = `rows.${rowOf[command]}`;
-        return clientError(`${argument}: ${error.message}`, { extensions: { ...error.extensions, argument } });
+        const { extensions } = error;
+        // Own code may use any code, so `argument` tells a client that the rows were judged, and not its token or its path.
+        if (command === undefined) {
+          if (extensions.code === 'UNTRUSTED_DOCUMENT') return error;
+          return clientError(error.message, { extensions: { argument: 'rows', ...extensions } });
+        }
+        const index = rowOf[command];
+        const argument = `rows.${index}`;
+        const id = index === undefined ? undefined : rows[index]?.newDocumentState._id;
+        const message = extensions.code === 'DOCUMENT_NOT_FOUND' ? goneMessage(collection, id) : error.message;
+        return clientError(`${argument}: ${message}`, { extensions: { ...extensions, argument } });
       },
     };
   },
@@ -80,5 +92,5 @@ export const pushRoute = (definitions: Definitions): Route => ({
 
 /** @param where the text of a filter, as JSON @throws {BadUserInputError} */
 export function streamOf(collection: string, where: unknown): GraphQLOperation {
-  return { query: streamQuery, variables: { collection, where: checked(filterSchema.optional(), where) } };
+  return { query: streamQuery, variables: { collection, where: checked(filterSchema.optional(), where) ?? null } };
 }

@@ -5,6 +5,7 @@
 import { z } from 'zod';
 import { BadUserInputError } from '../../errors.ts';
 import { limits } from '../../limits.ts';
+import { LongNumber } from '../../replica/values/long-number.ts';
 import type { FilterInput } from '../../resolvers/filters.ts';
 
 /** The definitions that the OpenAPI document lists by their names. */
@@ -14,6 +15,9 @@ const isObject = (value: unknown): value is object =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
 const json = z.unknown().meta({ description: 'Any JSON value.' });
+const isNumber = (value: unknown): value is number | LongNumber =>
+  Number.isFinite(value) || value instanceof LongNumber;
+const amount = z.unknown().refine(isNumber, 'must be a number').meta({ type: 'number' });
 const keypath = z.string().meta({ description: 'A keypath, such as `address.city`.', examples: ['address.city'] });
 const collection = z.string().meta({ description: 'The name of a collection.', examples: ['countries'] });
 const id = z.string().meta({ description: 'The `_id` of a document.', examples: ['ISL'] });
@@ -28,7 +32,7 @@ const operationSchema = z
   .discriminatedUnion('method', [
     z.strictObject({ method: z.literal('set'), path: keypath, value: json }),
     z.strictObject({ method: z.literal('remove'), path: keypath }),
-    z.strictObject({ method: z.literal('increment'), path: keypath, value: z.number() }),
+    z.strictObject({ method: z.literal('increment'), path: keypath, value: amount }),
     z.strictObject({ method: z.literal('replaceWithCounter'), path: keypath }),
   ])
   .meta({ description: 'A change of one field.' })
