@@ -1,10 +1,16 @@
 /**
  * A client's connection to a site: requests over HTTP, and live queries over one WebSocket. Both go on after lost connections and
- * restarts of servers, at any replica.
+ * restarts of servers, at any replica. A request is only ever sent with a token of the user who made it.
  */
-import { type Client, CloseCode, createClient } from 'graphql-ws/client';
+import { Endpoint, type Waiting } from './endpoint.ts';
+import { type Answer, exchange, failureOf, parsed, post } from './http.ts';
+import { jsonFieldsOf } from './json.ts';
 import { pause } from './pause.ts';
-import { type GraphQLAnswerError, RequestError } from './request-error.ts';
+import { BlockedError, isServerFault, notSignedIn, RequestError } from './request-error.ts';
+import { Socket } from './socket.ts';
+import { type Listener, nobody, type User, Users } from './users.ts';
+
+export type { Answer } from './http.ts';
 
 export interface ConnectionOptions {
   /**
@@ -12,90 +18,93 @@ export interface ConnectionOptions {
    * address did not answer, so it may name another replica.
    */
   readonly url: string | (() => string);
-  /** Returns the access token of the user. Called before each request and for each new WebSocket. */
+  /**
+   * Returns the access token of the user. Called before each request and subscription, and about once a second while an adapter
+   * runs, to notice another user.
+   */
   readonly accessToken?: () => string | undefined | Promise<string | undefined>;
   /** For Node 20, which has no WebSocket: that of the package ws. */
   readonly webSocketImpl?: unknown;
 }
 
-export interface RequestOptions {
+export interface FollowOptions {
+  /** Waits while this user is not the one who is signed in. By default, a request is that of the first user whom it meets. */
+  readonly user?: User | undefined;
+  /**
+   * Is told why an attempt failed, unless waiting is all that it takes: the token is refused or missing, the path leads elsewhere,
+   * or the server has a fault. The attempts go on, unless it throws. Without it, a refused token or a wrong path is thrown.
+   */
+  readonly waiting?: Waiting | undefined;
+}
+
+export interface RequestOptions extends FollowOptions {
   /** The `Idempotency-Key` of a mutation, if it may be sent again later; by default, each request has its own. */
   readonly idempotencyKey?: string;
   /** A causality token: the answer shows at least its state. */
   readonly token?: string | undefined;
   readonly signal?: AbortSignal | undefined;
+  /** A member that the answer has. An answer without it is not Tideline's. */
+  readonly member?: string;
 }
 
-export interface Answer<Data> {
-  readonly data: Data;
-  /** The causality token of the state that the answer shows; undefined if it shows no data. */
-  readonly token: string | undefined;
+interface Follower {
+  readonly user: User | undefined;
+  /** Settles with its next event, if it had none since it subscribed last. */
+  starting: Promise<void> | undefined;
 }
-
-interface Result<Data> {
-  readonly data: Data;
-  readonly errors?: readonly GraphQLAnswerError[];
-}
-
-/** How long an answer may take, in milliseconds. Later, the request is sent again. */
-const longestAnswer = 60_000;
-
-/** After how many milliseconds without a word from the server a WebSocket counts as lost. The server sends a ping every 12 seconds. */
-const longestSilence = 30_000;
 
 /** A live query that costs little: its document need not exist. */
 const anyDocument =
   'subscription ($after: CausalToken) { document(collection: "any", id: "any", after: $after) { token } }';
 
-/** Codes with which the server closes a WebSocket that it would close again. */
-const finalCodes: ReadonlySet<unknown> = new Set([CloseCode.BadRequest, CloseCode.Unauthorized]);
+/** How many milliseconds a page waits to learn its user. Without a network, `accessToken` may never return. */
+const longestLook = 2_000;
 
 export class Connection {
   readonly #options: ConnectionOptions;
-  readonly #socket: Client;
-  /** Requests and live queries use the same replica, until it fails. */
-  #address: URL | undefined;
-  /** How many live queries `follow` runs. */
-  #followed = 0;
-  /** Those among them that had no event since they subscribed last; each settles with its next event. */
-  readonly #starting = new Set<Promise<void>>();
+  readonly #endpoint: Endpoint;
+  readonly #users: Users;
+  #socket: Socket | undefined;
+  readonly #followers = new Set<Follower>();
 
   constructor(options: ConnectionOptions) {
     this.#options = options;
-    // A device that changes its network does not notice that its connection is gone.
-    let silence: ReturnType<typeof setTimeout> | undefined;
-    const heard = () => {
-      clearTimeout(silence);
-      silence = setTimeout(() => this.#socket.terminate(), longestSilence);
-    };
-    let address: URL | undefined;
-    this.#socket = createClient({
-      url: () => {
-        address = this.#currentAddress();
-        return address.href.replace(/^http/, 'ws');
-      },
-      connectionParams: () => this.#authorization(),
-      webSocketImpl: options.webSocketImpl,
-      // `follow` subscribes again, as it has to ask for the variables first.
-      retryAttempts: 0,
-      on: {
-        opened: heard,
-        message: heard,
-        closed: (event) => {
-          clearTimeout(silence);
-          // 1000: no live query is left.
-          if (!isClosed(event) || event.code !== 1000) this.#leave(address);
-        },
-      },
+    this.#endpoint = new Endpoint(options.url, () => this.#users.token());
+    this.#users = new Users({
+      accessToken: options.accessToken,
+      identify: (accessToken) => this.#endpoint.identify(accessToken),
+      changed: () => void this.#closeSocket(),
     });
+  }
+
+  /** Whether the app has users who sign in. */
+  get hasUsers(): boolean {
+    return this.#options.accessToken !== undefined;
+  }
+
+  /**
+   * Looks who is signed in. If that is another user than before, the adapters change over before it resolves.
+   * @returns undefined if that is not known after so many milliseconds
+   */
+  user(milliseconds = longestLook): Promise<User | undefined> {
+    return new Promise((resolve) => {
+      const timer = setTimeout(() => resolve(undefined), milliseconds);
+      const looked = this.#users.look().catch(() => undefined);
+      void looked.then((signedIn) => resolve(signedIn?.user)).finally(() => clearTimeout(timer));
+    });
+  }
+
+  /** Calls the listener whenever another user is signed in, or nobody any more, until the signal ends. */
+  onUser(listener: Listener, signal?: AbortSignal): void {
+    this.#users.listen(listener, signal);
   }
 
   /**
    * Sends a query or mutation until there is an answer. A mutation counts once, however often it was sent.
-   * @throws {RequestError} the server refused it @throws the signal's reason
+   * @throws {RequestError} the server refused it, or JSON cannot hold a variable @throws the signal's reason
    */
   async request<Data>(query: string, variables: object = {}, options?: RequestOptions): Promise<Answer<Data>> {
-    const { data, token } = await this.#send<Result<Data>>('', { query, variables }, options);
+    const { data, token } = await this.post<{ data: Data }>('', { query, variables }, { ...options, member: 'data' });
     return { data: data.data, token };
   }
 
@@ -103,12 +112,50 @@ export class Connection {
    * Like `request`, for the API without GraphQL.
    * @param path relative to the GraphQL endpoint, such as `api/v1/store/write`
    */
-  post<Data>(path: string, body: object, options?: RequestOptions): Promise<Answer<Data>> {
-    return this.#send(path, body, options);
+  async post<Data>(path: string, json: object, options: RequestOptions = {}): Promise<Answer<Data>> {
+    const { idempotencyKey = newKey(), signal, member, waiting } = options;
+    const body = JSON.stringify(jsonFieldsOf(json, []));
+    let { token, user } = options;
+    const diagnose = this.#endpoint.diagnosis(
+      'gives no answer that this page may read, though the GraphQL endpoint does',
+      waiting,
+      signal,
+    );
+    for (let attempt = 0; ; attempt += 1) {
+      signal?.throwIfAborted();
+      const address = this.#endpoint.address;
+      const url = new URL(path, address);
+      let isSent = false;
+      let renewed: AbortSignal | undefined;
+      try {
+        const signedIn = await this.#users.look();
+        renewed = this.#users.renewed;
+        if (signedIn.user !== nobody) user ??= signedIn.user;
+        if (user === undefined || user === nobody || user === signedIn.user) {
+          const accessToken = user === nobody ? undefined : signedIn.accessToken;
+          const headers = { 'idempotency-key': idempotencyKey, ...(token && { 'causality-token': token }) };
+          isSent = true;
+          return await exchange<Data>({ url, body, accessToken, headers, signal }, member);
+        }
+      } catch (error) {
+        signal?.throwIfAborted();
+        if (!(error instanceof BlockedError)) renewed = undefined;
+        if (error instanceof BlockedError) (waiting ?? raise)(error, attempt);
+        else if (!(error instanceof RequestError)) {
+          if (isSent && path !== '') await diagnose(url, attempt);
+        } else if (isServerFault(error)) waiting?.(error, attempt);
+        // The site lost the state that the token names. What it has now counts.
+        else if (error.code === 'TOKEN_UNREACHABLE' && token !== undefined) token = undefined;
+        else if (!error.isTemporary) throw error;
+        this.#endpoint.leave(address);
+      }
+      if (!isSent && renewed !== undefined) waiting?.(notSignedIn(), attempt);
+      await pause(attempt, signal, renewed);
+    }
   }
 
   /**
-   * Runs a subscription until the signal ends it. After a lost connection, it subscribes again.
+   * Runs a subscription until the signal ends it. After a lost connection, and for another user, it subscribes again.
    * @param variables called before each attempt, for example for the token of the last event
    * @throws {RequestError} the server refused the subscription @throws what `variables` and `next` throw
    */
@@ -117,40 +164,46 @@ export class Connection {
     variables: () => object | Promise<object>,
     next: (data: Data) => void,
     signal: AbortSignal,
+    options: FollowOptions = {},
   ): Promise<void> {
+    const follower: Follower = { user: options.user, starting: undefined };
     let started = () => {};
     const start = () => {
       started();
-      const starting = new Promise<void>((resolve) => {
+      follower.starting = new Promise<void>((resolve) => {
         started = () => {
-          this.#starting.delete(starting);
+          follower.starting = undefined;
           resolve();
         };
       });
-      this.#starting.add(starting);
     };
     const received = (data: Data) => {
       next(data);
       started();
     };
-    this.#followed += 1;
+    const ended = new AbortController();
+    // Only an app that is watched can be seen to have another user.
+    this.onUser(() => undefined, ended.signal);
+    this.#followers.add(follower);
     start();
     try {
-      await this.#run(query, variables, received, signal, start);
+      await this.#run(query, variables, received, signal, options, start);
     } finally {
-      this.#followed -= 1;
+      ended.abort();
+      this.#followers.delete(follower);
       started();
     }
   }
 
   /**
-   * Resolves once the live queries that `follow` runs show the state of a token, for example that of a write.
+   * Resolves once the live queries that `follow` runs for the present user show the state of a token, for example that of a write.
    * Rule L32 of docs/internals/live-queries.md: all subscriptions of a WebSocket see transactions in the same order. So an event of
    * one more subscription that shows this state comes after theirs.
    */
   async shown(token: string, signal?: AbortSignal): Promise<void> {
-    while (this.#followed > 0 && !signal?.aborted) {
-      await Promise.all(this.#starting);
+    const running = () => [...this.#followers].filter(({ user }) => !user || user === this.#users.latest?.user);
+    while (running().length > 0 && !signal?.aborted) {
+      await Promise.all(running().map(({ starting }) => starting));
       const seen = new AbortController();
       const ended = signal ? AbortSignal.any([signal, seen.signal]) : seen.signal;
       try {
@@ -164,7 +217,7 @@ export class Connection {
         // The server allows no further subscription. The write counts all the same.
         return;
       }
-      if (this.#starting.size === 0) return;
+      if (running().every(({ starting }) => starting === undefined)) return;
     }
   }
 
@@ -173,59 +226,25 @@ export class Connection {
    * @throws {RequestError} @throws {Error} the server did not answer
    */
   async first<Data>(query: string, variables: object): Promise<Data> {
-    const accept = 'text/event-stream';
-    const limit = AbortSignal.timeout(longestAnswer);
-    const response = await this.#fetch(this.#currentAddress(), { query, variables }, limit, { accept });
+    const url = this.#endpoint.address;
+    const body = JSON.stringify(jsonFieldsOf({ query, variables }, []));
+    const accessToken = await this.#users.token();
+    const response = await post({ url, body, accessToken, headers: { accept: 'text/event-stream' } });
     let text = '';
     for await (const piece of response.body?.pipeThrough(new TextDecoderStream()) ?? []) {
       text += piece;
       const [, event] = /^data: ?(.+)\n/m.exec(text) ?? [];
-      if (event === undefined) continue;
-      const { data, errors }: Result<Data> = JSON.parse(event);
-      if (errors) throw new RequestError(errors);
-      return data;
+      const result = event === undefined ? undefined : parsed<{ data: Data }>(event);
+      if (result?.errors) throw new RequestError(result.errors);
+      if (result !== undefined) return result.data;
     }
-    throw new Error(`the server answered ${response.status} without an event`);
+    throw failureOf(url, response, parsed(text));
   }
 
-  /** Closes the WebSocket. */
+  /** Closes the WebSocket, and stops looking at the token. */
   async dispose(): Promise<void> {
-    try {
-      await this.#socket.dispose();
-    } catch {
-      // It was about to connect.
-    }
-  }
-
-  async #send<Data>(path: string, body: object, options: RequestOptions = {}): Promise<Answer<Data>> {
-    const { idempotencyKey = newKey(), signal } = options;
-    let { token } = options;
-    for (let attempt = 0; ; attempt += 1) {
-      signal?.throwIfAborted();
-      const address = this.#currentAddress();
-      const limit = AbortSignal.timeout(longestAnswer);
-      const headers = { 'idempotency-key': idempotencyKey, ...(token && { 'causality-token': token }) };
-      try {
-        const ended = signal ? AbortSignal.any([signal, limit]) : limit;
-        const response = await this.#fetch(new URL(path, address), body, ended, headers);
-        const data: Data & { readonly errors?: readonly GraphQLAnswerError[] } = await response.json();
-        if (data.errors) throw new RequestError(data.errors);
-        if (response.ok) return { data, token: response.headers.get('causality-token') ?? undefined };
-      } catch (error) {
-        // Other errors come from the network, or from a proxy whose answer is no JSON.
-        const isRefused = error instanceof RequestError && !error.isTemporary;
-        // The site lost the state that the token names. What it has now counts.
-        if (isRefused && error.code === 'TOKEN_UNREACHABLE') token = undefined;
-        else if (isRefused) throw error;
-      }
-      this.#leave(address);
-      await pause(attempt, signal);
-    }
-  }
-
-  async #fetch(url: URL, body: object, signal: AbortSignal, moreHeaders: Record<string, string>): Promise<Response> {
-    const headers = { 'content-type': 'application/json', ...moreHeaders, ...(await this.#authorization()) };
-    return await fetch(url, { method: 'POST', headers, body: JSON.stringify(body), signal });
+    this.#users.dispose();
+    await this.#closeSocket();
   }
 
   /** @param lost called when the connection is lost */
@@ -234,6 +253,7 @@ export class Connection {
     variables: () => object | Promise<object>,
     next: (data: Data) => void,
     signal: AbortSignal,
+    { user, waiting }: FollowOptions = {},
     lost?: () => void,
   ): Promise<void> {
     let attempt = 0;
@@ -241,71 +261,49 @@ export class Connection {
       attempt = 0;
       next(data);
     };
+    const diagnose = this.#endpoint.diagnosis('opens no WebSocket, though it answers requests', waiting, signal);
     while (!signal.aborted) {
-      const payload = { query, variables: { ...(await variables()) } };
-      if (!signal.aborted) await this.#subscribe(payload, received, signal);
+      let renewed: AbortSignal | undefined;
+      try {
+        const signedIn = await this.#users.look().catch(ifBlocked);
+        renewed = this.#users.renewed;
+        if (signedIn === undefined || signal.aborted) renewed = undefined;
+        else if (user !== undefined && user !== signedIn.user) waiting?.(notSignedIn(), attempt);
+        else {
+          const operation = { query, variables: jsonFieldsOf({ ...(await variables()) }, ['variables']) };
+          const socket = signedIn.user === this.#users.latest?.user ? this.#currentSocket() : undefined;
+          await socket?.subscribe(operation, received, signal);
+          if (socket?.hasOpened === false && socket === this.#socket) {
+            renewed = undefined;
+            await diagnose(this.#endpoint.address, attempt);
+          }
+        }
+      } catch (error) {
+        if (!(error instanceof BlockedError)) throw error;
+        if (!signal.aborted) (waiting ?? raise)(error, attempt);
+      }
       if (signal.aborted) return;
       lost?.();
-      await pause(attempt, signal);
+      await pause(attempt, signal, renewed);
       attempt += 1;
     }
   }
 
-  /** Resolves if the signal or the network ends the subscription, or a server that stops. */
-  async #subscribe<Data>(
-    payload: { readonly query: string; readonly variables: Record<string, unknown> },
-    next: (data: Data) => void,
-    signal: AbortSignal,
-  ): Promise<void> {
-    let end = () => {};
-    await new Promise<void>((resolve, reject) => {
-      const fail = (errors: readonly GraphQLAnswerError[]) => {
-        const error = new RequestError(errors);
-        if (error.isTemporary) resolve();
-        else reject(error);
-      };
-      const leave = this.#socket.subscribe<Data>(payload, {
-        next({ data, errors }) {
-          try {
-            if (errors) fail(errors);
-            else if (data) next(data);
-          } catch (error) {
-            reject(error);
-          }
-        },
-        error(error) {
-          if (Array.isArray(error)) fail(error);
-          else if (isClosed(error) && finalCodes.has(error.code)) {
-            fail([{ message: error.reason, extensions: { code: 'UNAUTHENTICATED', retry: 'never' } }]);
-          } else resolve();
-        },
-        complete: resolve,
-      });
-      end = () => {
-        leave();
-        resolve();
-      };
-      signal.addEventListener('abort', end);
-    }).finally(() => {
-      signal.removeEventListener('abort', end);
-      end();
+  #currentSocket(): Socket {
+    const { latest } = this.#users;
+    this.#socket ??= new Socket({
+      address: () => this.#endpoint.address,
+      lost: (address) => this.#endpoint.leave(address),
+      accessToken: () => (this.#users.latest?.user === latest?.user ? this.#users.latest : latest)?.accessToken,
+      webSocketImpl: this.#options.webSocketImpl,
     });
+    return this.#socket;
   }
 
-  #currentAddress(): URL {
-    const { url } = this.#options;
-    this.#address ??= new URL(typeof url === 'function' ? url() : url, globalThis.location?.href);
-    return this.#address;
-  }
-
-  /** The server at this address failed: the next attempt may find another one. */
-  #leave(address: URL | undefined): void {
-    if (this.#address === address) this.#address = undefined;
-  }
-
-  async #authorization(): Promise<Record<string, string>> {
-    const token = await this.#options.accessToken?.();
-    return token === undefined ? {} : { authorization: `Bearer ${token}` };
+  async #closeSocket(): Promise<void> {
+    const socket = this.#socket;
+    this.#socket = undefined;
+    await socket?.dispose();
   }
 }
 
@@ -314,5 +312,9 @@ export function newKey(): string {
   return Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, '0')).join('');
 }
 
-const isClosed = (error: unknown): error is { readonly code: number; readonly reason: string } =>
-  typeof error === 'object' && error !== null && 'code' in error && 'reason' in error;
+function raise(error: unknown): never {
+  throw error;
+}
+
+/** Other failures are those of the network. */
+const ifBlocked = (error: unknown): undefined => (error instanceof BlockedError ? raise(error) : undefined);

@@ -2,6 +2,7 @@
 
 export interface GraphQLAnswerError {
   readonly message: string;
+  readonly path?: readonly (string | number)[] | undefined;
   readonly extensions?: Readonly<Record<string, unknown>> | undefined;
 }
 
@@ -24,3 +25,32 @@ export class RequestError extends Error {
     return !this.errors.every(({ extensions }) => extensions?.retry === 'never');
   }
 }
+
+/** The token or the way to the server is at fault. That says nothing about the request itself, which may be sent again. */
+export class BlockedError extends RequestError {
+  readonly isBlocked = true;
+}
+
+/** The errors of a request that the client itself ends. */
+export const finalErrors = (code: string, message: string): readonly GraphQLAnswerError[] => [
+  { message, extensions: { code, retry: 'never' } },
+];
+
+export const notReached = (url: URL, problem: string): BlockedError =>
+  new BlockedError(
+    finalErrors(
+      'NOT_FOUND',
+      `${url.href} ${problem}: check the option url, and that proxies and routes pass /graphql, its WebSockets and /api/v1 on to Tideline`,
+    ),
+  );
+
+/** Whether the server failed at this request. Own code that throws does so each time. */
+export const isServerFault = ({ code }: RequestError): boolean => code === 'INTERNAL_SERVER_ERROR';
+
+/** Whether the rules may have refused a write only because of who sent it. */
+export const isDenial = ({ code }: RequestError): boolean => code === 'FORBIDDEN' || code === 'DOCUMENT_NOT_FOUND';
+
+export const notSignedIn = (): BlockedError =>
+  new BlockedError(
+    finalErrors('UNAUTHENTICATED', 'the user to whom this data belongs is not signed in: it waits until they are'),
+  );

@@ -10,6 +10,8 @@ import {
 } from '@tanstack/react-query';
 import { type DocumentNode, print } from 'graphql';
 import { Connection, type ConnectionOptions } from '../connection/connection.ts';
+import type { Waiting } from '../connection/endpoint.ts';
+import { BlockedError } from '../connection/request-error.ts';
 import { type LiveDocument, liveDocument } from './live-document.ts';
 
 export { Connection, type ConnectionOptions } from '../connection/connection.ts';
@@ -29,6 +31,21 @@ export function connect(client: QueryClient, options: ConnectionOptions): Connec
   const connection = new Connection(options);
   connections.set(client, connection);
   return connection;
+}
+
+/** The connections whose users are watched. */
+const watched = new WeakSet<Connection>();
+
+/** Empties the live queries in the cache whenever another user signs in, and loads those again that components show. */
+function resetForEachUser(client: QueryClient, connection: Connection): void {
+  if (watched.has(connection)) return;
+  watched.add(connection);
+  connection.onUser((_, former) => {
+    if (former === undefined) return;
+    const live = { queryKey: ['tideline'] };
+    for (const query of client.getQueryCache().findAll(live)) subscriptions.get(query)?.();
+    void client.resetQueries(live);
+  });
 }
 
 function connectionOf(client: QueryClient): Connection {
@@ -60,6 +77,11 @@ export function liveQueryOptions<Data extends object, Variables extends object>(
   });
 }
 
+/** A mutation that has had to wait outlasts a token that expired meanwhile. One that is turned away at once fails. */
+const waitingWrite: Waiting = (error, attempt) => {
+  if (error instanceof BlockedError && attempt === 0) throw error;
+};
+
 /** Options for `useMutation`. The mutation ends once the live queries show what it wrote. */
 export function writeOptions<Data, Variables extends object>(
   document: TypedDocument<Data, Variables>,
@@ -67,7 +89,7 @@ export function writeOptions<Data, Variables extends object>(
   return {
     async mutationFn(variables, { client }) {
       const connection = connectionOf(client);
-      const { data, token } = await connection.request<Data>(print(document), variables);
+      const { data, token } = await connection.request<Data>(print(document), variables, { waiting: waitingWrite });
       if (token !== undefined) await connection.shown(token);
       return data;
     },
@@ -91,6 +113,7 @@ async function watch<Data extends object>(
   if (typeof window === 'undefined') {
     return live.after(undefined, await connection.first<Data>(live.query, variables));
   }
+  resetForEachUser(client, connection);
   const cache = client.getQueryCache();
   const query = cache.find<Data>({ queryKey, exact: true });
   if (query === undefined) throw new Error('the query was removed from the cache');
@@ -125,8 +148,13 @@ async function watch<Data extends object>(
       // A query that had data is fetched again, and then fails with the error.
       if (query.state.fetchStatus === 'idle') void query.fetch();
     };
+    // The attempts go on, and the next event takes the error away.
+    const waiting: Waiting = (error) => {
+      reject(error);
+      if (query.state.fetchStatus === 'idle') query.setState({ status: 'error', error, errorUpdatedAt: Date.now() });
+    };
     connection
-      .follow(live.query, () => ({ ...variables, after: live.tokenOf(data) }), next, ending.signal)
+      .follow(live.query, () => ({ ...variables, after: live.tokenOf(data) }), next, ending.signal, { waiting })
       .catch(refused);
   });
   // More events may have come in the same turn as the first.

@@ -12,6 +12,8 @@ import {
   type RxDocumentData,
 } from 'rxdb';
 import { filter, map, type Observable } from 'rxjs';
+import { jsonFieldsOf } from '../connection/json.ts';
+import { RequestError } from '../connection/request-error.ts';
 import type { Fields, State } from './merge.ts';
 
 /** What the copy knows of the server's document. */
@@ -22,9 +24,12 @@ interface Known {
 }
 
 export interface Local {
+  /** As the server's JSON, unless there is a fault. */
   readonly fields: State;
   /** Undefined if the server has no such document, as far as this copy knows. */
   readonly known: Known | undefined;
+  /** Says which of the fields JSON cannot hold. */
+  readonly fault?: RequestError;
 }
 
 type Row = RxDocumentData<{ readonly _id: string }>;
@@ -34,7 +39,8 @@ const context = 'tideline';
 
 const documentsAtOnce = 1_000;
 
-export const isEdited = ({ fields, known }: Local): boolean => !deepEqual(fields, known?.fields ?? null);
+export const isEdited = ({ fields, known, fault }: Local): boolean =>
+  fault !== undefined || !deepEqual(fields, known?.fields ?? null);
 
 export class LocalCopy {
   readonly #collection: RxCollection;
@@ -78,9 +84,10 @@ export class LocalCopy {
         const previous = rows.get(id);
         const local = previous === undefined ? nothing : localOf(previous);
         const after = next(id, local);
-        if (deepEqual(after, local) || (previous === undefined && after.fields === null)) return [];
+        if (after === local || deepEqual(after, local) || (previous === undefined && after.fields === null)) return [];
         const document: Row = {
-          ...after.fields,
+          // RxDB gives removed documents to the strategies of a migration, too, which count on their fields.
+          ...(after.fields ?? previous),
           _id: id,
           _deleted: after.fields === null,
           _attachments: previous?._attachments ?? {},
@@ -103,9 +110,16 @@ export class LocalCopy {
 const nothing: Local = { fields: null, known: undefined };
 
 function localOf({ _id, _deleted, _rev, _attachments, _meta, ...fields }: Row): Local {
-  if (isKnown(_meta)) return { fields: _deleted ? null : fields, known: _meta.tideline ?? undefined };
   // RxDB drops `_meta` if the app inserts a document again. The server may have the one that was there before.
-  return _deleted ? { fields: null, known: { fields: {}, load: '' } } : { fields, known: undefined };
+  const unknown = _deleted ? { fields: {}, load: '' } : undefined;
+  const known = isKnown(_meta) ? (_meta.tideline ?? undefined) : unknown;
+  if (_deleted) return { fields: null, known };
+  try {
+    return { fields: jsonFieldsOf(fields, [`document ${JSON.stringify(_id)}`]), known };
+  } catch (error) {
+    if (error instanceof RequestError) return { fields, known, fault: error };
+    throw error;
+  }
 }
 
 const isKnown = (meta: object): meta is { readonly tideline: Known | null } => 'tideline' in meta;

@@ -1,6 +1,9 @@
 /** The server's replication endpoint of one collection. */
 import type { Answer, Connection, RequestOptions } from '../connection/connection.ts';
+import type { Waiting } from '../connection/endpoint.ts';
 import { pause } from '../connection/pause.ts';
+import { isServerFault, type RequestError } from '../connection/request-error.ts';
+import type { User } from '../connection/users.ts';
 import type { Fields } from './merge.ts';
 
 export interface RemoteOptions {
@@ -9,6 +12,15 @@ export interface RemoteOptions {
   readonly name: string;
   /** Only documents that match are replicated: a `Filter` of the GraphQL schema. */
   readonly where?: object | undefined;
+}
+
+export interface Surroundings {
+  /** Ends all requests. */
+  readonly closed: AbortSignal;
+  /** Whose requests they are; undefined while nobody has signed in. */
+  user(): User | undefined;
+  /** Is told why a request has to wait. */
+  readonly waiting: Waiting;
 }
 
 export type DocumentState = Fields & { readonly _id: string; readonly _deleted: boolean };
@@ -29,15 +41,23 @@ const changes = `subscription ($collection: String!, $where: Filter) {
   documents(collection: $collection, where: $where) { token }
 }`;
 
-/** Its requests throw a RequestError if the server refuses them, and another error if there is no answer. */
+/** Whether the server failed at the rows of a push, as it does if own code throws. Nothing was written. */
+export const isFaultOfRows = (error: RequestError): boolean =>
+  isServerFault(error) && error.errors.every(({ extensions }) => extensions?.argument !== undefined);
+
+/** Its requests wait for an answer. They throw a RequestError if the server refuses them. */
 export class Remote {
   readonly #options: RemoteOptions;
-  readonly #closed: AbortSignal;
+  readonly #around: Surroundings;
 
-  /** @param closed ends all requests */
-  constructor(options: RemoteOptions, closed: AbortSignal) {
+  constructor(options: RemoteOptions, around: Surroundings) {
     this.#options = options;
-    this.#closed = closed;
+    this.#around = around;
+  }
+
+  /** Whether requests go without a token, though the app has users. */
+  get isSignedOut(): boolean {
+    return this.#options.connection.hasUsers && this.#around.user() === undefined;
   }
 
   /** @param seen a causality token: the answer shows at least what it names */
@@ -46,18 +66,23 @@ export class Remote {
     const { data } = await this.#post<PulledPage>(
       `${this.#endpoint}/pull`,
       { checkpoint, limit, where },
-      { token: seen },
+      { token: seen, member: 'checkpoint' },
     );
     return data;
   }
 
-  /** Counts once for each key. @returns the causality token of the write */
+  /** Counts once for each key. @returns the causality token of the write @throws also a fault of its rows */
   async push(
     rows: readonly PushedRow[],
     counters: readonly string[],
     idempotencyKey: string,
   ): Promise<string | undefined> {
-    const { token } = await this.#post(`${this.#endpoint}/push`, { rows, counters }, { idempotencyKey });
+    const waiting: Waiting = (error, attempt) => {
+      if (isFaultOfRows(error)) throw error;
+      this.#around.waiting(error, attempt);
+    };
+    const options = { idempotencyKey, member: 'conflicts', waiting };
+    const { token } = await this.#post(`${this.#endpoint}/push`, { rows, counters }, options);
     return token;
   }
 
@@ -66,7 +91,9 @@ export class Remote {
     const { name: collection, where } = this.#options;
     const isIt = { path: '_id', eq: id };
     const request = { collection, where: where === undefined ? isIt : { and: [isIt, where] } };
-    const { data } = await this.#post<{ readonly documents: readonly Fields[] }>('api/v1/store/find', request);
+    const { data } = await this.#post<{ readonly documents: readonly Fields[] }>('api/v1/store/find', request, {
+      member: 'documents',
+    });
     const [document] = data.documents;
     if (document === undefined) return null;
     const { _id, ...fields } = document;
@@ -76,9 +103,11 @@ export class Remote {
   /** @param changed called whenever there may be something to pull @param failed is told why the server sends no changes */
   async follow(changed: () => void, failed: (error: unknown) => void): Promise<void> {
     const { connection, name: collection, where } = this.#options;
-    for (let attempt = 0; !this.#closed.aborted; attempt += 1) {
-      await connection.follow(changes, () => ({ collection, where }), changed, this.#closed).catch(failed);
-      await pause(attempt, this.#closed);
+    const { closed, user, waiting } = this.#around;
+    for (let attempt = 0; !closed.aborted; attempt += 1) {
+      const options = { user: user(), waiting };
+      await connection.follow(changes, () => ({ collection, where }), changed, closed, options).catch(failed);
+      await pause(attempt, closed);
       changed();
     }
   }
@@ -87,7 +116,8 @@ export class Remote {
     return `api/v1/replication/${encodeURIComponent(this.#options.name)}`;
   }
 
-  #post<Data>(path: string, body: object, options: RequestOptions = {}): Promise<Answer<Data>> {
-    return this.#options.connection.post<Data>(path, body, { ...options, signal: this.#closed });
+  #post<Data>(path: string, body: object, options: RequestOptions): Promise<Answer<Data>> {
+    const { closed: signal, user, waiting } = this.#around;
+    return this.#options.connection.post<Data>(path, body, { waiting, ...options, user: user(), signal });
   }
 }

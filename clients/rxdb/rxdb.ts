@@ -12,7 +12,8 @@ import { Subject } from 'rxjs';
 import { countersIn } from './counters.ts';
 import { exclusively } from './exclusively.ts';
 import { LocalCopy } from './local-copy.ts';
-import { Remote, type RemoteOptions } from './remote.ts';
+import { Owner } from './owner.ts';
+import { type PushedRow, Remote, type RemoteOptions } from './remote.ts';
 import { type Progress, Synchronization } from './synchronization.ts';
 
 export { Connection, type ConnectionOptions } from '../connection/connection.ts';
@@ -41,7 +42,9 @@ export function replicateTideline(options: TidelineReplicationOptions): RxReplic
     );
   }
   const closed = new AbortController();
-  const remote = new Remote({ ...options, name }, closed.signal);
+  const owner = new Owner(collection, options.connection, closed.signal);
+  const failed = (error: unknown) => report('RC_PULL', error);
+  const remote = new Remote({ ...options, name }, { closed: closed.signal, user: () => owner.user, waiting: failed });
   const copy = new LocalCopy(collection);
   const changes = new Subject<'RESYNC'>();
   let isFollowing = false;
@@ -55,6 +58,7 @@ export function replicateTideline(options: TidelineReplicationOptions): RxReplic
     pull: {
       stream$: changes,
       async handler() {
+        await owner.load();
         // Only the leader among the tabs comes here.
         if (!isFollowing) follow();
         isFollowing = true;
@@ -63,9 +67,12 @@ export function replicateTideline(options: TidelineReplicationOptions): RxReplic
       },
     },
   });
-  const report = (error: unknown) => {
+  const report = (code: 'RC_PULL' | 'RC_PUSH', error: unknown, row?: PushedRow): void => {
     const errors = error instanceof Error ? [errorToPlainJson(error)] : [];
-    replication.subjects.error.next(newRxError('RC_PUSH', { errors }));
+    const pushRows = row && [{ ...row, assumedMasterState: row.assumedMasterState ?? undefined }];
+    const reported = newRxError(code, { errors, ...(pushRows && { pushRows }) });
+    if (replication.subjects.error.observed) replication.subjects.error.next(reported);
+    else console.error(`the replication of ${name} reports:`, error, ...(pushRows ?? []));
   };
   const synchronization = new Synchronization({
     copy,
@@ -80,7 +87,7 @@ export function replicateTideline(options: TidelineReplicationOptions): RxReplic
       if (state !== undefined) await setCheckpoint(state, 'down', progress);
       closed.signal.throwIfAborted();
     },
-    refused: report,
+    refused: (error, row) => report('RC_PUSH', error, row),
   });
   const resync = () => changes.next('RESYNC');
   const follow = () => {
@@ -89,7 +96,7 @@ export function replicateTideline(options: TidelineReplicationOptions): RxReplic
       resync();
     });
     closed.signal.addEventListener('abort', () => edits.unsubscribe());
-    void remote.follow(resync, report);
+    void remote.follow(resync, failed);
   };
   replication.onCancel.push(() => closed.abort());
   return replication;

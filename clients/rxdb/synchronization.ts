@@ -3,12 +3,14 @@
  *
  * Why each edit counts once: a push is stored with its idempotency key before it is sent, and repeated as it is until there is an
  * answer. Only then do the pushed states become the known ones, and later edits are differences from them.
+ *
+ * Only the server's final verdict on a document, given to the user of the copy, takes its edits back. The app is then handed them.
  */
 import { newKey } from '../connection/connection.ts';
-import { RequestError } from '../connection/request-error.ts';
+import { isDenial, notSignedIn, RequestError } from '../connection/request-error.ts';
 import { isEdited, type Local, type LocalCopy } from './local-copy.ts';
 import { type Fields, type IsCounter, merged, type State } from './merge.ts';
-import type { DocumentState, PulledPage, PushedRow, Remote } from './remote.ts';
+import { type DocumentState, isFaultOfRows, type PulledPage, type PushedRow, type Remote } from './remote.ts';
 
 interface Push {
   readonly key: string;
@@ -21,7 +23,7 @@ export interface Progress {
   readonly checkpoint: { readonly token: string } | null;
   /** The push that is not done yet. */
   readonly push: Push | null;
-  /** New documents that were pushed, and not pulled yet. */
+  /** Documents that go unless a pull brings them: new ones that were pushed, and edited ones that the server has taken away. */
   readonly created: readonly string[];
   /** A document whose edits the server refused, until it is as the server has it. */
   readonly refused: string | null;
@@ -32,6 +34,8 @@ export interface Progress {
   readonly sentUpTo: unknown;
   /** The causality token of the last push, until a pull has shown it: replicas may be behind each other. */
   readonly written: string | undefined;
+  /** Missing in the first format, which has no owner: until its edits are sent, they may be those of a user who is not signed in. */
+  readonly hasKnownOwner?: true;
 }
 
 export interface SynchronizationOptions {
@@ -42,8 +46,8 @@ export interface SynchronizationOptions {
   load(): Promise<Progress | undefined>;
   /** @throws if the replication has ended: nothing more may be sent */
   save(progress: Progress): Promise<void>;
-  /** The server refused the edits of a document, and they were undone. */
-  refused(error: Error): void;
+  /** The edits of a document were refused, and are undone. */
+  refused(error: Error, row: PushedRow): void;
 }
 
 const begun: Progress = {
@@ -55,21 +59,12 @@ const begun: Progress = {
   isLoading: false,
   sentUpTo: null,
   written: undefined,
+  hasKnownOwner: true,
 };
 
 const rowsAtOnce = 100;
 
 const tooMuch: ReadonlySet<string> = new Set(['PAYLOAD_TOO_LARGE', 'OPERATION_TOO_COSTLY']);
-
-/** Refusals that concern the pushed documents. All others, such as an expired token, may pass. */
-const refusals: ReadonlySet<string> = new Set([
-  'BAD_USER_INPUT',
-  'FORBIDDEN',
-  'DOCUMENT_NOT_FOUND',
-  'TYPE_MISMATCH',
-  'ATTACHMENT_NOT_FOUND',
-  ...tooMuch,
-]);
 
 export class Synchronization {
   readonly #options: SynchronizationOptions;
@@ -78,6 +73,8 @@ export class Synchronization {
   /** Undefined until the edits of former sessions are found. */
   #scannedUpTo: unknown;
   #pageSize = 1_000;
+  /** The documents at which the server has failed in this step. */
+  readonly #postponed = new Map<string, RequestError>();
 
   constructor(options: SynchronizationOptions) {
     this.#options = options;
@@ -88,12 +85,16 @@ export class Synchronization {
     for (const id of ids) this.#edited.add(id);
   }
 
-  /** @throws if there is no answer: call it again later */
+  /** @throws if something is left to do: call it again later */
   async run(): Promise<void> {
     // Another tab may have been at work meanwhile.
     this.#progress = (await this.#options.load()) ?? begun;
+    this.edited([...this.#postponed.keys()]);
+    this.#postponed.clear();
     await this.#push();
     await this.#pull();
+    const [fault] = this.#postponed.values();
+    if (fault !== undefined) throw fault;
   }
 
   async #save(change: Partial<Progress>): Promise<void> {
@@ -113,7 +114,11 @@ export class Synchronization {
       // Each further edit notes its document again.
       for (const id of ids) this.#edited.delete(id);
       try {
-        const rows = rowsOf(await this.#options.copy.read(ids));
+        const rows: PushedRow[] = [];
+        for (const [id, local] of await this.#options.copy.read(ids)) {
+          if (local.fault !== undefined) await this.#discard(id, local, local.fault);
+          else if (isEdited(local)) rows.push(rowOf(id, local));
+        }
         if (rows.length === 0) continue;
         const push = { key: newKey(), rows, isAnswered: false };
         await this.#save({ push });
@@ -125,7 +130,19 @@ export class Synchronization {
         throw error;
       }
     }
-    if (this.#progress.sentUpTo !== this.#scannedUpTo) await this.#save({ sentUpTo: this.#scannedUpTo });
+    const { sentUpTo, hasKnownOwner } = this.#progress;
+    if (this.#postponed.size > 0 || (sentUpTo === this.#scannedUpTo && hasKnownOwner)) return;
+    await this.#save({ sentUpTo: this.#scannedUpTo, hasKnownOwner: true });
+  }
+
+  /** Takes back the edits of a document that JSON cannot hold. */
+  async #discard(id: string, local: Local, fault: RequestError): Promise<void> {
+    this.#options.refused(fault, rowOf(id, local));
+    await this.#save({ refused: id });
+    await this.#options.copy.change([id], (_, present) =>
+      present.fault ? { fields: present.known?.fields ?? null, known: present.known } : present,
+    );
+    await this.#undo();
   }
 
   #note(documents: ReadonlyMap<string, Local>): void {
@@ -139,6 +156,15 @@ export class Synchronization {
       await this.#save({ push: null });
       return false;
     }
+    const [row] = push.rows;
+    if (row !== undefined && refusal !== undefined) {
+      if (isFaultOfRows(refusal)) {
+        this.#postponed.set(row.newDocumentState._id, refusal);
+        await this.#save({ push: null });
+        return true;
+      }
+      this.#options.refused(refusal, row);
+    }
     const { load, created } = this.#progress;
     const sent = new Map(push.rows.map(({ newDocumentState: state }) => [state._id, stateOf(state)]));
     const ids = [...sent.keys()];
@@ -150,7 +176,6 @@ export class Synchronization {
     } else {
       await this.#save({ push: null, refused: ids[0] ?? null });
       await this.#undo();
-      this.#options.refused(refusal);
     }
     return true;
   }
@@ -158,13 +183,15 @@ export class Synchronization {
   /** @returns the refusal, if the server has refused the documents @throws if it is not known whether they count */
   async #send(push: Push): Promise<RequestError | undefined> {
     const { remote, counters } = this.#options;
+    const isInDoubt = remote.isSignedOut && !this.#progress.hasKnownOwner;
     let written: string | undefined;
     try {
       written = await remote.push(push.rows, counters, push.key);
     } catch (error) {
-      if (error instanceof RequestError && refusals.has(error.code)) return error;
+      if (!(error instanceof RequestError)) throw error;
+      if (isInDoubt && isDenial(error)) throw notSignedIn();
       // Nothing else has this key, so the push counted. A newer server would only write it in other words.
-      if (!(error instanceof RequestError && error.code === 'IDEMPOTENCY_MISMATCH')) throw error;
+      if (error.code !== 'IDEMPOTENCY_MISMATCH') return error;
     }
     await this.#save({ push: { ...push, isAnswered: true }, written });
     return undefined;
@@ -184,21 +211,22 @@ export class Synchronization {
       const page = await this.#nextPage();
       if (page.initial) await this.#save({ load: Date.now().toString(36), isLoading: true });
       const newest = new Map(page.documents.map((state) => [state._id, stateOf(state)]));
-      await this.#store(newest);
-      const created = this.#progress.created.filter((id) => !newest.has(id));
+      const kept = await this.#store(newest);
+      const created = [...this.#progress.created.filter((id) => !newest.has(id)), ...kept];
       await this.#save({ checkpoint: page.checkpoint, created, written: undefined });
       ({ hasMore } = page);
     }
     const { created, isLoading, load } = this.#progress;
     // What was pushed and did not come back is not for this copy: it does not match, or may not be seen.
-    await this.#remove(created);
+    const kept = await this.#remove(created);
     if (isLoading) {
       this.#scannedUpTo = await copy.scan(null, async (documents) => {
         this.#note(documents);
-        await this.#remove([...documents].flatMap(([id, { known }]) => (known && known.load !== load ? [id] : [])));
+        const gone = [...documents].flatMap(([id, { known }]) => (known && known.load !== load ? [id] : []));
+        for (const id of await this.#remove(gone)) kept.add(id);
       });
     }
-    if (isLoading || created.length > 0) await this.#save({ created: [], isLoading: false });
+    if (isLoading || created.length > 0) await this.#save({ created: [...kept], isLoading: false });
   }
 
   /** Asks for fewer documents if they are too large, or cost too much, to come at once. */
@@ -215,18 +243,25 @@ export class Synchronization {
     }
   }
 
-  #remove(ids: readonly string[]): Promise<void> {
+  #remove(ids: readonly string[]): Promise<Set<string>> {
     return this.#store(new Map(ids.map((id) => [id, null])));
   }
 
-  /** Stores states of the server under the unsent edits. */
-  #store(newest: ReadonlyMap<string, State>): Promise<void> {
+  /**
+   * Stores states of the server under the unsent edits. An edited document that is gone stays until the server has judged the edit.
+   * @returns the ids of these documents
+   */
+  async #store(newest: ReadonlyMap<string, State>): Promise<Set<string>> {
     const { copy, isCounter } = this.#options;
     const { load } = this.#progress;
-    return copy.change([...newest.keys()], (id, local) => {
+    const kept = new Set<string>();
+    await copy.change([...newest.keys()], (id, local) => {
       const state = newest.get(id) ?? null;
+      if (state === null && local.fields !== null && local.known !== undefined && isEdited(local)) kept.add(id);
+      if (kept.has(id) || local.fault !== undefined) return local;
       return { fields: merged(local.fields, local.known?.fields ?? null, state, isCounter), known: known(state, load) };
     });
+    return kept;
   }
 }
 
@@ -240,9 +275,7 @@ const documentState = (_id: string, fields: Fields | null): DocumentState => ({
   _deleted: fields === null,
 });
 
-const rowsOf = (documents: ReadonlyMap<string, Local>): readonly PushedRow[] =>
-  [...documents].flatMap(([id, local]) => {
-    if (!isEdited(local)) return [];
-    const assumedMasterState = local.known ? documentState(id, local.known.fields) : null;
-    return [{ assumedMasterState, newDocumentState: documentState(id, local.fields) }];
-  });
+const rowOf = (id: string, { fields, known }: Local): PushedRow => ({
+  assumedMasterState: known ? documentState(id, known.fields) : null,
+  newDocumentState: documentState(id, fields),
+});

@@ -1,5 +1,5 @@
 /** Reads what changed on the server since a token: little after a short absence, and everything the first time. */
-import type { Connection } from '../connection/connection.ts';
+import type { Connection, RequestOptions } from '../connection/connection.ts';
 import type { ResultChange } from './live-query.ts';
 import type { Filter } from './selection.ts';
 import type { Identified } from './write.ts';
@@ -38,11 +38,11 @@ interface Changes<Row> {
 export async function changesSince<Row extends Identified>(
   { connection, collection, where }: Source,
   tokens: Tokens | undefined,
-  signal: AbortSignal,
+  options: RequestOptions,
 ): Promise<ResultChange<Row> & { readonly token: string }> {
   const read = async (after: string | undefined, first: number) => {
     const variables = { collection, where, after, first };
-    return (await connection.request<Changes<Row>>(changesQuery, variables, { signal })).data.changes;
+    return (await connection.request<Changes<Row>>(changesQuery, variables, options)).data.changes;
   };
   let page = await read(tokens?.newest, 500);
   if (page.initial && tokens && tokens.lasting !== tokens.newest) page = await read(tokens.lasting, 500);

@@ -45,6 +45,11 @@ export class LiveRows<Row extends Identified> {
     this.#results.delete(result);
   }
 
+  /** Removes all results. */
+  clear(): void {
+    for (const result of this.#results) this.remove(result);
+  }
+
   #leave(result: Result<Row>, id: string): void {
     result.delete(id);
     if (![...this.#results].some((other) => other.has(id))) this.#sink.write({ type: 'delete', key: id });

@@ -26,6 +26,9 @@ export interface Selection {
   readonly first?: number;
 }
 
+/** The largest `first` that the server takes. */
+const longestPage = 10_000;
+
 /**
  * The documents of all selections together contain those of the query, and perhaps more: TanStack DB filters and sorts them
  * again.
@@ -38,7 +41,7 @@ export function selectionsOf({ where, orderBy, limit, offset = 0 }: LoadSubsetOp
   const isExact = where === undefined || isTranslated(where);
   if (limit === undefined || leading?.expression.type !== 'ref' || !isExact) return [{ where: filter }];
   const { direction, nulls, stringSort } = leading.compareOptions;
-  if (stringSort !== 'lexical') return [{ where: filter }];
+  if (stringSort !== 'lexical' || offset + limit > longestPage) return [{ where: filter }];
   const path = keypathOf(leading.expression.path);
   const selected = {
     orderBy: [{ path, direction: direction === 'asc' ? 'ASC' : 'DESC' }],
@@ -76,6 +79,7 @@ function filterOf(expression: IR.BasicExpression): Filter | undefined {
   if (name === 'isUndefined') return { path, exists: false };
   if (!comparisons.has(name) || value?.type !== 'val') return undefined;
   const values: readonly unknown[] = name === 'in' && Array.isArray(value.value) ? value.value : [value.value];
+  if (name !== 'eq' && name !== 'in' && !isOrderedAlike(value.value)) return undefined;
   return values.every(isScalar) ? { path, [name]: value.value } : undefined;
 }
 
@@ -84,7 +88,10 @@ const isTranslated = (expression: IR.BasicExpression): boolean =>
     ? expression.args.every(isTranslated)
     : filterOf(expression) !== undefined;
 
-const isScalar = (value: unknown) => /^(string|number|boolean)$/.test(typeof value);
+const isScalar = (value: unknown) => typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value);
+
+/** JavaScript orders texts by UTF-16 units, the server by code points. They differ only at characters from U+D800 on. */
+const isOrderedAlike = (value: unknown) => typeof value !== 'string' || !/[\ud800-\uffff]/.test(value);
 
 const keypathOf = (path: readonly string[]): string =>
   path

@@ -1,7 +1,9 @@
 /**
  * What an app keeps in IndexedDB to start without a network: the rows of a collection, how far they are, and the writes
- * that the server has not answered. The tabs of an app share it. One of them stores the rows.
+ * that the server has not answered. The tabs of an app share it. One of them stores the rows, which are those of one user. Each
+ * write names its own user.
  */
+import type { User } from '../connection/users.ts';
 import type { Tokens } from './changes.ts';
 import type { Identified, Write } from './write.ts';
 
@@ -17,6 +19,13 @@ interface State<Row> {
   readonly rows: ReadonlyMap<string, Row>;
   /** The ids of rows that changed or went. */
   readonly changed: Iterable<string>;
+}
+
+export interface Owner {
+  /** Whose rows are stored here. */
+  readonly user: User;
+  /** Whether the app has used the name for somebody else, too. */
+  readonly isShared: boolean;
 }
 
 export class StoredCopy<Row extends Identified> {
@@ -59,6 +68,20 @@ export class StoredCopy<Row extends Identified> {
     }
   }
 
+  /** Undefined until somebody has claimed the rows. */
+  owner(): Promise<Owner | undefined> {
+    return resultOf(this.#database.transaction('state').objectStore('state').get('owner'));
+  }
+
+  /** Gives the rows to a user, unless they are another's. @returns whether they are this user's */
+  async claim(user: User): Promise<boolean> {
+    const state = this.#database.transaction('state', 'readwrite').objectStore('state');
+    const owner = await resultOf<Owner | undefined>(state.get('owner'));
+    if (owner?.user === user) return true;
+    await resultOf(state.put({ user: owner?.user ?? user, isShared: owner !== undefined } satisfies Owner, 'owner'));
+    return owner === undefined;
+  }
+
   async read(): Promise<{ readonly rows: readonly Row[]; readonly tokens: Tokens | undefined }> {
     const transaction = this.#database.transaction(['rows', 'state']);
     const [rows, tokens] = await Promise.all([
@@ -92,6 +115,13 @@ export class StoredCopy<Row extends Identified> {
   async addWrite(write: Write<Row>): Promise<StoredWrite<Row>> {
     const id = await resultOf(this.#database.transaction('writes', 'readwrite').objectStore('writes').add(write));
     return { ...write, id: Number(id) };
+  }
+
+  /** Gives the writes that have no user to this one. */
+  async adoptWrites(user: User): Promise<void> {
+    const writes = this.#database.transaction('writes', 'readwrite').objectStore('writes');
+    const ownerless = (await resultOf<StoredWrite<Row>[]>(writes.getAll())).filter((write) => write.user == null);
+    await Promise.all(ownerless.map((write) => resultOf(writes.put({ ...write, user }))));
   }
 
   async removeWrite({ id }: StoredWrite<Row>): Promise<void> {

@@ -1,121 +1,161 @@
 /** The two ways in which a collection of TanStack DB follows the server: all of it, or what queries ask for. */
-import { createTransaction, type LoadSubsetOptions, type SyncConfigRes } from '@tanstack/db';
+import type { LoadSubsetOptions, SyncConfigRes } from '@tanstack/db';
+import type { Waiting } from '../connection/endpoint.ts';
+import type { User } from '../connection/users.ts';
 import { changesSince, type Source, type Tokens } from './changes.ts';
+import type { Copies } from './copies.ts';
 import { changeOf, type LiveEvent, liveQuery, type ResultChange } from './live-query.ts';
 import { LiveRows, type Sink } from './live-rows.ts';
-import type { Outbox } from './outbox.ts';
+import type { Reports } from './reports.ts';
 import { type Selection, selectionsOf } from './selection.ts';
 import type { StoredCopy } from './stored-copy.ts';
-import { type Identified, repeat } from './write.ts';
+import type { Identified } from './write.ts';
+
+/** The time in which a collection shows the rows of one user. */
+export interface Session {
+  readonly user: User;
+  readonly signal: AbortSignal;
+  /** Shows the user's unsent writes, also those that an earlier page or another tab has left, and sends them. */
+  showWrites(): Promise<void>;
+}
+
+export interface Sync extends Omit<SyncConfigRes, 'cleanup'> {
+  /** Takes the rows of the former session out of the collection, and loads those of this one. */
+  begin(session: Session): void;
+}
 
 /** Shows the stored copy, then what changed since, then each change. */
 export function syncAll<Row extends Identified>(
   source: Source,
-  stored: Promise<StoredCopy<Row> | undefined>,
-  outbox: Outbox<Row>,
+  copies: Copies<Row>,
+  reports: Reports<Row>,
   sink: Sink<Row>,
-): SyncConfigRes {
+): Sync {
   const { connection, collection, where } = source;
-  const ended = new AbortController();
-  const { signal } = ended;
   const live = new LiveRows(sink);
-  const rows = live.add();
-  let tokens: Tokens | undefined;
 
-  const save = (copy: StoredCopy<Row> | undefined, before: string | undefined, changed: Iterable<string>) => {
-    // What a full disk does not take is in the next state, or is loaded again when the page is opened.
-    if (tokens && !signal.aborted) copy?.save({ before, tokens, rows, changed }).catch(() => undefined);
-  };
-  const show = (copy: StoredCopy<Row> | undefined, change: ResultChange<Row>, next: Tokens) => {
-    live.apply(rows, change);
-    sink.markReady();
-    const before = change.isWhole ? undefined : tokens?.newest;
-    tokens = next;
-    save(copy, before, change.rows.keys());
-  };
-  const run = async () => {
-    const copy = await stored;
-    const kept = await copy?.read();
+  const run = async ({ user, signal, showWrites }: Session) => {
+    const rows = live.add();
+    let tokens: Tokens | undefined;
+    let copy: StoredCopy<Row> | undefined;
+    const save = (before: string | undefined, changed: Iterable<string>) => {
+      // What a full disk does not take is in the next state, or is loaded again when the page is opened.
+      if (tokens && !signal.aborted) copy?.save({ before, tokens, rows, changed }).catch(() => undefined);
+    };
+    const show = (change: ResultChange<Row>, next: Tokens) => {
+      live.apply(rows, change);
+      sink.markReady();
+      const before = change.isWhole ? undefined : tokens?.newest;
+      tokens = next;
+      save(before, change.rows.keys());
+    };
+    const kept = await (await copies.toRead(user))?.read();
     if (signal.aborted) return;
     if (kept?.tokens !== undefined) {
       tokens = kept.tokens;
       live.apply(rows, { isWhole: true, rows: new Map(kept.rows.map((row) => [row._id, row])) });
       sink.markReady();
     }
-    void copy?.isKeeper.then(() => save(copy, tokens?.newest, []));
+    await showWrites();
+    const report = reports.waiting();
+    const waiting: Waiting = (error, attempt) => {
+      report(error, attempt);
+      // A collection in error takes no writes, and ends its queries: that is only right for one that may never load.
+      if (error.code === 'NOT_FOUND' && sink.collection.status === 'loading') sink.markError(error);
+    };
     const catchUp = async () => {
-      await resume(outbox, sink);
-      const { token, ...change } = await changesSince<Row>(source, tokens, signal);
-      show(copy, change, { newest: token, lasting: token });
+      await showWrites();
+      const { token, ...change } = await changesSince<Row>(source, tokens, { signal, user, waiting });
+      if (copy === undefined) {
+        copy = await copies.of(user);
+        void copy?.isKeeper.then(() => save(tokens?.newest, []));
+      }
+      signal.throwIfAborted();
+      show(change, { newest: token, lasting: token });
       return { collection, where, after: token };
     };
     const next = (event: LiveEvent<Row>) => {
       const { token } = event.documents;
-      show(copy, changeOf(event), { newest: token, lasting: tokens?.lasting ?? token });
+      show(changeOf(event), { newest: token, lasting: tokens?.lasting ?? token });
     };
-    await connection.follow(liveQuery, catchUp, next, signal);
+    await connection.follow(liveQuery, catchUp, next, signal, { user, waiting });
   };
-  run().catch((error: unknown) => {
-    if (!signal.aborted) sink.markError(error);
-  });
-  return { cleanup: () => ended.abort() };
+  return {
+    begin(session) {
+      live.clear();
+      run(session).catch((error: unknown) => {
+        if (!session.signal.aborted) sink.markError(error);
+      });
+    },
+  };
 }
 
 /** Follows the results of the queries that the page has open. */
 export function syncOnDemand<Row extends Identified>(
   { connection, collection, where }: Source,
-  outbox: Outbox<Row>,
+  copies: Copies<Row>,
+  reports: Reports<Row>,
   sink: Sink<Row>,
-): SyncConfigRes {
-  const ended = new AbortController();
+): Sync {
   const live = new LiveRows(sink);
-  const open = new Map<LoadSubsetOptions, AbortController>();
+  /** What queries ask for. Each is loaded again in each session. */
+  const open = new Map<LoadSubsetOptions, { readonly closed: AbortController; load(session: Session): void }>();
   const loading = new Set<Promise<unknown>>();
+  let current: Session | undefined;
 
-  const load = (selection: Selection, signal: AbortSignal): Promise<void> => {
+  /** Never resolves if the session ends first: the next one takes over. */
+  const load = (selection: Selection, { user, signal: ended }: Session, closed: AbortSignal): Promise<void> => {
     const rows = live.add();
     let after: string | undefined;
-    const loaded = new Promise<void>((resolve, reject) => {
+    closed.addEventListener('abort', async () => {
+      // The query that takes the place of this one may need the same rows.
+      await Promise.allSettled(loading);
+      if (!ended.aborted) live.remove(rows);
+    });
+    return new Promise<void>((resolve, reject) => {
       const next = (event: LiveEvent<Row>) => {
         after = event.documents.token;
         const shown = live.apply(rows, changeOf(event));
         resolve(shown === true ? undefined : shown);
       };
-      connection.follow(liveQuery, () => ({ collection, ...selection, after }), next, signal).then(resolve, reject);
+      const variables = () => ({ collection, ...selection, after });
+      const signal = AbortSignal.any([closed, ended]);
+      connection.follow(liveQuery, variables, next, signal, { user, waiting: reports.waiting() }).catch(reject);
     });
-    signal.addEventListener('abort', async () => {
-      // The query that takes the place of this one may need the same rows.
-      await Promise.allSettled(loading);
-      live.remove(rows);
-    });
-    return loaded;
   };
 
   sink.markReady();
-  void resume(outbox, sink);
   return {
-    cleanup: () => ended.abort(),
+    begin(session) {
+      current = session;
+      live.clear();
+      for (const subset of open.values()) subset.load(session);
+      // No rows are stored, but the name is this user's from here on.
+      const claimed = copies.toRead(session.user);
+      claimed.then(session.showWrites).catch((error: unknown) => sink.markError(error));
+    },
     loadSubset(options) {
       const closed = new AbortController();
-      open.set(options, closed);
-      const signal = AbortSignal.any([closed.signal, ended.signal]);
-      const loaded = Promise.all(selectionsOf(options, where).map((selection) => load(selection, signal)));
+      const selections = selectionsOf(options, where);
+      const loaded = new Promise<void>((resolve, reject) => {
+        const loadAll = (session: Session) => {
+          Promise.all(selections.map((selection) => load(selection, session, closed.signal))).then(
+            () => resolve(),
+            reject,
+          );
+        };
+        open.set(options, { closed, load: loadAll });
+        closed.signal.addEventListener('abort', () => resolve());
+        if (current !== undefined) loadAll(current);
+      });
       loading.add(loaded);
       const settled = () => loading.delete(loaded);
       loaded.then(settled, settled);
-      return loaded.then(() => undefined);
+      return loaded;
     },
     unloadSubset(options) {
-      open.get(options)?.abort();
+      open.get(options)?.closed.abort();
       open.delete(options);
     },
   };
-}
-
-/** Shows the writes again that an earlier page left, until the server has them. */
-async function resume<Row extends Identified>(outbox: Outbox<Row>, { collection }: Sink<Row>): Promise<void> {
-  for (const { write, sent } of await outbox.resume()) {
-    sent.catch((error: unknown) => console.error('the server refused a write that was made offline:', error));
-    createTransaction({ mutationFn: () => sent }).mutate(() => repeat(collection, write));
-  }
 }

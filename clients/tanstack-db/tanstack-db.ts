@@ -4,25 +4,28 @@
  */
 import { BasicIndex, type CollectionConfig } from '@tanstack/db';
 import type { Connection } from '../connection/connection.ts';
+import { Copies } from './copies.ts';
 import { Outbox } from './outbox.ts';
+import { type Listeners, Reports } from './reports.ts';
 import type { Filter } from './selection.ts';
-import { StoredCopy } from './stored-copy.ts';
+import { Sessions } from './sessions.ts';
 import { syncAll, syncOnDemand } from './sync.ts';
-import { changedRow, type Identified } from './write.ts';
+import type { Identified } from './write.ts';
 
 export { Connection, type ConnectionOptions } from '../connection/connection.ts';
 export { RequestError } from '../connection/request-error.ts';
+export type { RefusedRow } from './reports.ts';
 export type { Filter } from './selection.ts';
 
-export interface TidelineCollection {
+export interface TidelineCollection<Row = Identified> extends Listeners<Row> {
   readonly connection: Connection;
   /** The name of the collection on the server. */
   readonly collection: string;
   /** Selects the documents that the page has. */
   readonly where?: Filter;
   /**
-   * Stores the rows and unsent writes in IndexedDB under this name, for pages that start or end without a network. Data of
-   * different users, and other values of `where`, need names of their own.
+   * Stores the rows and unsent writes in IndexedDB under this name, for pages that start or end without a network. Give each
+   * user a name of their own: a page without a token shows the data of the name's user. Each value of `where` needs one, too.
    */
   readonly offline?: string;
   /** `on-demand` loads only what the page's queries ask for, and stores only unsent writes. By default, all rows are loaded. */
@@ -33,25 +36,28 @@ export interface TidelineCollection {
 
 /** Options for `createCollection`. The server knows documents by `_id`, so each row has one, also before it is sent. */
 export function tidelineCollectionOptions<Row extends Identified>(
-  source: TidelineCollection,
+  source: TidelineCollection<NoInfer<Row>>,
 ): CollectionConfig<Row, string> {
   const { connection, collection, offline, syncMode = 'eager', counters } = source;
-  const stored = offline === undefined ? Promise.resolve(undefined) : StoredCopy.open<Row>(`${collection} ${offline}`);
-  const outbox = new Outbox(connection, collection, counters, stored);
+  const copies = new Copies<Row>(offline === undefined ? undefined : `${collection} ${offline}`);
+  const reports = new Reports<Row>(collection, source);
+  const sessions = new Sessions<Row>({
+    connection,
+    copies,
+    outbox: new Outbox({ connection, collection, counters, copy: copies.first, reports }),
+    keepsUser: offline !== undefined,
+    sync: (sink) => (syncMode === 'eager' ? syncAll : syncOnDemand)(source, copies, reports, sink),
+  });
   return {
     getKey: ({ _id }) => _id,
     syncMode,
-    // The order of strings on the server.
+    // The nearest to the server's order of strings with which TanStack DB still asks for the first rows only.
     defaultStringCollation: { stringSort: 'lexical' },
     autoIndex: 'eager',
     defaultIndexType: BasicIndex,
-    sync: {
-      rowUpdateMode: 'full',
-      sync: (sink) =>
-        syncMode === 'eager' ? syncAll(source, stored, outbox, sink) : syncOnDemand(source, outbox, sink),
-    },
-    onInsert: ({ transaction }) => outbox.write(transaction.mutations.map((mutation) => changedRow(mutation))),
-    onUpdate: ({ transaction }) => outbox.write(transaction.mutations.map((mutation) => changedRow(mutation))),
-    onDelete: ({ transaction }) => outbox.write(transaction.mutations.map((mutation) => changedRow(mutation))),
+    sync: { rowUpdateMode: 'full', sync: (sink) => sessions.start(sink) },
+    onInsert: ({ transaction }) => sessions.write(transaction),
+    onUpdate: ({ transaction }) => sessions.write(transaction),
+    onDelete: ({ transaction }) => sessions.write(transaction),
   };
 }

@@ -1,5 +1,7 @@
 /** Writes as they are sent to the replication endpoint: two states of each document. The server merges what differs between them. */
-import type { Collection, PendingMutation } from '@tanstack/db';
+import { type Collection, deepEquals, type PendingMutation } from '@tanstack/db';
+import { jsonFieldsOf } from '../connection/json.ts';
+import type { User } from '../connection/users.ts';
 
 export interface Identified {
   readonly _id: string;
@@ -9,7 +11,7 @@ interface Removed extends Identified {
   readonly _deleted: true;
 }
 
-interface ChangedRow<Row> {
+export interface ChangedRow<Row> {
   /** Undefined for a new document. */
   readonly assumedMasterState?: Row;
   readonly newDocumentState: Row | Removed;
@@ -20,6 +22,8 @@ export interface Write<Row> {
   /** The `Idempotency-Key` with which it is sent, however often. */
   readonly key: string;
   readonly rows: readonly ChangedRow<Row>[];
+  /** Who made it. Null if the collection had no user yet. Missing in the first format of stored writes. */
+  readonly user?: User | null;
 }
 
 export function changedRow<Row extends Identified>({
@@ -32,25 +36,67 @@ export function changedRow<Row extends Identified>({
   return { assumedMasterState: original, newDocumentState };
 }
 
-/** Makes the changes of a write in a collection again. */
-export function repeat<Row extends Identified>(collection: Collection<Row, string>, { rows }: Write<Row>): void {
-  for (const { assumedMasterState: before, newDocumentState: after } of rows) {
+/** The row as the server will get it. @throws {RequestError} JSON cannot hold one of its new values */
+export function sendableRow<Row extends Identified>(row: ChangedRow<Row>): ChangedRow<Row> {
+  const { assumedMasterState: before, newDocumentState: after } = row;
+  const jsonOf = (fields: object) => jsonFieldsOf(fields, [`document ${JSON.stringify(after._id)}`]);
+  const isSendable = ([name, value]: readonly [string, unknown]) => {
+    try {
+      return Boolean(jsonOf({ [name]: value }));
+    } catch {
+      return false;
+    }
+  };
+  // A page shows a refused value for a moment. A write that builds on it is not to blame.
+  const faulty = new Map(Object.entries(before ?? {}).filter((field) => !isSendable(field)));
+  const stateOf = (state: object) => {
+    const isKept = ([name, value]: readonly [string, unknown]) =>
+      !(faulty.has(name) && deepEquals(faulty.get(name), value));
+    return jsonOf(Object.fromEntries(Object.entries(state).filter(isKept)));
+  };
+  return JSON.parse(
+    JSON.stringify({ assumedMasterState: before && stateOf(before), newDocumentState: stateOf(after) }),
+  );
+}
+
+/**
+ * Makes the changes of a write in a collection again.
+ * @param metadata of the mutations, by which their handlers know them
+ */
+export function repeat<Row extends Identified>(
+  collection: Collection<Row, string>,
+  { rows }: Write<Row>,
+  metadata: Record<string, unknown>,
+): void {
+  const removed: string[] = [];
+  const inserted: Row[] = [];
+  const updated: ChangedRow<Row>[] = [];
+  for (const row of rows) {
+    const { assumedMasterState: before, newDocumentState: after } = row;
     const isThere = collection.has(after._id);
     if ('_deleted' in after) {
-      if (isThere) collection.delete(after._id);
-    } else if (isThere) {
-      collection.update(after._id, (draft) => {
-        for (const name of Object.keys({ ...before, ...after })) {
-          const [was, is, shown]: unknown[] = [before, after, draft].map((row) => row && Reflect.get(row, name));
-          if (JSON.stringify(was) === JSON.stringify(is)) continue;
-          if (is === undefined) Reflect.deleteProperty(draft, name);
-          // It may be a counter, to which others have added.
-          else if (typeof is === 'number' && typeof was === 'number' && typeof shown === 'number') {
-            Reflect.set(draft, name, shown + is - was);
-          } else Reflect.set(draft, name, is);
-        }
-      });
-      // Somebody has removed the document of an update. The server will say so.
-    } else if (before === undefined) collection.insert(after);
+      if (isThere) removed.push(after._id);
+    } else if (isThere) updated.push(row);
+    // Somebody has removed the document of an update. The server will say so.
+    else if (before === undefined) inserted.push(after);
+  }
+  if (removed.length > 0) collection.delete(removed, { metadata });
+  if (inserted.length > 0) collection.insert(inserted, { metadata });
+  if (updated.length === 0) return;
+  const ids = updated.map(({ newDocumentState }) => newDocumentState._id);
+  collection.update(ids, { metadata }, (drafts) => {
+    for (const [index, row] of updated.entries()) change(Object(drafts[index]), row);
+  });
+}
+
+function change(draft: object, { assumedMasterState: before, newDocumentState: after }: ChangedRow<Identified>): void {
+  for (const name of Object.keys({ ...before, ...after })) {
+    const [was, is, shown]: unknown[] = [before, after, draft].map((row) => row && Reflect.get(row, name));
+    if (deepEquals(was, is)) continue;
+    if (is === undefined) Reflect.deleteProperty(draft, name);
+    // It may be a counter, to which others have added.
+    else if (typeof is === 'number' && typeof was === 'number' && typeof shown === 'number') {
+      Reflect.set(draft, name, shown + is - was);
+    } else Reflect.set(draft, name, is);
   }
 }

@@ -9,18 +9,17 @@ import {
 } from '../../../clients/tanstack-db/tanstack-db.ts';
 import { startProxy } from '../../servers/proxy.ts';
 import { eventually } from '../../servers/wait.ts';
+import type { Account, Member } from './members.ts';
+import { announceOnline } from './network.ts';
 
 export interface Row {
   readonly _id: string;
   readonly text?: string;
   readonly n?: number;
   readonly hits?: number;
+  readonly project?: string;
+  readonly tags?: Readonly<Record<string, unknown>>;
 }
-
-/** The events of the network, which browsers have and Node has not. */
-const network = new EventTarget();
-globalThis.addEventListener ??= network.addEventListener.bind(network);
-globalThis.removeEventListener ??= network.removeEventListener.bind(network);
 
 /** What pages received, by HTTP and WebSockets. */
 export const received = { characters: 0 };
@@ -67,7 +66,7 @@ export class Device implements AsyncDisposable {
     this.goOffline();
     this.#replica = replica;
     this.#proxies[replica]?.heal();
-    network.dispatchEvent(new Event('online'));
+    announceOnline();
   }
 
   /** From now on, requests arrive, but their answers do not. */
@@ -82,19 +81,19 @@ export class Device implements AsyncDisposable {
 
 export class Page {
   readonly collection: Collection<Row, string>;
-  readonly #connection: Connection;
+  readonly connection: Connection;
   readonly #options: Omit<TidelineCollection, 'connection'>;
   #isOpen = true;
 
-  constructor(device: Device, options: Omit<TidelineCollection, 'connection'>) {
+  constructor(device: Device, options: Omit<TidelineCollection, 'connection'>, account?: Account) {
     this.#options = options;
-    this.#connection = new Connection({
+    this.connection = new Connection({
       url: () => device.url,
       // A page that was closed never gets on.
-      accessToken: () => (this.#isOpen ? undefined : new Promise(() => {})),
+      accessToken: () => (this.#isOpen ? account?.token : new Promise(() => {})),
       webSocketImpl: CountedWebSocket,
     });
-    this.collection = createCollection(tidelineCollectionOptions<Row>({ ...options, connection: this.#connection }));
+    this.collection = createCollection(tidelineCollectionOptions<Row>({ ...options, connection: this.connection }));
     this.collection.subscribeChanges(() => undefined);
   }
 
@@ -102,33 +101,34 @@ export class Page {
     return [...this.collection.entries()].map(([, { _id, text, n, hits }]) => ({ _id, text, n, hits })).sort(byId);
   }
 
-  /** How many writes are stored that the server has not answered. */
-  unsent(): Promise<number> {
-    return this.#stored('writes');
+  /** How many writes are stored that the server has not answered: those of a member, or all. */
+  async unsent(member?: Member): Promise<number> {
+    const writes = await this.#stored('writes');
+    return writes.filter(({ user }) => member === undefined || user === `subject ${member.name}`).length;
   }
 
   /** Resolves once all rows are stored. */
   async kept(): Promise<void> {
-    await eventually('the rows are stored', async () => (await this.#stored('rows')) === this.collection.size);
+    await eventually('the rows are stored', async () => (await this.#stored('rows')).length === this.collection.size);
   }
 
-  async #stored(store: string): Promise<number> {
+  async #stored(store: string): Promise<readonly { readonly user?: unknown }[]> {
     const name = `tideline ${this.#options.collection} ${this.#options.offline}`;
     const database = await resultOf(indexedDB.open(name));
-    const count = await resultOf(database.transaction(store).objectStore(store).count());
+    const records = await resultOf(database.transaction(store).objectStore(store).getAll());
     database.close();
-    return count;
+    return records;
   }
 
   /** Ends the page as if its tab was closed. */
   async close(): Promise<void> {
     this.#isOpen = false;
-    void this.#connection.dispose();
+    void this.connection.dispose();
     await this.collection.cleanup();
   }
 }
 
-const resultOf = <Result>(request: IDBRequest<Result>): Promise<Result> =>
+export const resultOf = <Result>(request: IDBRequest<Result>): Promise<Result> =>
   new Promise((resolve, reject) => {
     request.onsuccess = () => resolve(request.result);
     request.onerror = () => reject(request.error);

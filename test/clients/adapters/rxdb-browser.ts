@@ -2,18 +2,31 @@
  * A browser with RxDB for tests: its network can fail, and it can crash at any moment. Its storage survives that, and the next
  * session continues from it.
  */
-import { createRxDatabase, type RxCollection, type RxDatabase, type RxStorage } from 'rxdb';
+import {
+  addRxPlugin,
+  createRxDatabase,
+  type RxCollection,
+  type RxDatabase,
+  type RxError,
+  type RxStorage,
+  type RxTypeError,
+} from 'rxdb';
+import { RxDBMigrationSchemaPlugin } from 'rxdb/plugins/migration-schema';
 import type { RxReplicationState } from 'rxdb/plugins/replication';
 import { getRxStorageMemory } from 'rxdb/plugins/storage-memory';
 import { WebSocket } from 'ws';
 import { Connection, replicateTideline } from '../../../clients/rxdb/rxdb.ts';
 import type { Random } from '../../simulation/random.ts';
+import { announceOnline } from './network.ts';
+
+addRxPlugin(RxDBMigrationSchemaPlugin);
 
 export interface Note {
   readonly _id: string;
   readonly text?: string;
   readonly visits?: number;
-  readonly tags?: Readonly<Record<string, number>>;
+  readonly project?: string;
+  readonly tags?: Readonly<Record<string, unknown>>;
 }
 
 const schema = {
@@ -22,6 +35,7 @@ const schema = {
   type: 'object',
   properties: {
     _id: { type: 'string', maxLength: 100 },
+    project: { type: 'string' },
     text: { type: 'string' },
     visits: { type: 'number', $comment: 'counter' },
     tags: { type: 'object' },
@@ -41,12 +55,9 @@ interface Session {
 }
 
 interface BrowserOptions {
-  readonly accessToken?: () => Promise<string>;
+  readonly accessToken?: () => Promise<string> | string | undefined;
   readonly where?: object | undefined;
 }
-
-/** The events of the network, which browsers have and Node has not. */
-const events = new EventTarget();
 
 const browsers = new Map<string, TestBrowser>();
 let sessions = 0;
@@ -58,6 +69,10 @@ export class TestBrowser {
   readonly #options: BrowserOptions;
   /** The size of all answers but the stream. */
   receivedBytes = 0;
+  /** Each is the strategy of one more version of the schema, from the next session on. */
+  readonly migrations: ((note: Note) => Note)[] = [];
+  /** What the replications of all sessions have reported. */
+  readonly errors: (RxError | RxTypeError)[] = [];
   #network: Network = 'online';
   #cut = new AbortController();
   #server = '';
@@ -87,7 +102,7 @@ export class TestBrowser {
 
   set network(network: Network) {
     this.#network = network;
-    events.dispatchEvent(new Event('online'));
+    announceOnline();
     if (network !== 'offline') return;
     this.#cut.abort();
     this.#cut = new AbortController();
@@ -100,7 +115,12 @@ export class TestBrowser {
     const session: { isAlive: boolean } = { isAlive: true };
     const storage = mortal(getRxStorageMemory(), this.#host, session);
     const database = await createRxDatabase({ name: `session-${sessions}`, storage, multiInstance: false });
-    const collections = await database.addCollections<{ notes: RxCollection<Note> }>({ notes: { schema } });
+    const collections = await database.addCollections<{ notes: RxCollection<Note> }>({
+      notes: {
+        schema: { ...schema, version: this.migrations.length },
+        migrationStrategies: Object.fromEntries(this.migrations.map((strategy, index) => [index + 1, strategy])),
+      },
+    });
     const { notes } = collections;
     const { where, ...options } = this.#options;
     const url = `http://${this.#host}/graphql`;
@@ -112,6 +132,7 @@ export class TestBrowser {
       where,
       retryTime: 20,
     });
+    replication.error$.subscribe((error) => this.errors.push(error));
     this.#session = Object.assign(session, { database, notes, replication, connection });
   }
 
@@ -167,10 +188,8 @@ export class TestBrowser {
 
 const realFetch = globalThis.fetch;
 
-/** Gives Node the events of a network, and a `fetch` by which the requests of each browser take its own network. */
+/** Gives Node a `fetch` by which the requests of each browser take its own network. */
 export function connectBrowsers(): void {
-  globalThis.addEventListener ??= events.addEventListener.bind(events);
-  globalThis.removeEventListener ??= events.removeEventListener.bind(events);
   globalThis.fetch = (input, init) => {
     const url = new URL(input instanceof Request ? input.url : input);
     const browser = browsers.get(url.host);

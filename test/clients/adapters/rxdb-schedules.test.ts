@@ -1,17 +1,17 @@
 /**
  * Random schedules: two browsers and a program write to one collection of a site with two replicas, while networks lose
- * requests and answers, browsers crash, and a server restarts. In the end all copies are equal, and every increment counts once.
+ * requests and answers, browsers crash and migrate their schema, tokens expire, another user signs in, edits are refused, and a server
+ * restarts. In the end all copies are equal, and every increment counts once.
  */
-import { createHash } from 'node:crypto';
-import { join } from 'node:path';
+import { inspect, isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { canonicalJson } from '../../../replica/values/canonical-json.ts';
 import { freePort } from '../../servers/free-port.ts';
 import { type RedisServer, startRedis } from '../../servers/redis.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
 import { eventually } from '../../servers/wait.ts';
 import { Random } from '../../simulation/random.ts';
-import { root } from '../../tidy/source-files.ts';
+import { type Account, addMember, asAdmin, closedSite, type Member, notesOf, upsert } from './members.ts';
+import { announceOnline } from './network.ts';
 import { connectBrowsers, type Note, TestBrowser } from './rxdb-browser.ts';
 
 const runs = Number(process.env.RXDB_RUNS ?? 50);
@@ -22,13 +22,12 @@ let redis: RedisServer;
 let a: EmbeddedServer;
 let b: EmbeddedServer;
 let port: string;
-const COLLECTIONS = join(root, 'test/clients/adapters/rxdb-collections.ts');
-const openB = () => openServer({ COLLECTIONS, REDIS_URL: redis.url, REPLICA_ID: 'b', PORT: port });
+const openB = () => openServer({ ...closedSite, REDIS_URL: redis.url, REPLICA_ID: 'b', PORT: port });
 beforeAll(async () => {
   connectBrowsers();
   redis = await startRedis();
   port = String(await freePort());
-  a = await openServer({ COLLECTIONS, REDIS_URL: redis.url, REPLICA_ID: 'a' });
+  a = await openServer({ ...closedSite, REDIS_URL: redis.url, REPLICA_ID: 'a' });
   b = await openB();
 });
 afterAll(async () => {
@@ -44,35 +43,49 @@ const refused = 'r';
 class Schedule {
   /** The beginning of all ids. */
   readonly #prefix: string;
-  readonly #where: object;
+  readonly #ann: Member;
+  readonly #bob: Member;
+  readonly #accounts = new Map<TestBrowser, Account>();
   readonly #random: Random;
   readonly #browsers: readonly TestBrowser[];
   /** What each counter must be in the end. */
   readonly #counts = new Map<string, number>();
   #refusals = 0;
 
-  constructor(seed: number) {
+  constructor(seed: number, ann: Member, bob: Member) {
     this.#prefix = `${seed}-`;
-    this.#where = { path: '_id', startsWith: this.#prefix };
+    this.#ann = ann;
+    this.#bob = bob;
     this.#random = new Random(seed);
-    this.#browsers = ['one', 'two'].map(
-      (name) => new TestBrowser(`${name}-${seed}`, 'notes', this.#random, { where: this.#where }),
-    );
+    this.#browsers = ['one', 'two'].map((name) => {
+      const account: Account = { token: ann.token };
+      const options = { where: { path: '_id', startsWith: this.#prefix }, accessToken: () => account.token };
+      const browser = new TestBrowser(`${name}-${seed}`, 'notes', this.#random, options);
+      this.#accounts.set(browser, account);
+      return browser;
+    });
   }
 
   async run(): Promise<void> {
-    for (const browser of this.#browsers) await browser.open(this.#anyServer());
+    await upsert(a, 'notes', { _id: `${this.#prefix}secret`, project: this.#bob.name });
+    await eventually('both replicas have the projects', async () => (await notesOf(b, this.#bob)).length === 1);
+    for (const browser of this.#browsers) {
+      await browser.open(this.#anyServer());
+      await this.#edit(browser);
+    }
     for (let steps = 10 + this.#random.below(30); steps > 0; steps -= 1) await this.#step();
+    for (const account of this.#accounts.values()) account.token = this.#ann.token;
     for (const browser of this.#browsers) browser.network = 'online';
     const isEqual = async () => {
       // The live queries of the browsers may wait some seconds before they connect again.
       for (const { session } of this.#browsers) session.replication.reSync();
-      return new Set((await this.#copies()).map(hash)).size === 1;
+      announceOnline();
+      return (await this.#copies()).every((copy, _, [first]) => isDeepStrictEqual(copy, first));
     };
     await eventually('all copies are equal', isEqual).catch(async (cause) => {
-      throw new Error(JSON.stringify(await this.#copies()), { cause });
+      throw new Error(inspect(await this.#copies(), { depth: 5 }), { cause });
     });
-    const documents = await this.#documentsAt(a);
+    const documents = await notesOf(a, this.#ann);
     const counts = documents.map(({ _id, visits = 0 }) => [_id.slice(this.#prefix.length), visits] as const);
     const kept = counts.filter(([name]) => !removable.includes(name));
     expect(new Map(kept)).toEqual(new Map([...this.#counts].sort()));
@@ -83,7 +96,16 @@ class Schedule {
 
   async #step(): Promise<void> {
     const browser = this.#random.pick(this.#browsers);
-    switch (this.#random.below(12)) {
+    const account = this.#accounts.get(browser) ?? { token: undefined };
+    expect((await browser.shown()).filter(({ project }) => project !== this.#ann.name)).toEqual([]);
+    if (account.token === this.#bob.token && this.#random.chance(0.5)) {
+      const note = { _id: `${this.#prefix}by-bob`, project: this.#bob.name };
+      return await expect(browser.notes.insert(note)).rejects.toThrow('belongs to another user');
+    }
+    const kind = this.#random.below(15);
+    // The other steps are edits of Ann, who has to be back for them.
+    if (kind > 4 && kind < 12 && account.token === this.#bob.token) account.token = this.#ann.token;
+    switch (kind) {
       case 0:
         browser.network = this.#random.pick(['online', 'offline', 'lossy']);
         return;
@@ -99,6 +121,15 @@ class Schedule {
         return await this.#remove(browser);
       case 6:
         return await this.#editInVain(browser);
+      case 12:
+      case 13:
+        account.token = this.#random.pick([this.#ann.token, this.#ann.expired, '', this.#bob.token]) || undefined;
+        return;
+      case 14:
+        browser.crash();
+        // It counts on a field of each note, also of a removed one.
+        browser.migrations.push((note) => ({ ...note, project: String(note.project?.trim() ?? expect.unreachable()) }));
+        return await browser.open(this.#anyServer());
       default:
         return await this.#edit(browser);
     }
@@ -120,14 +151,19 @@ class Schedule {
 
   async #editInVain(browser: TestBrowser): Promise<void> {
     this.#refusals += 1;
-    const text = `the long text ${this.#refusals}`;
-    await this.#change(browser, refused, (note) => ({ ...note, text, visits: (note.visits ?? 0) + 3 }));
+    const fault = this.#random.pick<Partial<Note>>([
+      { text: `the long text ${this.#refusals}` },
+      { text: `NO_${String.fromCharCode(65 + (this.#refusals % 26))}` },
+      { tags: { bad: Number.NaN } },
+      { tags: { bad: 2n ** 70n } },
+    ]);
+    await this.#change(browser, refused, (note) => ({ ...note, ...fault, visits: (note.visits ?? 0) + 3 }));
   }
 
   async #change({ notes }: TestBrowser, name: string, change: (note: Note) => Note): Promise<void> {
     const _id = `${this.#prefix}${name}`;
     const note = await notes.findOne(_id).exec();
-    if (note === null) await notes.insert(change({ _id }));
+    if (note === null) await notes.insert(change({ _id, project: this.#ann.name }));
     else await note.incrementalModify(change);
   }
 
@@ -139,8 +175,9 @@ class Schedule {
     const name = this.#random.pick([...counted, ...removable, refused]);
     const id = `${this.#prefix}${name}`;
     const by = this.#random.below(8) - 3;
-    const variables = { id, by, document: { _id: id, tags: { black: by } } };
-    await this.#random.pick([a, b]).run(
+    const variables = { id, by, document: { _id: id, project: this.#ann.name, tags: { black: by } } };
+    await asAdmin(
+      this.#random.pick([a, b]),
       `mutation ($id: ID!, $by: Float!, $document: JSON!) {
         upsert(collection: "notes", document: $document) { document { _id } }
         update(collection: "notes", id: $id, operations: [{ increment: { path: "visits", by: $by } }]) { document { _id } }
@@ -154,24 +191,12 @@ class Schedule {
     if (!removable.includes(id)) this.#counts.set(id, (this.#counts.get(id) ?? 0) + by);
   }
 
-  async #documentsAt({ url }: EmbeddedServer): Promise<readonly Note[]> {
-    const response = await fetch(`${url}/api/v1/store/find`, {
-      method: 'POST',
-      headers: { 'content-type': 'application/json' },
-      body: JSON.stringify({ collection: 'notes', where: this.#where }),
-    });
-    return JSON.parse(await response.text()).documents;
-  }
-
   /** The documents in both browsers and at both servers. */
-  #copies(): Promise<(readonly Note[])[]> {
+  #copies(): Promise<(readonly object[])[]> {
     const inBrowsers = this.#browsers.map((browser) => browser.shown());
-    return Promise.all([...inBrowsers, this.#documentsAt(a), this.#documentsAt(b)]);
+    return Promise.all([...inBrowsers, notesOf(a, this.#ann), notesOf(b, this.#ann)]);
   }
 }
-
-const hash = (documents: readonly object[]): string =>
-  createHash('sha256').update(canonicalJson(documents)).digest('hex');
 
 it(`ends with equal copies and exact counters in ${runs} random schedules`, {
   timeout: 20_000 + runs * 10_000,
@@ -181,7 +206,7 @@ it(`ends with equal copies and exact counters in ${runs} random schedules`, {
       const restarted = b[Symbol.asyncDispose]().then(openB);
       b = await restarted;
     }
-    await new Schedule(seed).run().catch((cause) => {
+    await new Schedule(seed, await addMember(a, 'ann'), await addMember(a, 'bob')).run().catch((cause) => {
       throw new Error(`RXDB_SEED=${seed} RXDB_RUNS=1 shows it again`, { cause });
     });
   }

@@ -1,6 +1,7 @@
 /**
  * Random schedules of two devices with `tideline/tanstack-db`: writes, pages that go offline and are loaded again, answers that get lost,
- * replicas that restart. At the end, each page has what the server has, and each increment counted once.
+ * replicas that restart, tokens that expire or are missing, another user who signs in, writes that are refused. No page shows a user the
+ * other's rows. At the end, each page has what the server has, and each increment of each user counted once.
  * `TANSTACK_RUNS=1000` runs more of them, `TANSTACK_SEED` repeats those of a failure.
  */
 import { createHash } from 'node:crypto';
@@ -10,15 +11,16 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { z } from 'zod';
 import { freePort } from '../../servers/free-port.ts';
 import { type RedisServer, startRedis } from '../../servers/redis.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
 import { eventually } from '../../servers/wait.ts';
+import { type Account, addMember, closedSite, type Member, notesOf, upsert } from './members.ts';
+import { announceOnline } from './network.ts';
 import { byId, Device, Page, type Row } from './page.ts';
 
 const runs = Number(process.env.TANSTACK_RUNS ?? 50);
-const seed = process.env.TANSTACK_SEED === undefined ? undefined : Number(process.env.TANSTACK_SEED);
+const seed = Number(process.env.TANSTACK_SEED ?? 1);
 
 let redis: RedisServer;
 let folder: string;
@@ -28,6 +30,7 @@ const devices: Device[] = [];
 
 const open = async (replica: number) => {
   servers[replica] = await openServer({
+    ...closedSite,
     REDIS_URL: redis.url,
     REPLICA_ID: `r${replica}`,
     PORT: String(ports[replica]),
@@ -51,7 +54,17 @@ afterAll(async () => {
 const device = fc.nat({ max: 1 });
 const replica = fc.nat({ max: 1 });
 const id = fc.constantFrom('a', 'b', 'c', 'd');
+const token = fc.constantFrom('valid', 'expired', 'missing', 'of the other');
+const fault = fc.constantFrom<object>(
+  { text: 'NO_STOCK' },
+  { text: 'NOT_FOUND' },
+  { n: Number.NaN },
+  { n: 2n ** 70n },
+  { tags: { a: new Set() } },
+);
 const step = fc.oneof(
+  { weight: 8, arbitrary: fc.record({ kind: fc.constant('token' as const), device, token }) },
+  { weight: 3, arbitrary: fc.record({ kind: fc.constant('write in vain' as const), device, fault }) },
   { weight: 12, arbitrary: fc.record({ kind: fc.constant('write' as const), device, id, n: fc.nat({ max: 9 }) }) },
   { weight: 8, arbitrary: fc.record({ kind: fc.constant('count' as const), device }) },
   { weight: 4, arbitrary: fc.record({ kind: fc.constant('remove' as const), device, id }) },
@@ -66,33 +79,59 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('restart' as const), replica }) },
 );
 
-const documents = z.object({ documents: z.object({ nodes: z.array(z.object({ value: z.custom<Row>() })) }) });
 const hashOf = (rows: readonly Row[]) => createHash('sha256').update(JSON.stringify(rows)).digest('hex');
 
-async function stored(server: EmbeddedServer | undefined, collection: string): Promise<readonly Row[]> {
-  const query = 'query ($c: String!) { documents(collection: $c) { nodes { value } } }';
-  const { nodes } = documents.parse(await server?.run(query, { c: collection })).documents;
-  return nodes.map(({ value: { _id, text, n, hits } }) => ({ _id, text, n, hits })).sort(byId);
+function serverAt(replica: number): EmbeddedServer {
+  const server = servers[replica];
+  if (server === undefined) throw new Error('there are two replicas');
+  return server;
 }
 
-let schedule = 0;
+async function stored(replica: number, member: Member): Promise<readonly Row[]> {
+  const notes: readonly Row[] = await notesOf(serverAt(replica), member);
+  return notes.map(({ _id, text, n, hits }) => ({ _id, text, n, hits })).sort(byId);
+}
+
+/** A device, its open page, and who sits in front of it. The app stores the data of both users under one name. */
+class Seat {
+  readonly device: Device;
+  readonly #name: string;
+  readonly account: Account;
+  user: Member;
+  page: Page;
+
+  constructor(device: Device, name: string, user: Member) {
+    this.device = device;
+    this.#name = name;
+    this.account = { token: user.token };
+    this.user = user;
+    this.page = this.#open();
+  }
+
+  async signIn(user: Member): Promise<void> {
+    this.user = user;
+    this.account.token = user.token;
+    await this.page.connection.user();
+  }
+
+  async reload(): Promise<void> {
+    await this.page.close();
+    this.page = this.#open();
+  }
+
+  #open(): Page {
+    const quiet = { onError: () => undefined, onRefused: () => undefined };
+    return new Page(this.device, { collection: 'notes', offline: this.#name, ...quiet }, this.account);
+  }
+}
+
 async function run(steps: readonly (typeof step extends fc.Arbitrary<infer Step> ? Step : never)[]): Promise<void> {
-  schedule += 1;
-  const collection = `schedule${schedule}`;
-  await servers[0]?.run(
-    'mutation ($c: String!) { upsert(collection: $c, document: { _id: "all" }) { document { _id } } }',
-    {
-      c: collection,
-    },
-  );
-  const openPage = (index: number) => {
-    const found = devices[index];
-    if (found === undefined) throw new Error('there are two devices');
-    return new Page(found, { collection, offline: `device ${index}`, counters: ['hits'] });
-  };
-  const pages = [openPage(0), openPage(1)];
-  await eventually('the pages are loaded', () => pages.every(({ rows }) => rows.length === 1));
-  let counted = 0;
+  const [ann, bob] = [await addMember(serverAt(0), 'ann'), await addMember(serverAt(0), 'bob')];
+  for (const { name } of [ann, bob]) await upsert(serverAt(0), 'notes', { _id: `${name} all`, project: name });
+  await eventually('both replicas have the projects', async () => (await stored(1, bob)).length === 1);
+  const seats = devices.map((found, index) => new Seat(found, `${ann.name} ${index}`, ann));
+  await eventually('the pages are loaded', () => seats.every(({ page }) => page.rows.length === 1));
+  const counted = new Map([ann, bob].map((member) => [member, 0]));
   let restarted = Promise.resolve();
   for (const each of steps) {
     if (each.kind === 'restart') {
@@ -102,45 +141,59 @@ async function run(steps: readonly (typeof step extends fc.Arbitrary<infer Step>
       });
       continue;
     }
-    const page = pages[each.device];
-    if (page === undefined) continue;
+    const seat = seats[each.device];
+    if (seat === undefined) continue;
+    const { user, account, device, page } = seat;
     const { collection: rows } = page;
+    const project = user.name;
+    expect(page.rows.filter(({ _id }) => !_id.startsWith(`${project} `))).toEqual([]);
+    const _id = `${project} ${'id' in each ? each.id : 'all'}`;
     if (each.kind === 'write') {
-      const text = `${schedule} ${counted} ${each.n}`;
-      if (rows.has(each.id)) rows.update(each.id, (draft) => void Object.assign(draft, { text, n: each.n }));
-      else rows.insert({ _id: each.id, n: each.n });
-    } else if (each.kind === 'count' && rows.has('all')) {
-      counted += 1;
-      rows.update('all', (draft) => void Object.assign(draft, { hits: (draft.hits ?? 0) + 1 }));
-    } else if (each.kind === 'remove' && rows.has(each.id)) rows.delete(each.id);
-    else if (each.kind === 'offline') devices[each.device]?.goOffline();
-    else if (each.kind === 'online') devices[each.device]?.goOnline(each.replica);
-    else if (each.kind === 'lose answers') devices[each.device]?.loseAnswers();
+      const text = `${counted.get(user)} ${each.n}`;
+      if (rows.has(_id)) rows.update(_id, (draft) => void Object.assign(draft, { text, n: each.n }));
+      else if (rows.isReady()) rows.insert({ _id, project, n: each.n });
+    } else if (each.kind === 'count' && rows.has(_id)) {
+      counted.set(user, (counted.get(user) ?? 0) + 1);
+      rows.update(_id, (draft) => void Object.assign(draft, { hits: (draft.hits ?? 0) + 1 }));
+    } else if (each.kind === 'write in vain' && rows.has(_id)) {
+      rows.update(_id, (draft) => void Object.assign(draft, each.fault));
+    } else if (each.kind === 'remove' && rows.has(_id)) rows.delete(_id);
+    else if (each.kind === 'token') {
+      if (each.token === 'of the other') await seat.signIn(user === ann ? bob : ann);
+      else account.token = { valid: user.token, expired: user.expired, missing: undefined }[each.token];
+    } else if (each.kind === 'offline') device.goOffline();
+    else if (each.kind === 'online') device.goOnline(each.replica);
+    else if (each.kind === 'lose answers') device.loseAnswers();
     else if (each.kind === 'wait') await sleep(each.milliseconds);
-    else if (each.kind === 'reload') {
-      await page.close();
-      pages[each.device] = openPage(each.device);
-    }
+    else if (each.kind === 'reload') await seat.reload();
   }
   await restarted;
-  for (const [index, found] of devices.entries()) found.goOnline(index);
-  await eventually('everything is sent', async () =>
-    (await Promise.all(pages.map((page) => page.unsent()))).every((n) => n === 0),
-  );
-  let wanted: readonly Row[] = [];
-  await eventually('all have the same rows', async () => {
-    wanted = await stored(servers[0], collection);
-    const others = [await stored(servers[1], collection), ...pages.map(({ rows }) => rows)];
-    return others.every((rows) => hashOf(rows) === hashOf(wanted));
-  }).catch(async (error) => {
-    const states = pages.map(async ({ rows, collection }) => [rows, `${await collection.preload().catch(String)}`]);
-    expect.unreachable(`${error}: ${JSON.stringify([wanted, ...(await Promise.all(states))])}`);
-  });
-  expect(wanted.find(({ _id }) => _id === 'all')?.hits ?? 0).toBe(counted);
-  for (const page of pages) await page.close();
+  for (const member of [bob, ann]) {
+    for (const [index, seat] of seats.entries()) {
+      await seat.signIn(member);
+      seat.device.goOnline(index);
+    }
+    let wanted: readonly Row[] = [];
+    await eventually('all have the same rows, and all increments', async () => {
+      announceOnline();
+      wanted = await stored(0, member);
+      const others = [await stored(1, member), ...seats.map(({ page }) => page.rows)];
+      const hits = wanted.find(({ _id }) => _id.endsWith('all'))?.hits ?? 0;
+      const unsent = await Promise.all(seats.map(({ page }) => page.unsent(member)));
+      return (
+        others.every((rows) => hashOf(rows) === hashOf(wanted)) &&
+        hits === counted.get(member) &&
+        unsent.every((n) => n === 0)
+      );
+    }).catch((error) => {
+      const states = seats.map(({ page }) => [page.rows, page.collection.status]);
+      expect.unreachable(`${error}: ${JSON.stringify([counted.get(member), wanted, ...states])}`);
+    });
+  }
+  for (const { page } of seats) await page.close();
 }
 
 it(`ends with the same rows everywhere, in ${runs} schedules`, { timeout: 60_000 + 10_000 * runs }, async () => {
   const property = fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 40, size: 'max' }), run);
-  await fc.assert(property, { numRuns: runs, ...(seed !== undefined && { seed }), endOnFailure: true });
+  await fc.assert(property, { numRuns: runs, seed, endOnFailure: true });
 });

@@ -1,0 +1,81 @@
+/** The GraphQL endpoint that a connection uses, and the questions that the connection asks it on its own account. */
+import { exchange } from './http.ts';
+import { BlockedError, notReached, RequestError } from './request-error.ts';
+import { type User, userOf } from './users.ts';
+
+export type Waiting = (error: RequestError, attempt: number) => void;
+
+/** How long the answer to a probe may take, in milliseconds. */
+const longestProbe = 5_000;
+
+export class Endpoint {
+  readonly #url: string | (() => string);
+  readonly #accessToken: () => Promise<string | undefined>;
+  /** Requests and live queries use the same replica, until it fails. */
+  #address: URL | undefined;
+  #probe: Promise<unknown> | undefined;
+
+  constructor(url: string | (() => string), accessToken: () => Promise<string | undefined>) {
+    this.#url = url;
+    this.#accessToken = accessToken;
+  }
+
+  get address(): URL {
+    const url = this.#url;
+    this.#address ??= new URL(typeof url === 'function' ? url() : url, globalThis.location?.href);
+    return this.#address;
+  }
+
+  /** The server at this address failed: the next attempt may find another one. */
+  leave(address: URL | undefined): void {
+    if (this.#address === address) this.#address = undefined;
+  }
+
+  /** Asks whose token this is. @throws {BlockedError} @throws {Error} there is no answer */
+  async identify(accessToken: string): Promise<User> {
+    try {
+      const { viewer } = await this.#ask<{ viewer?: { subject: unknown } }>('{ viewer { subject } }', accessToken);
+      return userOf(viewer?.subject);
+    } catch (error) {
+      // A server that runs only trusted documents does not say.
+      const isBlocked = error instanceof BlockedError && error.code !== 'UNTRUSTED_DOCUMENT';
+      if (error instanceof RequestError && !error.isTemporary && !isBlocked) return userOf(undefined);
+      throw error;
+    }
+  }
+
+  /**
+   * A browser does not tell a page why a WebSocket did not open, nor what another origin answered without CORS. If the endpoint
+   * answers both before and after such a failure, the network is not the cause.
+   * @returns a function to call after each of these failures
+   */
+  diagnosis(problem: string, waiting?: Waiting, signal?: AbortSignal): (url: URL, attempt: number) => Promise<void> {
+    let answeredAt: number | undefined;
+    return async (url, attempt) => {
+      if (waiting === undefined || attempt === 0 || signal?.aborted) return;
+      this.#probe ??= this.#accessToken()
+        .then((accessToken) => this.#ask('{ __typename }', accessToken, AbortSignal.timeout(longestProbe)))
+        .catch((error: unknown) => error)
+        .finally(() => {
+          this.#probe = undefined;
+        });
+      const outcome = await this.#probe;
+      if (signal?.aborted) return;
+      if (outcome instanceof BlockedError) waiting(outcome, attempt);
+      if (outcome instanceof Error) return;
+      if (answeredAt === attempt - 1) waiting(notReached(url, problem), attempt);
+      answeredAt = attempt;
+    };
+  }
+
+  async #ask<Data>(query: string, accessToken: string | undefined, signal?: AbortSignal): Promise<Data> {
+    const url = this.address;
+    try {
+      const body = JSON.stringify({ query });
+      return (await exchange<{ data: Data }>({ url, body, accessToken, signal }, 'data')).data.data;
+    } catch (error) {
+      this.leave(url);
+      throw error;
+    }
+  }
+}

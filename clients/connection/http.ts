@@ -1,0 +1,82 @@
+/** One request over HTTP, and what its answer means. It may come from a proxy, or from the app's own server. */
+import { BlockedError, finalErrors, type GraphQLAnswerError, notReached, RequestError } from './request-error.ts';
+
+export interface Answer<Data> {
+  readonly data: Data;
+  /** The causality token of the state that the answer shows; undefined if it shows no data. */
+  readonly token: string | undefined;
+}
+
+export interface Post {
+  readonly url: URL;
+  readonly body: string;
+  readonly accessToken: string | undefined;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** How long an answer may take, in milliseconds. Later, the request is sent again. */
+const longestAnswer = 60_000;
+
+/** Codes with which a server turns a request away before it has looked at it. Rules and own code use some of them, too. */
+const doorCodes: ReadonlySet<unknown> = new Set([
+  'FORBIDDEN',
+  'METHOD_NOT_ALLOWED',
+  'NOT_ACCEPTABLE',
+  'NOT_FOUND',
+  'UNSUPPORTED_MEDIA_TYPE',
+  'UNTRUSTED_DOCUMENT',
+]);
+
+export const authorizationOf = (accessToken: string | undefined): Record<string, string> =>
+  accessToken === undefined ? {} : { authorization: `Bearer ${accessToken}` };
+
+export function post({ url, body, accessToken, headers, signal }: Post): Promise<Response> {
+  const limit = AbortSignal.timeout(longestAnswer);
+  return fetch(url, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json', ...headers, ...authorizationOf(accessToken) },
+    body,
+    signal: signal ? AbortSignal.any([signal, limit]) : limit,
+  });
+}
+
+/**
+ * @param member one that Tideline's answer has, if that is known
+ * @throws {BlockedError} @throws {RequestError} the server refused it @throws {Error} there is no answer
+ */
+export async function exchange<Data>(request: Post, member?: string): Promise<Answer<Data>> {
+  const response = await post(request);
+  const data = parsed<Data>(await response.text());
+  const isAnswer = data !== undefined && data.errors === undefined && (member === undefined || member in data);
+  if (response.ok && isAnswer) return { data, token: response.headers.get('causality-token') ?? undefined };
+  throw failureOf(request.url, response, data);
+}
+
+type Body = { readonly data?: unknown; readonly errors?: readonly GraphQLAnswerError[] };
+
+/** @returns undefined unless the text is a JSON object */
+export function parsed<Data>(text: string): (Data & Body) | undefined {
+  try {
+    const json = JSON.parse(text);
+    return typeof json === 'object' && json !== null ? json : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+export function failureOf(url: URL, { ok, status, headers }: Response, body: Body | undefined): Error {
+  const errors = Array.isArray(body?.errors) ? body.errors : [];
+  if (errors.some((error) => error?.extensions?.retry !== undefined)) {
+    const isAtDoor = ({ path, extensions }: GraphQLAnswerError) =>
+      doorCodes.has(extensions?.code) && path === undefined && extensions?.argument === undefined;
+    const isBlocked = status === 401 || (!ok && body?.data === undefined && errors.every(isAtDoor));
+    if (!isBlocked) return new RequestError(errors);
+    return errors[0]?.extensions?.code === 'NOT_FOUND' ? notReached(url, 'answers 404') : new BlockedError(errors);
+  }
+  const answered = `answers ${status} (${headers.get('content-type') ?? 'no content'})`;
+  if (status >= 500 || status === 408 || status === 429) return new Error(`${url.href} ${answered}`);
+  if (status === 401) return new BlockedError(finalErrors('UNAUTHENTICATED', `${url.href} ${answered}: sign in again`));
+  if (status !== 413) return notReached(url, `${answered}, and not as Tideline does`);
+  return new RequestError(finalErrors('PAYLOAD_TOO_LARGE', `${url.href} ${answered}: send less at once`));
+}

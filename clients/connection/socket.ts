@@ -1,0 +1,120 @@
+/** The WebSocket of one user. The server keeps the identity with which a WebSocket was opened, so the next user gets another. */
+import { type Client, CloseCode, createClient } from 'graphql-ws/client';
+import { authorizationOf } from './http.ts';
+import { BlockedError, finalErrors, type GraphQLAnswerError, RequestError } from './request-error.ts';
+
+export interface SocketOptions {
+  address(): URL;
+  /** The connection to this address is lost. */
+  lost(address: URL | undefined): void;
+  accessToken(): string | undefined;
+  readonly webSocketImpl: unknown;
+}
+
+export interface Operation {
+  readonly query: string;
+  readonly variables: Record<string, unknown>;
+}
+
+/** After how many milliseconds without a word from the server a WebSocket counts as lost. The server sends a ping every 12 seconds. */
+const longestSilence = 30_000;
+
+export class Socket {
+  readonly #client: Client;
+  /** Each ends a subscription. */
+  readonly #ends = new Set<() => void>();
+  /** Whether the last attempt to connect came as far as an open WebSocket. */
+  hasOpened = false;
+
+  constructor({ address, lost, accessToken, webSocketImpl }: SocketOptions) {
+    // A device that changes its network does not notice that its connection is gone.
+    let silence: ReturnType<typeof setTimeout> | undefined;
+    const heard = () => {
+      this.hasOpened = true;
+      clearTimeout(silence);
+      silence = setTimeout(() => this.#client.terminate(), longestSilence);
+    };
+    let used: URL | undefined;
+    this.#client = createClient({
+      url: () => {
+        this.hasOpened = false;
+        used = address();
+        return used.href.replace(/^http/, 'ws');
+      },
+      connectionParams: () => authorizationOf(accessToken()),
+      webSocketImpl,
+      // The connection subscribes again, as it has to ask for the variables first.
+      retryAttempts: 0,
+      on: {
+        opened: heard,
+        message: heard,
+        closed: (event) => {
+          clearTimeout(silence);
+          // 1000: no live query is left.
+          if (!isClosed(event) || event.code !== 1000) lost(used);
+        },
+      },
+    });
+  }
+
+  /**
+   * Resolves if the signal or the network ends the subscription, or a server that stops.
+   * @throws {BlockedError} the server refused the token @throws {RequestError} @throws what `next` throws
+   */
+  async subscribe<Data>(operation: Operation, next: (data: Data) => void, signal: AbortSignal): Promise<void> {
+    if (signal.aborted) return;
+    let end = () => {};
+    await new Promise<void>((resolve, reject) => {
+      let isEnded = false;
+      const fail = (errors: readonly GraphQLAnswerError[]) => {
+        const error = new RequestError(errors);
+        if (error.isTemporary) resolve();
+        else reject(error);
+      };
+      const leave = this.#client.subscribe<Data>(operation, {
+        next({ data, errors }) {
+          if (isEnded) return;
+          try {
+            if (errors) fail(errors);
+            else if (data) next(data);
+          } catch (error) {
+            reject(error);
+          }
+        },
+        error(error) {
+          if (Array.isArray(error)) fail(error);
+          else if (!isClosed(error)) resolve();
+          else if (error.code === CloseCode.BadRequest) fail(finalErrors('BAD_REQUEST', error.reason));
+          else if (error.code === CloseCode.Unauthorized) {
+            reject(new BlockedError(finalErrors('UNAUTHENTICATED', error.reason)));
+          } else resolve();
+        },
+        complete: resolve,
+      });
+      end = () => {
+        isEnded = true;
+        leave();
+        resolve();
+      };
+      signal.addEventListener('abort', end);
+      this.#ends.add(end);
+    }).finally(() => {
+      signal.removeEventListener('abort', end);
+      this.#ends.delete(end);
+      end();
+    });
+  }
+
+  /** Ends its subscriptions at once, and closes the WebSocket. */
+  async dispose(): Promise<void> {
+    for (const end of this.#ends) end();
+    try {
+      await this.#client.dispose();
+    } catch {
+      // It was about to connect.
+    }
+  }
+}
+
+const isClosed = (error: unknown): error is { readonly code: number; readonly reason: string } =>
+  typeof error === 'object' && error !== null && 'code' in error && 'reason' in error;

@@ -1,0 +1,63 @@
+/** What a collection tells its app: why it waits, and which writes were refused. */
+import type { Waiting } from '../connection/endpoint.ts';
+import type { RequestError } from '../connection/request-error.ts';
+import type { ChangedRow, Identified } from './write.ts';
+
+export interface RefusedRow<Row> {
+  readonly _id: string;
+  /** Undefined if the write inserted the row. */
+  readonly before: Row | undefined;
+  /** Undefined if the write deleted the row. */
+  readonly after: Row | undefined;
+}
+
+export interface Listeners<Row> {
+  /**
+   * Is told why the collection cannot read or send: the token is refused or missing, the path leads elsewhere, or the server has a
+   * fault. The writes wait, and the attempts go on. By default, `console.error`.
+   */
+  onError?(error: RequestError): void;
+  /** Is handed each write that was refused for good, also one of an earlier page. By default, `console.error`. */
+  onRefused?(rows: readonly RefusedRow<Row>[], error: RequestError): void;
+}
+
+export class Reports<Row extends Identified> {
+  readonly #collection: string;
+  readonly #listeners: Listeners<Row>;
+
+  constructor(collection: string, listeners: Listeners<Row>) {
+    this.#collection = collection;
+    this.#listeners = listeners;
+  }
+
+  /** For one request or live query. It reports each cause once, however many attempts fail by it. */
+  waiting(): Waiting {
+    let last: { readonly message: string; readonly attempt: number } | undefined;
+    return (error, attempt) => {
+      const isKnown = last?.message === error.message && attempt > last.attempt;
+      last = { message: error.message, attempt };
+      if (isKnown) return;
+      if (this.#listeners.onError) guarded(() => this.#listeners.onError?.(error));
+      else console.error(`the collection ${this.#collection} waits:`, error);
+    };
+  }
+
+  refused(changed: readonly ChangedRow<Row>[], error: RequestError): void {
+    const rows = changed.map(({ assumedMasterState: before, newDocumentState: after }) => ({
+      _id: after._id,
+      before,
+      after: '_deleted' in after ? undefined : after,
+    }));
+    if (this.#listeners.onRefused) guarded(() => this.#listeners.onRefused?.(rows, error));
+    else console.error(`a write to ${this.#collection} was refused:`, error, rows);
+  }
+}
+
+/** A listener that throws must not stop the writes. */
+function guarded(call: () => void): void {
+  try {
+    call();
+  } catch (error) {
+    console.error(error);
+  }
+}

@@ -1,0 +1,107 @@
+/** Whose rows and writes a collection shows. When another user signs in, it ends the session of the former one, and begins anew. */
+import type { SyncConfigRes, Transaction } from '@tanstack/db';
+import type { Connection } from '../connection/connection.ts';
+import { isSomebody, nobody, type User } from '../connection/users.ts';
+import type { Copies } from './copies.ts';
+import type { Sink } from './live-rows.ts';
+import type { Outbox } from './outbox.ts';
+import { Overlay } from './overlay.ts';
+import type { Sync } from './sync.ts';
+import { changedRow, type Identified } from './write.ts';
+
+export interface SessionsOptions<Row extends Identified> {
+  readonly connection: Connection;
+  readonly copies: Copies<Row>;
+  readonly outbox: Outbox<Row>;
+  /** Whether the collection stays with its user while there is no token: an app stores data under the name of a user. */
+  readonly keepsUser: boolean;
+  sync(sink: Sink<Row>): Sync;
+}
+
+/** From the start of a collection to its cleanup. */
+interface Run {
+  /** Resolves with the user of the newest session, once there is a session; undefined while the collection has had no user. */
+  user: Promise<User | undefined>;
+  showWrites(): Promise<void>;
+}
+
+export class Sessions<Row extends Identified> {
+  readonly #options: SessionsOptions<Row>;
+  readonly #overlay = new Overlay<Row>();
+  #run: Run | undefined;
+  /** Writes enter the outbox in the order in which they were made, however long it takes to learn their user. */
+  #added: Promise<unknown> = Promise.resolve();
+
+  constructor(options: SessionsOptions<Row>) {
+    this.#options = options;
+  }
+
+  start(sink: Sink<Row>): SyncConfigRes {
+    const { connection, copies, outbox } = this.#options;
+    const { begin, ...loading } = this.#options.sync(sink);
+    const ended = new AbortController();
+    let closed: AbortController | undefined;
+    let present: User | undefined;
+
+    const open = (user: User | undefined, isSignedIn: boolean) => {
+      if (ended.signal.aborted) return;
+      if (user !== undefined && isSignedIn && present === undefined) outbox.adopt(user);
+      if (closed !== undefined) this.#overlay.clear();
+      closed?.abort();
+      closed = new AbortController();
+      const { signal } = closed;
+      present = user;
+      run.user = Promise.resolve(user);
+      run.showWrites = async () => {
+        const writes = await outbox.resume(user, isSignedIn);
+        if (!signal.aborted) this.#overlay.show(sink.collection, writes);
+      };
+      begin({ user: user ?? nobody, signal, showWrites: run.showWrites });
+    };
+    const meet = (seen: User | undefined) => {
+      const user = this.#userAfter(present, seen);
+      if (user !== present) open(user, isSomebody(seen));
+    };
+    const first = async () => {
+      const [seen, resident] = await Promise.all([connection.user(), copies.resident().catch(() => nobody)]);
+      const user = isSomebody(seen) ? seen : resident;
+      open(user, isSomebody(seen));
+      connection.onUser(meet, ended.signal);
+      // The user may have changed while the storage was read.
+      void connection.user().then(meet);
+      return user;
+    };
+    const run: Run = { user: first(), showWrites: async () => undefined };
+    this.#run = run;
+    outbox.run(ended.signal);
+    const cleanup = () => {
+      ended.abort();
+      closed?.abort();
+      this.#overlay.clear();
+    };
+    return { ...loading, cleanup };
+  }
+
+  /** Resolves once the server has the write, and live queries show it. @throws {RequestError} it is refused */
+  write(transaction: Transaction<Row>): Promise<void> {
+    const { connection, outbox } = this.#options;
+    const run = this.#run;
+    return this.#overlay.hold(transaction, () => {
+      const rows = transaction.mutations.map((mutation) => changedRow(mutation));
+      const adding = Promise.all([run?.user, connection.user(), this.#added]).then(async ([shown, seen]) => {
+        const unsent = outbox.add(rows, this.#userAfter(shown, seen) ?? (await run?.user));
+        // The collection has changed its user since the write was made, perhaps to the one who made it.
+        if (transaction.state !== 'persisting') run?.showWrites().catch(() => undefined);
+        return unsent;
+      });
+      this.#added = adding.catch(() => undefined);
+      return adding;
+    });
+  }
+
+  /** @param seen undefined if it is not known who is signed in */
+  #userAfter(former: User | undefined, seen: User | undefined): User | undefined {
+    if (isSomebody(seen)) return seen;
+    return seen === nobody && former !== undefined && !this.#options.keepsUser ? nobody : former;
+  }
+}

@@ -1,0 +1,85 @@
+/** The same small app with TanStack DB and with RxDB, for stories that both adapters must pass. */
+import type { TestServer } from '../../servers/tideline.ts';
+import { Random } from '../../simulation/random.ts';
+import type { Account } from './members.ts';
+import { Device, Page } from './page.ts';
+import { TestBrowser } from './rxdb-browser.ts';
+
+export interface App extends AsyncDisposable {
+  shown(): Promise<readonly { readonly _id: string; readonly text?: string | undefined }[]>;
+  /** Resolves once the app shows the write. */
+  insert(note: { readonly _id: string; readonly [field: string]: unknown }): Promise<unknown>;
+  change(id: string, fields: object): Promise<unknown>;
+  setOnline(isOnline: boolean): void;
+  reload(): Promise<void>;
+  /** The code and message of each error that the app was told, and the write that it was handed with it. */
+  reports(): readonly { readonly code: unknown; readonly message: string; readonly written?: unknown }[];
+}
+
+let apps = 0;
+
+async function openTanStack(server: Pick<TestServer, 'url'>, account: Account): Promise<App> {
+  apps += 1;
+  const offline = `app ${apps}`;
+  const device = await Device.open([Number(new URL(server.url).port)]);
+  const reports: ReturnType<App['reports']>[number][] = [];
+  const open = () =>
+    new Page(
+      device,
+      {
+        collection: 'notes',
+        offline,
+        onError: ({ code, message }) => reports.push({ code, message }),
+        onRefused: ([row], { code, message }) => reports.push({ code, message, written: row?.after }),
+      },
+      account,
+    );
+  let page = open();
+  return {
+    shown: async () => page.rows,
+    insert: async (note) => void page.collection.insert(note),
+    change: async (id, fields) => void page.collection.update(id, (draft) => void Object.assign(draft, fields)),
+    setOnline: (isOnline) => (isOnline ? device.goOnline(0) : device.goOffline()),
+    async reload() {
+      await page.close();
+      page = open();
+    },
+    reports: () => reports,
+    async [Symbol.asyncDispose]() {
+      await page.close();
+      await device[Symbol.asyncDispose]();
+    },
+  };
+}
+
+export async function openRxDb(
+  server: Pick<TestServer, 'url'>,
+  account: Account,
+): Promise<App & { readonly browser: TestBrowser }> {
+  apps += 1;
+  const browser = new TestBrowser(`app-${apps}`, 'notes', new Random(1), { accessToken: () => account.token });
+  await browser.open(server.url);
+  return {
+    browser,
+    shown: () => browser.shown(),
+    insert: (note) => browser.notes.insert(note),
+    change: async (id, fields) => (await browser.notes.findOne(id).exec(true)).incrementalPatch(fields),
+    setOnline(isOnline) {
+      browser.network = isOnline ? 'online' : 'offline';
+    },
+    async reload() {
+      browser.crash();
+      await browser.open(server.url);
+    },
+    reports: () =>
+      browser.errors.flatMap(({ parameters: { errors = [], pushRows } }) =>
+        errors.map(({ code, message }) => ({ code, message, written: pushRows?.[0]?.newDocumentState })),
+      ),
+    [Symbol.asyncDispose]: () => browser.close(),
+  };
+}
+
+export const adapters = [
+  ['TanStack DB', openTanStack],
+  ['RxDB', openRxDb],
+] as const;

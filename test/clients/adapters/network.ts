@@ -1,0 +1,7 @@
+/** The events of the network, which browsers have and Node has not. */
+const events = new EventTarget();
+globalThis.addEventListener ??= events.addEventListener.bind(events);
+globalThis.removeEventListener ??= events.removeEventListener.bind(events);
+
+/** Ends the pauses of all connections. */
+export const announceOnline = (): void => void events.dispatchEvent(new Event('online'));

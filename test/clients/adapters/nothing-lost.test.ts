@@ -1,0 +1,268 @@
+/** Both offline adapters keep each write until the server has judged it for its user, and one bad write never stops the others. */
+import { createServer, request as forward, type RequestListener } from 'node:http';
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import { freePort } from '../../servers/free-port.ts';
+import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
+import { type App, adapters, openRxDb } from './apps.ts';
+import { type Account, addMember, asAdmin, closedSite, type Member, notesOf, upsert } from './members.ts';
+import { announceOnline } from './network.ts';
+import { connectBrowsers } from './rxdb-browser.ts';
+
+let server: EmbeddedServer;
+beforeAll(async () => {
+  connectBrowsers();
+  server = await openServer(closedSite);
+});
+afterAll(() => server?.[Symbol.asyncDispose]());
+afterEach(() => vi.unstubAllEnvs());
+
+/** Asks again and again, and spares the adapters their pauses meanwhile. */
+const soon = <Value>(read: () => Value | Promise<Value>) =>
+  expect.poll(() => {
+    announceOnline();
+    return read();
+  });
+const texts = (notes: readonly { readonly [field: string]: unknown }[]) => notes.map(({ text }) => text);
+const stored = (member: Member) => soon(async () => texts(await notesOf(server, member)));
+const shown = (app: App) => soon(async () => texts(await app.shown()));
+const reported = (app: App, report: object) => soon(app.reports).toContainEqual(expect.objectContaining(report));
+
+/** A proxy that answers some requests itself, and opens no WebSockets. */
+async function startFront(answers: (...exchange: Parameters<RequestListener>) => boolean) {
+  const front = createServer((request, response) => {
+    if (answers(request, response)) return;
+    const { url, method, headers } = request;
+    const passed = forward(`${server.url}${url}`, { method, headers }, (answer) => {
+      answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.headers));
+    });
+    request.pipe(passed);
+  }).on('upgrade', (_, socket) => socket.destroy());
+  const port = await freePort();
+  await new Promise<void>((listening) => front.listen(port, '127.0.0.1', listening));
+  return {
+    url: `http://127.0.0.1:${port}`,
+    [Symbol.dispose]: () => front.close().closeAllConnections(),
+  };
+}
+
+/** Ann, with the app open on her one note. */
+async function begin<Opened extends App>(
+  open: (at: { url: string }, account: Account) => Promise<Opened>,
+  at = server.url,
+) {
+  const ann = await addMember(server, 'ann');
+  const note = (id: string, fields: object) => ({ _id: `${ann.name} ${id}`, project: ann.name, ...fields });
+  await upsert(server, 'notes', note('a', { text: 'first' }));
+  const account: Account = { token: ann.token };
+  const app = await open({ url: at }, account);
+  return { ann, account, app, note, a: `${ann.name} a`, [Symbol.asyncDispose]: () => app[Symbol.asyncDispose]() };
+}
+
+describe.each(adapters)('%s', (_, open) => {
+  it.each(['expired', 'missing', 'wrong', 'of another user'] as const)(
+    'keeps offline writes while the token is %s, also over a reload',
+    async (kind) => {
+      await using story = await begin<App>(open);
+      const { ann, account, app, note, a } = story;
+      await shown(app).toEqual(['first']);
+      app.setOnline(false);
+      await app.change(a, { text: 'edited' });
+      await app.insert(note('b', { text: 'new' }));
+      // He may write Ann's notes, so the server would take them from him.
+      const bob = await addMember(server, 'bob');
+      await upsert(server, 'projects', { _id: ann.name, members: { [bob.name]: true } });
+      const tokens = { expired: ann.expired, missing: undefined, wrong: `${ann.token}x`, 'of another user': bob.token };
+      account.token = tokens[kind];
+      app.setOnline(true);
+      await reported(app, { code: 'UNAUTHENTICATED' });
+      await app.reload();
+      expect(texts(await notesOf(server, ann))).toEqual(['first']);
+      account.token = ann.token;
+      await stored(ann).toEqual(['edited', 'new']);
+      await upsert(server, 'notes', note('c', { text: 'later' }));
+      await shown(app).toEqual(['edited', 'new', 'later']);
+      expect(app.reports().filter(({ written }) => written !== undefined)).toEqual([]);
+    },
+  );
+
+  it('gives the writes that were made before the first sign-in to that user', async () => {
+    const ann = await addMember(server, 'ann');
+    const account: Account = { token: undefined };
+    await using app = await open(server, account);
+    app.setOnline(false);
+    await app.insert({ _id: ann.name, project: ann.name, text: 'early' });
+    await app.reload();
+    account.token = ann.token;
+    app.setOnline(true);
+    await stored(ann).toEqual(['early']);
+  });
+
+  const cycle: Record<string, unknown> = {};
+  cycle.self = cycle;
+  it.each([
+    [{ text: 'NO_STOCK' }, 'NO_STOCK', 'own code refuses it'],
+    [{ text: 'NOT_FOUND' }, 'NOT_FOUND', 'own code refuses it'],
+    [{ text: 'FORBIDDEN' }, 'FORBIDDEN', 'own code refuses it'],
+    [{ tags: { x: Number.NaN } }, 'BAD_USER_INPUT', '.tags.x is NaN'],
+    [{ tags: { x: [Number.POSITIVE_INFINITY] } }, 'BAD_USER_INPUT', '.tags.x.0 is Infinity'],
+    [{ tags: { x: new Set([1]) } }, 'BAD_USER_INPUT', '.tags.x is of the type Set'],
+    [{ tags: { x: 2n ** 64n } }, 'BAD_USER_INPUT', 'more than 64 bits'],
+  ])('hands the app a write of %o, and sends the others', async (fields, code, words) => {
+    await using story = await begin<App>(open);
+    const { ann, app, note, a } = story;
+    await shown(app).toEqual(['first']);
+    await app.change(a, fields);
+    await app.insert(note('b', { text: 'new' }));
+    await reported(app, { code, message: expect.stringContaining(words), written: expect.objectContaining(fields) });
+    await stored(ann).toEqual(['first', 'new']);
+    await shown(app).toEqual(['first', 'new']);
+    await app.change(a, { text: 'edited' });
+    await soon(() => notesOf(server, ann)).toEqual([note('a', { text: 'edited' }), note('b', { text: 'new' })]);
+  });
+
+  it('hands the app a document that contains itself', async () => {
+    await using story = await begin<App>(open);
+    const { ann, app, note } = story;
+    await shown(app).toEqual(['first']);
+    await app.insert(note('b', { text: 'cycle', tags: cycle }));
+    await app.insert(note('c', { text: 'new' }));
+    await reported(app, { message: expect.stringContaining('.tags.self contains itself') });
+    await stored(ann).toEqual(['first', 'new']);
+    await shown(app).toEqual(['first', 'new']);
+  });
+
+  it('sends large integers exactly, dates as texts, and undefined as no value', async () => {
+    await using story = await begin<App>(open);
+    const { ann, app, note, a } = story;
+    await shown(app).toEqual(['first']);
+    const tags = { small: 7n, large: -(2n ** 63n), largest: 2n ** 64n - 1n, day: new Date(0), none: undefined };
+    await app.change(a, { text: undefined, tags });
+    const json = {
+      small: 7,
+      large: { $int64: '-9223372036854775808' },
+      largest: { $uint64: '18446744073709551615' },
+      day: '1970-01-01T00:00:00.000Z',
+    };
+    await soon(() => notesOf(server, ann)).toEqual([note('a', { tags: json })]);
+    expect(app.reports()).toEqual([]);
+  });
+
+  it('keeps a write at which own code fails, and lets the others pass', async () => {
+    vi.stubEnv('FAILING_TEXT', 'fails');
+    await using story = await begin<App>(open);
+    const { ann, app, note, a } = story;
+    await shown(app).toEqual(['first']);
+    await app.change(a, { text: 'fails' });
+    await app.change(a, { n: 1 });
+    await app.insert(note('b', { text: 'new' }));
+    await stored(ann).toEqual(['first', 'new']);
+    await reported(app, { code: 'INTERNAL_SERVER_ERROR' });
+    expect(await notesOf(server, ann)).toContainEqual(note('a', { text: 'first' }));
+    vi.unstubAllEnvs();
+    await soon(() => notesOf(server, ann)).toContainEqual(note('a', { text: 'fails', n: 1 }));
+  });
+
+  it('hands the app an offline edit of a document that was removed meanwhile', async () => {
+    await using story = await begin<App>(open);
+    const { app, a } = story;
+    await shown(app).toEqual(['first']);
+    app.setOnline(false);
+    await asAdmin(server, 'mutation ($id: ID!) { remove(collection: "notes", id: $id) { ids } }', { id: a });
+    await app.change(a, { text: 'edited' });
+    app.setOnline(true);
+    const message = `rows.0: document "${a}" of "notes" was removed, or you may not see it: the edit was not saved`;
+    await reported(app, { code: 'DOCUMENT_NOT_FOUND', message, written: expect.objectContaining({ text: 'edited' }) });
+    await shown(app).toEqual([]);
+  });
+
+  it.each([
+    ['404', 404, 'text/html', '<p>Cannot POST</p>'],
+    ['the page of the app', 200, 'text/html', '<!doctype html>'],
+    ['the JSON of another API', 200, 'application/json', '{"ok":true}'],
+    ['nothing that a page may read', 0, '', ''],
+  ])('says so if its path answers %s, and keeps the write', async (_, status, type, body) => {
+    let isMounted = false;
+    using front = await startFront(({ url }, response) => {
+      if (isMounted || !url?.startsWith('/api/')) return false;
+      if (status === 0) response.destroy();
+      else response.writeHead(status, { 'content-type': type }).end(body);
+      return true;
+    });
+    await using story = await begin<App>(open, front.url);
+    const { ann, app, note } = story;
+    await app.insert(note('b', { text: 'new' }));
+    await reported(app, { code: 'NOT_FOUND', message: expect.stringContaining('/api/v1/replication/notes/pu') });
+    isMounted = true;
+    await stored(ann).toEqual(['first', 'new']);
+    await reported(app, { message: expect.stringContaining('opens no WebSocket') });
+  });
+
+  it('hands the app a write that is too large for a proxy', async () => {
+    using front = await startFront(({ headers }, response) => {
+      if (Number(headers['content-length']) < 2_000) return false;
+      return Boolean(response.writeHead(413, { 'content-type': 'text/html' }).end('<p>Too large</p>'));
+    });
+    await using story = await begin<App>(open, front.url);
+    const { ann, app, note } = story;
+    await app.insert(note('b', { text: 'large', tags: { x: 'x'.repeat(2_000) } }));
+    await app.insert(note('c', { text: 'new' }));
+    await reported(app, { code: 'PAYLOAD_TOO_LARGE', written: expect.objectContaining({ text: 'large' }) });
+    await stored(ann).toEqual(['first', 'new']);
+  });
+
+  it('asks the server whose an opaque token is', async () => {
+    const signed = new Map<unknown, string>();
+    using front = await startFront(({ headers }) => {
+      if (headers.authorization) headers.authorization = `Bearer ${signed.get(headers.authorization)}`;
+      return false;
+    });
+    const [ann, bob] = [await addMember(server, 'ann'), await addMember(server, 'bob')];
+    signed.set('Bearer one', ann.token).set('Bearer two', bob.token).set('Bearer three', ann.token);
+    const account: Account = { token: 'one' };
+    await using app = await open(front, account);
+    await app.insert({ _id: `${ann.name} a`, project: ann.name, text: 'first' });
+    await stored(ann).toEqual(['first']);
+    app.setOnline(false);
+    await app.insert({ _id: `${ann.name} b`, project: ann.name, text: 'new' });
+    account.token = 'two';
+    app.setOnline(true);
+    await reported(app, { code: 'UNAUTHENTICATED' });
+    account.token = 'three';
+    await stored(ann).toEqual(['first', 'new']);
+  });
+});
+
+describe('a database of RxDB', () => {
+  it('migrates after local and remote removals, and sends unsent edits and what the strategy changes', async () => {
+    await using story = await begin(openRxDb);
+    const { ann, app, note, a } = story;
+    for (const id of ['b', 'c', 'd']) await app.insert(note(id, { text: id }));
+    await stored(ann).toEqual(['first', 'b', 'c', 'd']);
+    await (await app.browser.notes.findOne(`${ann.name} b`).exec(true)).incrementalRemove();
+    await asAdmin(server, 'mutation ($id: ID!) { remove(collection: "notes", id: $id) { ids } }', { id: a });
+    await shown(app).toEqual(['c', 'd']);
+    // The next session finds all edits sent, and notes its place in the storage.
+    await app.reload();
+    await app.browser.session.replication.awaitInSync();
+    app.setOnline(false);
+    await app.change(`${ann.name} c`, { text: 'edited' });
+    app.browser.migrations.push((former) => ({ ...former, text: `${former.text?.trim() ?? expect.unreachable()}!` }));
+    await app.reload();
+    app.setOnline(true);
+    await stored(ann).toEqual(['edited!', 'd!']);
+    await shown(app).toEqual(['edited!', 'd!']);
+  });
+
+  it('takes neither the edits nor the documents of a second user', async () => {
+    await using story = await begin(openRxDb);
+    const { app, account, a } = story;
+    await shown(app).toEqual(['first']);
+    const bob = await addMember(server, 'bob');
+    await upsert(server, 'notes', { _id: bob.name, project: bob.name, text: 'of bob' });
+    account.token = bob.token;
+    await app.reload();
+    await expect(app.change(a, { text: 'by bob' })).rejects.toThrow('give each user a database of their own');
+    await reported(app, { code: 'UNAUTHENTICATED' });
+    expect(texts(await app.shown())).toEqual(['first']);
+  });
+});
