@@ -157,7 +157,9 @@ export class ByteReader {
   /** B1. Call it before you allocate the memory. */
   spend(memoryBytes: number): void {
     this.#room -= memoryBytes;
-    if (this.#room < 0) throw this.malformed('it would take more memory than any replica may write');
+    if (this.#room >= 0) return;
+    const remedy = 'give Node a larger heap, such as NODE_OPTIONS=--max-old-space-size=8192';
+    throw this.malformed(`it would take more memory than this process has for it: ${remedy}`);
   }
 
   /** @param memoryBytes of the list itself @param memoryBytesEach of each item, unless `readItem` spends it */

@@ -2,7 +2,6 @@
  * Encodes and decodes deltas. A single delta is encoded in full. Deltas that are appended together share a table of
  * strings, and leave out everything that their log entry says. docs/internals/codec.md, section "Deltas".
  */
-import { limits } from '../../limits.ts';
 import type { Delta, DocumentOperations } from '../crdt/delta.ts';
 import {
   type Context,
@@ -17,6 +16,7 @@ import { atOnce, each, type Steps } from '../environment/turns.ts';
 import { ByteReader, checkFormat } from './byte-reader.ts';
 import { ByteWriter } from './byte-writer.ts';
 import { readIdempotency, writeIdempotency } from './idempotency-codec.ts';
+import { transactionRoomBytes } from './memory-room.ts';
 import { readDocument, writeDocument } from './operation-codec.ts';
 import { sharedName } from './shared-names.ts';
 import { StringTable } from './strings.ts';
@@ -302,7 +302,7 @@ function readFrame(
   before: number,
 ): Delta {
   const outer = reader.enter(reader.count(1));
-  reader.allow(limits.foreignTransactionMemoryBytes);
+  reader.allow(transactionRoomBytes());
   const has = reader.byte();
   if (has > base.allFlags) throw reader.malformed(`a delta has the unknown flags ${has}`);
   const time = sum(reader, base.time, reader.varint());

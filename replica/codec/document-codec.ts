@@ -11,6 +11,7 @@ import type { Value } from '../values/value.ts';
 import { ByteReader, checkFormat } from './byte-reader.ts';
 import { ByteWriter } from './byte-writer.ts';
 import { readCells, writeCells } from './cell-codec.ts';
+import { documentRoomBytes } from './memory-room.ts';
 import { StampReader, StampWriter } from './stamp-codec.ts';
 import { StringTable } from './strings.ts';
 import { readKey, readNumber, readValue, writeNumber, writeValue } from './value-codec.ts';
@@ -78,7 +79,7 @@ export function writeDocument(writer: ByteWriter, stamps: StampWriter, { lastSta
 }
 
 export function readDocument(reader: ByteReader, stamps: StampReader): DocumentState {
-  reader.allow(limits.mergedMemoryFactor * limits.documentMemoryBytes);
+  reader.allow(documentRoomBytes());
   const has = reader.byte();
   if (has === 0) throw reader.malformed('a node is empty');
   if ((has & ~partsOfMaps) !== 0) throw reader.malformed('a root is not a map');

@@ -41,7 +41,8 @@ function check(key: Buffer, value: Buffer): void {
   } catch (error) {
     const what = `the stored state of document ${JSON.stringify(id)} of collection ${JSON.stringify(collection)}`;
     if (error instanceof UnknownFormatError) throw new UnknownFormatError(what, error.format);
-    throw new MalformedBytesError(`${what} does not decode`, { cause: error });
+    const why = error instanceof MalformedBytesError ? `: ${error.message}` : '';
+    throw new MalformedBytesError(`${what} does not decode${why}`, { cause: error });
   }
 }
 

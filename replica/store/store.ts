@@ -1,5 +1,6 @@
 /** The document store: a replica with its adapters, in a data folder, on Redis, or both. */
 import { ConfigurationError } from '../../errors.ts';
+import { decodeWithin } from '../codec/memory-room.ts';
 import type { Logger } from '../environment/logger.ts';
 import type { Channel } from '../gossip/channel.ts';
 import { inProcessGossip } from '../gossip/in-process.ts';
@@ -53,6 +54,7 @@ const silent: Logger = { info() {}, warn() {}, error() {} };
 export function openStore(options: StoreOptions): Promise<Store> {
   return openParts(async (closers) => {
     const { folder: path, redisUrl: url, namespace = 'tideline', name = 'replica', logger = silent } = options;
+    decodeWithin(heapBytes());
     const folder = await openFolder(path, url, namespace, closers);
     const site = url === undefined ? undefined : openRedisSite({ url, namespace, logger });
     if (site !== undefined) closers.push(() => site.close());

@@ -8,16 +8,24 @@ import { memoryOf } from '../values/memory-costs.ts';
 
 const nothing: Size = { memoryBytes: 0, textBytes: 0 };
 
+/** The size that a document may have after a write. Small writes end at twice the limit, or they would add up without end. */
+const most = (before: number, limit: number): number =>
+  before <= limit ? limit : Math.max(before, Math.min(before + limits.oversizedGrowthBytes, 2 * limit));
+
 export class SizeCheck {
   /** The memory that the transaction's operations take. */
   readonly #tally = new Tally();
 
   /**
-   * M25. Concurrent writes may merge to a document above the limits. Such a document still takes writes that do not
-   * enlarge it.
+   * M25. Concurrent writes may merge to a document above the limits, and the first release stored such documents. They still
+   * take small writes.
    * @throws {PayloadTooLargeError}
    */
-  add(collection: string, id: string, { operations, former, state }: DocumentDraft): void {
+  add(
+    collection: string,
+    id: string,
+    { operations, former, state }: Pick<DocumentDraft, 'operations' | 'former' | 'state'>,
+  ): void {
     for (const operation of operations) {
       this.#tally.memoryBytes += memoryOf.operation;
       if (operation.kind === 'assign') this.#tally.addValue(operation.value);
@@ -27,14 +35,14 @@ export class SizeCheck {
       const isLarge = memoryBytes > limits.documentMemoryBytes || textBytes > limits.documentBytes;
       const before = isLarge && former !== undefined ? sizeOfDocument(former) : nothing;
       const document = () => `document ${JSON.stringify(id)} of collection ${JSON.stringify(collection)}`;
-      if (memoryBytes > Math.max(before.memoryBytes, limits.documentMemoryBytes))
+      if (memoryBytes > most(before.memoryBytes, limits.documentMemoryBytes))
         throw new PayloadTooLargeError(
           `${document()}, in memory,`,
           memoryBytes,
           limits.documentMemoryBytes,
           splitDocument,
         );
-      if (textBytes > Math.max(before.textBytes, limits.documentBytes))
+      if (textBytes > most(before.textBytes, limits.documentBytes))
         throw new PayloadTooLargeError(
           `the text in ${document()}`,
           textBytes,
