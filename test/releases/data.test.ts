@@ -1,0 +1,80 @@
+/** Data keeps opening: this code serves the sites that each release stored, and answers as the release did. */
+import { createClient } from 'graphql-ws';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { WebSocket } from 'ws';
+import { type RedisServer, startRedis } from '../servers/redis.ts';
+import type { TestServer } from '../servers/tideline.ts';
+import { readSite, releases, type StoredSite, sitesOf } from './fixtures.ts';
+import { openSite } from './open-site.ts';
+import { counted, update } from './scenario.ts';
+
+let redis: RedisServer;
+beforeAll(async () => {
+  redis = await startRedis({ appendOnly: false });
+});
+afterAll(() => redis[Symbol.asyncDispose]());
+
+async function expectAnswers(server: TestServer, { answers }: StoredSite): Promise<void> {
+  for (const { query, variables, headers, data } of answers) {
+    const answer = await server.ask(query, variables, headers);
+    expect([answer.errors, answer.data], query).toEqual([[], data]);
+  }
+}
+
+async function expectResumed({ socketUrl }: TestServer, { after, id }: NonNullable<StoredSite['resume']>) {
+  const client = createClient({ url: socketUrl, webSocketImpl: WebSocket });
+  const query = 'subscription ($after: CausalToken) { transactions(after: $after) { changes { _id } } }';
+  const { value } = await client.iterate({ query, variables: { after } }).next();
+  expect(value.data).toEqual({ transactions: { changes: [{ _id: id }] } });
+  await client.dispose();
+}
+
+async function countAt(server: TestServer): Promise<number> {
+  const data = await server.run('{ document(collection: "things", id: "counter") { at(path: "count") } }');
+  return JSON.parse(JSON.stringify(data)).document.at;
+}
+
+describe.each(releases())('what %s stored', (release) => {
+  const [large, small] = [true, false].map((is) => sitesOf(release).filter((name) => name.startsWith('large') === is));
+
+  it.each(small ?? [])('opens whole, and takes writes: %s', async (name) => {
+    const site = readSite(release, name);
+    await using stored = await openSite(release, site, redis);
+    await using server = await stored.serve();
+    await expectAnswers(server, site);
+    for (const [id, bytes] of Object.entries(site.downloads ?? {})) {
+      const response = await fetch(`${server.url}/attachments/${id}`);
+      expect(Buffer.from(await response.arrayBuffer()).toString('base64')).toBe(bytes);
+    }
+    if (site.resume) await expectResumed(server, site.resume);
+    const before = await countAt(server);
+    await update(server, 'counter', counted(5));
+    expect(await countAt(server)).toBe(before + 5);
+  });
+
+  it('opens again after this version has opened it', async () => {
+    const site = readSite(release, 'embedded');
+    await using stored = await openSite(release, site, redis);
+    await (await stored.serve())[Symbol.asyncDispose]();
+    await using server = await stored.serve();
+    await expectAnswers(server, site);
+  });
+
+  it('in a journal reaches the site once', async () => {
+    const site = readSite(release, 'replica');
+    await using stored = await openSite(release, site, redis);
+    await using server = await stored.serve();
+    await expect.poll(() => server.run('{ replica { unsent } }')).toEqual({ replica: { unsent: 0 } });
+    await using other = await stored.serve({ DATA_DIR: '', REPLICA_ID: 'other' });
+    await expectAnswers(other, site);
+    // 7.5, then 100 at each of two replicas that were cut off, and 1,000 in the journal; later releases add 1 with a key.
+    expect([1_207.5, 1_208.5]).toContain(await countAt(other));
+  });
+
+  it.each(large ?? [])('above the limits of writes opens whole: %s', async (name) => {
+    const site = readSite(release, name);
+    await using stored = await openSite(release, site, redis);
+    await using server = await stored.serve();
+    await expectAnswers(server, site);
+  });
+});

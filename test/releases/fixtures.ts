@@ -1,0 +1,79 @@
+/** What a release left behind, as files in test/releases/<commit>. make.ts writes them; nobody changes them afterwards. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { dirname, join, relative } from 'node:path';
+import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
+import type { RedisDump } from './redis-dump.ts';
+
+/** The files of a folder in base64, by their paths in it. */
+export type Files = Readonly<Record<string, string>>;
+
+export interface Request {
+  readonly query: string;
+  readonly variables?: object;
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+/** A site as a release stored it, and what the release answered. */
+export interface StoredSite {
+  /** Milliseconds since 1970. Tests set their clock to it, as tokens and idempotency keys expire. */
+  readonly madeAt: number;
+  readonly folder?: Files;
+  readonly redis?: RedisDump;
+  readonly backup?: Files;
+  readonly answers: readonly (Request & { readonly data: unknown })[];
+  /** The bytes of attachments in base64, by their ids. */
+  readonly downloads?: Files;
+  /** A token, and the document that the first transaction after it wrote. */
+  readonly resume?: { readonly after: string; readonly id: string };
+}
+
+/** Definitions that a release served, and its schema for them. */
+export interface ServedSchema {
+  readonly definitions: string;
+  readonly sdl: string;
+}
+
+const here = import.meta.dirname;
+
+export const releases = (): readonly string[] =>
+  readdirSync(here, { withFileTypes: true }).flatMap((entry) => (entry.isDirectory() ? [entry.name] : []));
+
+export const pathOf = (release: string, ...file: readonly string[]): string => join(here, release, ...file);
+
+const siteFile = /^site-(.+)\.json\.br$/;
+
+/** @returns such as `embedded` */
+export const sitesOf = (release: string): readonly string[] =>
+  readdirSync(pathOf(release)).flatMap((file) => siteFile.exec(file)?.[1] ?? []);
+
+const unpacked = (release: string, name: string): string =>
+  brotliDecompressSync(readFileSync(pathOf(release, `${name}.json.br`))).toString();
+
+export const readSite = (release: string, name: string): StoredSite => JSON.parse(unpacked(release, `site-${name}`));
+
+/** The first is that of the release's own collections.ts, with which all its sites were served. */
+export const readSchemas = (release: string): readonly [ServedSchema, ...ServedSchema[]] =>
+  JSON.parse(unpacked(release, 'schemas'));
+
+export async function writePacked(release: string, name: string, json: unknown): Promise<void> {
+  const params = { [constants.BROTLI_PARAM_QUALITY]: 9, [constants.BROTLI_PARAM_LGWIN]: 24 };
+  await writeFile(pathOf(release, `${name}.json.br`), brotliCompressSync(JSON.stringify(json), { params }));
+}
+
+/** Without LMDB's lock file, which is of the machine and is made anew. */
+export async function readFiles(folder: string): Promise<Files> {
+  const files: Record<string, string> = {};
+  for (const entry of await readdir(folder, { recursive: true, withFileTypes: true })) {
+    const path = join(entry.parentPath, entry.name);
+    if (entry.isFile() && !path.endsWith('-lock')) files[relative(folder, path)] = await readFile(path, 'base64');
+  }
+  return files;
+}
+
+export async function writeFiles(folder: string, files: Files): Promise<void> {
+  for (const [path, bytes] of Object.entries(files)) {
+    await mkdir(dirname(join(folder, path)), { recursive: true });
+    await writeFile(join(folder, path), bytes, 'base64');
+  }
+}

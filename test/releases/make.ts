@@ -1,0 +1,162 @@
+/**
+ * `npm run fixtures -- <commit>`: installs a release in a temporary folder, runs it, and stores what it leaves behind in
+ * test/releases/<commit>.
+ */
+import { execFileSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { buildClientSchema, getIntrospectionQuery, printSchema } from 'graphql';
+import { startChild } from '../servers/child.ts';
+import { type RedisServer, startRedis } from '../servers/redis.ts';
+import { clientOf, type Environment, urlOf } from '../servers/tideline.ts';
+import { eventually } from '../servers/wait.ts';
+import { pathOf, readFiles, type ServedSchema, type StoredSite, writePacked } from './fixtures.ts';
+import { dumpRedis } from './redis-dump.ts';
+import * as scenario from './scenario.ts';
+import { packageIn, surfaceOfCommand, surfaceOfFiles, surfaceOfServer } from './surface.ts';
+
+const [release = ''] = process.argv.slice(2);
+if (!/^[0-9a-f]{7,40}$/.test(release)) throw new Error('name a commit: npm run fixtures -- 2786244');
+if (existsSync(pathOf(release))) throw new Error(`${pathOf(release)} exists: fixtures are never made again`);
+const root = await mkdtemp(join(tmpdir(), 'tideline-release-'));
+
+const run = (command: string, args: readonly string[], environment: Environment = {}): string =>
+  execFileSync(command, args, { cwd: root, env: { ...process.env, ...environment }, encoding: 'utf8' });
+
+/** @param name of the replica and its data folder */
+async function start(name: string, environment: Environment = {}) {
+  const settings = { PORT: '0', REPLICA_ID: name, DATA_DIR: `data-${name}`, LOG_LEVEL: 'silent', ...environment };
+  const child = startChild(process.execPath, ['scripts/start.js'], { cwd: root, env: { ...process.env, ...settings } });
+  const url = await urlOf(child);
+  await eventually('the release is ready', async () => (await fetch(`${url}/health/ready`)).ok);
+  return {
+    ...clientOf(url),
+    settings,
+    async folderAfter(signal: NodeJS.Signals) {
+      await child.end(signal);
+      return await readFiles(join(root, settings.DATA_DIR));
+    },
+    [Symbol.asyncDispose]: () => child.end('SIGKILL'),
+  };
+}
+
+async function save(name: string, site: Omit<StoredSite, 'madeAt'>): Promise<void> {
+  const { folder, backup, redis = [] } = site;
+  const stored = [...Object.values({ ...folder, ...backup }), ...redis.flat()];
+  if (stored.some((bytes) => Buffer.from(bytes, 'base64').includes(root)))
+    throw new Error(`${name} holds a path of this machine`);
+  await writePacked(release, `site-${name}`, { madeAt: Date.now(), ...site });
+}
+
+async function embedded(): Promise<void> {
+  await using server = await start('embedded');
+  const downloads = await scenario.fill(server);
+  await server.run('mutation { evict(collection: "things", id: "evicted") { ids } }');
+  const { requests, resume } = await scenario.lastRequests(server);
+  const known = { answers: await scenario.record(server, requests), downloads, resume };
+  await save('embedded', { ...known, folder: await server.folderAfter('SIGTERM') });
+  if (!('backup' in packageIn(root).scripts)) return;
+  await using again = await start('embedded');
+  run('npm', ['run', '-s', 'backup', '--', 'backup', '--url', again.url], again.settings);
+  await save('backup', { ...known, backup: await readFiles(join(root, 'backup')) });
+}
+
+const isSent = async (server: scenario.Served) =>
+  JSON.stringify(await server.run('{ replica { connected unsent } }')).includes('"connected":true,"unsent":0');
+
+/** The lease of its writer has the same ending. */
+const snapshotIn = ({ client }: RedisServer) =>
+  eventually('a snapshot is complete', async () => {
+    const keys = await client.keys('*:snapshot');
+    return keys.join() === '{tideline}:snapshot';
+  });
+
+/** @returns the surface of a running replica */
+async function onRedis(): Promise<readonly string[]> {
+  await using redis = await startRedis();
+  await using a = await start('a', { REDIS_URL: redis.url });
+  await using b = await start('b', { REDIS_URL: redis.url });
+  const downloads = await scenario.fill(a);
+  await b.ask('{ collections { name } }', {}, { 'causality-token': (await a.ask('{ replica { id } }')).token ?? '' });
+
+  // Replicas that are cut off make conflicts.
+  await redis.stop();
+  await scenario.upsert(a, 'things', { _id: 'contested', colour: 'red', shape: { corners: 4 } });
+  await scenario.upsert(b, 'things', { _id: 'contested', colour: 'blue', shape: 'round' });
+  for (const server of [a, b]) await scenario.update(server, 'counter', scenario.counted(100));
+  await redis.restart();
+  for (const server of [a, b]) await eventually('the journal is appended', () => isSent(server));
+  await b.folderAfter('SIGTERM');
+
+  await scenario.lengthenLog(a);
+  await snapshotIn(redis);
+  const { requests, copies, resume } = await scenario.lastRequests(a);
+  const answers = await scenario.record(a, [...requests, ...copies]);
+  const dump = await dumpRedis(redis.client);
+  await save('redis', { redis: dump, answers, resume });
+  const surface = await surfaceOfServer(a.url);
+
+  await redis.stop();
+  await scenario.upsert(a, 'things', { _id: 'journaled' });
+  await scenario.update(a, 'counter', scenario.counted(1_000));
+  const journaled = await scenario.record(a, requests);
+  await save('replica', { redis: dump, folder: await a.folderAfter('SIGKILL'), answers: journaled, downloads });
+  return surface;
+}
+
+async function aboveLimits(): Promise<void> {
+  await using alone = await start('large');
+  const requests = await scenario.fillAboveLimits(alone);
+  if (requests === undefined) return;
+  const answers = await scenario.record(alone, requests);
+  await save('large-embedded', { answers, folder: await alone.folderAfter('SIGTERM') });
+  await using redis = await startRedis();
+  await using replica = await start('large-replica', { REDIS_URL: redis.url });
+  await scenario.fillAboveLimits(replica);
+  await snapshotIn(redis);
+  await save('large-redis', {
+    answers: await scenario.record(replica, requests),
+    redis: await dumpRedis(redis.client),
+  });
+}
+
+/** @returns none if the release refuses the definitions */
+async function schemasOf(definitions: string): Promise<readonly ServedSchema[]> {
+  await writeFile(join(root, 'served.ts'), definitions);
+  await using server = await start('schema', { COLLECTIONS: 'served.ts' }).catch(() => undefined);
+  if (server === undefined) return [];
+  const introspection = JSON.parse(JSON.stringify(await server.run(getIntrospectionQuery({ oneOf: true }))));
+  return [{ definitions, sdl: printSchema(buildClientSchema(introspection)) }];
+}
+
+/** The first release has no program `tideline`, but scripts of the same names. */
+function commands(): readonly string[] {
+  const program = 'dist/scripts/main.js';
+  if (!existsSync(join(root, program)))
+    return ['import', 'export'].flatMap((name) => surfaceOfCommand(name, run('npm', ['run', name, '--', '--help'])));
+  const [, listed = ''] = run(process.execPath, [program, '--help']).split(/\nCommands:\n|\n {2}help /);
+  return Array.from(listed.matchAll(/^ {2}([a-z-]+)/gm)).flatMap(([, name = '']) =>
+    surfaceOfCommand(name, run(process.execPath, [program, name, '--help'])),
+  );
+}
+
+try {
+  execFileSync('git', ['archive', '--output', join(root, 'release.tar'), release]);
+  run('tar', ['-xf', 'release.tar']);
+  run('npm', ['ci']);
+  run(process.execPath, ['scripts/build.js']);
+  await mkdir(pathOf(release));
+  const sample = await readFile(join(root, 'collections.ts'), 'utf8');
+  await writePacked(release, 'schemas', [...(await schemasOf(sample)), ...(await schemasOf(scenario.takenNames))]);
+  await embedded();
+  const surface = new Set([...surfaceOfFiles(root), ...commands(), ...(await onRedis())]);
+  await writeFile(pathOf(release, 'surface.txt'), `${[...surface].sort().join('\n')}\n`);
+  await aboveLimits();
+} catch (error) {
+  await rm(pathOf(release), { recursive: true, force: true });
+  throw error;
+} finally {
+  await rm(root, { recursive: true });
+}

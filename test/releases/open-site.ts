@@ -1,0 +1,35 @@
+/** Puts a stored site where this code finds it. */
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { readConfiguration } from '../../server/configuration.ts';
+import { restore } from '../../server/restore.ts';
+import { openSystem } from '../../server/system.ts';
+import type { RedisServer } from '../servers/redis.ts';
+import { type Environment, openServer } from '../servers/tideline.ts';
+import { readSchemas, type StoredSite, writeFiles } from './fixtures.ts';
+import { loadRedis } from './redis-dump.ts';
+
+export async function openSite(release: string, site: StoredSite, redis: RedisServer) {
+  const folder = await mkdtemp(join(tmpdir(), 'tideline-release-'));
+  const settings = {
+    DATA_DIR: join(folder, 'data'),
+    COLLECTIONS: join(folder, 'collections.ts'),
+    ...(site.redis && { REDIS_URL: redis.url }),
+  };
+  const system = openSystem('silent');
+  const since = Date.now() - site.madeAt;
+  const timers = { ...system.timers, now: () => Date.now() - since };
+  await writeFile(settings.COLLECTIONS, readSchemas(release)[0].definitions);
+  if (site.folder) await writeFiles(settings.DATA_DIR, site.folder);
+  if (site.redis) await loadRedis(redis.client, site.redis);
+  if (site.backup) {
+    await writeFiles(join(folder, 'backup'), site.backup);
+    const options = { ...system, allowsIncomplete: false, signal: new AbortController().signal };
+    await restore(readConfiguration(settings, 'test', folder), join(folder, 'backup'), options);
+  }
+  return {
+    serve: (environment: Environment = {}) => openServer({ ...settings, ...environment }, { timers }),
+    [Symbol.asyncDispose]: () => rm(folder, { recursive: true }),
+  };
+}
