@@ -77,7 +77,7 @@ describe('Dockerfile', () => {
   const last = instructions.slice(instructions.findLastIndex((line) => line.startsWith('FROM ')));
 
   /** The flags that `npm start` gives to Node. */
-  const flags = read('package.json').match(/(?<="start": "exec node .*)--[\w-]+(?=.* scripts\/start\.js")/g) ?? [];
+  const flags = /"start": "exec node (.*?) scripts\/start\.js/.exec(read('package.json'))?.[1]?.split(' ') ?? [];
 
   it('has a build stage, and serves without privileges', () => {
     expect(instructions.filter((line) => line.startsWith('FROM ')).length).toBeGreaterThan(1);
