@@ -9,7 +9,7 @@ import type { Principal } from '../../access/principal.ts';
 import { BadUserInputError } from '../../errors.ts';
 import { limits } from '../../limits.ts';
 import type { Logger } from '../../replica/environment/logger.ts';
-import { checkIntegers, jsonProblem } from '../../replica/values/json-text.ts';
+import { checkIntegers, jsonProblem, keepDigits } from '../../replica/values/json-text.ts';
 import { type HasRoom, isForm } from '../../uploads/form.ts';
 import { readMultipartOperation } from '../../uploads/multipart.ts';
 import type { UploadSession } from '../../uploads/upload-session.ts';
@@ -233,6 +233,7 @@ function searchParameters({ url = '' }: IncomingMessage): Parameters {
     try {
       const object = JSON.parse(text);
       checkIntegers(text, name === 'variables' ? '' : name);
+      keepDigits(object, text);
       return object;
     } catch (error) {
       throw error instanceof SyntaxError ? requestError(`${name} is not valid JSON`, 'BAD_REQUEST') : error;

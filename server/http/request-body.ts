@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { PayloadTooLargeError, ServerBusyError } from '../../errors.ts';
 import { limits } from '../../limits.ts';
-import { checkIntegers, jsonProblem } from '../../replica/values/json-text.ts';
+import { checkIntegers, jsonProblem, keepDigits } from '../../replica/values/json-text.ts';
 import { withoutByteOrderMark } from '../../uploads/byte-order-mark.ts';
 import { askForBody, isBodyHeldBack } from '../../uploads/expectation.ts';
 import type { HasRoom } from '../../uploads/form.ts';
@@ -47,6 +47,7 @@ function parse(bytes: Buffer): unknown {
     throw requestError('the body is not valid JSON', 'BAD_REQUEST');
   }
   checkIntegers(text, '', ['variables']);
+  keepDigits(body, text);
   return body;
 }
 
