@@ -54,6 +54,11 @@ export function openApiDocument(routes: Routes): object {
     security: [{}, { token: [] }],
     paths: {
       ...read(
+        '/api/v1/collections/{collection}/fields',
+        'The names and kinds of the fields of a collection.',
+        'application/json',
+      ),
+      ...read(
         '/api/v1/replication/{collection}/schema',
         'The JSON schema of a collection for RxDB.',
         'application/json',

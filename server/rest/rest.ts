@@ -6,6 +6,8 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { GraphQLError } from 'graphql';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { BadUserInputError, ForbiddenError, statusByCode } from '../../errors.ts';
+import { canonicalJson } from '../../replica/values/canonical-json.ts';
+import { keepDigits } from '../../replica/values/json-text.ts';
 import { answerError, answerJson, answerThrown } from '../../uploads/answers.ts';
 import { type GraphQLHandler, type GraphQLHandlerOptions, requestOf, roomFor } from '../http/graphql-http.ts';
 import type { PathHandler } from '../http/http.ts';
@@ -16,6 +18,7 @@ import { publicError, requestError } from '../operation/graphql-errors.ts';
 import { Prepared } from '../operation/request.ts';
 import type { Answer } from '../operation/result.ts';
 import type { Sender } from '../traffic/clients.ts';
+import { fieldsAnswer } from './fields.ts';
 import { openApiDocument } from './openapi.ts';
 import type { GraphQLOperation } from './operations.ts';
 import { streamOf } from './replication.ts';
@@ -27,6 +30,8 @@ export interface RestOptions extends Pick<GraphQLHandlerOptions, 'execution' | '
   readonly definitions: Definitions;
   /** Whether everybody may read the schema of a collection; otherwise the admin alone. */
   readonly isSchemaPublic: boolean;
+  /** Whether only the admin may send operations other than trusted documents. */
+  readonly isTrustedOnly?: boolean;
 }
 
 interface Exchange {
@@ -35,17 +40,20 @@ interface Exchange {
   readonly sender: Sender;
 }
 
-const collectionPath = /^(\/api\/v1\/replication\/)([^/]+)(\/\w+)$/;
+const collectionPath = /^(\/api\/v1\/(?:replication|collections)\/)([^/]+)(\/\w+)$/;
 
 /** Answers the requests below /api. */
 export function restHandler(options: RestOptions): PathHandler {
-  const { definitions, isSchemaPublic, logger } = options;
+  const { definitions, isSchemaPublic, isTrustedOnly = false, logger } = options;
   const routes = routesFor(definitions);
   const openApi = openApiDocument(routes);
   const get = async (template: string, collection: string, exchange: Exchange, graphql: GraphQLHandler) => {
     const { request, response, sender } = exchange;
     if (template === '/api/v1/openapi.json') answerJson(response, 200, openApi);
-    else if (template === '/api/v1/replication/{collection}/schema') {
+    else if (template === '/api/v1/collections/{collection}/fields') {
+      const access = { seesSchema: isSchemaPublic || sender.principal.isAdmin, isTrustedOnly };
+      answerJson(response, 200, fieldsAnswer(definitions.get(collection), sender.principal, access));
+    } else if (template === '/api/v1/replication/{collection}/schema') {
       if (!isSchemaPublic && !sender.principal.isAdmin) {
         throw new ForbiddenError('schemas are for the admin only: send ADMIN_SECRET, or set INTROSPECTION=everyone');
       }
@@ -124,8 +132,11 @@ function decoded(name: string): string {
 /** @throws {BadUserInputError} */
 function whereIn({ url = '' }: IncomingMessage): unknown {
   const text = new URLSearchParams(url.slice(url.indexOf('?') + 1)).get('where');
+  if (text === null) return undefined;
   try {
-    return text === null ? undefined : JSON.parse(text);
+    const where: unknown = JSON.parse(text);
+    keepDigits(where, text);
+    return where;
   } catch {
     throw new BadUserInputError('where', 'is not valid JSON');
   }
@@ -133,7 +144,7 @@ function whereIn({ url = '' }: IncomingMessage): unknown {
 
 /** Leaves a subscription to GraphQL over server-sent events. */
 function stream({ request, response, sender }: Exchange, operation: GraphQLOperation, graphql: GraphQLHandler) {
-  const variables = JSON.stringify(operation.variables);
+  const variables = canonicalJson(operation.variables);
   request.url = `/graphql?${new URLSearchParams({ query: operation.query, variables })}`;
   request.headers.accept = 'text/event-stream';
   return graphql.answer(request, response, [], sender);
