@@ -6,6 +6,7 @@ import { Command } from 'commander';
 import { buildClientSchema, type GraphQLSchema, getIntrospectionQuery, type IntrospectionQuery } from 'graphql';
 import type { Definitions } from '../definitions/definitions.ts';
 import { loadDefinitions } from '../definitions/load.ts';
+import { ruleWarnings } from '../definitions/rule-warnings.ts';
 import { parseKeypath } from '../replica/values/keypath.ts';
 import { buildSchema } from '../schema/schema.ts';
 import { definitionsFileIn } from '../server/configuration.ts';
@@ -27,6 +28,7 @@ export const command = new Command('check')
     const server = new Server({ url, bearer: adminSecretIn(process.env), stopped, onAway });
     try {
       const definitions = await loadDefinitions(definitionsFileIn(process.env, process.cwd()));
+      for (const warning of ruleWarnings(definitions)) console.log(`Warning: ${warning}.\n`);
       const changes = definitionChanges(await deployedSchema(server, url), buildSchema(definitions));
       const findings = await allFindings(server, definitions, changes, stopped);
       console.log(reportOf(changes, findings));
