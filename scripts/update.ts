@@ -13,8 +13,9 @@ import {
   urlOption,
   wholeNumber,
 } from './client/command-line.ts';
+import { withNumbersUnmarked } from './client/exact-json.ts';
 import { count, perSecond, reportProgress } from './client/progress.ts';
-import type { Document } from './client/read-documents.ts';
+import type { Document } from './client/reading.ts';
 import { messageOf, RefusedError, Server } from './client/server.ts';
 import { countMatches, type ManyWrites, type Progress, writeMany } from './client/write-many.ts';
 
@@ -85,8 +86,9 @@ async function writeAll(
 }
 
 function commandFrom(collection: string, { where, set, url }: Options, cursor: string | undefined): string {
-  const selected = where === undefined ? '--all' : `--where ${quoted(JSON.stringify(where))}`;
-  const change = set === undefined ? '--remove' : `--set ${quoted(JSON.stringify(set))}`;
+  const typed = (json: Document) => quoted(withNumbersUnmarked(JSON.stringify(json)));
+  const selected = where === undefined ? '--all' : `--where ${typed(where)}`;
+  const change = set === undefined ? '--remove' : `--set ${typed(set)}`;
   const from = cursor === undefined ? '' : ` --after ${quoted(cursor)}`;
   return `npx tideline update ${quoted(collection)} ${selected} ${change} --url ${quoted(url)}${from}`;
 }

@@ -2,8 +2,8 @@
 import { InvalidArgumentError, Option } from 'commander';
 import { printable } from '../../server/printable.ts';
 import { onEndingSignal } from '../../server/signals.ts';
-import { parseExactly } from './exact-json.ts';
-import type { Document } from './read-documents.ts';
+import { parseMarked } from './exact-json.ts';
+import type { Document } from './reading.ts';
 import { isRecord } from './server.ts';
 
 export const interruptedExitCode = 130;
@@ -47,7 +47,7 @@ export const wholeNumber =
 
 export function jsonObject(text: string): Document {
   try {
-    const value = parseExactly(text);
+    const value = parseMarked(text);
     if (isRecord(value)) return value;
   } catch (error) {
     throw new InvalidArgumentError(error instanceof Error ? error.message : String(error));

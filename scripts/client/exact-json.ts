@@ -5,8 +5,27 @@
  */
 import { limits } from '../../limits.ts';
 
-/** A number that the API cannot hold, or a text that is nested too deeply. */
-export class JsonProblem extends Error {}
+/** A value that the API cannot hold or that has several meanings, or a text that is nested too deeply. */
+export class JsonProblem extends Error {
+  /** The flag that settles the meaning. */
+  readonly flag: string | undefined;
+  #isPlaced = false;
+  constructor(message: string, flag?: string) {
+    super(message);
+    this.flag = flag;
+  }
+
+  /** Puts the key of the member that has the problem before the message. */
+  within(key: string): this {
+    this.message = `${key}${this.#isPlaced ? '.' : ': '}${this.message}`;
+    this.#isPlaced = true;
+    return this;
+  }
+}
+
+const jsonNumber = String.raw`-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?`;
+const onlyNumber = new RegExp(`^${jsonNumber}$`);
+const mark = new RegExp(String.raw`\{"\$number":"(${jsonNumber})"\}`, 'g');
 
 /** Quotes, brackets and numbers: enough to distinguish strings from the rest. */
 const token = /["{}[\]]|-?\d[\d.eE+-]*/g;
@@ -58,28 +77,56 @@ export function endOfString(text: string, start: number): number {
  * a document
  * @throws {SyntaxError} the text is not JSON
  */
-export const parseExactly = (text: string): unknown => JSON.parse(rewriteNumbers(text, importedNumber));
+export const parseExactly = (text: string): unknown => JSON.parse(rewriteNumbers(text, exactNumber));
 
-function importedNumber(number: string): string {
+/**
+ * Wraps each number that a double would not print again as it stands, such as 1.50, in `{"$number": "1.50"}`.
+ * @throws {JsonProblem} there are too many levels for a document
+ */
+export const withNumbersMarked = (text: string): string =>
+  rewriteNumbers(text, (number) => (isLeftAlone(number) ? number : `{"$number":"${number}"}`));
+
+/** Like parseExactly, but marks a fraction that a double would not print again: it may be meant for a decimal. */
+export const parseMarked = (text: string): unknown =>
+  JSON.parse(
+    withNumbersMarked(rewriteNumbers(text, (number) => (/^-?\d+$/.test(number) ? exactNumber(number) : number))),
+  );
+
+/** Undoes the marks. Within a string, their quotes would be escaped. */
+export const withNumbersUnmarked = (json: string): string => json.replace(mark, '$1');
+
+const exactNumber = (number: string): string => (isLeftAlone(number) ? number : JSON.stringify(numberOf(number)));
+
+export const isJsonNumber = (text: string): boolean => onlyNumber.test(text);
+
+const isLeftAlone = (number: string): boolean => String(Number(number)) === number || !isJsonNumber(number);
+
+/**
+ * The API's value for a number of JSON.
+ * @throws {JsonProblem} an integer needs more than 64 bits, or a number exceeds a double
+ */
+export function numberOf(number: string): number | Readonly<Record<string, string>> {
   const value = Number(number);
-  if (/^-?(?:0|[1-9]\d*)$/.test(number)) {
-    if (String(value) === number || number === '-0') return number;
-    return largeInteger(number);
-  }
-  if (!Number.isFinite(value) && /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/.test(number)) {
-    throw new JsonProblem(`the number ${shortened(number)} is beyond the range of a double`);
-  }
-  return number;
+  if (/^-?\d+$/.test(number) && !Number.isSafeInteger(value)) return largeInteger(number);
+  if (!Number.isFinite(value)) throw new JsonProblem(`the number ${shortened(number)} is beyond the range of a double`);
+  return value;
 }
 
-function largeInteger(digits: string): string {
+function largeInteger(digits: string): Readonly<Record<string, string>> {
   // 2^64 has twenty digits; longer integers are refused without a conversion.
   const value = digits.length <= 21 ? BigInt(digits) : undefined;
-  if (value !== undefined && BigInt.asIntN(64, value) === value) return `{"$int64":"${digits}"}`;
-  if (value !== undefined && BigInt.asUintN(64, value) === value) return `{"$uint64":"${digits}"}`;
+  if (value !== undefined && BigInt.asIntN(64, value) === value) return { $int64: digits };
+  if (value !== undefined && BigInt.asUintN(64, value) === value) return { $uint64: digits };
   throw new JsonProblem(
     `the integer ${shortened(digits)} has more than 64 bits: write it as a string, or as a float with an exponent`,
   );
+}
+
+/** The digits of a `{"$int64": "…"}` or `{"$uint64": "…"}`; undefined for any other value. */
+export function digitsOf(value: unknown): string | undefined {
+  if (typeof value !== 'object' || value === null) return undefined;
+  const digits = '$int64' in value ? value.$int64 : '$uint64' in value ? value.$uint64 : undefined;
+  return typeof digits === 'string' && Object.keys(value).length === 1 ? digits : undefined;
 }
 
 /**

@@ -6,36 +6,31 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { limits } from '../../limits.ts';
-import type { Document, Item } from './read-documents.ts';
+import { digitsOf } from './exact-json.ts';
+import { FormerAttachments } from './former-attachments.ts';
+import { shown } from './notation.ts';
+import type { Document, DocumentFile, Item } from './reading.ts';
+import type { Rejection } from './rejections.ts';
 import { RefusedError, type Server } from './server.ts';
-
-export interface Rejection {
-  readonly number: number;
-  readonly id: string | undefined;
-  readonly code: string;
-  readonly message: string;
-}
 
 export interface Progress {
   imported: number;
   rejected: number;
   /** Documents without an `_id` that got a generated one: importing them again adds them again. */
   withNewId: number;
-  /** Bytes of the file that have been dealt with. */
-  bytesRead: number;
+  /** Documents with the `_id` of an earlier one of the file. */
+  repeated: number;
   /** The item from which to continue; undefined at the end of the file. */
   next: number | undefined;
 }
 
-export interface Import {
+export interface Import extends DocumentFile {
   readonly server: Server;
   readonly collection: string;
-  readonly items: AsyncIterable<Item>;
-  /** The field whose value becomes the `_id`. */
-  readonly idField: string | undefined;
   readonly batchDocuments: number;
   /** Ends the import after the current batch. */
   readonly stopped: AbortSignal;
+  readonly warn: (topic: string, message: string) => void;
   readonly onRejected: (rejection: Rejection) => void;
   readonly onProgress: (progress: Readonly<Progress>) => void;
 }
@@ -47,7 +42,7 @@ interface Numbered {
 }
 
 /** The items of one request. They count in the progress only once it is their turn. */
-interface Batch extends Pick<Progress, 'withNewId' | 'bytesRead' | 'next'> {
+interface Batch extends Pick<Progress, 'withNewId' | 'repeated' | 'next'> {
   readonly numbered: Numbered[];
   /** Items that are no documents, or have no id. */
   readonly unsent: Rejection[];
@@ -63,6 +58,7 @@ const refusalsOfDocuments = new Set([
   'TYPE_MISMATCH',
   'ID_IMMUTABLE',
   'PAYLOAD_TOO_LARGE',
+  'FORBIDDEN',
 ]);
 
 const upsertMany = /* GraphQL */ `
@@ -80,29 +76,35 @@ export async function importDocuments(work: Import, progress: Progress): Promise
   const batches = batchesOf(work);
   let read = await batches.next();
   while (!read.done && !work.stopped.aborted) {
-    const { numbered, unsent, withNewId, next, bytesRead } = read.value;
+    const { numbered, unsent, withNewId, repeated, next } = read.value;
     for (const rejection of unsent) reject(work, progress, rejection);
     progress.withNewId += withNewId;
+    progress.repeated += repeated;
     // The next batch is read while the server works on this one. The pause lets the request leave first.
     const reading = sleep(1).then(() => batches.next());
     // It is awaited below, unless the import ends before.
     reading.catch(() => {});
     await upsert(work, progress, numbered);
-    Object.assign(progress, { next, bytesRead });
+    progress.next = next;
     work.onProgress(progress);
     if (work.stopped.aborted) return;
     read = await reading;
   }
 }
 
-async function* batchesOf({ items, idField, batchDocuments, stopped }: Import): AsyncGenerator<Batch, void> {
-  const begin = (): Batch => ({ numbered: [], unsent: [], withNewId: 0, bytesRead: 0, next: undefined });
+async function* batchesOf(work: Import): AsyncGenerator<Batch, void> {
+  const { server, items, unit, idField, batchDocuments, stopped, warn } = work;
+  const begin = (): Batch => ({ numbered: [], unsent: [], withNewId: 0, repeated: 0, next: undefined });
   let batch = begin();
   let bytes = 0;
+  const attachments = new FormerAttachments(server, warn);
+  const numbersById = new Map<string, number>();
   for await (const item of items) {
     if (stopped.aborted) return;
-    const one = withId(item, idField);
-    const size = 'document' in one ? Buffer.byteLength(JSON.stringify(one.document)) : 0;
+    let one = withId(item, idField);
+    const json = 'document' in one ? JSON.stringify(one.document) : '';
+    if (json.includes('{"$attachment":')) one = { ...one, document: JSON.parse(await attachments.renew(json)) };
+    const size = Buffer.byteLength(json);
     const { numbered, unsent } = batch;
     const isFull = Math.max(numbered.length, unsent.length) === batchDocuments;
     if (isFull || (numbered.length > 0 && bytes + size > limits.importBytes)) {
@@ -112,10 +114,18 @@ async function* batchesOf({ items, idField, batchDocuments, stopped }: Import): 
     }
     if ('document' in one) {
       batch.numbered.push(one);
+      const id = one.hasNewId ? undefined : idOf(one.document);
+      const earlier = id === undefined ? undefined : numbersById.get(id);
       if (one.hasNewId) batch.withNewId += 1;
+      else if (id !== undefined && earlier !== undefined) {
+        batch.repeated += 1;
+        warn(
+          'repeated',
+          `${unit} ${one.number} has the _id ${shown(id)} of ${unit} ${earlier}: they become one document with the fields of both`,
+        );
+      } else if (id !== undefined && numbersById.size < limits.importIdsKept) numbersById.set(id, one.number);
     } else batch.unsent.push(one);
     bytes += size;
-    batch.bytesRead = item.bytesRead;
   }
   yield batch;
 }
@@ -143,15 +153,17 @@ async function upsert(work: Import, progress: Progress, batch: readonly Numbered
 }
 
 function withId({ number, content }: Item, idField: string | undefined): Numbered | Rejection {
-  if ('problem' in content) return { number, id: undefined, code: 'NOT_SENT', message: content.problem };
+  if ('problem' in content)
+    return { number, id: undefined, code: 'NOT_SENT', message: content.problem, flag: content.flag };
   const { document } = content;
   if (idField === undefined) {
-    if ('_id' in document) return { number, document };
+    const own = textOf(document._id);
+    if ('_id' in document) return { number, document: own === document._id ? document : { ...document, _id: own } };
     // Generated here, not by the server, so that a request sent twice adds one document.
     return { number, document: { _id: randomUUID(), ...document }, hasNewId: true };
   }
   const value = Object.hasOwn(document, idField) ? document[idField] : undefined;
-  const id = typeof value === 'number' || isLargeInteger(value) ? textOf(value) : value;
+  const id = textOf(value);
   if (typeof id === 'string') return { number, document: { ...document, _id: id } };
   const message = `${idField} is ${value === undefined ? 'missing' : 'neither a string nor a number'}`;
   return { number, id: undefined, code: 'NOT_SENT', message };
@@ -182,15 +194,5 @@ const ofDocument = (message: string): string =>
 
 const idOf = ({ _id }: Document): string | undefined => (typeof _id === 'string' ? _id : undefined);
 
-type LargeInteger = Readonly<{ $int64: string } | { $uint64: string }>;
-
-function isLargeInteger(value: unknown): value is LargeInteger {
-  if (typeof value !== 'object' || value === null) return false;
-  const [digits] = '$int64' in value ? [value.$int64] : '$uint64' in value ? [value.$uint64] : [];
-  return typeof digits === 'string' && Object.keys(value).length === 1;
-}
-
-function textOf(value: number | LargeInteger): string {
-  if (typeof value === 'number') return String(value);
-  return '$int64' in value ? value.$int64 : value.$uint64;
-}
+/** A number as an id; any other value as it is. */
+const textOf = (value: unknown): unknown => (typeof value === 'number' ? String(value) : (digitsOf(value) ?? value));

@@ -3,13 +3,17 @@
  * exit code.
  */
 import { printable } from '../../server/printable.ts';
-import { interruptedExitCode, quoted } from './command-line.ts';
-import { importDocuments, type Progress, type Rejection } from './import-documents.ts';
+import { interruptedExitCode } from './command-line.ts';
+import { openSource } from './document-source.ts';
+import { definitionOf } from './fields.ts';
+import { importDocuments, type Progress } from './import-documents.ts';
 import { count, perSecond, reportProgress } from './progress.ts';
-import { openDocuments } from './read-documents.ts';
-import { messageOf, Server } from './server.ts';
+import { readDocuments } from './read-documents.ts';
+import type { FileOptions } from './reading.ts';
+import { type Rejection, Rejections } from './rejections.ts';
+import { messageOf, RefusedError, Server, UnusableServerError } from './server.ts';
 
-export interface FileImport {
+export interface FileImport extends FileOptions {
   readonly collection: string;
   readonly path: string;
   readonly url: string;
@@ -18,6 +22,8 @@ export interface FileImport {
   readonly batchDocuments: number;
   /** The first line, or element of an array, to import. */
   readonly from: number;
+  /** Whether to print each rejected document, also if many have the same cause. */
+  readonly verbose?: boolean | undefined;
   readonly stopped: AbortSignal;
   /** The command with which the user continues from an item after an interruption. */
   readonly commandFrom: (next: number) => string;
@@ -25,25 +31,33 @@ export interface FileImport {
 
 /** @returns 0 if all are imported; 1 if any is not; 130 after an interruption */
 export async function importFile(work: FileImport): Promise<number> {
-  const { stopped, url, bearer, from } = work;
-  const progress: Progress = { imported: 0, rejected: 0, withNewId: 0, bytesRead: 0, next: from };
+  const { stopped, url, bearer, from, collection } = work;
+  const progress: Progress = { imported: 0, rejected: 0, withNewId: 0, repeated: 0, next: from };
   const started = performance.now();
   let failure: string | undefined;
   let unit = 'line';
   try {
-    using file = await openDocuments(work.path, from).catch((error: unknown) => {
-      // Nothing was read, so there is nothing to continue.
-      progress.next = undefined;
-      throw error;
-    });
-    unit = file.unit;
-    using report = reportProgress(file.bytes);
+    await using source = await openSource(work.path);
+    using report = reportProgress(source.bytes);
+    const topics = new Set<string>();
+    const warn = (topic: string, message: string) => {
+      if (!topics.has(topic)) report.say(`warning: ${printable(message)}`);
+      topics.add(topic);
+    };
     const server = new Server({ url, bearer, stopped, onAway: (problem) => report.say(problem) });
-    const onRejected = (rejection: Rejection) => report.say(lineOf(unit, rejection));
-    const onProgress = ({ bytesRead, imported }: Readonly<Progress>) => report.update(bytesRead, imported);
-    await importDocuments({ ...work, server, items: file.items, onRejected, onProgress }, progress);
+    const definition = await definitionOf(server, collection, (message) => warn('fields', message));
+    const file = await readDocuments(source, { ...work, definition, warn });
+    ({ unit } = file);
+    using rejections = new Rejections(unit, work.verbose === true, (line) => report.say(line));
+    const onRejected = (rejection: Rejection) => rejections.add(rejection);
+    const onProgress = ({ imported }: Readonly<Progress>) => report.update(source.bytesRead(), imported);
+    await importDocuments({ ...work, ...file, server, warn, onRejected, onProgress }, progress);
+    if (progress.imported + progress.rejected === 0 && !stopped.aborted) warn('empty', 'the file has no documents');
   } catch (error) {
     if (!stopped.aborted) failure = messageOf(error);
+    // If the file cannot be read from its beginning, there is nothing to continue.
+    const isOfServer = error instanceof UnusableServerError || error instanceof RefusedError;
+    if (!stopped.aborted && !isOfServer && progress.next === from) progress.next = undefined;
   }
   return conclude(work, unit, progress, performance.now() - started, failure);
 }
@@ -51,7 +65,7 @@ export async function importFile(work: FileImport): Promise<number> {
 function conclude(
   { collection, stopped, commandFrom }: FileImport,
   unit: string,
-  { imported, rejected, withNewId, next }: Progress,
+  { imported, rejected, withNewId, repeated, next }: Progress,
   milliseconds: number,
   failure: string | undefined,
 ): number {
@@ -60,6 +74,7 @@ function conclude(
   if (withNewId > 0) {
     console.log(`${count(withNewId)} had no _id and got a generated one: with --id <field> an import can be repeated`);
   }
+  if (repeated > 0) console.log(`${count(repeated)} had the _id of an earlier one, and went into the same document`);
   if (failure !== undefined) console.error(failure);
   if (failure !== undefined && next === undefined) return 1;
   if (next !== undefined) {
@@ -67,8 +82,4 @@ function conclude(
     return stopped.aborted ? interruptedExitCode : 1;
   }
   return rejected > 0 ? 1 : 0;
-}
-
-function lineOf(unit: string, { number, id, code, message }: Rejection): string {
-  return `rejected: ${unit} ${number}${id === undefined ? '' : `, _id ${quoted(id)}`}: ${code}: ${printable(message)}`;
 }

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { limits } from '../../limits.ts';
 import { printable } from '../../server/printable.ts';
+import { withNumbersUnmarked } from './exact-json.ts';
 
 /** The server processed the request and refused it. */
 export class RefusedError extends Error {
@@ -40,8 +41,7 @@ const temporaryCodes = new Set([
   'RATE_LIMITED',
 ]);
 
-/** Codes that everything else would get, too. */
-const codesOfAccess = new Set(['UNAUTHENTICATED', 'FORBIDDEN']);
+const temporaryStatuses = new Set([429, 502, 503, 504]);
 
 export interface ServerOptions {
   readonly url: string;
@@ -72,7 +72,7 @@ export class Server {
   }
 
   /**
-   * The response to a GET request, whatever its status. Its body may take any time.
+   * The response to a GET request, also one that refuses it. Its body may take any time.
    * @param path beside that of the GraphQL API: `attachments`
    * @throws {UnusableServerError}
    */
@@ -82,13 +82,12 @@ export class Server {
       const late = new AbortController();
       const onLate = () => late.abort(new DOMException('no answer', 'TimeoutError'));
       const timer = setTimeout(onLate, limits.clientRequestMilliseconds);
-      try {
-        return await fetch(new URL(path, url), { headers: this.#authorization, signal: late.signal });
-      } catch (error) {
-        throw awayOrUnusable(url, error);
-      } finally {
-        clearTimeout(timer);
-      }
+      const response = await fetch(new URL(path, url), { headers: this.#authorization, signal: late.signal })
+        .catch((error: unknown) => Promise.reject(awayOrUnusable(url, error)))
+        .finally(() => clearTimeout(timer));
+      if (!temporaryStatuses.has(response.status)) return response;
+      await response.body?.cancel();
+      throw new AwayError(`it answers with status ${response.status}`);
     });
   }
 
@@ -117,7 +116,7 @@ export class Server {
 
   async #askOnce(query: string, variables: Readonly<Record<string, unknown>>): Promise<Record<string, unknown>> {
     const extensions = { causality: { token: this.#token } };
-    const { status, body } = await this.#post(JSON.stringify({ query, variables, extensions }));
+    const { status, body } = await this.#post(withNumbersUnmarked(JSON.stringify({ query, variables, extensions })));
     if (!isRecord(body) || !('data' in body || 'errors' in body)) {
       if (status === 429 || status >= 500) throw new AwayError(`it answers with status ${status}`);
       const problem = `it answers with status ${status}, but not with a GraphQL response`;
@@ -129,8 +128,10 @@ export class Server {
       return this.#askOnce(query, variables);
     }
     if (refused !== undefined && temporaryCodes.has(refused.code)) throw new AwayError(refused.message);
-    if (refused !== undefined && codesOfAccess.has(refused.code)) {
-      throw new UnusableServerError(`${refused.message}: set ADMIN_SECRET to the one of the server`);
+    // Everything else would get these, too. The rules may refuse a user one document, and allow the next.
+    if (refused?.code === 'UNAUTHENTICATED' || (refused?.code === 'FORBIDDEN' && this.#options.bearer === undefined)) {
+      const remedy = "set ADMIN_SECRET to the one of the server, or TIDELINE_TOKEN to a user's token";
+      throw new UnusableServerError(`${refused.message}: ${remedy}`);
     }
     if (refused !== undefined) throw refused;
     this.#token = tokenOf(body.extensions) ?? this.#token;

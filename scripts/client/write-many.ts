@@ -2,7 +2,7 @@
  * Updates or removes all documents of a running server that match a filter, in batches. Each batch is one transaction. Sending
  * one again changes nothing.
  */
-import type { Document } from './read-documents.ts';
+import type { Document } from './reading.ts';
 import { isRecord, type Server, UnusableServerError } from './server.ts';
 
 export interface ManyWrites {

@@ -84,7 +84,7 @@ describe('import', () => {
       ...lines.slice(11, 29),
       { _id: 'p30', name: { first: 'x' } },
       '{"_id":"p31","__proto__":1}',
-      { age: 1, _id: 32 },
+      { age: 1, _id: true },
       ...lines.slice(32),
     ]);
     const { code, stdout, stderr } = await run('import', 'people', path, '--batch', '15');

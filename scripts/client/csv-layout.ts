@@ -1,0 +1,145 @@
+/** Finds the separator and the header of a table in its first rows. */
+import { limits } from '../../limits.ts';
+import { headingOf } from './csv-header.ts';
+import { type Dialect, firstRows, isBlank, isStrictly, type Row } from './csv-rows.ts';
+import { shown } from './notation.ts';
+import type { Reading } from './reading.ts';
+import { numberReadings } from './spelled-numbers.ts';
+import { timeReadings } from './spelled-times.ts';
+
+export interface Layout {
+  readonly dialect: Dialect;
+  /** The names of the columns, and the line behind which the values begin. */
+  readonly header: Row;
+}
+
+interface Candidate extends Layout {
+  /** How many columns are defined fields. */
+  readonly known: number;
+  /** The share of rows with as many cells as the header. */
+  readonly evenness: number;
+  readonly hasTitle: boolean;
+}
+
+/** Commas come last: they are also in numbers and in sentences. */
+const separators = ['\t', ';', '|', ','];
+
+/** The separator of a table with one column: ASCII's unit separator, which no text has. */
+export const noSeparator = '\x1f';
+
+/** @param head the beginning of the file @returns undefined if it has no row @throws {Error} no row looks like a header */
+export function layoutOf(head: string, reading: Reading): Layout | undefined {
+  const [declaration, declared] = /^"?sep=(.)"?[^\S\r\n]*[,;]*[\r\n]/i.exec(head) ?? [];
+  const given = reading.separator ?? declared;
+  const skipped = declaration === undefined ? 0 : 1;
+  const candidates = (given === undefined ? [...separators, noSeparator] : [given]).flatMap((separator) => {
+    const candidate = candidateOf(head, dialectOf(head, separator, reading), skipped, reading);
+    return candidate !== undefined && (given !== undefined || isPlausible(candidate)) ? [candidate] : [];
+  });
+  const [best] = candidates.sort(
+    (a, b) => b.known - a.known || rank(b) - rank(a) || b.header.cells.length - a.header.cells.length,
+  );
+  if (best === undefined) {
+    if (reading.header !== undefined) throw new Error(`--header: no row begins on line ${reading.header}`);
+    if (/[^\s,;]/.test(head.slice(declaration?.length)))
+      throw new Error('line 1: a quote is not closed: close it, or give --escapes none');
+    return undefined;
+  }
+  if (reading.header === undefined && reading.columns === undefined) checkHeader(best, reading);
+  return best;
+}
+
+/** Any text is an even table of one column, so that reading counts only if no separator gives an even one. */
+const rank = ({ dialect, evenness }: Candidate): number => (dialect.separator === noSeparator ? 0 : evenness);
+
+/** In a single column, some values may have a comma. They do not make the rows above them a title. */
+function isPlausible({ dialect, header, hasTitle, evenness }: Candidate): boolean {
+  if (dialect.separator === noSeparator) return true;
+  return (
+    header.width > 1 &&
+    (!hasTitle || (evenness > 0.5 && !header.cells.every(isValue) && !(dialect.isPadded && header.width === 2)))
+  );
+}
+
+function dialectOf(head: string, separator: string, { escapes }: Reading): Dialect {
+  const dialect: Dialect = { separator, escapes: escapes ?? 'quotes', isPadded: false };
+  if (escapes !== undefined || !head.includes('\\"')) return dialect;
+  const lines = head.length < limits.importPeekBytes ? head : head.slice(0, head.lastIndexOf('\n'));
+  const escaped: Dialect = { ...dialect, escapes: 'backslash' };
+  return separator !== '\t' && !isStrictly(lines, dialect) && isStrictly(lines, escaped) ? escaped : dialect;
+}
+
+function candidateOf(head: string, dialect: Dialect, skipped: number, reading: Reading): Candidate | undefined {
+  const { columns, header: line, definition } = reading;
+  const all = firstRows(head, dialect).slice(skipped);
+  const rows = all.filter(({ cells }) => cells.length > 0);
+  const knownIn = ({ cells }: Row) => cells.filter((cell) => headingOf(cell, definition).field !== undefined).length;
+  const named = line === undefined ? undefined : rows.find((row) => row.line === line);
+  if (line !== undefined && named === undefined) return undefined;
+  const header =
+    columns === undefined
+      ? (named ?? headerIn(all, knownIn))
+      : { line: line ?? skipped, cells: columns, width: columns.length };
+  if (header === undefined) return undefined;
+  const below = rows.filter((row) => row.line > header.line);
+  const isEven = ({ width, cells }: Row) => width >= header.cells.length && cells.length <= header.cells.length;
+  const isPadded = header.cells.length > 1 && header.cells.slice(1).every((cell) => cell.startsWith(' '));
+  const padded = isPadded && columns === undefined ? firstRows(head, { ...dialect, isPadded }) : [];
+  return {
+    dialect: { ...dialect, isPadded },
+    header: padded.find((row) => row.line === header.line) ?? header,
+    known: knownIn(header),
+    evenness: below.length === 0 ? 1 : below.filter(isEven).length / below.length,
+    hasTitle: rows.some((row) => row.line < header.line),
+  };
+}
+
+const filledIn = ({ cells }: Row): number => cells.filter((cell) => !isBlank(cell)).length;
+
+/** The first row that is no title; if some rows name defined fields, one of these. */
+function headerIn(all: readonly Row[], knownIn: (row: Row) => number): Row | undefined {
+  const rows = all.filter(({ cells }) => cells.length > 0);
+  const first = rows.slice(0, limits.csvTitleRows);
+  // Nearly the fullest: a damaged row may be fuller than the header.
+  const counts = rows.map(filledIn).sort((a, b) => a - b);
+  const full = counts[Math.ceil((counts.length - 1) * 0.75)] ?? 0;
+  const isTitle = (row: Row) => {
+    const filled = filledIn(row);
+    // pandas and R leave the name of the first column out.
+    const lacksFirst = isBlank(row.cells[0] ?? '') && row.cells.length === full && filled === full - 1;
+    const standsApart = all[all.indexOf(row) + 1]?.cells.length === 0 || /^#|:$/.test(row.cells[0] ?? '');
+    return !lacksFirst && filled < full && (filled * 2 <= full || standsApart);
+  };
+  const naming = first.filter((row) => knownIn(row) > 0);
+  return naming.find((row) => !isTitle(row)) ?? naming[0] ?? first.find((row) => !isTitle(row)) ?? rows[0];
+}
+
+/** Whether a cell is a number or a date. */
+export function isValue(cell: string): boolean {
+  const text = cell.trim();
+  const { point, comma } = numberReadings(text);
+  const { dmy, mdy } = timeReadings(text);
+  return (point ?? comma ?? dmy ?? mdy) !== undefined;
+}
+
+function checkHeader({ header: { line, cells }, known, hasTitle }: Candidate, { definition, warn }: Reading): void {
+  // Columns may be named after years.
+  const value =
+    known > 0
+      ? undefined
+      : cells.find((cell, index) => isValue(cell) && (index === 0 || !/^\s*(?:19|20)\d\d\s*$/.test(cell)));
+  const remedy = `name the columns with --columns a,b,c if the file has no header, or give its line with --header ${line}`;
+  if (value !== undefined)
+    throw new Error(`line ${line}: ${shown(value)} looks like a value, not like the name of a column: ${remedy}`);
+  const fields = Object.keys(definition?.fields ?? {});
+  if (known === 0 && fields.length > 0) {
+    throw new Error(
+      `line ${line}: no column is named after a field of the collection (${fields.slice(0, 5).join(', ')}): ${remedy}`,
+    );
+  }
+  if (hasTitle)
+    warn?.(
+      'title',
+      `line ${line} is taken for the header, and the lines above it are left out: --header names another`,
+    );
+}

@@ -1,0 +1,57 @@
+/** The fields of a collection, as a running server tells them. */
+import { z } from 'zod';
+import type { Server } from './server.ts';
+
+export interface Field {
+  /** A newer server may know more kinds than this command. */
+  readonly kind: string;
+  /** The present name of a field that documents store under its former one. */
+  readonly renamed?: string | undefined;
+  readonly values?: readonly string[] | undefined;
+  readonly of?: Field | undefined;
+  readonly fields?: Readonly<Record<string, Field>> | undefined;
+}
+
+const fieldType: z.ZodType<Field> = z.lazy(() =>
+  z.object({
+    kind: z.string(),
+    renamed: z.string().optional(),
+    values: z.array(z.string()).optional(),
+    of: fieldType.optional(),
+    fields: z.record(z.string(), fieldType).optional(),
+  }),
+);
+
+const answerType = z.object({ fields: z.record(z.string(), fieldType).nullable() });
+
+/** The definition of a collection as that of a map; undefined if it has none, or the server does not tell it. */
+export async function definitionOf(
+  server: Server,
+  collection: string,
+  warn: (message: string) => void,
+): Promise<Field | undefined> {
+  const response = await server.get(`api/v1/collections/${encodeURIComponent(collection)}/fields`);
+  const { data } = answerType.safeParse(await response.json().catch(() => undefined));
+  // The first operation says better what is wrong with a token.
+  if (data === undefined && response.status !== 401) {
+    warn(`${response.url} does not tell the fields (status ${response.status}): the collection counts as undefined`);
+  }
+  return data?.fields == null ? undefined : { kind: 'map', fields: data.fields };
+}
+
+export const idDefinition: Field = { kind: 'id' };
+
+/** The definition of what an object of this field has under a key. */
+export function memberOf(field: Field | undefined, key: string): Field | undefined {
+  if (field?.kind === 'mapOf') return field.of;
+  return field?.fields !== undefined && Object.hasOwn(field.fields, key) ? field.fields[key] : undefined;
+}
+
+/** The key under which documents store the field that clients know by this name. */
+export function storedKey(field: Field | undefined, name: string): string {
+  if (field?.fields === undefined || Object.hasOwn(field.fields, name)) return name;
+  return Object.entries(field.fields).find(([, { renamed }]) => renamed === name)?.[0] ?? name;
+}
+
+/** Equal for `First Name`, `first_name` and `firstName`. */
+export const looseName = (name: string): string => name.toLowerCase().replace(/[\s_-]/g, '');

@@ -1,0 +1,49 @@
+/** What the readers of files are told, and what they give. */
+import type { Path } from '../../replica/values/keypath.ts';
+import type { Field } from './fields.ts';
+import type { Notation } from './notation.ts';
+
+export type Document = Readonly<Record<string, unknown>>;
+
+export interface Item {
+  /** The line on which it begins, or its place in a list: 1, 2, 3, … */
+  readonly number: number;
+  /** The document, or the reason why it cannot be sent, with the flag that would settle it. */
+  readonly content: { readonly document: Document } | { readonly problem: string; readonly flag?: string | undefined };
+}
+
+/** What the flags of `tideline import` say about a file. What they leave open is taken from the file. */
+export interface FileOptions extends Omit<Notation, 'warn'> {
+  readonly format?: 'json' | 'csv' | undefined;
+  readonly encoding?: string | undefined;
+  /** The keys that lead to the documents in JSON. */
+  readonly list?: Path | undefined;
+  /** The only object of the file is a document, whatever it holds. */
+  readonly single?: boolean | undefined;
+  readonly separator?: string | undefined;
+  /** The line that names the columns. */
+  readonly header?: number | undefined;
+  /** The names of the columns, for a file that has none. */
+  readonly columns?: readonly string[] | undefined;
+  /** The last line with values. */
+  readonly to?: number | undefined;
+  readonly escapes?: 'quotes' | 'backslash' | 'none' | undefined;
+}
+
+export interface Reading extends FileOptions, Notation {
+  /** The collection's fields, as those of a map. */
+  readonly definition: Field | undefined;
+  /** The field whose value becomes the `_id`. */
+  readonly idField: string | undefined;
+  /** The number of the first item to give. */
+  readonly from: number;
+  readonly stopped: AbortSignal;
+}
+
+export interface DocumentFile {
+  /** The unit of the items' numbers. */
+  readonly unit: 'line' | 'element';
+  /** The key that the documents have for `Reading.idField`. */
+  readonly idField: string | undefined;
+  readonly items: AsyncIterable<Item>;
+}

@@ -1,0 +1,178 @@
+/** Users' files into a server with definitions and rules. The commands run in this process. */
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
+import { jsonObject } from '../../scripts/client/command-line.ts';
+import { asCsv } from '../../scripts/client/csv-export.ts';
+import { exportCollection } from '../../scripts/client/export-collection.ts';
+import { definitionOf } from '../../scripts/client/fields.ts';
+import { type FileImport, importFile } from '../../scripts/client/import-file.ts';
+import { Server } from '../../scripts/client/server.ts';
+import { idOf } from '../../uploads/attachments.ts';
+import { adminSecret, bearer, jwtSecret, tokenOf } from '../server/identity/tokens.ts';
+import { openServer, type TestServer } from '../servers/tideline.ts';
+import { collect } from './collect.ts';
+
+const definitions = `
+import { claim, collection, dateTime, decimal, defineCollections, int64, reference, role, signedIn, string } from 'tideline';
+const member = signedIn({ shop: { is: { owner: { eq: claim('sub') } } } });
+const sale = { price: decimal(), number: int64(), at: dateTime(), shop: reference('shops'), title: string({ was: 'name' }) };
+export default defineCollections({
+  shops: collection('Shop', { owner: string() }, { access: { read: role('boss') } }),
+  sales: collection('Sale', { ...sale, margin: decimal({ read: role('boss') }) }, { access: { read: member, create: member, update: member } }),
+  orders: collection('Purchase', sale),
+  copies: collection('Copy', sale),
+});`;
+
+let server: TestServer;
+let folder: string;
+let ann: string;
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'tideline-files-'));
+  const COLLECTIONS = join(folder, 'collections.ts');
+  await writeFile(COLLECTIONS, definitions);
+  server = await openServer({ COLLECTIONS, JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret, INTROSPECTION: 'admin' });
+  ann = await tokenOf({ sub: 'ann' });
+  await importText('shops', '{"_id":1,"owner":"ann"}\n{"_id":2,"owner":"bob"}');
+});
+afterEach(() => vi.restoreAllMocks());
+afterAll(async () => {
+  await server[Symbol.asyncDispose]();
+  await rm(folder, { recursive: true });
+});
+
+const stopped = new AbortController().signal;
+const clientOf = (secret = adminSecret) =>
+  new Server({ url: `${server.url}/graphql`, bearer: secret, stopped, onAway: () => {} });
+
+async function importText(collection: string, text: string, options: Partial<FileImport> = {}) {
+  const path = join(folder, 'file');
+  await writeFile(path, text);
+  const said: string[] = [];
+  const hear = (line: unknown) => said.push(String(line).trimEnd()) > 0;
+  vi.spyOn(console, 'log').mockImplementation(() => {});
+  vi.spyOn(console, 'error').mockImplementation(hear);
+  vi.spyOn(process.stderr, 'write').mockImplementation(hear);
+  const usual = { url: `${server.url}/graphql`, bearer: adminSecret, idField: undefined, batchDocuments: 500, from: 1 };
+  const code = await importFile({ ...usual, collection, path, stopped, commandFrom: String, ...options });
+  // A slow machine reports progress.
+  return { code, said: said.filter((line) => !line.endsWith('/s')) };
+}
+
+const pagesOf = (collection: string) => exportCollection(clientOf(), collection, stopped, () => {});
+
+async function stored(collection: string): Promise<readonly unknown[]> {
+  const lines = (await collect(pagesOf(collection))).join('').split('\n').filter(Boolean);
+  return lines.map((line) => JSON.parse(line));
+}
+
+it("imports a member's spreadsheet by the server's definition, as far as the rules allow", async () => {
+  const table =
+    'Sales\r\n\r\nNumber;Title;Price;At;Shop ID\r\n1;007;1.234,50;01.03.2026 11:00;1\r\n2;b;2,00;;2\r\n3;c;3,10;;1\r\n';
+  expect(await importText('sales', table, { bearer: ann, idField: 'Number' })).toEqual({
+    code: 1,
+    said: [
+      expect.stringMatching(/^warning: line 3 is taken for the header/),
+      expect.stringMatching(/^line 4: At: .*--time-zone/),
+    ],
+  });
+  expect(await stored('sales')).toEqual([]);
+
+  const { code, said } = await importText('sales', table, {
+    bearer: ann,
+    idField: 'Number',
+    timeZone: 'Europe/Berlin',
+  });
+  expect([code, ...said.slice(1)]).toEqual([1, expect.stringMatching(/^rejected: line 5, _id 2: FORBIDDEN: /)]);
+  const { data } = await server.ask('{ sales { nodes { _id title price at shopId } } }', {}, bearer(ann));
+  expect(data).toEqual({
+    sales: {
+      nodes: [
+        { _id: '1', title: '007', price: '1234.50', at: '2026-03-01T10:00:00.000Z', shopId: '1' },
+        { _id: '3', title: 'c', price: '3.10', at: null, shopId: '1' },
+      ],
+    },
+  });
+});
+
+it('tells a user only the fields that the rules let them see', async () => {
+  const namesFor = async (collection: string, secret: string) =>
+    Object.keys((await definitionOf(clientOf(secret), collection, expect.unreachable))?.fields ?? {});
+  expect(await namesFor('sales', ann)).toEqual(['price', 'number', 'at', 'shop', 'name']);
+  expect(await namesFor('sales', adminSecret)).toContain('margin');
+  expect(await namesFor('shops', ann)).toEqual([]);
+  expect(await namesFor('orders', ann)).toEqual([]);
+  expect(await (await fetch(`${server.url}/api/v1/collections/sales/fields`)).json()).toEqual({ fields: null });
+});
+
+it('imports what SQL and MongoDB export, and reads its own CSV back', async () => {
+  const lines = [
+    '{"_id":1,"price":1234567890.1234567891,"shop":7,"title":"=1+1"}',
+    '{"_id":"2","number":"9007199254740993","at":"2026-03-01 10:00:00+00"}',
+    '{"_id":{"$oid":"65"},"price":{"$numberDecimal":"-1E+3"},"at":{"$date":{"$numberLong":"0"}},"more":{"a":[1]}}',
+  ];
+  expect(await importText('orders', lines.join('\n'))).toEqual({ code: 0, said: [] });
+  const documents = [
+    { _id: '1', price: '1234567890.1234567891', shop: '7', name: '=1+1' },
+    { _id: '2', number: { $int64: '9007199254740993' }, at: '2026-03-01T10:00:00.000Z' },
+    { _id: '65', price: '-1000', at: '1970-01-01T00:00:00.000Z', more: { a: [1] } },
+  ];
+  expect(await stored('orders')).toEqual(documents);
+
+  const csv = await collect(asCsv(pagesOf('orders'), await definitionOf(clientOf(), 'orders', expect.unreachable)));
+  expect(await importText('copies', csv.join(''))).toMatchObject({ code: 0 });
+  expect(await stored('copies')).toEqual(documents);
+
+  const where = jsonObject('{"path":"price","eq":1234567890.1234567891}');
+  const query = 'query ($where: Filter) { documents(collection: "copies", where: $where) { totalCount } }';
+  expect(await clientOf().ask(query, { where })).toEqual({ documents: { totalCount: 1 } });
+});
+
+it('prints one line for an open question, and a few for a common cause, unless it is asked for all', async () => {
+  const lines = Array.from(
+    { length: 20 },
+    (_, index) => `{"at":"2026-03-01 10:00"}\n{"_id":"\\u001b","price":"x${index}"}`,
+  );
+  const { code, said } = await importText('orders', lines.join('\n'));
+  expect(code).toBe(1);
+  expect(said.filter((line) => !line.startsWith('warning'))).toEqual([
+    expect.stringMatching(/^rejected: line 1: NOT_SENT: at: "2026-03-01 10:00" has no time zone: .*--time-zone/),
+    ...Array(5).fill(expect.stringMatching(/^rejected: line \d+, _id '\\u001b': BAD_USER_INPUT: price: /)),
+    '34 more are rejected: --verbose lists each',
+  ]);
+  const verbose = await importText('orders', lines.join('\n'), { verbose: true });
+  expect(verbose.said.filter((line) => line.startsWith('rejected'))).toHaveLength(40);
+});
+
+it('warns of an _id that comes twice', async () => {
+  expect(await importText('twice', '{"_id":"a","phone":"1"}\n{"_id":"b"}\n{"_id":"a"}')).toEqual({
+    code: 0,
+    said: ['warning: line 3 has the _id "a" of line 1: they become one document with the fields of both'],
+  });
+});
+
+it('finds the file of an attachment whose id in the export covers the type that a client claimed', async () => {
+  const bytes = Buffer.from('GIF89a\x01\0\x01\0\0\0\0;', 'latin1');
+  const form = new FormData();
+  form.set('metadata', '{"by":"ann"}');
+  form.set('file', new Blob([bytes], { type: 'image/jpeg' }), 'dot.jpg');
+  const upload = { method: 'POST', body: form, headers: { ...bearer(adminSecret), 'x-requested-with': 'test' } };
+  const { id, sha256 } = await (await fetch(`${server.url}/attachments`, upload)).json();
+  const former = idOf({
+    sha256,
+    size: bytes.length,
+    filename: 'dot.jpg',
+    contentType: 'image/jpeg',
+    metadata: { by: 'ann' },
+  });
+  const lost = `attachment_${'0'.repeat(64)}`;
+  expect(former).not.toBe(id);
+
+  const files = (...ids: readonly string[]) => ({ _id: 'a', files: ids.map(($attachment) => ({ $attachment })) });
+  expect(await importText('albums', JSON.stringify(files(former, id, lost)))).toEqual({
+    code: 0,
+    said: [expect.stringContaining(`the server lacks ${lost}`)],
+  });
+  expect(await stored('albums')).toEqual([files(id, id, lost)]);
+});
