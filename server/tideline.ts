@@ -205,7 +205,15 @@ async function open(configuration: Configuration, definitions: Definitions, syst
       logger,
       uploaded: (request, principal, outcome) => audit?.upload({ principal, address: addressOf(request) }, outcome),
     }),
-    restHandler: restHandler({ execution, definitions, isSchemaPublic, logger, budget, costs }),
+    restHandler: restHandler({
+      execution,
+      definitions,
+      isSchemaPublic,
+      isTrustedOnly: configuration.trustedDocumentsOnly,
+      logger,
+      budget,
+      costs,
+    }),
     beginUploads,
     isReady: () => attachments.isOpen,
   });
