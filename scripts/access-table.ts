@@ -77,10 +77,17 @@ const tableType = z.strictObject({
 
 type Place = readonly PropertyKey[];
 
+/** The text of a table's file. Windows PowerShell saves UTF-16, with a byte order mark. */
+export function tableText(bytes: Buffer): string {
+  const mark = bytes.toString('hex', 0, 2);
+  return new TextDecoder(mark === 'fffe' ? 'utf-16le' : mark === 'feff' ? 'utf-16be' : 'utf-8').decode(bytes);
+}
+
 export function checkTable(text: string, definitions: Definitions): Outcome {
   const lines = new LineCounter();
   // YAML ends lines with a lone CR, too, but its parser does not.
-  const yaml = parseDocument(text.replace(/\r\n?/g, '\n'), {
+  const withLineFeeds = text.replace(/\r\n?/g, '\n');
+  const yaml = parseDocument(withLineFeeds, {
     lineCounter: lines,
     prettyErrors: false,
     intAsBigInt: true,
@@ -98,7 +105,9 @@ export function checkTable(text: string, definitions: Definitions): Outcome {
 
   if (yaml.errors.length > 0) {
     const faults = yaml.errors.map(({ pos: [offset], message }) => ({ line: lineAt(offset), problem: message }));
-    return { expectations: 0, faults };
+    const blank = /^ *\t|\u00a0/m.exec(withLineFeeds);
+    const problem = 'YAML takes neither a tab nor a no-break space for a space: write plain spaces';
+    return { expectations: 0, faults: blank ? [{ line: lineAt(blank.index), problem }, ...faults] : faults };
   }
   const source: unknown = yaml.toJS({ reviver: (_, value) => (typeof value === 'bigint' ? exactly(value) : value) });
   if (source === null) {

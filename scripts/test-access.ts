@@ -3,14 +3,14 @@ import { readFileSync } from 'node:fs';
 import { Command } from 'commander';
 import { loadDefinitions } from '../definitions/load.ts';
 import { definitionsFileIn } from '../server/configuration.ts';
-import { checkTable } from './access-table.ts';
+import { checkTable, tableText } from './access-table.ts';
 
 export const command = new Command('test-access')
   .description('Checks the rules of your collections against a table of who may do what.')
   .argument('[file]', 'the table', 'access.test.yaml')
   .action(async (file: string) => {
     const definitions = await loadDefinitions(definitionsFileIn(process.env, process.cwd()));
-    const { expectations, faults } = checkTable(readFileSync(file, 'utf8'), definitions);
+    const { expectations, faults } = checkTable(tableText(readFileSync(file)), definitions);
     for (const { line, problem } of faults) console.error(`${file}:${line}: ${problem}`);
     console.log(
       faults.length === 0 ? `all ${expectations} lines hold` : `${faults.length} of ${expectations} lines fail`,

@@ -13,7 +13,7 @@ import {
   string,
 } from '../../definitions/language.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
-import { checkTable } from '../../scripts/access-table.ts';
+import { checkTable, tableText } from '../../scripts/access-table.ts';
 
 const definitions = checkDefinitions(
   defineCollections({
@@ -120,15 +120,27 @@ describe('the text of a table', () => {
     'documents:\n  notes:\n    plan: { owner: ann }\ntests:\n  - as: bob\n    may:\n      - read notes/plan\n';
 
   it.each([
-    ['CR', table.replaceAll('\n', '\r')],
-    ['CR LF', table.replaceAll('\n', '\r\n')],
-    ['a byte order mark', `\uFEFF${table}`],
-  ])('may have %s', (_, text) => {
-    expect(checkTable(text, definitions)).toEqual({
+    ['CR', Buffer.from(table.replaceAll('\n', '\r'))],
+    ['CR LF', Buffer.from(table.replaceAll('\n', '\r\n'))],
+    ['a byte order mark', Buffer.from(`\uFEFF${table}`)],
+    ['UTF-16', Buffer.from(`\uFEFF${table}`, 'utf16le')],
+    ['UTF-16, big-endian', Buffer.from(`\uFEFF${table}`, 'utf16le').swap16()],
+  ])('may have %s', (_, bytes) => {
+    expect(checkTable(tableText(bytes), definitions)).toEqual({
       expectations: 1,
       faults: [{ line: 7, problem: 'bob may read notes/plan: no rule of read shows the document' }],
     });
   });
+
+  it.each([table.replace('    may', '\tmay'), table.replace('may:\n      -', 'may:\u00a0[]\n    may not:\n      -')])(
+    'is told of a blank that is no space: %j',
+    (text) => {
+      expect(checkTable(text, definitions).faults[0]).toEqual({
+        line: 6,
+        problem: expect.stringMatching(/plain spaces$/),
+      });
+    },
+  );
 
   it.each(['', '\n', '# to do\n'])('must not be empty: %j', (text) => {
     expect(checkTable(text, definitions).faults).toEqual([
