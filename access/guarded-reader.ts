@@ -12,6 +12,7 @@ import { isSystemCollection } from '../replica/values/collections.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import { type AttachmentAccess, uploadId, uploadsCollection } from './attachments.ts';
 import type { ReadFrom } from './joined-live.ts';
+import { narrowedRule } from './narrowed-rule.ts';
 import type { Rights } from './rights.ts';
 import { filterOfRule, isPlain, tooManyBehind } from './rule-filter.ts';
 import { checkRead, seen, shownPart, visibleFilter } from './sight.ts';
@@ -72,7 +73,10 @@ export class GuardedReader {
 
   /** A3. The cursor of an invisible document gets no values. @throws {BadUserInputError} */
   *page(request: PageRequest): Steps<Page> {
-    const filter = visibleFilter(this.rights, request, yield* this.ruleFilter(request.collection));
+    const rule = yield* this.ruleFilter(request.collection);
+    const hasLists = rule !== undefined && rule !== this.rights.visible(request.collection);
+    const visible = hasLists ? yield* narrowedRule(this.#reader, request, rule) : rule;
+    const filter = visibleFilter(this.rights, request, visible);
     const page = yield* readPage(this.#reader, { ...request, filter }, (id) => this.get(request.collection, id));
     if (this.rights.hidden(request.collection).length === 0) return page;
     const documents = yield* mapped(page.documents, (document) => shownPart(this.rights, document));
