@@ -1,39 +1,48 @@
 /** The storage of snapshot chunks in Redis: large values, one key each, which a cluster distributes. */
-import type { Cluster, Redis } from 'ioredis';
+import type { Redis } from 'ioredis';
 import { orUnavailable } from './connection/errors.ts';
+import { isValue, shaped } from './connection/shapes.ts';
+import { piecesOfChunk } from './keys.ts';
+import { isLong, runInPieces } from './pieces.ts';
 
-export interface Chunks {
-  put(key: string, bytes: Buffer, keepMilliseconds: number): Promise<void>;
-  /** May be repeated. @returns false if the chunk does not exist */
-  makePermanent(key: string): Promise<boolean>;
-  read(key: string): Promise<Uint8Array | undefined>;
-  delete(key: string): Promise<void>;
+/** The servers that store chunks. */
+export interface ChunkServers {
+  /** @param commands may be repeated @throws {LogUnavailableError} */
+  withOwnerOf<Answer>(key: string, commands: (redis: Redis) => Promise<Answer>): Promise<Answer>;
   close(): void;
 }
 
-type ChunkCommands = Pick<Redis | Cluster, 'set' | 'persist' | 'exists' | 'getBuffer' | 'unlink'>;
+const putScript = `return redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])`;
 
-/** @param client resolves to a client that accepts commands: a connection, or a cluster once it is connected */
-export function chunksOn(client: () => Promise<ChunkCommands>, close: () => void): Chunks {
-  return {
-    async put(key, bytes, keepMilliseconds) {
-      const redis = await client();
-      await orUnavailable(redis.set(key, bytes, 'PX', keepMilliseconds));
-    },
-    async makePermanent(key) {
-      const redis = await client();
-      // PERSIST also returns 0 for a chunk that is permanent already, so ask whether it exists.
-      const [made, there] = await orUnavailable(Promise.all([redis.persist(key), redis.exists(key)]));
-      return made === 1 || there === 1;
-    },
-    async read(key) {
-      const redis = await client();
-      return (await orUnavailable(redis.getBuffer(key))) ?? undefined;
-    },
-    async delete(key) {
-      const redis = await client();
-      await orUnavailable(redis.unlink(key));
-    },
-    close,
-  };
+export class Chunks {
+  readonly #servers: ChunkServers;
+
+  constructor(servers: ChunkServers) {
+    this.#servers = servers;
+  }
+
+  async put(key: string, bytes: Buffer, keepMilliseconds: number): Promise<void> {
+    const long = { script: putScript, keys: [key], values: [bytes, keepMilliseconds], prefix: piecesOfChunk(key) };
+    await this.#servers.withOwnerOf(key, (redis) =>
+      isLong(bytes.length) ? runInPieces(redis, long) : orUnavailable(redis.set(key, bytes, 'PX', keepMilliseconds)),
+    );
+  }
+
+  /** May be repeated. @returns false if the chunk does not exist */
+  async makePermanent(key: string): Promise<boolean> {
+    // PERSIST also returns 0 for a chunk that is permanent already, so ask whether it exists.
+    const [made, there] = await this.#servers.withOwnerOf(key, (redis) =>
+      orUnavailable(Promise.all([redis.persist(key), redis.exists(key)])),
+    );
+    return made === 1 || there === 1;
+  }
+
+  async read(key: string): Promise<Uint8Array | undefined> {
+    const read = (redis: Redis) => orUnavailable(shaped(redis.getBuffer(key), isValue));
+    return (await this.#servers.withOwnerOf(key, read)) ?? undefined;
+  }
+
+  async delete(key: string): Promise<void> {
+    await this.#servers.withOwnerOf(key, (redis) => orUnavailable(redis.unlink(key)));
+  }
 }

@@ -1,48 +1,83 @@
-/**
- * Stores snapshot chunks on all nodes of a cluster, with ioredis' own cluster client: each chunk is one key, and all
- * commands are idempotent. Connects on first use. A silent node is dropped as in P11, but after a longer time, as
- * chunks are large.
- */
-import { once } from 'node:events';
-import { Cluster } from 'ioredis';
+/** Stores snapshot chunks on all nodes of a cluster. Connects to each node when it is first needed. */
+import type { Redis } from 'ioredis';
 import { LogUnavailableError } from '../../errors.ts';
 import { limits } from '../../limits.ts';
-import { type Chunks, chunksOn } from './chunks.ts';
-import type { RedisAddress } from './connection/address.ts';
-import { credentialOptions } from './connection/connector.ts';
+import type { ChunkServers } from './chunks.ts';
+import type { RedisAddress, RedisHost } from './connection/address.ts';
+import { nameOf } from './connection/client.ts';
+import { ClusterSlots, ownerOf, type SlotRange } from './connection/cluster.ts';
+import { Connection } from './connection/connection.ts';
+import { explained } from './connection/problems.ts';
 
-export function openClusterChunks({ hosts, credentials, tls }: RedisAddress): Chunks {
-  const cluster = new Cluster([...hosts], {
-    lazyConnect: true,
-    enableOfflineQueue: false,
-    slotsRefreshTimeout: limits.redisSilenceMilliseconds,
-    clusterRetryStrategy: () => limits.redisRetryMilliseconds,
-    clusterNodeRetryStrategy: () => limits.redisRetryMilliseconds,
-    redisOptions: {
-      ...credentialOptions(credentials),
-      ...(tls ? { tls: {} } : {}),
-      connectionName: 'tideline:chunks',
-      disableClientInfo: true,
-      connectTimeout: limits.redisSilenceMilliseconds,
-      commandTimeout: limits.readDeadlineMilliseconds,
-      socketTimeout: limits.readDeadlineMilliseconds,
-    },
-  });
-  cluster.on('error', () => undefined);
-  const client = async () => {
-    if (cluster.status === 'wait') cluster.connect().catch(() => undefined);
-    if (cluster.status !== 'ready') await isReady(cluster);
-    return cluster;
-  };
-  return chunksOn(client, () => cluster.disconnect());
-}
+export class ClusterChunkServers implements ChunkServers {
+  readonly #address: RedisAddress;
+  readonly #slots: ClusterSlots;
+  /** By the name of the node. */
+  readonly #connections = new Map<string, Connection>();
+  #ranges: Promise<readonly SlotRange[]> | undefined;
+  #isClosed = false;
 
-/** @throws {LogUnavailableError} after a time-out, as the client's own promise may never settle */
-async function isReady(cluster: Cluster): Promise<void> {
-  const signal = AbortSignal.timeout(limits.appendDeadlineMilliseconds);
-  try {
-    await once(cluster, 'ready', { signal });
-  } catch (error) {
-    throw new LogUnavailableError('the nodes of the cluster cannot be reached', true, { cause: error });
+  constructor(address: RedisAddress) {
+    this.#address = address;
+    this.#slots = new ClusterSlots(address);
+  }
+
+  withOwnerOf<Answer>(key: string, commands: (redis: Redis) => Promise<Answer>): Promise<Answer> {
+    // The slot may have moved, or its node been replaced, since the slots were read.
+    return this.#attempt(key, commands).catch(() => this.#attempt(key, commands));
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#closeUnless(() => false);
+  }
+
+  async #attempt<Answer>(key: string, commands: (redis: Redis) => Promise<Answer>): Promise<Answer> {
+    if (this.#isClosed) throw closed();
+    this.#ranges ??= this.#readRanges(key);
+    const ranges = this.#ranges;
+    try {
+      return await commands(await this.#clientOf(ownerOf(key, await ranges), key));
+    } catch (error) {
+      if (this.#ranges === ranges) this.#ranges = undefined;
+      if (error instanceof LogUnavailableError) throw error;
+      throw new LogUnavailableError(`Redis: ${explained(error)}`, true, { cause: error });
+    }
+  }
+
+  async #readRanges(key: string): Promise<readonly SlotRange[]> {
+    const ranges = await this.#slots.read(key);
+    const owners = new Set(ranges.map(({ owner }) => nameOf(owner)));
+    this.#closeUnless((name, { ready }) => ready && owners.has(name));
+    return ranges;
+  }
+
+  async #clientOf(node: RedisHost, key: string): Promise<Redis> {
+    if (this.#isClosed) throw closed();
+    const { hosts, credentials, tls } = this.#address;
+    const connection =
+      this.#connections.get(nameOf(node)) ??
+      new Connection({
+        // The other hosts give the names that the node's certificate may have.
+        address: { kind: 'SERVER', hosts: [node, ...hosts], credentials, tls, database: 0 },
+        key,
+        name: 'tideline:chunks',
+        commandTimeoutMilliseconds: limits.readDeadlineMilliseconds,
+        failed: () => undefined,
+      });
+    this.#connections.set(nameOf(node), connection);
+    await connection.tried;
+    if (connection.redis.status === 'ready') return connection.redis;
+    throw new LogUnavailableError(`Redis: the node ${nameOf(node)} cannot be reached`, true);
+  }
+
+  #closeUnless(isKept: (name: string, connection: Connection) => boolean): void {
+    for (const [name, connection] of this.#connections) {
+      if (isKept(name, connection)) continue;
+      connection.close();
+      this.#connections.delete(name);
+    }
   }
 }
+
+const closed = () => new LogUnavailableError('Redis cannot be reached', true);

@@ -15,6 +15,8 @@ export interface Keys {
   readonly kept: string;
   /** The prefix of the counters of what clients have used. */
   readonly usage: string;
+  /** P99. The prefix of the pieces of long requests to scripts. */
+  readonly pieces: string;
   readonly deltas: string;
   readonly heartbeats: string;
   /** The channel to all replicas; transferTo is the channel to one. */
@@ -25,6 +27,9 @@ export interface Keys {
   chunk(generation: GenerationName, index: number): string;
   transferTo(replicaId: string): string;
 }
+
+/** P99. The prefix of the pieces of a long chunk: in its slot, and among the keys of snapshots, which the user may write. */
+export const piecesOfChunk = (chunk: string): string => `${chunk}:piece:{${chunk}}`;
 
 /** @param database part of the channel names unless it is 0, as all databases of a Redis share their channels */
 export function keysOf(namespace: string, database: number): Keys {
@@ -37,6 +42,7 @@ export function keysOf(namespace: string, database: number): Keys {
     generations: `${key}:snapshots`,
     kept: `${key}:lease:keep`,
     usage: `${key}:usage`,
+    pieces: `${key}:piece`,
     deltas: `${channel}:deltas`,
     heartbeats: `${channel}:heartbeats`,
     transfer: `${channel}:transfer`,

@@ -10,9 +10,12 @@ import type { Batch, Log, LogEntry, OfferedTransaction, OriginClaim } from '../l
 import { parseNumber } from '../log/sealed.ts';
 import type { Connection } from './connection/connection.ts';
 import { orUnavailable } from './connection/errors.ts';
+import { hasHead, isHash, shaped } from './connection/shapes.ts';
 import { parseFormat, parseHead, unlessOther } from './head.ts';
 import type { Keys } from './keys.ts';
 import { mendHead, mendOrigins } from './mending.ts';
+import { isLong, runInPieces } from './pieces.ts';
+import { appendScript } from './scripts/append.lua.ts';
 import { defineScripts } from './scripts/run.ts';
 
 /** The connections of a site that the log uses. */
@@ -51,7 +54,8 @@ export class RedisLog implements Log {
     const { reader, writer } = this.#connections;
     let log = this.#known?.log ?? '';
     for (;;) {
-      const answer = texts(await orUnavailable(reader.redis.tidelineHead(this.#keys.log, this.#keys.stream(log), log)));
+      const fields = reader.redis.tidelineHead(this.#keys.log, this.#keys.stream(log), log);
+      const answer = texts(await orUnavailable(shaped(fields, hasHead)));
       const head = await this.#headOf(answer.slice(0, 4));
       if (head !== undefined && head.log !== log) {
         log = head.log;
@@ -82,13 +86,18 @@ export class RedisLog implements Log {
 
   async append(batch: Batch, seen: Head, secret: string): Promise<readonly LogEntry[]> {
     const { redis, publishCommand } = this.#connections.writer;
-    const { log, origins, deltas } = this.#keys;
+    const { log, origins, deltas, pieces } = this.#keys;
     const sender = `${seen.log} ${seen.position} ${seen.mark} ${secret} ${publishCommand} ${deltas} ${batch.format}`;
     const lines = Buffer.from(`${sender} ${batch.shared.length}\n${batch.transactions.map(lineOf).join('')}\n`);
     const body = bodyOf(batch.shared, batch.transactions);
-    const answer = redis.tidelineAppend(log, this.#keys.stream(seen.log), origins, Buffer.concat([lines, body]));
-    const answered = await orUnavailable(answer);
-    if (typeof answered === 'string') return appendedEntries(seen.log, answered, batch, body);
+    const keys = [log, this.#keys.stream(seen.log), origins] as const;
+    const sent = Buffer.concat([lines, body]);
+    const answered = await (isLong(sent.length)
+      ? runInPieces(redis, { script: appendScript, keys, values: [sent], prefix: pieces })
+      : orUnavailable(redis.tidelineAppend(...keys, sent)));
+    if (typeof answered === 'string' && answered.startsWith('APPENDED')) {
+      return appendedEntries(seen.log, answered, batch, body);
+    }
     const [problem, why] = texts(answered);
     if (problem === 'REPLACED') throw await this.#replaced(new LogReplacedError(String(why)), seen);
     if (problem === 'DAMAGED') await this.#mend(seen);
@@ -96,14 +105,15 @@ export class RedisLog implements Log {
       this.#format = parseFormat(why);
       throw new LogUnavailableError(`Redis: the site is written in format ${why} by now`, true);
     }
-    throw new LogUnavailableError(`Redis: ${why}`, true);
+    if (problem === 'UNREADABLE' || problem === 'DAMAGED') throw new LogUnavailableError(`Redis: ${why}`, true);
+    throw undecodedAppend();
   }
 
   async read(log: LogId, after: Position, limit: number): Promise<readonly LogEntry[]> {
     const { redis } = this.#connections.reader;
     const stream = this.#keys.stream(log);
     const answer = await orUnavailable(
-      redis.tidelineReadBuffer(this.#keys.log, stream, after, limit, limits.readBytes),
+      shaped(redis.tidelineReadBuffer(this.#keys.log, stream, after, limit, limits.readBytes), hasHead),
     );
     const parts = Array.isArray(answer) ? answer : [];
     const head = await this.#headOf(texts(parts.slice(0, 4)), log);
@@ -117,7 +127,7 @@ export class RedisLog implements Log {
 
   async origins(): Promise<ReadonlyMap<Origin, number>> {
     const { redis } = this.#connections.reader;
-    const answer = await unlessOther(redis.hgetall(this.#keys.origins));
+    const answer = await unlessOther(shaped(redis.hgetall(this.#keys.origins), isHash));
     if (answer === undefined) {
       await this.#mendOrigins();
       throw damaged('the key of the last numbers by origin');
@@ -224,6 +234,8 @@ const lineOf = ({ origin, number, numberBefore, frame, seen, isOverdue }: Offere
   return `${line}\n`;
 };
 
+const undecodedAppend = () => new LogUnavailableError('Redis: the reply of the append script does not decode', false);
+
 const damaged = (what: string) =>
   new LogUnavailableError(`Redis: ${what} does not decode, or does not match the log`, true);
 
@@ -260,7 +272,7 @@ function appendedEntries(log: LogId, answer: string, { shared, transactions }: B
       first === undefined ||
       last === undefined
     )
-      throw new LogUnavailableError('Redis: the reply of the append script does not decode', false);
+      throw undecodedAppend();
     const count = upTo - from;
     entries.push({
       log,

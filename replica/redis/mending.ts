@@ -13,6 +13,7 @@ import { decodeManifest } from '../log/manifest.ts';
 import type { Generation } from '../log/snapshots.ts';
 import type { Connection } from './connection/connection.ts';
 import { orUnavailable } from './connection/errors.ts';
+import { isEntries, isValue, isValues, shaped } from './connection/shapes.ts';
 import { parseHead, unlessOther } from './head.ts';
 import type { Keys } from './keys.ts';
 
@@ -28,7 +29,7 @@ export async function mendHead(
   known: Head | undefined,
   followed?: LogId,
 ): Promise<boolean> {
-  const hash = await unlessOther(redis.hmgetBuffer(keys.log, 'id', 'position', 'mark'));
+  const hash = await unlessOther(shaped(redis.hmgetBuffer(keys.log, 'id', 'position', 'mark'), isValues(3)));
   const found = hash ?? [null, null, null];
   if (hash?.every((field) => field === null)) return false;
   const head = parseHead(found.map((field) => field && String(field)));
@@ -89,7 +90,7 @@ async function endOf(
     // Trimming leaves an empty stream, so a log without a stream has never had an entry.
     return ends.some(({ position }) => position > 0) ? undefined : withoutEntry(ends[0]);
   }
-  const [last] = await orUnavailable(redis.xrevrangeBuffer(keys.stream(log), '+', '-', 'COUNT', 1));
+  const [last] = await orUnavailable(shaped(redis.xrevrangeBuffer(keys.stream(log), '+', '-', 'COUNT', 1), isEntries));
   const about = await orUnavailable(redis.xinfo('STREAM', keys.stream(log)));
   const fields: readonly unknown[] = Array.isArray(about) ? about : [];
   const lastGenerated = String(fields[fields.indexOf('last-generated-id') + 1]);
@@ -135,7 +136,7 @@ export async function mendOrigins(
 
 /** The generations in the manifest, newest first; none if it does not decode. */
 async function generationsOf(keys: Keys, redis: Connection['redis']): Promise<readonly Generation[]> {
-  const bytes = await unlessOther(redis.hgetBuffer(keys.manifest, 'manifest'));
+  const bytes = await unlessOther(shaped(redis.hgetBuffer(keys.manifest, 'manifest'), isValue));
   const manifest = bytes && ifItDecodes(() => decodeManifest(bytes));
   return manifest ? [manifest.generation, ...(manifest.before ? [manifest.before] : [])] : [];
 }

@@ -9,8 +9,8 @@ import type { Gossip } from '../gossip/gossip.ts';
 import type { Log } from '../log/log.ts';
 import type { Snapshots } from '../log/snapshots.ts';
 import { RedisChannel } from './channel.ts';
-import { chunksOn } from './chunks.ts';
-import { openClusterChunks } from './cluster-chunks.ts';
+import { type ChunkServers, Chunks } from './chunks.ts';
+import { ClusterChunkServers } from './cluster-chunks.ts';
 import { describeAddress, parseRedisUrl } from './connection/address.ts';
 import { Connection } from './connection/connection.ts';
 import { LongStrings } from './connection/long-strings.ts';
@@ -71,13 +71,10 @@ export function openRedisSite({ url, namespace, logger }: RedisSiteOptions): Red
   const update = () => reachability.update(writer.ready && reader.ready, () => reader.redis.info());
   for (const connection of [writer, reader]) connection.watch(update);
 
-  const chunks =
+  const chunkServers: ChunkServers =
     address.kind === 'CLUSTER'
-      ? openClusterChunks(address)
-      : chunksOn(
-          async () => reader.redis,
-          () => undefined,
-        );
+      ? new ClusterChunkServers(address)
+      : { withOwnerOf: (_, commands) => commands(reader.redis), close: () => undefined };
   const followed = new Subscriber(follower);
   const transferred = new Subscriber(transfers);
   return {
@@ -87,13 +84,13 @@ export function openRedisSite({ url, namespace, logger }: RedisSiteOptions): Red
       problem: () => reachability.problem,
       watch: (changed) => reachability.watch(changed),
     }),
-    snapshots: new RedisSnapshots(keys, writer, reader, chunks),
+    snapshots: new RedisSnapshots(keys, writer, reader, new Chunks(chunkServers)),
     gossip: new RedisGossip(keys, writer, followed),
     channel: (replicaId) => new RedisChannel(keys, replicaId, reader, transferred),
     usage: new RedisUsage(keys, writer),
     async close() {
       reachability.close();
-      chunks.close();
+      chunkServers.close();
       for (const connection of connections) connection.close();
     },
   };
@@ -136,7 +133,7 @@ class Reachability {
       this.#logger.info({ redis }, 'connected to Redis');
       void readInfo().then(
         (info) => {
-          for (const fault of serverFaults(info)) this.#logger.warn({ redis }, fault);
+          for (const fault of serverFaults(String(info))) this.#logger.warn({ redis }, fault);
         },
         () => undefined,
       );

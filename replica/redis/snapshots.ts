@@ -17,9 +17,12 @@ import type {
 import type { Chunks } from './chunks.ts';
 import type { Connection } from './connection/connection.ts';
 import { orUnavailable } from './connection/errors.ts';
+import { isValues, shaped } from './connection/shapes.ts';
 import { unlessOther } from './head.ts';
 import type { Keys } from './keys.ts';
+import { runInPieces } from './pieces.ts';
 import { defineScripts } from './scripts/run.ts';
+import { prepareLogScript } from './scripts/snapshots.lua.ts';
 
 export class RedisSnapshots implements Snapshots {
   readonly #keys: Keys;
@@ -36,7 +39,8 @@ export class RedisSnapshots implements Snapshots {
   }
 
   async manifest(): Promise<Manifest | undefined> {
-    const stored = await unlessOther(this.#reader.redis.hmgetBuffer(this.#keys.manifest, 'generation', 'manifest'));
+    const fields = this.#reader.redis.hmgetBuffer(this.#keys.manifest, 'generation', 'manifest');
+    const stored = await unlessOther(shaped(fields, isValues(2)));
     // P81. The next manifest replaces it.
     if (!stored) throw new MalformedBytesError('the manifest of the snapshot is malformed: its key holds another type');
     const [generation, bytes] = stored;
@@ -136,8 +140,14 @@ export class RedisSnapshots implements Snapshots {
       bytes += encoded.length;
       // All clients wait for a script, so none writes much more than an append may.
       if (bytes < limits.appendBytes && index + 1 < entries.length) continue;
-      const stream = this.#keys.stream(entry.log);
-      outcomeOf(await orUnavailable(this.#writer.redis.tidelinePrepareLog(stream, keepMilliseconds, some)));
+      const keys = [this.#keys.stream(entry.log)];
+      const request = {
+        script: prepareLogScript,
+        keys,
+        values: [keepMilliseconds, ...some],
+        prefix: this.#keys.pieces,
+      };
+      outcomeOf(await runInPieces(this.#writer.redis, request));
       [some, bytes] = [[], 0];
     }
   }

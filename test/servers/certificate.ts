@@ -9,10 +9,14 @@ export interface CertificateFiles {
 }
 
 /** Writes a certificate for localhost and its key into a folder, over those that are there. */
-export async function writeCertificate(folder: string, name: string): Promise<CertificateFiles> {
+export async function writeCertificate(
+  folder: string,
+  name: string,
+  hosts = 'DNS:localhost,IP:127.0.0.1',
+): Promise<CertificateFiles> {
   const [certificate, key] = [join(folder, 'certificate.pem'), join(folder, 'key.pem')];
   const curve = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'];
-  const names = ['-subj', `/CN=${name}`, '-addext', 'subjectAltName=DNS:localhost,IP:127.0.0.1'];
+  const names = ['-subj', `/CN=${name}`, '-addext', `subjectAltName=${hosts}`];
   const files = ['-keyout', key, '-out', certificate];
   await promisify(execFile)('openssl', ['req', '-x509', '-days', '2', ...curve, ...names, ...files]);
   return { certificate, key };

@@ -8,10 +8,12 @@
 import { Redis } from 'ioredis';
 import { limits } from '../../../limits.ts';
 import type { RedisAddress } from './address.ts';
-import { connectorOptions, type ServerInfo } from './connector.ts';
+import type { Locator } from './client.ts';
+import { connectorOptions, locatorOf, type ServerInfo } from './connector.ts';
 import type { LongStrings } from './long-strings.ts';
-import { explained } from './problems.ts';
+import { explained, outOfStep } from './problems.ts';
 import { Publish } from './publish.ts';
+import { guardReplies } from './reply-guard.ts';
 
 export interface ConnectionOptions {
   readonly address: RedisAddress;
@@ -40,6 +42,7 @@ export class Connection {
   /** Resolves when the first attempt to connect has succeeded or failed. */
   readonly tried: Promise<void>;
   readonly #failed: (problem: string) => void;
+  readonly #locator: Locator;
   readonly #longStrings: LongStrings | undefined;
   readonly #changed = new Set<() => void>();
   readonly #timer: NodeJS.Timeout;
@@ -55,12 +58,13 @@ export class Connection {
   constructor({ address, key, name, commandTimeoutMilliseconds, failed, longStrings }: ConnectionOptions) {
     this.#failed = failed;
     this.#longStrings = longStrings;
+    this.#locator = locatorOf(address, key, () => this.renew('the sentinels report another master'));
     const found = (info: ServerInfo) => {
       this.#isSharded = address.kind === 'CLUSTER' && hasShardedPubSub(info);
       return !this.#isElsewhere;
     };
     this.redis = new Redis({
-      ...connectorOptions({ address, key, failed, found, longStrings }),
+      ...connectorOptions({ address, locator: this.#locator, failed, found, longStrings }),
       connectionName: name,
       disableClientInfo: true,
       lazyConnect: true,
@@ -77,6 +81,7 @@ export class Connection {
         return false;
       },
     });
+    guardReplies(this.redis);
     this.redis.on('moved', () => this.renew('the slot of the channels has moved'));
     this.redis.on('connect', () => {
       this.#isElsewhere = false;
@@ -119,8 +124,17 @@ export class Connection {
 
   /** @param received gets bytes that are valid in this turn */
   onMessage(received: (channel: string, bytes: Buffer) => void): void {
-    const take = (channel: Buffer, bytes: Buffer) =>
-      received(channel.toString(), (bytes.length === 0 ? this.#longStrings?.take() : undefined) ?? bytes);
+    const take = (channel: unknown, bytes: unknown) => {
+      if (!Buffer.isBuffer(channel) || !Buffer.isBuffer(bytes)) return this.renew(outOfStep);
+      try {
+        received(channel.toString(), (bytes.length === 0 ? this.#longStrings?.take() : undefined) ?? bytes);
+      } catch (error) {
+        // A fault of this program, which the guard of replies would take for one of Redis.
+        process.nextTick(() => {
+          throw error;
+        });
+      }
+    };
     this.redis.on('messageBuffer', take);
     this.redis.on('smessageBuffer', take);
   }
@@ -140,6 +154,7 @@ export class Connection {
 
   close(): void {
     clearInterval(this.#timer);
+    this.#locator.close();
     this.redis.disconnect();
     this.redis.stream?.destroy();
   }
@@ -162,8 +177,7 @@ export class Connection {
     const { stream } = this.redis;
     const judge = (reply: unknown) => {
       const answer = Array.isArray(reply) ? reply.at(-1) : reply;
-      if (String(answer) !== question && this.redis.stream === stream)
-        this.renew('the replies of Redis are out of step');
+      if (String(answer) !== question && this.redis.stream === stream) this.renew(outOfStep);
     };
     this.redis.ping(question).then(judge, () => undefined);
   }

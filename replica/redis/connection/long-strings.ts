@@ -55,7 +55,7 @@ export class LongStrings {
       } else {
         end = bytes.indexOf(lineFeed, start) + 1 || bytes.length;
         this.#line += bytes.toString('latin1', start, end);
-        if (bytes[end - 1] === lineFeed) forward(this.#endLine());
+        if (bytes[end - 1] === lineFeed || this.#line.length > readBytes) forward(this.#endLine());
       }
     }
   }

@@ -1,5 +1,10 @@
 /** Explains connection problems to the operator, with a remedy, and never quotes a password. */
 
+export const outOfStep = 'the replies of Redis are out of step';
+
+/** ioredis' error for a reply that no command waits for. */
+export const isUnasked = ({ message }: Error): boolean => message.startsWith('Command queue state error');
+
 const untrusted = new Set([
   'DEPTH_ZERO_SELF_SIGNED_CERT',
   'SELF_SIGNED_CERT_IN_CHAIN',
@@ -28,6 +33,10 @@ const replies: readonly (readonly [RegExp, string])[] = [
   [/\bLOADING\b/, 'Redis is still loading its data'],
   [/\bNOREPLICAS\b/, 'Redis has fewer replicas of its own than its min-replicas-to-write requires'],
   [/\bREADONLY\b/, 'the server is a read-only replica of Redis'],
+  [
+    /invalid bulk length|max request size/i,
+    'Redis, or a proxy before it, refuses requests of 1 MiB: raise its limit to that or more',
+  ],
   [/\bCLUSTERDOWN\b/, 'the cluster has no node for the slot of this site'],
 ];
 
@@ -38,6 +47,8 @@ const replies: readonly (readonly [RegExp, string])[] = [
 export function explained(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const { message } = error;
+  // It quotes the reply, which may hold documents.
+  if (isUnasked(error)) return outOfStep;
   const code = 'code' in error ? String(error.code) : '';
   const found = replies.find(([pattern]) => pattern.test(message));
   if (found !== undefined) return `${found[1]} (${message})`;

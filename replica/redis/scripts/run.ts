@@ -9,7 +9,6 @@ import {
   beginLogScript,
   listScript,
   nameScript,
-  prepareLogScript,
   releaseLeaseScript,
   renewLeaseScript,
   takeLeaseScript,
@@ -109,7 +108,6 @@ declare module 'ioredis' {
       numbers: Arguments,
     ): Result<unknown, Context>;
     tidelineTakeLease(lease: string, token: string, milliseconds: number): Result<unknown, Context>;
-    tidelinePrepareLog(stream: string, keepMilliseconds: number, entries: Arguments): Result<unknown, Context>;
     tidelineBeginLog(
       log: string,
       closedStream: string,
@@ -175,7 +173,6 @@ export function defineScripts(redis: Redis): void {
   redis.defineCommand('tidelineMendHead', { numberOfKeys: 2, lua: mendHeadScript });
   redis.defineCommand('tidelineMendOrigins', { numberOfKeys: 2, lua: mendOriginsScript });
   redis.defineCommand('tidelineTakeLease', { numberOfKeys: 1, lua: takeLeaseScript });
-  redis.defineCommand('tidelinePrepareLog', { numberOfKeys: 1, lua: prepareLogScript });
   redis.defineCommand('tidelineBeginLog', { numberOfKeys: 7, lua: beginLogScript });
   redis.defineCommand('tidelineRenewLease', { numberOfKeys: 1, lua: renewLeaseScript });
   redis.defineCommand('tidelineReleaseLease', { numberOfKeys: 1, lua: releaseLeaseScript });

@@ -11,10 +11,10 @@ import { describeHealing } from '../log/healing-contract.ts';
 import { logUnderTest, type Place, snapshotsUnderTest } from '../log/redis-under-test.ts';
 import { describeSnapshots } from '../log/snapshots-contract.ts';
 import { batch, transactions } from '../log/transactions.ts';
-import { connected, quiet } from './sites.ts';
+import { connected, documentedRights, quiet } from './sites.ts';
 
 const documentation = readFileSync(new URL('../../../docs/guide/redis.md', import.meta.url), 'utf8');
-const rules = /^user tideline (on .*)$/m.exec(documentation)?.[1]?.split(' ') ?? [];
+const rules = documentedRights('tideline');
 const clusterRules = [
   ...(/^On a cluster also (.*?)\. Without/ms.exec(documentation)?.[1] ?? '').matchAll(/`([^`]+)`/g),
 ];
@@ -22,8 +22,8 @@ const since7 = clusterRules.at(-1)?.[1]?.split(/\s+/) ?? [];
 const onClusters = clusterRules.slice(0, -1).flatMap(([, text]) => text?.split(' ') ?? []);
 
 async function makeUser(client: Redis, namespace: string, more: readonly string[]): Promise<void> {
-  const named = [...rules, ...more].map((rule) => rule.replaceAll('tideline', namespace));
-  await client.acl('SETUSER', 'tide', 'reset', ...named);
+  // Redis 6.2 gives a new user all channels, and then refuses a pattern of channels.
+  await client.acl('SETUSER', 'tide', 'reset', 'allchannels', ...documentedRights(namespace), ...more);
 }
 
 const withUser = (url: string) => url.replace('://', '://tide:password@');

@@ -88,6 +88,6 @@ describe('a master that sentinels watch', { timeout: 60_000 }, () => {
     }
 
     await expect.poll(() => said.join()).toContain('no sentinel names a master ebb');
-    await expect.poll(() => said.join()).toContain('failed to connect to sentinel 127.0.0.1:1');
+    await expect.poll(() => said.join()).toContain('master tide: 127.0.0.1:1: connect ECONNREFUSED');
   });
 });

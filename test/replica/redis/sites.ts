@@ -1,9 +1,13 @@
 /** Sites on Redis, for the tests of their adapters. */
+import { once } from 'node:events';
+import { createServer, type Socket } from 'node:net';
+import { onTestFinished } from 'vitest';
 import { LogUnavailableError } from '../../../errors.ts';
 import type { Head } from '../../../replica/crdt/version.ts';
 import type { Logger } from '../../../replica/environment/logger.ts';
 import type { Log } from '../../../replica/log/log.ts';
 import type { RedisSite } from '../../../replica/redis/site.ts';
+import { readPage } from '../../guide/pages.ts';
 import type { RedisServer } from '../../servers/redis.ts';
 import { eventually } from '../../servers/wait.ts';
 import { batch, transactions } from '../log/transactions.ts';
@@ -59,4 +63,19 @@ export async function hearing({ gossip }: RedisSite, heard: readonly string[]): 
     gossip.sendHeartbeat(Buffer.from('alive'));
     return heard.includes('heartbeat alive');
   });
+}
+
+/** The rules of the user in docs/guide/redis.md, for a namespace. */
+export function documentedRights(namespace: string): readonly string[] {
+  const rules = /^user tideline (on .*)$/m.exec(readPage('docs/guide/redis.md'))?.[1] ?? '';
+  return rules.replaceAll('tideline', namespace).split(' ');
+}
+
+/** Listens until the test has finished. @returns the port */
+export async function listenOnLoopback(accepted: (socket: Socket) => void): Promise<number> {
+  const server = createServer(accepted).listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const address = server.address();
+  return typeof address === 'object' && address !== null ? address.port : 0;
 }
