@@ -1,12 +1,14 @@
 /**
  * The lock on a data folder. docs/internals/protocol.md, P15.
- * The holder listens on a Unix socket in the folder. The system closes the socket however the process ends, so a dead
+ * The holder listens on a Unix socket in the folder, or on Windows on a named pipe.
+ * The system closes the socket however the process ends, so a dead
  * holder is detected at once. A record in the store names the socket, and is replaced in a transaction that excludes
  * other processes: of two processes that both find the former holder dead, only one gets the folder. Each holder's
  * socket has its own name, so no process ever removes one that is in use.
  */
+import { createHash } from 'node:crypto';
 import { closeSync, openSync } from 'node:fs';
-import { unlink } from 'node:fs/promises';
+import { statfs, unlink } from 'node:fs/promises';
 import { connect, createServer, type Server } from 'node:net';
 import { join } from 'node:path';
 import { ConfigurationError, FolderInUseError } from '../../errors.ts';
@@ -74,32 +76,59 @@ export async function holdFolder(folder: string, store: Store, meta: Table, name
   };
 }
 
+/** By the numbers of statfs(2) on Linux. */
+const networkFileSystems: ReadonlyMap<number, string> = new Map([
+  [0x6969, 'NFS'],
+  [0x517b, 'SMB'],
+  [0xff534d42, 'SMB'],
+  [0xfe534d42, 'SMB'],
+  [0x00c36400, 'CephFS'],
+  [0x0bd00bd0, 'Lustre'],
+  [0x5346414f, 'AFS'],
+]);
+
+/** @returns a line for the operator if the folder is known to be on another machine: the lock cannot see holders there */
+export async function networkWarning(folder: string): Promise<string | undefined> {
+  const { type } = await statfs(folder).catch(() => ({ type: 0 }));
+  const isShare = /^\\\\(?![?.]\\)/.test(folder);
+  const kind = isShare ? 'a share of Windows' : networkFileSystems.get(type >>> 0);
+  if (kind === undefined) return undefined;
+  return `DATA_DIR: ${folder} is on a network file system (${kind}), where the store can be damaged and a second machine would take the folder over: use a local disk or a block volume`;
+}
+
 /**
  * Creates sockets in a folder whose path may be too long for a socket's address: Linux reaches it through an open
- * descriptor.
+ * descriptor. Windows has only named pipes, which are in no folder.
  */
 class SocketFolder {
-  readonly #path: string;
+  /** Begins the address of each socket. */
+  readonly #prefix: string;
   readonly #descriptor: number | undefined;
 
   constructor(folder: string) {
+    if (process.platform === 'win32') {
+      // A copy of the folder names the same holder, who must not hold the copy.
+      const hash = createHash('sha256').update(folder.toLowerCase()).digest('hex').slice(0, 32);
+      this.#prefix = `\\\\.\\pipe\\tideline-${hash}-`;
+      return;
+    }
     const tooLong = Buffer.byteLength(join(folder, 'holder-00000000.sock')) > socketPathBytes;
     if (tooLong && process.platform !== 'linux') {
       throw new ConfigurationError([`DATA_DIR: the path ${folder} is too long: set one of at most 80 characters`]);
     }
     this.#descriptor = tooLong ? openSync(folder, 'r') : undefined;
-    this.#path = this.#descriptor === undefined ? folder : `/proc/self/fd/${this.#descriptor}`;
+    this.#prefix = this.#descriptor === undefined ? `${folder}/` : `/proc/self/fd/${this.#descriptor}/`;
   }
 
   async listen(name: string): Promise<Server> {
     const server = createServer((socket) => socket.destroy());
     await new Promise<void>((listening, failed) => {
       server.once('error', failed);
-      server.listen(join(this.#path, name), listening);
+      server.listen(this.#prefix + name, listening);
     }).catch((error: unknown) => {
       this.close();
       throw new ConfigurationError([
-        `DATA_DIR: no socket can be created in ${this.#path} (${String(error)}): set another`,
+        `DATA_DIR: no socket can be created at ${this.#prefix}${name} (${String(error)}): set another`,
       ]);
     });
     server.on('error', () => undefined);
@@ -111,7 +140,7 @@ class SocketFolder {
   /** Also true for a holder that is stopped, or too busy to accept. */
   async isListening(name: string): Promise<boolean> {
     return await new Promise((known) => {
-      const socket = connect(join(this.#path, name));
+      const socket = connect(this.#prefix + name);
       socket.once('connect', () => known(true));
       socket.once('error', (error: NodeJS.ErrnoException) =>
         known(error.code !== 'ECONNREFUSED' && error.code !== 'ENOENT'),
