@@ -25,8 +25,8 @@ spec:
         # Lets the server write to its volume.
         fsGroup: 1000
         seccompProfile: { type: RuntimeDefault }
-      # The server stops in order within five seconds.
-      terminationGracePeriodSeconds: 10
+      # The ten seconds of preStop, the five in which the server stops in order, and a reserve.
+      terminationGracePeriodSeconds: 30
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -56,6 +56,10 @@ spec:
           resources:
             requests: { cpu: 250m, memory: 512Mi }
             limits: { memory: 2Gi }
+          # Kubernetes signals a pod while it is still removing it from the service, and the server then takes no more requests.
+          lifecycle:
+            preStop:
+              exec: { command: [sleep, "10"] }
           # A large checkpoint takes a while to read.
           startupProbe:
             httpGet: { path: /health/live, port: http }
@@ -87,6 +91,8 @@ metadata:
   name: tideline
 spec:
   selector: { app: tideline }
+  # Only the replica that began a resumable upload can continue it. An ingress needs a setting of its own for this.
+  sessionAffinity: ClientIP
   ports:
     - { name: http, port: 80, targetPort: http }
 ---

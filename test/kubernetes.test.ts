@@ -6,8 +6,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { StatefulSet } from 'kubernetes-types/apps/v1.d.ts';
+import type { Service } from 'kubernetes-types/core/v1.d.ts';
 import { expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
+import { limits } from '../limits.ts';
 import { variableNames } from '../server/configuration.ts';
 import { there } from './servers/there.ts';
 import { root } from './tidy/source-files.ts';
@@ -54,10 +56,19 @@ it('The manifests are valid by the schema of Kubernetes, which refuses an unknow
   expect(await problemsOf([wrong])).toMatch(/replica\W+does not exist/);
 });
 
+const isServer = (manifest: Manifest): manifest is Manifest & StatefulSet => manifest.kind === 'StatefulSet';
+const pod = there(manifests.find(isServer)?.spec?.template.spec, 'pod');
+const [container] = pod.containers;
+
+it('A client stays with one replica, which serves for a while before it is signalled, and has time to stop', () => {
+  const isService = (manifest: Manifest): manifest is Manifest & Service => manifest.kind === 'Service';
+  expect(manifests.find(isService)?.spec?.sessionAffinity).toBe('ClientIP');
+  const [command, seconds] = container?.lifecycle?.preStop?.exec?.command ?? [];
+  expect(command).toBe('sleep');
+  expect(pod.terminationGracePeriodSeconds).toBeGreaterThan(Number(seconds) + limits.shutdownMilliseconds / 1_000);
+});
+
 it('The server runs without privileges, with a read-only file system and settings that it knows', () => {
-  const isServer = (manifest: Manifest): manifest is Manifest & StatefulSet => manifest.kind === 'StatefulSet';
-  const pod = there(manifests.find(isServer)?.spec?.template.spec, 'pod');
-  const [container] = pod.containers;
   expect(pod.securityContext).toMatchObject({ runAsNonRoot: true });
   expect(container?.securityContext).toMatchObject({ readOnlyRootFilesystem: true, allowPrivilegeEscalation: false });
   const names = container?.env?.map(({ name }) => name) ?? [];
