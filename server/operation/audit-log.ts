@@ -15,7 +15,13 @@ interface Sender {
 }
 
 /** Codes of refusals: somebody tried what they may not do. Faults in a query are none. */
-const refusals: ReadonlySet<string | undefined> = new Set(['UNAUTHENTICATED', 'FORBIDDEN', 'UNTRUSTED_DOCUMENT']);
+const refusals: ReadonlySet<string | undefined> = new Set([
+  'UNAUTHENTICATED',
+  'FORBIDDEN',
+  'UNTRUSTED_DOCUMENT',
+  'RATE_LIMITED',
+  'OPERATION_TOO_COSTLY',
+]);
 
 export class AuditLog {
   readonly #write: (line: string) => void;

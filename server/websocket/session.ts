@@ -7,10 +7,10 @@ import type { GraphQLError } from 'graphql';
 import { CloseCode, type Context, MessageType, parseMessage, type SubscribePayload } from 'graphql-ws';
 import type { WebSocket } from 'ws';
 import { anonymous, type Principal } from '../../access/principal.ts';
-import { BadUserInputError, StoreUnavailableError, UnauthenticatedError } from '../../errors.ts';
+import { StoreUnavailableError, UnauthenticatedError } from '../../errors.ts';
 import { limits } from '../../limits.ts';
 import type { Logger } from '../../replica/environment/logger.ts';
-import { checkIntegers, hasManyDigits, jsonProblem } from '../../replica/values/json-text.ts';
+import { checkIntegers, hasManyDigits, jsonProblem, keepDigits } from '../../replica/values/json-text.ts';
 import type { Execution } from '../execution/execution.ts';
 import type { Holder, Identity } from '../identity/identity.ts';
 import type { AuditLog } from '../operation/audit-log.ts';
@@ -75,8 +75,8 @@ export class WebSocketSession implements Holder {
    * operation with such an id for the old one.
    */
   readonly #executed = new Set<string>();
-  /** Set if the current message has an integer that JSON.parse would change. */
-  #lostDigits: BadUserInputError | undefined;
+  /** The current message, if JSON.parse may round a number in it. */
+  #withManyDigits: string | undefined;
   /** The length of the current message. */
   #characters = 0;
   /** The prepared operation of the current message, if it was parsed here. */
@@ -123,7 +123,7 @@ export class WebSocketSession implements Holder {
       return Promise.resolve();
     }
     this.#characters = message.length;
-    this.#lostDigits = lostDigitsIn(message);
+    this.#withManyDigits = hasManyDigits(message) ? message : undefined;
     this.#asked = undefined;
     const isPersisted = namesDocument(message);
     const text = isPersisted ? withQuery(message) : message;
@@ -134,11 +134,12 @@ export class WebSocketSession implements Holder {
 
   /** Why a message is not parsed. */
   #refusalOf(message: string): GraphQLError | undefined {
-    const { costs, logger } = this.#options;
+    const { costs, logger, audit, address } = this.#options;
     if (message.length > limits.smallBodyBytes) {
       try {
         costs.spend(this.client, costOfText(message.length));
       } catch (error) {
+        audit?.refused({ principal: this.principal, address }, 'RATE_LIMITED');
         return publicError(error, logger);
       }
     }
@@ -179,6 +180,7 @@ export class WebSocketSession implements Holder {
     if (principal === undefined || !this.outlet.isOpen) return false;
     if (!this.#belongsTo(clientOf(principal, this.#options.address))) {
       this.#options.limited();
+      this.#options.audit?.refused({ principal, address: this.#options.address }, 'RATE_LIMITED');
       this.outlet.close(tryAgainLater, 'you have too many connections open here: close some');
       return false;
     }
@@ -308,7 +310,14 @@ export class WebSocketSession implements Holder {
       const problem = `a connection may run ${limits.subscriptionsPerSocket} operations at once: open another, or complete some`;
       return [requestError(problem, 'BAD_REQUEST')];
     }
-    if (this.#lostDigits !== undefined) return [publicError(this.#lostDigits, logger)];
+    const text = this.#withManyDigits ?? '';
+    this.#withManyDigits = undefined;
+    try {
+      checkIntegers(text, '', ['payload', 'variables']);
+    } catch (error) {
+      return [publicError(error, logger)];
+    }
+    keepDigits({ payload }, text);
     const { query, operationName, variables, extensions } = payload;
     const documentId = 'documentId' in payload ? payload.documentId : undefined;
     return execution.prepare({
@@ -359,14 +368,3 @@ const typesOfServers: ReadonlySet<string> = new Set([MessageType.ConnectionAck, 
 
 /** Whether only servers send the message's type: graphql-ws throws on valid messages in the wrong direction. */
 const isOfServers = (message: string): boolean => typesOfServers.has(messageIn(message)?.type ?? '');
-
-function lostDigitsIn(message: string): BadUserInputError | undefined {
-  if (!hasManyDigits(message)) return undefined;
-  try {
-    JSON.parse(message);
-    checkIntegers(message, '', ['payload', 'variables']);
-    return undefined;
-  } catch (error) {
-    return error instanceof BadUserInputError ? error : undefined;
-  }
-}

@@ -89,6 +89,7 @@ export class WebSockets {
     }
     if (!this.#shares.hasRoom(clientOf(anonymous, client.address))) {
       this.#options.limited();
+      this.#options.audit?.refused({ principal: anonymous, address: client.address }, 'RATE_LIMITED');
       refuseUpgrade(socket, 429, 'too many connections from this address');
       return;
     }
