@@ -19,6 +19,7 @@ export const storeFile = 'replica.mdb';
 export class Store {
   readonly #root: RootDatabase<Buffer, Buffer>;
   #last: Promise<unknown> = Promise.resolve();
+  #isClosing = false;
 
   /** @throws {Error} the file cannot be opened, or is not an LMDB file */
   constructor(folder: string, { readOnly = false } = {}) {
@@ -48,6 +49,8 @@ export class Store {
 
   /** Runs work one after another, so that data that it has read does not change before it writes. */
   inTurn<T>(work: () => Promise<T>): Promise<T> {
+    // LMDB throws an uncaught error for a write that begins while it closes.
+    if (this.#isClosing) return Promise.reject(new StoreUnavailableError('this replica is stopping'));
     const result = this.#last.then(work);
     this.#last = result.catch(() => undefined);
     return result;
@@ -84,6 +87,7 @@ export class Store {
   }
 
   async close(): Promise<void> {
+    this.#isClosing = true;
     await this.#last;
     await this.#root.close();
   }

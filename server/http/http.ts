@@ -170,6 +170,7 @@ export class HttpHandler {
         // Before its body is read and parsed.
         costs.spend(sender.client, 0);
       } catch (error) {
+        this.#options.audit?.refused(sender, 'RATE_LIMITED');
         return refuse(error);
       }
       return proceed(sender);
@@ -241,6 +242,7 @@ export class HttpHandler {
         const refusal = new UnauthenticatedError(
           'metrics are for the admin: send `Authorization: Bearer` and ADMIN_SECRET',
         );
+        this.#options.audit?.refused(sender, refusal.code);
         return answerThrown(response, refusal, this.#options.logger);
       }
       response.writeHead(200, { 'Content-Type': metrics.contentType }).end(await metrics.read());

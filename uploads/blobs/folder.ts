@@ -133,6 +133,9 @@ export const blobPath = (folder: string, sha256: Sha256): string =>
 
 /** Flushes a file, or the names in a folder. */
 export async function flush(path: string): Promise<void> {
-  await using opened = await open(path, 'r');
+  // Windows flushes no folders, and only files that are open for writing.
+  const isWindows = process.platform === 'win32';
+  if (isWindows && (await stat(path)).isDirectory()) return;
+  await using opened = await open(path, isWindows ? 'r+' : 'r');
   await opened.sync();
 }
