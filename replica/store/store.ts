@@ -5,6 +5,7 @@ import type { Logger } from '../environment/logger.ts';
 import type { Channel } from '../gossip/channel.ts';
 import { inProcessGossip } from '../gossip/in-process.ts';
 import { type DataFolder, openDataFolder } from '../lmdb/folder.ts';
+import { networkWarning } from '../lmdb/holder.ts';
 import type { ReplicaOptions } from '../options.ts';
 import { openRedisSite, type RedisSite } from '../redis/site.ts';
 import type { Replica } from '../replica.ts';
@@ -56,6 +57,8 @@ export function openStore(options: StoreOptions): Promise<Store> {
     const { folder: path, redisUrl: url, namespace = 'tideline', name = 'replica', logger = silent } = options;
     decodeWithin(heapBytes());
     const folder = await openFolder(path, url, namespace, closers);
+    const warning = folder && (await networkWarning(folder.path));
+    if (warning !== undefined) logger.warn({}, warning);
     const site = url === undefined ? undefined : openRedisSite({ url, namespace, logger });
     if (site !== undefined) closers.push(() => site.close());
     const recentDocumentBytes = recentDocumentBytesIn(heapBytes());
