@@ -115,3 +115,22 @@ it('records uploads, and requests with an invalid token, on every transport', as
   };
   expect(await linesOf(connect)).toMatchObject(refused);
 });
+
+it('has a line for each request that a client sends beyond its budget, over HTTP and over a WebSocket', async () => {
+  const AUDIT_LOG = join(folder, 'limited.log');
+  const environment = { AUDIT_LOG, JWT_SECRET: jwtSecret, CLIENT_COST_PER_MINUTE: '60' };
+  await using limited = await openServer(environment, { elapsed: () => 0, processorTime: () => 0 });
+  const query = '{ viewer { subject } }';
+  const client = createClient({ url: limited.socketUrl, webSocketImpl: WebSocket, connectionParams: ada });
+  const codes: unknown[] = [];
+
+  for (let sent = 0; sent < 4; sent += 1) codes.push((await limited.ask(query, {}, ada)).errors[0]?.extensions.code);
+  codes.push((await client.iterate({ query }).next()).value.errors?.[0]?.extensions.code);
+  await client.dispose();
+
+  expect(codes).toEqual([undefined, undefined, ...Array(3).fill('RATE_LIMITED')]);
+  const lines = (await readFile(AUDIT_LOG, 'utf8')).trim().split('\n');
+  expect(lines.map((line) => JSON.parse(line))).toMatchObject(
+    Array(3).fill({ outcome: 'RATE_LIMITED', subject: 'ada' }),
+  );
+});
