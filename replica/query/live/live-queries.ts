@@ -71,7 +71,7 @@ export class LiveQueries {
     for (const notify of notifications) notify();
   }
 
-  /** The number of distinct live queries, and of their readers. A watch counts as a reader. */
+  /** The number of distinct live queries, and of their readers. A watcher counts as a reader. */
   get size(): { readonly queries: number; readonly readers: number } {
     const [documents, aggregates] = [this.documents.size, this.aggregates.size];
     const readers = documents.readers + aggregates.readers + this.watches.size;

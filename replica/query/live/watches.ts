@@ -28,29 +28,33 @@ export interface Watch extends Watched {
 export class Watches {
   readonly #reader: DocumentReader;
   readonly #index = new QueryIndex<Watch>();
-  readonly #all = new Set<Watch>();
+  readonly #byWatcher = new Map<Watcher, Set<Watch>>();
 
   /** @param reader the durable state */
   constructor(reader: DocumentReader) {
     this.#reader = reader;
   }
 
+  /** The number of watchers. */
   get size(): number {
-    return this.#all.size;
+    return this.#byWatcher.size;
   }
 
   add(watch: Watch): void {
-    this.#all.add(watch);
+    this.#byWatcher.set(watch.watcher, (this.#byWatcher.get(watch.watcher) ?? new Set<Watch>()).add(watch));
     this.#index.add(watch, watch.collection, watch.filter);
   }
 
   delete(watch: Watch): void {
-    if (this.#all.delete(watch)) this.#index.delete(watch, watch.collection);
+    const watches = this.#byWatcher.get(watch.watcher);
+    watches?.delete(watch);
+    if (watches?.size === 0) this.#byWatcher.delete(watch.watcher);
+    this.#index.delete(watch, watch.collection);
   }
 
   /** @see SharedResults.apply */
   apply(changes: readonly DocumentChange[]): () => void {
-    if (this.#all.size === 0) return () => {};
+    if (this.size === 0) return () => {};
     const byWatcher = new Map<Watcher, Map<Watch, readonly DocumentChange[]>>();
     for (const [watch, concerning] of this.#index.concerned(changes))
       byWatcher.set(watch.watcher, (byWatcher.get(watch.watcher) ?? new Map()).set(watch, concerning));
@@ -61,7 +65,7 @@ export class Watches {
 
   /** Like `apply`, after the state was replaced. */
   replace(): () => void {
-    const watchers = new Set(Array.from(this.#all, ({ watcher }) => watcher));
+    const watchers = [...this.#byWatcher.keys()];
     for (const watcher of watchers) watcher.judge(undefined);
     return notifying(watchers);
   }

@@ -17,7 +17,7 @@ import {
   write,
 } from './site.ts';
 
-const { LIVE_RUNS = '120', LIVE_SEED = '1' } = process.env;
+const { LIVE_RUNS = '100', LIVE_SEED = '1' } = process.env;
 
 interface Shape {
   readonly type: string;

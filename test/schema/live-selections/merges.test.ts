@@ -1,0 +1,82 @@
+/** Reads under a rule through a reference, after merges and after a replaced state: two replicas without I/O. */
+import { describe, expect, it } from 'vitest';
+import { GuardedReader } from '../../../access/guarded-reader.ts';
+import { type Read, RecordingReader } from '../../../access/recording-reader.ts';
+import { rightsByRules } from '../../../access/rules.ts';
+import { WatchedReads } from '../../../access/watched-reads.ts';
+import { checkDefinitions } from '../../../definitions/check.ts';
+import { atOnce } from '../../../replica/environment/turns.ts';
+import { fieldReader } from '../../../replica/query/filters/fields.ts';
+import { LiveQueries } from '../../../replica/query/live/live-queries.ts';
+import { objectFromJson } from '../../../replica/values/json.ts';
+import { Site, SiteReplica, settleAll } from '../../replica/query/site.ts';
+import { replicaOf } from '../../resolvers/state-replica.ts';
+import { ann } from './site.ts';
+import tracker from './tracker.ts';
+
+const rights = rightsByRules(checkDefinitions(tracker))(ann);
+
+function put(replica: SiteReplica, collection: string, id: string, fields: object): void {
+  replica.write((view) => view.upsert(collection, id, objectFromJson(fields, 'document'), 'MERGE', () => false));
+}
+
+/** Ann is in twenty projects. Both replicas have created one task, in two of these. */
+function openSite() {
+  const site = new Site();
+  const [a, b] = [new SiteReplica(site, 'a.aaaaaaaa', {}), new SiteReplica(site, 'b.bbbbbbbb', {})];
+  const settle = () => settleAll(site, [a, b]);
+  for (let n = 0; n < 20; n += 1) put(a, 'projects', `p${n}`, { members: { ann: true } });
+  settle();
+  put(a, 'tasks', 'twice', { project: 'p0' });
+  put(b, 'tasks', 'twice', { project: 'p1' });
+  for (let n = 0; n < 5; n += 1) put(a, 'tasks', `t${n}`, { project: 'p2' });
+  settle();
+  const live = new LiveQueries(a.state.durable);
+  a.state.watch({ changed: (changes) => live.apply(changes), replaced: (changes) => live.replace(changes) });
+  const replica = replicaOf(a.state, live);
+  const outdated: string[] = [];
+  const watched = new WatchedReads<string>(replica, {
+    outdated: (owner) => outdated.push(owner),
+    changed: () => {},
+    ended: (error) => outdated.push(error.message),
+  });
+  /** Counts the tasks of a project, and watches that. */
+  const count = (project: string) => {
+    using view = replica.read();
+    const reads = new Map<string, Read>();
+    const recorder = { known: watched.known(), record: (read: Read) => reads.set(read.key, read) };
+    const reader = new RecordingReader(view, rights, 'ann', new GuardedReader(view, rights, 'ann'), recorder);
+    const filter = { kind: 'eq', path: ['project'], value: project } as const;
+    const total = atOnce(atOnce(reader.page({ collection: 'tasks', filter, order: [], first: 0 })).totalCount());
+    watched.watch(new Map([[project, reads]]), view, true);
+    return total;
+  };
+  return { a, b, settle, count, outdated };
+}
+
+describe('what a member has read behind a reference', () => {
+  it('L73, R2: is outdated when she leaves the project that a second creator gave to a task', () => {
+    const { a, settle, count, outdated } = openSite();
+    const task = a.state.durable.get('tasks', 'twice');
+    const [shown, other] = task && fieldReader(['project'])(task) === 'p0' ? ['p0', 'p1'] : ['p1', 'p0'];
+    expect([count(shown), count('p2'), count('unknown')]).toEqual([1, 5, 0]);
+
+    put(a, 'projects', other, { members: { ann: false } });
+    settle();
+
+    expect(outdated).toEqual([shown]);
+    expect(count(shown)).toBe(0);
+  });
+
+  it('L75: is outdated when the state is replaced without a list of the changes', () => {
+    const { a, b, count, outdated } = openSite();
+    expect(count('p2')).toBe(5);
+    put(b, 'tasks', 't0', { project: 'p3' });
+    b.step({ kind: 'send' });
+
+    a.loadBeside().swap(false);
+
+    expect(outdated).toContain('p2');
+    expect(count('p2')).toBe(4);
+  });
+});
