@@ -78,6 +78,8 @@ export interface LoggedChange {
 export interface IdempotencyKey {
   /** 32 hex digits: a hash of the client's key and of its principal. */
   readonly key: string;
+  /** The same for another spelling of the client's key. A request that has used it counts as one with this key. */
+  readonly otherKey?: string;
   /** 8 hex digits: a hash of the request. */
   readonly fingerprint: string;
 }
