@@ -94,7 +94,7 @@ export class Connection {
     });
   }
 
-  /** Calls the listener whenever another user is signed in, or nobody any more, until the signal ends. */
+  /** Tells the listener who is signed in: after the next look, and at each change, until the signal ends. */
   onUser(listener: Listener, signal?: AbortSignal): void {
     this.#users.listen(listener, signal);
   }

@@ -12,11 +12,11 @@ type Path = readonly string[];
  * @param path names the value in the error
  * @throws {RequestError} BAD_USER_INPUT: JSON cannot hold a part of the value
  */
-export const jsonOf = (value: unknown, path: Path = []): unknown => converted(value, [...path], []);
-
-/** Like `jsonOf`, for the fields of a document. */
 export const jsonFieldsOf = (fields: object, path: Path): Record<string, unknown> =>
   members(fields, [...path], [fields]);
+
+export const documentJson = (id: string, fields: object): Record<string, unknown> =>
+  jsonFieldsOf(fields, [`document ${JSON.stringify(id)}`]);
 
 function converted(given: unknown, path: string[], parents: object[]): unknown {
   const value = hasToJson(given) && !isInvalidDate(given) ? given.toJSON() : given;

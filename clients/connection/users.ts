@@ -30,7 +30,8 @@ const looks = { least: 1_000, most: 30_000, factor: 100 };
 
 export class Users {
   readonly #options: UsersOptions;
-  readonly #listeners = new Set<Listener>();
+  /** Each with the user whom it was told last. */
+  readonly #listeners = new Map<Listener, User | undefined>();
   #latest: SignedIn | undefined;
   /** Looks are numbered, as a slow one may end after a later one. */
   #begun = 0;
@@ -62,10 +63,10 @@ export class Users {
     return await this.#saw(number, await this.token());
   }
 
-  /** Calls the listener with each new user, until the signal ends. */
+  /** Calls the listener after the next look, and with each new user, until the signal ends. */
   listen(listener: Listener, signal?: AbortSignal): void {
     if (signal?.aborted) return;
-    this.#listeners.add(listener);
+    this.#listeners.set(listener, undefined);
     signal?.addEventListener('abort', () => this.#listeners.delete(listener));
     if (this.#timer === undefined && this.#options.accessToken !== undefined) this.#watch(looks.least, undefined);
   }
@@ -84,8 +85,12 @@ export class Users {
     this.#latest = { accessToken, user };
     if (user !== former?.user) {
       this.#options.changed();
-      for (const listener of [...this.#listeners]) listener(user, former?.user);
       this.#wake();
+    }
+    for (const [listener, told] of this.#listeners) {
+      if (told === user) continue;
+      this.#listeners.set(listener, user);
+      listener(user, told);
     }
     return { accessToken, user };
   }

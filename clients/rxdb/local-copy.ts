@@ -12,7 +12,7 @@ import {
   type RxDocumentData,
 } from 'rxdb';
 import { filter, map, type Observable } from 'rxjs';
-import { jsonFieldsOf } from '../connection/json.ts';
+import { documentJson } from '../connection/json.ts';
 import { RequestError } from '../connection/request-error.ts';
 import type { Fields, State } from './merge.ts';
 
@@ -57,6 +57,19 @@ export class LocalCopy {
     );
   }
 
+  /**
+   * Puts each edit into the server's JSON before it is stored, or lets it throw, until the signal ends. Afterwards it may be too
+   * late: the storage for Dexie turns a `Date` or a `Set` into `{}`.
+   */
+  convertEdits(closed: AbortSignal): void {
+    const convert = (row: Row) => {
+      const { _id, _deleted, _rev, _attachments, _meta, ...fields } = row;
+      if (!closed.aborted && !_deleted) Object.assign(row, documentJson(_id, fields));
+    };
+    this.#collection.preInsert(convert, false);
+    this.#collection.preSave(convert, false);
+  }
+
   async read(ids: readonly string[]): Promise<ReadonlyMap<string, Local>> {
     const rows: readonly Row[] = await this.#collection.storageInstance.findDocumentsById([...ids], true);
     return new Map(rows.map((row) => [row._id, localOf(row)]));
@@ -72,6 +85,11 @@ export class LocalCopy {
       place = checkpoint;
       if (rows.length < documentsAtOnce) return place;
     }
+  }
+
+  /** Takes all documents out, as if the server had never sent them. */
+  async clear(): Promise<void> {
+    await this.scan(null, (documents) => this.change([...documents.keys()], () => nothing));
   }
 
   /** Changes documents. If the app writes one of them meanwhile, its change is worked out again. */
@@ -115,7 +133,7 @@ function localOf({ _id, _deleted, _rev, _attachments, _meta, ...fields }: Row): 
   const known = isKnown(_meta) ? (_meta.tideline ?? undefined) : unknown;
   if (_deleted) return { fields: null, known };
   try {
-    return { fields: jsonFieldsOf(fields, [`document ${JSON.stringify(_id)}`]), known };
+    return { fields: documentJson(_id, fields), known };
   } catch (error) {
     if (error instanceof RequestError) return { fields, known, fault: error };
     throw error;

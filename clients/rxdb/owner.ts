@@ -1,18 +1,30 @@
 /**
- * The user to whom the documents of an RxDB collection belong: the first one who is signed in while it is replicated. RxDB shows
- * what it stores to whoever opens the database, so it must never get the documents or the edits of a second user.
+ * The user to whom the documents of an RxDB collection belong. RxDB shows what it stores to whoever opens the database, so it never
+ * has the documents or edits of two users. A replication that starts for another user takes the collection over, unless edits of
+ * the former one are unsent. A replication that runs stays with its user.
  */
-import {
-  createRevision,
-  getPrimaryKeyOfInternalDocument,
-  getSingleDocument,
-  now,
-  type RxCollection,
-  writeSingle,
-} from 'rxdb';
+import { createRevision, getPrimaryKeyOfInternalDocument, getSingleDocument, now, type RxCollection } from 'rxdb';
 import type { Connection } from '../connection/connection.ts';
 import { BlockedError, finalErrors } from '../connection/request-error.ts';
 import { isSomebody, type User } from '../connection/users.ts';
+import { isEdited, type LocalCopy } from './local-copy.ts';
+
+export interface OwnerOptions {
+  readonly collection: RxCollection;
+  readonly connection: Connection;
+  readonly copy: LocalCopy;
+  /** Ends the watch over the collection. */
+  readonly closed: AbortSignal;
+  /** Runs work between two steps of the replication. */
+  betweenSteps(work: () => Promise<void>): Promise<void>;
+}
+
+interface Stored {
+  /** Null after the collection was removed. */
+  readonly user: User | null;
+  /** How often the collection has changed hands. */
+  readonly takeovers: number;
+}
 
 /** How many milliseconds an edit waits to learn who makes it. */
 const longestLook = 100;
@@ -20,27 +32,26 @@ const longestLook = 100;
 const context = 'OTHER';
 
 export class Owner {
-  readonly #collection: RxCollection;
-  readonly #connection: Connection;
+  readonly #options: OwnerOptions;
   readonly #key: string;
-  /** The first user whom this tab has seen. */
-  #seen: User | undefined;
-  #stored: User | undefined;
+  /** The first user whom this replication has seen. */
+  #first: User | undefined;
+  #claimed: Promise<void> = Promise.resolve();
+  #stored: Stored | undefined;
   #checking: Promise<void> | undefined;
 
-  /** @param closed ends its watch over the collection */
-  constructor(collection: RxCollection, connection: Connection, closed: AbortSignal) {
-    this.#collection = collection;
-    this.#connection = connection;
+  constructor(options: OwnerOptions) {
+    const { collection, connection, closed } = options;
+    this.#options = options;
     this.#key = `tideline owner ${collection.name}`;
-    const meet = (user: User | undefined) => {
-      if (!isSomebody(user) || closed.aborted) return;
-      this.#seen ??= user;
-      // Each step of the replication tries again, and reports the failure.
-      this.load().catch(() => undefined);
+    const meet = (user: User) => {
+      if (!isSomebody(user) || this.#first !== undefined || closed.aborted) return;
+      this.#first = user;
+      // If the storage fails, so does the replication, which reports it.
+      this.#claimed = this.#claim(user).catch(() => undefined);
     };
     connection.onUser(meet, closed);
-    void connection.user().then(meet);
+    void connection.user();
     const check = async () => {
       if (closed.aborted) return;
       // The documents of a bulk write share one look.
@@ -49,58 +60,76 @@ export class Owner {
       });
       await this.#checking;
     };
-    collection.preInsert(check, false);
-    collection.preSave(check, false);
-    collection.preRemove(check, false);
-    collection.onRemove.push(() => this.#forget());
+    if (connection.hasUsers) {
+      collection.preInsert(check, false);
+      collection.preSave(check, false);
+      collection.preRemove(check, false);
+    }
+    collection.onRemove.push(() => this.#write(null));
   }
 
   /** Undefined while nobody has signed in. */
   get user(): User | undefined {
-    return this.#stored ?? this.#seen;
+    return this.#stored?.user ?? this.#first;
   }
 
-  /** Reads the stored owner. If there is none, the user whom this tab has seen becomes it. */
+  get takeovers(): number {
+    return this.#stored?.takeovers ?? 0;
+  }
+
+  /** Another tab may have taken the collection over. */
   async load(): Promise<void> {
-    while (this.#stored === undefined) {
-      const previous = await this.#read();
-      const user = this.#seen;
-      this.#stored = previous?.data.user;
-      if (this.#stored !== undefined || user === undefined) return;
-      const { internalStore, token } = this.#collection.database;
-      const document = {
-        id: getPrimaryKeyOfInternalDocument(this.#key, context),
-        key: this.#key,
-        context,
-        data: { user },
-        _deleted: false,
-        _attachments: {},
-        _meta: { lwt: now() },
-        _rev: createRevision(token),
-      };
-      const { error } = await internalStore.bulkWrite([{ document }], 'tideline');
-      // 409: another tab was first.
-      if (error.some(({ status }) => status !== 409)) throw new Error('cannot store the user', { cause: error });
-    }
+    this.#stored = (await this.#read())?.data;
+  }
+
+  async #claim(user: User): Promise<void> {
+    const { copy, betweenSteps } = this.#options;
+    await this.load();
+    if (this.#stored?.user === user) return;
+    if (this.#stored?.user == null) return await this.#write(user);
+    await betweenSteps(async () => {
+      let hasEdits = false;
+      await copy.scan(null, async (documents) => {
+        hasEdits ||= [...documents.values()].some(isEdited);
+      });
+      if (hasEdits) return;
+      await this.#write(user);
+      await copy.clear();
+    });
   }
 
   async #check(): Promise<void> {
-    const user = await this.#connection.user(longestLook);
+    const { collection, connection } = this.#options;
+    const user = await connection.user(longestLook);
+    await this.#claimed;
     await this.load();
     if (!isSomebody(user) || this.user === undefined || user === this.user) return;
-    const { database, name } = this.#collection;
-    const problem = `the collection ${name} of the database ${database.name} belongs to another user`;
+    const problem = `the collection ${collection.name} of the database ${collection.database.name} belongs to another user`;
     throw new BlockedError(finalErrors('UNAUTHENTICATED', `${problem}: give each user a database of their own`));
   }
 
-  async #forget(): Promise<void> {
-    const { internalStore } = this.#collection.database;
+  /** If another tab writes at the same time, one of the two counts. */
+  async #write(user: User | null): Promise<void> {
+    const { internalStore, token } = this.#options.collection.database;
     const previous = await this.#read();
-    if (previous) await writeSingle(internalStore, { previous, document: { ...previous, _deleted: true } }, 'tideline');
+    const former: Stored | undefined = previous?.data;
+    const isTakeover = former?.user != null && former.user !== user;
+    const document = {
+      id: getPrimaryKeyOfInternalDocument(this.#key, context),
+      key: this.#key,
+      context,
+      data: { user, takeovers: (former?.takeovers ?? 0) + Number(isTakeover) } satisfies Stored,
+      _deleted: false,
+      _attachments: {},
+      _meta: { lwt: now() },
+      _rev: createRevision(token, previous),
+    };
+    await internalStore.bulkWrite([{ previous, document }], 'tideline');
+    await this.load();
   }
 
   #read() {
     const id = getPrimaryKeyOfInternalDocument(this.#key, context);
-    return getSingleDocument(this.#collection.database.internalStore, id);
+    return getSingleDocument(this.#options.collection.database.internalStore, id);
   }
 }

@@ -2,7 +2,7 @@
 import type { Answer, Connection, RequestOptions } from '../connection/connection.ts';
 import type { Waiting } from '../connection/endpoint.ts';
 import { pause } from '../connection/pause.ts';
-import { isServerFault, type RequestError } from '../connection/request-error.ts';
+import { BlockedError, isServerFault, type RequestError } from '../connection/request-error.ts';
 import type { User } from '../connection/users.ts';
 import type { Fields } from './merge.ts';
 
@@ -45,7 +45,7 @@ const changes = `subscription ($collection: String!, $where: Filter) {
 export const isFaultOfRows = (error: RequestError): boolean =>
   isServerFault(error) && error.errors.every(({ extensions }) => extensions?.argument !== undefined);
 
-/** Its requests wait for an answer. They throw a RequestError if the server refuses them. */
+/** Its requests wait for an answer. They throw a RequestError if the server refuses them, and a BlockedError if the token is not right. */
 export class Remote {
   readonly #options: RemoteOptions;
   readonly #around: Surroundings;
@@ -77,11 +77,7 @@ export class Remote {
     counters: readonly string[],
     idempotencyKey: string,
   ): Promise<string | undefined> {
-    const waiting: Waiting = (error, attempt) => {
-      if (isFaultOfRows(error)) throw error;
-      this.#around.waiting(error, attempt);
-    };
-    const options = { idempotencyKey, member: 'conflicts', waiting };
+    const options = { idempotencyKey, member: 'conflicts' };
     const { token } = await this.#post(`${this.#endpoint}/push`, { rows, counters }, options);
     return token;
   }
@@ -103,10 +99,10 @@ export class Remote {
   /** @param changed called whenever there may be something to pull @param failed is told why the server sends no changes */
   async follow(changed: () => void, failed: (error: unknown) => void): Promise<void> {
     const { connection, name: collection, where } = this.#options;
-    const { closed, user, waiting } = this.#around;
+    const { closed, waiting } = this.#around;
     for (let attempt = 0; !closed.aborted; attempt += 1) {
-      const options = { user: user(), waiting };
-      await connection.follow(changes, () => ({ collection, where }), changed, closed, options).catch(failed);
+      // Its events have no documents, so it does not matter who is signed in.
+      await connection.follow(changes, () => ({ collection, where }), changed, closed, { waiting }).catch(failed);
       await pause(attempt, closed);
       changed();
     }
@@ -117,7 +113,12 @@ export class Remote {
   }
 
   #post<Data>(path: string, body: object, options: RequestOptions): Promise<Answer<Data>> {
-    const { closed: signal, user, waiting } = this.#around;
+    const { closed: signal, user } = this.#around;
+    const waiting: Waiting = (error, attempt) => {
+      // The step ends, so that another user can take the collection over.
+      if (isFaultOfRows(error) || (error instanceof BlockedError && error.code === 'UNAUTHENTICATED')) throw error;
+      this.#around.waiting(error, attempt);
+    };
     return this.#options.connection.post<Data>(path, body, { waiting, ...options, user: user(), signal });
   }
 }

@@ -42,10 +42,17 @@ export function replicateTideline(options: TidelineReplicationOptions): RxReplic
     );
   }
   const closed = new AbortController();
-  const owner = new Owner(collection, options.connection, closed.signal);
+  const copy = new LocalCopy(collection);
+  copy.convertEdits(closed.signal);
+  let turn: Promise<unknown> = Promise.resolve();
+  const betweenSteps = (work: () => Promise<void>) => {
+    const done = turn.then(() => exclusively(`${collection.database.name} tideline ${collection.name}`, work));
+    turn = done.catch(() => undefined);
+    return done;
+  };
+  const owner = new Owner({ collection, connection: options.connection, copy, closed: closed.signal, betweenSteps });
   const failed = (error: unknown) => report('RC_PULL', error);
   const remote = new Remote({ ...options, name }, { closed: closed.signal, user: () => owner.user, waiting: failed });
-  const copy = new LocalCopy(collection);
   const changes = new Subject<'RESYNC'>();
   let isFollowing = false;
   const replicationIdentifier = `tideline ${name} ${JSON.stringify(where ?? {})}`;
@@ -58,11 +65,16 @@ export function replicateTideline(options: TidelineReplicationOptions): RxReplic
     pull: {
       stream$: changes,
       async handler() {
-        await owner.load();
         // Only the leader among the tabs comes here.
         if (!isFollowing) follow();
         isFollowing = true;
-        await exclusively(`${collection.database.name} ${replicationIdentifier}`, () => synchronization.run());
+        await betweenSteps(async () => {
+          await owner.load();
+          // Tabs that still run a former release know only this lock.
+          await exclusively(`${collection.database.name} ${replicationIdentifier}`, () =>
+            synchronization.run(owner.takeovers),
+          );
+        });
         return { documents: [], checkpoint: undefined };
       },
     },

@@ -7,7 +7,7 @@
  * Only the server's final verdict on a document, given to the user of the copy, takes its edits back. The app is then handed them.
  */
 import { newKey } from '../connection/connection.ts';
-import { isDenial, notSignedIn, RequestError } from '../connection/request-error.ts';
+import { BlockedError, isDenial, notSignedIn, RequestError } from '../connection/request-error.ts';
 import { isEdited, type Local, type LocalCopy } from './local-copy.ts';
 import { type Fields, type IsCounter, merged, type State } from './merge.ts';
 import { type DocumentState, isFaultOfRows, type PulledPage, type PushedRow, type Remote } from './remote.ts';
@@ -36,6 +36,8 @@ export interface Progress {
   readonly written: string | undefined;
   /** Missing in the first format, which has no owner: until its edits are sent, they may be those of a user who is not signed in. */
   readonly hasKnownOwner?: true;
+  /** How often the collection had changed hands when this progress began. */
+  readonly takeovers?: number;
 }
 
 export interface SynchronizationOptions {
@@ -85,10 +87,11 @@ export class Synchronization {
     for (const id of ids) this.#edited.add(id);
   }
 
-  /** @throws if something is left to do: call it again later */
-  async run(): Promise<void> {
+  /** @param takeovers how often the collection has changed hands @throws if something is left to do: call it again later */
+  async run(takeovers: number): Promise<void> {
     // Another tab may have been at work meanwhile.
-    this.#progress = (await this.#options.load()) ?? begun;
+    const stored = await this.#options.load();
+    this.#progress = stored !== undefined && (stored.takeovers ?? 0) === takeovers ? stored : { ...begun, takeovers };
     this.edited([...this.#postponed.keys()]);
     this.#postponed.clear();
     await this.#push();
@@ -135,7 +138,7 @@ export class Synchronization {
     await this.#save({ sentUpTo: this.#scannedUpTo, hasKnownOwner: true });
   }
 
-  /** Takes back the edits of a document that JSON cannot hold. */
+  /** Takes back the edits of a document that JSON cannot hold, which were made while no replication ran. */
   async #discard(id: string, local: Local, fault: RequestError): Promise<void> {
     this.#options.refused(fault, rowOf(id, local));
     await this.#save({ refused: id });
@@ -188,7 +191,7 @@ export class Synchronization {
     try {
       written = await remote.push(push.rows, counters, push.key);
     } catch (error) {
-      if (!(error instanceof RequestError)) throw error;
+      if (!(error instanceof RequestError) || error instanceof BlockedError) throw error;
       if (isInDoubt && isDenial(error)) throw notSignedIn();
       // Nothing else has this key, so the push counted. A newer server would only write it in other words.
       if (error.code !== 'IDEMPOTENCY_MISMATCH') return error;

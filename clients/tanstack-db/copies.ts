@@ -17,12 +17,11 @@ export class Copies<Row extends Identified> {
 
   /**
    * The user of a page that starts without a token: the one to whom the app has given the name.
-   * @returns nobody if several have used it; undefined if no user has
+   * @returns undefined if several have used it, or none
    */
   async resident(): Promise<User | undefined> {
     const owner = await (await this.first)?.owner();
-    if (owner?.isShared) return nobody;
-    return isSomebody(owner?.user) ? owner.user : undefined;
+    return isSomebody(owner?.user) && !owner.isShared ? owner.user : undefined;
   }
 
   /** The copy that a user may read and write. */

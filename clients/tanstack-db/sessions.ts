@@ -58,17 +58,17 @@ export class Sessions<Row extends Identified> {
       };
       begin({ user: user ?? nobody, signal, showWrites: run.showWrites });
     };
-    const meet = (seen: User | undefined) => {
+    const meet = (seen: User) => {
       const user = this.#userAfter(present, seen);
       if (user !== present) open(user, isSomebody(seen));
     };
     const first = async () => {
-      const [seen, resident] = await Promise.all([connection.user(), copies.resident().catch(() => nobody)]);
+      const [seen, resident] = await Promise.all([connection.user(), copies.resident().catch(() => undefined)]);
       const user = isSomebody(seen) ? seen : resident;
       open(user, isSomebody(seen));
       connection.onUser(meet, ended.signal);
       // The user may have changed while the storage was read.
-      void connection.user().then(meet);
+      void connection.user();
       return user;
     };
     const run: Run = { user: first(), showWrites: async () => undefined };

@@ -1,6 +1,6 @@
 /** Writes as they are sent to the replication endpoint: two states of each document. The server merges what differs between them. */
 import { type Collection, deepEquals, type PendingMutation } from '@tanstack/db';
-import { jsonFieldsOf } from '../connection/json.ts';
+import { documentJson } from '../connection/json.ts';
 import type { User } from '../connection/users.ts';
 
 export interface Identified {
@@ -39,7 +39,7 @@ export function changedRow<Row extends Identified>({
 /** The row as the server will get it. @throws {RequestError} JSON cannot hold one of its new values */
 export function sendableRow<Row extends Identified>(row: ChangedRow<Row>): ChangedRow<Row> {
   const { assumedMasterState: before, newDocumentState: after } = row;
-  const jsonOf = (fields: object) => jsonFieldsOf(fields, [`document ${JSON.stringify(after._id)}`]);
+  const jsonOf = (fields: object) => documentJson(after._id, fields);
   const isSendable = ([name, value]: readonly [string, unknown]) => {
     try {
       return Boolean(jsonOf({ [name]: value }));

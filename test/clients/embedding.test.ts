@@ -43,38 +43,49 @@ describe('Tideline embedded in', () => {
     ['Fastify', 'examples/embedding/fastify.ts', '', byWebSocket],
     ['Hono', 'examples/embedding/hono.ts', '', byWebSocket],
     ['a route of Next.js', 'test/clients/next-route.ts', '/api', byEvents],
-  ])('%s answers queries, mutations, uploads and live queries, and ends', async (_, file, path, subscribe) => {
-    const port = await freePort();
-    const url = `http://127.0.0.1:${port}${path}`;
-    await using child = start(file, port, url);
-    const ask = async (query: string, variables = {}) => {
-      const headers = { 'content-type': 'application/json' };
-      const response = await fetch(`${url}/graphql`, {
+  ])(
+    '%s answers queries, mutations, uploads, live queries and the adapters, and ends',
+    async (_, file, path, subscribe) => {
+      const port = await freePort();
+      const url = `http://127.0.0.1:${port}${path}`;
+      await using child = start(file, port, url);
+      const ask = async (query: string, variables = {}) => {
+        const headers = { 'content-type': 'application/json' };
+        const response = await fetch(`${url}/graphql`, {
+          method: 'POST',
+          headers,
+          body: JSON.stringify({ query, variables }),
+        });
+        return await response.json();
+      };
+      const count = () => ask('{ notes { totalCount } }');
+      await expect.poll(count, { timeout: 30_000 }).toEqual(showing({ notes: { totalCount: 0 } }));
+
+      const events = subscribe(`${url}/graphql`);
+      expect((await events.next()).value).toEqual(showing({ notes: { inserted: [] } }));
+
+      const form = new FormData();
+      form.set('file', new File(['a picture'], 'picture.txt', { type: 'text/plain' }));
+      const uploaded = await fetch(`${url}/attachments`, { method: 'POST', body: form });
+      const { id, url: download } = await uploaded.json();
+      expect(await (await fetch(new URL(download, url))).text()).toBe('a picture');
+
+      const write =
+        'mutation ($picture: ID!) { upsertNote(note: { text: "new", picture: $picture }) { note { picture { size } } } }';
+      expect(await ask(write, { picture: id })).toEqual(showing({ upsertNote: { note: { picture: { size: 9 } } } }));
+      expect((await events.next()).value).toEqual(note('new'));
+      await events.return?.();
+
+      // The adapters find the path beside that of GraphQL.
+      const pulled = await fetch(new URL('api/v1/replication/notes/pull', `${url}/graphql`), {
         method: 'POST',
-        headers,
-        body: JSON.stringify({ query, variables }),
+        headers: { 'content-type': 'application/json' },
+        body: '{}',
       });
-      return await response.json();
-    };
-    const count = () => ask('{ notes { totalCount } }');
-    await expect.poll(count, { timeout: 30_000 }).toEqual(showing({ notes: { totalCount: 0 } }));
+      expect(await pulled.json()).toMatchObject({ documents: [{ text: 'new' }] });
 
-    const events = subscribe(`${url}/graphql`);
-    expect((await events.next()).value).toEqual(showing({ notes: { inserted: [] } }));
-
-    const form = new FormData();
-    form.set('file', new File(['a picture'], 'picture.txt', { type: 'text/plain' }));
-    const uploaded = await fetch(`${url}/attachments`, { method: 'POST', body: form });
-    const { id, url: download } = await uploaded.json();
-    expect(await (await fetch(new URL(download, url))).text()).toBe('a picture');
-
-    const write =
-      'mutation ($picture: ID!) { upsertNote(note: { text: "new", picture: $picture }) { note { picture { size } } } }';
-    expect(await ask(write, { picture: id })).toEqual(showing({ upsertNote: { note: { picture: { size: 9 } } } }));
-    expect((await events.next()).value).toEqual(note('new'));
-    await events.return?.();
-
-    await child.end('SIGTERM');
-    expect([child.process.exitCode, child.lastWords]).toEqual([0, expect.not.stringMatching(/error/i)]);
-  });
+      await child.end('SIGTERM');
+      expect([child.process.exitCode, child.lastWords]).toEqual([0, expect.not.stringMatching(/error/i)]);
+    },
+  );
 });

@@ -5,6 +5,12 @@ import type { Account } from './members.ts';
 import { Device, Page } from './page.ts';
 import { TestBrowser } from './rxdb-browser.ts';
 
+interface Report {
+  readonly code: unknown;
+  readonly message: string;
+  readonly written?: unknown;
+}
+
 export interface App extends AsyncDisposable {
   shown(): Promise<readonly { readonly _id: string; readonly text?: string | undefined }[]>;
   /** Resolves once the app shows the write. */
@@ -13,7 +19,7 @@ export interface App extends AsyncDisposable {
   setOnline(isOnline: boolean): void;
   reload(): Promise<void>;
   /** The code and message of each error that the app was told, and the write that it was handed with it. */
-  reports(): readonly { readonly code: unknown; readonly message: string; readonly written?: unknown }[];
+  reports(): readonly Report[];
 }
 
 let apps = 0;
@@ -22,7 +28,7 @@ async function openTanStack(server: Pick<TestServer, 'url'>, account: Account): 
   apps += 1;
   const offline = `app ${apps}`;
   const device = await Device.open([Number(new URL(server.url).port)]);
-  const reports: ReturnType<App['reports']>[number][] = [];
+  const reports: Report[] = [];
   const open = () =>
     new Page(
       device,
@@ -59,11 +65,17 @@ export async function openRxDb(
   apps += 1;
   const browser = new TestBrowser(`app-${apps}`, 'notes', new Random(1), { accessToken: () => account.token });
   await browser.open(server.url);
+  const thrown: Report[] = [];
+  const note =
+    (written: object) =>
+    ({ code, message }: Report) =>
+      thrown.push({ code, message, written });
   return {
     browser,
     shown: () => browser.shown(),
-    insert: (note) => browser.notes.insert(note),
-    change: async (id, fields) => (await browser.notes.findOne(id).exec(true)).incrementalPatch(fields),
+    insert: (fields) => browser.notes.insert(fields).catch(note(fields)),
+    change: async (id, fields) =>
+      (await browser.notes.findOne(id).exec(true)).incrementalPatch(fields).catch(note(fields)),
     setOnline(isOnline) {
       browser.network = isOnline ? 'online' : 'offline';
     },
@@ -71,10 +83,12 @@ export async function openRxDb(
       browser.crash();
       await browser.open(server.url);
     },
-    reports: () =>
-      browser.errors.flatMap(({ parameters: { errors = [], pushRows } }) =>
+    reports: () => [
+      ...thrown,
+      ...browser.errors.flatMap(({ parameters: { errors = [], pushRows } }) =>
         errors.map(({ code, message }) => ({ code, message, written: pushRows?.[0]?.newDocumentState })),
       ),
+    ],
     [Symbol.asyncDispose]: () => browser.close(),
   };
 }

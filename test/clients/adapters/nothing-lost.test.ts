@@ -1,5 +1,6 @@
 /** Both offline adapters keep each write until the server has judged it for its user, and one bad write never stops the others. */
 import { createServer, request as forward, type RequestListener } from 'node:http';
+import { createRevision, type RxStorageInstance } from 'rxdb';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { freePort } from '../../servers/free-port.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
@@ -253,16 +254,72 @@ describe('a database of RxDB', () => {
     await shown(app).toEqual(['edited!', 'd!']);
   });
 
-  it('takes neither the edits nor the documents of a second user', async () => {
+  it('takes back a value outside JSON that was stored while no replication ran', async () => {
     await using story = await begin(openRxDb);
-    const { app, account, a } = story;
+    const { ann, app, note, a } = story;
+    await shown(app).toEqual(['first']);
+    await app.browser.session.replication.cancel();
+    await app.change(a, { text: 'bad', n: Number.NaN });
+    await app.insert(note('b', { text: 'new', n: 7n }));
+    await app.reload();
+    await reported(app, { code: 'BAD_USER_INPUT', written: expect.objectContaining({ text: 'bad' }) });
+    await stored(ann).toEqual(['first', 'new']);
+    await shown(app).toEqual(['first', 'new']);
+  });
+
+  it('stays with its user while it is open, and is taken over by the next one who opens it', async () => {
+    await using story = await begin(openRxDb);
+    const { ann, app, account, a } = story;
     await shown(app).toEqual(['first']);
     const bob = await addMember(server, 'bob');
     await upsert(server, 'notes', { _id: bob.name, project: bob.name, text: 'of bob' });
     account.token = bob.token;
-    await app.reload();
-    await expect(app.change(a, { text: 'by bob' })).rejects.toThrow('give each user a database of their own');
-    await reported(app, { code: 'UNAUTHENTICATED' });
+    await app.change(a, { text: 'by bob' });
+    await reported(app, { message: expect.stringContaining('give each user a database of their own') });
+    await reported(app, { message: expect.stringContaining('is not signed in') });
     expect(texts(await app.shown())).toEqual(['first']);
+    app.setOnline(false);
+    await app.reload();
+    await shown(app).toEqual([]);
+    await app.insert({ _id: `${bob.name} new`, project: bob.name, text: 'by bob' });
+    app.setOnline(true);
+    await stored(bob).toEqual(['of bob', 'by bob']);
+    await shown(app).toEqual(['of bob', 'by bob']);
+    await app.browser.session.replication.awaitInSync();
+    account.token = ann.token;
+    await app.reload();
+    await shown(app).toEqual(['first']);
+    expect(texts(await notesOf(server, bob))).toEqual(['of bob', 'by bob']);
+  });
+
+  it('keeps the edits of a copy in the first format until their user has signed in', async () => {
+    await using story = await begin(openRxDb);
+    const { ann, app, account, a } = story;
+    await shown(app).toEqual(['first']);
+    const { database, replication } = app.browser.session;
+    await replication.awaitInSync();
+    await replication.pause();
+    await app.change(a, { text: 'edited' });
+    // That format has no owner, and its progress says nothing of one.
+    await forget(database.internalStore, 'OTHER|tideline owner notes', () => ({ _deleted: true }));
+    await forget(replication.metaInstance ?? expect.unreachable(), 'down|1', ({ checkpointData }) => ({
+      checkpointData: { ...Object(checkpointData), hasKnownOwner: undefined, takeovers: undefined },
+    }));
+    account.token = undefined;
+    await app.reload();
+    await reported(app, { code: 'UNAUTHENTICATED' });
+    expect(texts(await app.shown())).toEqual(['edited']);
+    account.token = ann.token;
+    await stored(ann).toEqual(['edited']);
   });
 });
+
+async function forget<Record>(
+  storage: RxStorageInstance<Record, unknown, unknown>,
+  id: string,
+  change: (record: Record) => object,
+) {
+  const [previous = expect.unreachable(id)] = await storage.findDocumentsById([id], false);
+  const document = { ...previous, ...change(previous), _rev: createRevision('test', previous) };
+  expect((await storage.bulkWrite([{ previous, document }], 'test')).error).toEqual([]);
+}

@@ -156,3 +156,32 @@ it('loads no more than a query asks for', async () => {
   await expect.poll(() => many.size).toBe(0);
   await many.cleanup();
 });
+
+it('loads the rows of a query whose limit is larger than a page, and of a range that the server orders otherwise', async () => {
+  const documents = ['a', '\uff5e', '😀'].map((text, n) => ({ _id: `${n}`, n, text }));
+  await server.run('mutation ($d: [JSON!]!) { upsertMany(collection: "few", documents: $d) { documents { _id } } }', {
+    d: documents,
+  });
+  const all: Asked = {
+    filter: 'none',
+    orderBy: 'n',
+    direction: 'asc',
+    nulls: 'first',
+    limit: 20_000,
+    offset: 0,
+    n: 9,
+    text: '😀',
+  };
+  for (const [query, ids] of [
+    [all, '0,1,2'],
+    [{ ...all, filter: 'range' }, '1'],
+  ] as const) {
+    const few = createCollection(
+      tidelineCollectionOptions<Row>({ connection, collection: 'few', syncMode: 'on-demand' }),
+    );
+    const shown = queryOf(few, query);
+    await expect.poll(() => idsOf(shown)).toBe(ids);
+    await shown.cleanup();
+    await few.cleanup();
+  }
+});

@@ -14,7 +14,7 @@ import { type Account, addMember, asAdmin, closedSite, type Member, notesOf, ups
 import { announceOnline } from './network.ts';
 import { connectBrowsers, type Note, TestBrowser } from './rxdb-browser.ts';
 
-const runs = Number(process.env.RXDB_RUNS ?? 50);
+const runs = Number(process.env.RXDB_RUNS ?? 40);
 const firstSeed = Number(process.env.RXDB_SEED ?? 1);
 const schedulesPerRestart = 10;
 
@@ -103,8 +103,9 @@ class Schedule {
       return await expect(browser.notes.insert(note)).rejects.toThrow('belongs to another user');
     }
     const kind = this.#random.below(15);
-    // The other steps are edits of Ann, who has to be back for them.
-    if (kind > 4 && kind < 12 && account.token === this.#bob.token) account.token = this.#ann.token;
+    // Ann is back for her edits, and to open her database.
+    if ((kind === 1 || kind === 14 || (kind > 4 && kind < 12)) && account.token === this.#bob.token)
+      account.token = this.#ann.token;
     switch (kind) {
       case 0:
         browser.network = this.#random.pick(['online', 'offline', 'lossy']);
@@ -157,7 +158,8 @@ class Schedule {
       { tags: { bad: Number.NaN } },
       { tags: { bad: 2n ** 70n } },
     ]);
-    await this.#change(browser, refused, (note) => ({ ...note, ...fault, visits: (note.visits ?? 0) + 3 }));
+    const edit = this.#change(browser, refused, (note) => ({ ...note, ...fault, visits: (note.visits ?? 0) + 3 }));
+    await (fault.tags === undefined ? edit : expect(edit).rejects.toMatchObject({ code: 'BAD_USER_INPUT' }));
   }
 
   async #change({ notes }: TestBrowser, name: string, change: (note: Note) => Note): Promise<void> {

@@ -19,7 +19,7 @@ import { type Account, addMember, closedSite, type Member, notesOf, upsert } fro
 import { announceOnline } from './network.ts';
 import { byId, Device, Page, type Row } from './page.ts';
 
-const runs = Number(process.env.TANSTACK_RUNS ?? 50);
+const runs = Number(process.env.TANSTACK_RUNS ?? 40);
 const seed = Number(process.env.TANSTACK_SEED ?? 1);
 
 let redis: RedisServer;

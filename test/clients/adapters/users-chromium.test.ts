@@ -1,0 +1,63 @@
+/** Both offline adapters in a real browser that two users share. */
+import { expect, it } from 'vitest';
+import { openBrowser } from '../../browser/browser.ts';
+import { servePage } from '../../browser/bundled-page.ts';
+import { startProxy } from '../../servers/proxy.ts';
+import { openServer } from '../../servers/tideline.ts';
+import { addMember, closedSite, type Member, notesOf, upsert } from './members.ts';
+import type { App } from './users-page.ts';
+
+declare const app: App;
+
+it('keeps offline writes through an expired token, another user and a reload, and refuses bad ones alone', async () => {
+  await using served = await servePage('test/clients/adapters/users-page.ts');
+  await using server = await openServer({ ...closedSite, CORS_ORIGINS: served.url });
+  await using proxy = await startProxy({ port: Number(new URL(server.url).port) });
+  await using browser = await openBrowser();
+  const [ann, bob] = [await addMember(server, 'ann'), await addMember(server, 'bob')];
+  for (const { name } of [ann, bob]) await upsert(server, 'notes', { _id: name, project: name });
+  const page = await browser.context.newPage();
+  await page.goto(`${served.url}/?server=http://127.0.0.1:${proxy.port}/graphql`);
+  const setToken = (token: string) => page.evaluate((token) => localStorage.setItem('token', token), token);
+  const open = ({ name }: Member) => page.evaluate((name) => app.open(name), name);
+  const shows = (...ids: readonly string[][]) => expect.poll(() => page.evaluate(() => app.shown())).toEqual(ids);
+  const reports = (code: string) =>
+    expect
+      .poll(() => page.evaluate(() => dispatchEvent(new Event('online')) && app.reports()))
+      .toEqual(expect.arrayContaining([`TanStack DB ${code}`, `RxDB ${code}`]));
+
+  await setToken(ann.token);
+  await open(ann);
+  await shows([ann.name], [ann.name]);
+  proxy.cut();
+  await page.evaluate(async () => {
+    await app.write('NO_STOCK');
+    await app.write('large', { n: [2n ** 62n], day: new Date(0) });
+  });
+  await setToken(ann.expired);
+  proxy.heal();
+  await reports('UNAUTHENTICATED');
+
+  await setToken(bob.token);
+  await open(bob);
+  await shows([bob.name], [bob.name]);
+  await page.evaluate(async () => {
+    await app.write('set', { s: new Set() });
+    await app.write('by bob');
+  });
+  await reports('BAD_USER_INPUT');
+  const ofBob = ['RxDB by bob', 'TanStack DB by bob', bob.name];
+  await shows(ofBob, ofBob);
+
+  proxy.cut();
+  await page.reload();
+  await setToken(ann.token);
+  await open(ann);
+  await shows(['TanStack DB NO_STOCK', 'TanStack DB large', ann.name], ['RxDB NO_STOCK', 'RxDB large', ann.name]);
+  proxy.heal();
+  await reports('NO_STOCK');
+  const ofAnn = ['RxDB large', 'TanStack DB large', ann.name];
+  await shows(ofAnn, ofAnn);
+  const large = { tags: { n: [{ $int64: String(2n ** 62n) }], day: '1970-01-01T00:00:00.000Z' } };
+  expect(await notesOf(server, ann)).toMatchObject([large, large, { _id: ann.name }]);
+});
