@@ -59,12 +59,12 @@ export class IdempotentRequests implements StateWatcher {
    */
   async claim(asked: IdempotencyKey): Promise<KeyedTransaction | Claim> {
     for (;;) {
-      const running = this.#running.get(asked.key);
-      const known = running ? undefined : this.#known(asked.key);
+      const key = [asked.key, asked.otherKey].find((one) => one !== undefined && this.#isUsed(one));
+      if (key === undefined) break;
+      const running = this.#running.get(key);
+      const known = running ? undefined : this.#known(key);
       if (known) return checked(known, asked);
-      if (running) await running.ended;
-      else if (this.#isOpen(asked.key)) await this.#outcome(asked.key);
-      else break;
+      await (running ? running.ended : this.#outcome(key));
     }
     if (!this.hasKeys)
       throw new StoreUnavailableError('no Idempotency-Key is accepted until all replicas of the site run this version');
@@ -109,6 +109,10 @@ export class IdempotentRequests implements StateWatcher {
     const { log, state } = this.#options;
     this.#hasKeys ||= log.format >= keyedFormat || state.prefix.idempotencyKeys.size > 0;
     return this.#hasKeys;
+  }
+
+  #isUsed(key: string): boolean {
+    return this.#running.has(key) || this.#known(key) !== undefined || this.#isOpen(key);
   }
 
   /** The transaction that counts for a key, in the log or in this replica's journal. */

@@ -16,16 +16,23 @@ export function idempotencyKeyOf(request: OperationRequest): IdempotencyKey | un
   const inBody = extensions?.idempotencyKey ?? undefined;
   const text = inBody ?? inHeader?.text;
   if (text === undefined) return undefined;
-  if (typeof text !== 'string' || !allowed.test(text)) {
+  if (typeof text !== 'string' || !allowed.test(unquoted(text) ?? text)) {
     const argument = inBody === undefined ? 'Idempotency-Key' : 'extensions.idempotencyKey';
     throw new BadUserInputError(argument, 'must have 1 to 128 printable ASCII characters');
   }
   const place = inBody === undefined ? inHeader?.place : undefined;
+  // Nobody meets the key of another principal. Requests without a token share their keys.
+  const keyOf = (spelling: string) => hashOf([authorOf(principal) ?? null, spelling, place ?? 0]).slice(0, keyDigits);
   return {
-    // Nobody meets the key of another principal. Requests without a token share their keys.
-    key: hashOf([authorOf(principal) ?? null, text, place ?? 0]).slice(0, keyDigits),
+    // As it is spelt, which is how replicas of every version store it and look for it.
+    key: keyOf(text),
+    otherKey: keyOf(unquoted(text) ?? JSON.stringify(text)),
     fingerprint: hashOf([query, operationName ?? null, variables ?? {}]).slice(0, fingerprintDigits),
   };
 }
+
+/** The text of a quoted string (RFC 8941, section 3.3.3), as the IETF's draft writes the header; undefined if it is none. */
+const unquoted = (text: string): string | undefined =>
+  /^"((?:[^"\\]|\\["\\])+)"$/.exec(text)?.[1]?.replace(/\\(.)/g, '$1');
 
 const hashOf = (json: unknown): string => createHash('sha256').update(canonicalJson(json)).digest('hex');
