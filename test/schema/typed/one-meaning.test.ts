@@ -35,7 +35,8 @@ function collectionOf(kind: Kind) {
   const fields = { plain: field, indexed: { ...field, index: true }, map: { kind: 'map', fields: { inner: field } } };
   // Each claim is named after the comparison that its rule makes.
   const name = kind === 'reference' ? 'indexedId' : 'indexed';
-  const read = signedIn({ or: testsOf(kind).map((test) => ({ [name]: { [test]: claim(test) } })) });
+  const where: object = { or: testsOf(kind).map((test) => ({ [name]: { [test]: claim(test) } })) };
+  const read = signedIn(where);
   return { type: typeOf(kind), fields: { ...fields, ...within }, access: { read } };
 }
 
