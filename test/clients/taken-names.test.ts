@@ -6,9 +6,12 @@ import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { liveQuery } from '../../clients/tanstack-db/live-query.ts';
+import { loadDefinitions } from '../../definitions/load.ts';
+import { buildSchema } from '../../schema/schema.ts';
 import { command as exportCommand } from '../../scripts/export.ts';
 import { command as importCommand } from '../../scripts/import.ts';
 import { command as updateCommand } from '../../scripts/update.ts';
+import { examplesFor } from '../../server/graphiql/graphiql.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
 import { Device, Page } from './adapters/page.ts';
 
@@ -76,4 +79,12 @@ it('the adapter for TanStack DB writes, copies, and watches in an order', async 
   const { value } = await client.iterate({ query: liveQuery, variables }).next();
   expect(value.data.documents.inserted).toMatchObject([{ node: { value: { _id: 'b' } } }]);
   await client.dispose();
+});
+
+it('the examples of GraphiQL run', async () => {
+  const served = await loadDefinitions(join(folder, 'collections.ts'));
+  const queries = examplesFor(buildSchema(served), served).map(({ query }) => query);
+  const runnable = queries.filter((query) => !/^subscription|\$file/m.test(query));
+  expect(runnable.length).toBeGreaterThan(1);
+  for (const query of runnable) expect((await server.ask(query)).errors, query).toEqual([]);
 });

@@ -144,9 +144,9 @@ describe.each(['application/json', 'application/graphql+json'])('responses in fl
     await writeLarge(3 * mebibyte);
     const response = await ask(readLarge, {}, contentType);
     expect([response.status, response.headers.get('content-length')]).toEqual([200, null]);
-    expect(response.headers.get('causality-token')).not.toBeNull();
+    const extensions = { causality: { token: response.headers.get('causality-token') } };
     expect(await response.text()).toBe(
-      JSON.stringify({ data: { document: { value: document(3 * mebibyte).document } } }),
+      JSON.stringify({ data: { document: { value: document(3 * mebibyte).document } }, extensions }),
     );
     await eventually('the budget is free', () => budget.heldBytes === 0);
   });
