@@ -31,7 +31,7 @@ it.each([
 
 it('is stored under the hash that released versions store and look for', () => {
   const idempotencyKey = { text: '"k1"', place: 0 };
-  expect(idempotencyKeyOf({ query, principal: anonymous, mayWrite: true, idempotencyKey })?.key).toBe(
-    '7215d12e6c962c55a35bea75442c5779',
-  );
+  expect(
+    idempotencyKeyOf({ query, principal: anonymous, client: undefined, mayWrite: true, idempotencyKey })?.key,
+  ).toBe('7215d12e6c962c55a35bea75442c5779');
 });
