@@ -42,6 +42,7 @@ export const command = new Command('import')
     limits.importDocuments,
   )
   .option('--from <line>', 'the first line (or element) to import', line, 1)
+  .option('--to <line>', 'the last one', line)
   .option('--verbose', 'lists each rejected document, also if many have the same cause')
   .optionsGroup('If the file leaves it open:')
   .addOption(new Option('--format <format>', 'csv also stands for TSV').choices(['json', 'csv']))
@@ -64,7 +65,6 @@ export const command = new Command('import')
   .option('--columns <names>', 'CSV: the names of the columns, such as a,b,c, if no line has them', (text) =>
     text.split(','),
   )
-  .option('--to <line>', 'CSV: the last line to import', line)
   .option('--items <character>', 'CSV: what stands between the items of a list in one cell', separator)
   .addOption(
     new Option('--escapes <kind>', 'CSV: how a cell holds a separator').choices(['quotes', 'backslash', 'none']),

@@ -90,13 +90,16 @@ async function* valueRows({ texts, dialect, header }: Table, { to, warn }: Readi
 }
 
 /** Why the cells of a row cannot be matched with the columns. */
-function misfitOf({ cells, width }: Row, { columns }: Table): string | undefined {
+function misfitOf({ cells, width }: Row, { columns, width: usual }: Table): string | undefined {
   if (width === 1 && columns.length > 1) return `it has one cell, but the header has ${columns.length}`;
   // pandas and R number the rows in a first column without a name.
   const index = cells.findIndex(
     (cell, at) => columns[at] === undefined && !isBlank(cell) && (at > 0 || !/^\d+$/.test(cell)),
   );
-  return index === -1 ? undefined : `${shown(cells[index] ?? '')} is in column ${index + 1}, which has no name`;
+  if (index !== -1) return `${shown(cells[index] ?? '')} is in column ${index + 1}, which has no name`;
+  return width > usual
+    ? `it has ${width} cells, but other rows have ${usual}: put a value that has the separator in quotes`
+    : undefined;
 }
 
 async function surveyed(table: Table, reading: Reading): Promise<Table> {

@@ -11,14 +11,18 @@ export interface Layout {
   readonly dialect: Dialect;
   /** The names of the columns, and the line behind which the values begin. */
   readonly header: Row;
+  /** The usual number of cells in a row, with the empty ones at its end. */
+  readonly width: number;
 }
 
 interface Candidate extends Layout {
   /** How many columns are defined fields. */
   readonly known: number;
-  /** The share of rows with as many cells as the header. */
-  readonly evenness: number;
-  readonly hasTitle: boolean;
+  /** How many rows are above the header. */
+  readonly titles: number;
+  readonly below: readonly Row[];
+  /** How many of the rows below have as many cells as the header. */
+  readonly even: number;
 }
 
 /** Commas come last: they are also in numbers and in sentences. */
@@ -49,16 +53,15 @@ export function layoutOf(head: string, reading: Reading): Layout | undefined {
   return best;
 }
 
-/** Any text is an even table of one column, so that reading counts only if no separator gives an even one. */
-const rank = ({ dialect, evenness }: Candidate): number => (dialect.separator === noSeparator ? 0 : evenness);
+/** The share of rows that fit. Any text is an even table of one column, so that reading counts only if no other is plausible. */
+const rank = ({ dialect, titles, below, even }: Candidate): number =>
+  dialect.separator === noSeparator ? 0 : (even + 1) / (titles + below.length + 1);
 
-/** In a single column, some values may have a comma. They do not make the rows above them a title. */
-function isPlausible({ dialect, header, hasTitle, evenness }: Candidate): boolean {
+/** In a single column, values may have a comma: `1,5` or `Doe, Jane`. They do not make the row above them a title. */
+function isPlausible({ dialect, header, titles, below, even }: Candidate): boolean {
   if (dialect.separator === noSeparator) return true;
-  return (
-    header.width > 1 &&
-    (!hasTitle || (evenness > 0.5 && !header.cells.every(isValue) && !(dialect.isPadded && header.width === 2)))
-  );
+  const looksLikeValues = header.cells.every(isValue) || (dialect.isPadded && header.width === 2);
+  return header.width > 1 && (titles === 0 || (even * 2 >= below.length && !looksLikeValues));
 }
 
 function dialectOf(head: string, separator: string, { escapes }: Reading): Dialect {
@@ -83,16 +86,22 @@ function candidateOf(head: string, dialect: Dialect, skipped: number, reading: R
   if (header === undefined) return undefined;
   const below = rows.filter((row) => row.line > header.line);
   const isEven = ({ width, cells }: Row) => width >= header.cells.length && cells.length <= header.cells.length;
-  const isPadded = header.cells.length > 1 && header.cells.slice(1).every((cell) => cell.startsWith(' '));
+  const isPadded = hasSpaces(header);
   const padded = isPadded && columns === undefined ? firstRows(head, { ...dialect, isPadded }) : [];
+  const widths = below.map(({ width }) => width).sort((a, b) => a - b);
   return {
     dialect: { ...dialect, isPadded },
     header: padded.find((row) => row.line === header.line) ?? header,
+    width: Math.max(header.width, widths[Math.floor((widths.length - 1) / 2)] ?? 0),
     known: knownIn(header),
-    evenness: below.length === 0 ? 1 : below.filter(isEven).length / below.length,
-    hasTitle: rows.some((row) => row.line < header.line),
+    titles: rows.filter((row) => row.line < header.line).length,
+    below,
+    even: below.filter(isEven).length,
   };
 }
+
+/** Whether a space follows each separator. */
+const hasSpaces = ({ cells }: Row): boolean => cells.length > 1 && cells.slice(1).every((cell) => cell.startsWith(' '));
 
 const filledIn = ({ cells }: Row): number => cells.filter((cell) => !isBlank(cell)).length;
 
@@ -108,7 +117,10 @@ function headerIn(all: readonly Row[], knownIn: (row: Row) => number): Row | und
     // pandas and R leave the name of the first column out.
     const lacksFirst = isBlank(row.cells[0] ?? '') && row.cells.length === full && filled === full - 1;
     const standsApart = all[all.indexOf(row) + 1]?.cells.length === 0 || /^#|:$/.test(row.cells[0] ?? '');
-    return !lacksFirst && filled < full && (filled * 2 <= full || standsApart);
+    // A sentence has spaces behind its commas, unlike the row that follows it.
+    const isSentence = hasSpaces(row) && !hasSpaces(rows[rows.indexOf(row) + 1] ?? row);
+    if (filled >= full) return isSentence && standsApart;
+    return !lacksFirst && (filled * 2 <= full || standsApart || isSentence);
   };
   const naming = first.filter((row) => knownIn(row) > 0);
   return naming.find((row) => !isTitle(row)) ?? naming[0] ?? first.find((row) => !isTitle(row)) ?? rows[0];
@@ -122,7 +134,7 @@ export function isValue(cell: string): boolean {
   return (point ?? comma ?? dmy ?? mdy) !== undefined;
 }
 
-function checkHeader({ header: { line, cells }, known, hasTitle }: Candidate, { definition, warn }: Reading): void {
+function checkHeader({ header: { line, cells }, known, titles }: Candidate, { definition, warn }: Reading): void {
   // Columns may be named after years.
   const value =
     known > 0
@@ -137,7 +149,7 @@ function checkHeader({ header: { line, cells }, known, hasTitle }: Candidate, { 
       `line ${line}: no column is named after a field of the collection (${fields.slice(0, 5).join(', ')}): ${remedy}`,
     );
   }
-  if (hasTitle)
+  if (titles > 0)
     warn?.(
       'title',
       `line ${line} is taken for the header, and the lines above it are left out: --header names another`,

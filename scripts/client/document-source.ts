@@ -55,8 +55,13 @@ export async function openSource(path: string): Promise<DocumentSource> {
 async function* unzipped(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   const { head, all } = await peek(chunks, (bytes) => bytes.length >= 2);
   const isPacked = head[0] === 0x1f && head[1] === 0x8b;
-  // An error of the pipeline ends the reading of its last stream.
-  yield* isPacked ? pipeline(Readable.from(all), createGunzip(), () => {}) : all;
+  try {
+    // An error of the pipeline ends the reading of its last stream.
+    yield* isPacked ? pipeline(Readable.from(all), createGunzip(), () => {}) : all;
+  } catch (cause) {
+    const isOfGzip = cause instanceof Error && 'code' in cause && String(cause.code).startsWith('Z_');
+    throw isOfGzip ? new Error(`the gzip file is damaged or incomplete: ${cause.message}`, { cause }) : cause;
+  }
 }
 
 /** Reads the beginning of a stream, in whatever chunks it comes. @returns also the whole stream */

@@ -16,7 +16,7 @@ export async function* jsonDocuments(
   isList: boolean,
   reading: Reading,
 ): AsyncGenerator<Item> {
-  const { list, single, from } = reading;
+  const { list, single, from, to = Number.POSITIVE_INFINITY } = reading;
   const splitter = isList ? new ListSplitter(list, limits.documentBytes) : new SequenceSplitter(limits.documentBytes);
   let count = 0;
   /** The first document waits for a second one if it looks like the wrapper of a list. */
@@ -27,7 +27,7 @@ export async function* jsonDocuments(
       if (suspect !== undefined) yield suspect.item;
       suspect = undefined;
       const number = piece.element ?? piece.line;
-      if (number < from) continue;
+      if (number < from || number > to) continue;
       const item = { number, content: contentOf(piece, reading) };
       const mayWrap = count === 1 && !isList && single !== true;
       const path = mayWrap && 'document' in item.content ? wrappedIn(item.content.document, reading) : undefined;

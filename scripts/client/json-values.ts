@@ -18,11 +18,14 @@ export function readJson(text: string, field: Field | undefined, notation: Notat
   return read(value, field, notation);
 }
 
+/** The server reads this spelling, which most files have, so it is not worth a second reading. */
+const usualInstant = /^\d{4}-\d\d-\d\dT[\d:.]+Z$/;
+
 /** Changes lists and objects in place. */
 function read(value: unknown, field: Field | undefined, notation: Notation): unknown {
   if (typeof value === 'number') return field === undefined ? value : readNumber(String(value), field, value);
   if (typeof value === 'string') {
-    if (field === undefined || isText(field)) return value;
+    if (field === undefined || isText(field) || (field.kind === 'dateTime' && usualInstant.test(value))) return value;
     // In JSON, "1.234" has a decimal point.
     const isPlain = isNumeric(field) && notation.decimal === undefined && !value.includes(',');
     const spelled = valueOfText(field, value, isPlain ? { ...notation, decimal: 'point' } : notation);

@@ -33,7 +33,8 @@ function formatOf(start: string, path: string): 'json' | 'csv' {
   if (/^(?:$|\{\s*["}]|\[\s*[{\]])/.test(start)) return 'json';
   if (/\.[ct]sv(?:\.gz)?$/i.test(path)) return 'csv';
   if (/^[{[]/.test(start)) return 'json';
-  if (!/\.(?:nd)?jsonl?(?:\.gz)?$/i.test(path) && !/^(?:<|\/[/*]|--)/.test(start)) return 'csv';
+  if (!/\.(?:nd)?jsonl?(?:\.gz)?$/i.test(path) && !/^(?:<|\/[/*]|--|INSERT INTO |CREATE TABLE |\p{Cc})/u.test(start))
+    return 'csv';
   const [line = ''] = start.split(/[\r\n]/, 1);
   throw new Error(
     `line 1: ${shown(line)} begins neither a JSON object nor an array: if the file is a table, give --format csv`,

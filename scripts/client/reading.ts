@@ -25,7 +25,7 @@ export interface FileOptions extends Omit<Notation, 'warn'> {
   readonly header?: number | undefined;
   /** The names of the columns, for a file that has none. */
   readonly columns?: readonly string[] | undefined;
-  /** The last line with values. */
+  /** The number of the last item to give. */
   readonly to?: number | undefined;
   readonly escapes?: 'quotes' | 'backslash' | 'none' | undefined;
 }

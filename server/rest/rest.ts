@@ -31,7 +31,7 @@ export interface RestOptions extends Pick<GraphQLHandlerOptions, 'execution' | '
   /** Whether everybody may read the schema of a collection; otherwise the admin alone. */
   readonly isSchemaPublic: boolean;
   /** Whether only the admin may send operations other than trusted documents. */
-  readonly isTrustedOnly?: boolean;
+  readonly isTrustedOnly: boolean;
 }
 
 interface Exchange {
@@ -44,7 +44,7 @@ const collectionPath = /^(\/api\/v1\/(?:replication|collections)\/)([^/]+)(\/\w+
 
 /** Answers the requests below /api. */
 export function restHandler(options: RestOptions): PathHandler {
-  const { definitions, isSchemaPublic, isTrustedOnly = false, logger } = options;
+  const { definitions, isSchemaPublic, isTrustedOnly, logger } = options;
   const routes = routesFor(definitions);
   const openApi = openApiDocument(routes);
   const get = async (template: string, collection: string, exchange: Exchange, graphql: GraphQLHandler) => {

@@ -120,6 +120,27 @@ it('settles one column by another, and takes a point between commas for a decima
   expect(await documentsIn('a,b\n1.234,x')).toEqual([{ a: 1.234, b: 'x' }]);
 });
 
+it('takes neither separators within values nor the commas of a title for those of the table', async () => {
+  expect(await documentsIn('a,b\nx,p;q;r\ny,s;t;u')).toEqual([
+    { a: 'x', b: 'p;q;r' },
+    { a: 'y', b: 's;t;u' },
+  ]);
+  expect(await documentsIn('a;b\nx;p, q, r\ny;s, t, u')).toEqual([
+    { a: 'x', b: 'p, q, r' },
+    { a: 'y', b: 's, t, u' },
+  ]);
+  expect(await documentsIn('Sales\nBy Ann, in March\n\na,b\nx,y')).toEqual([{ a: 'x', b: 'y' }]);
+  expect(await documentsIn('Sales, March\na,b,c\nx,y,z')).toEqual([{ a: 'x', b: 'y', c: 'z' }]);
+});
+
+it('rejects a row whose values an unquoted separator has moved', async () => {
+  expect(await documentsIn('a,b,c\nx,1,50,\ny,2,\nz,3,')).toEqual([
+    expect.stringMatching(/^it has 4 cells/),
+    { a: 'y', b: 2 },
+    { a: 'z', b: 3 },
+  ]);
+});
+
 it('reads a single column, whatever its values hold', async () => {
   expect(await documentsIn('price\n1,5\n2,5\n')).toEqual([{ price: 1.5 }, { price: 2.5 }]);
   expect(await documentsIn('name\nDoe, Jane\nRoe, Jo\n')).toEqual([{ name: 'Doe, Jane' }, { name: 'Roe, Jo' }]);
@@ -161,6 +182,7 @@ it.each<[string | Buffer, RegExp, Options?]>([
     { definition: mapOf({ name: 'string' }) },
   ],
   ['a,b\nx,1\ny,2\nTotal,3', /^line 4 looks like a total: leave it out with --to 3,/],
+  ['INSERT INTO t VALUES (1,2);', /^line 1: .*--format csv/],
   ['a,b,a.c\n1,2,3', /^line 1: the columns "a" and "a.c" are the same field/],
   ['a,b\n1,2', /^line 1: --id names no column/, { idField: 'code' }],
   ['a,b\n1,2,3\n4,5,6', /^line 2: "3" is in column 3, which has no name, and most rows are like it.*--header/],

@@ -27,7 +27,8 @@ it('reads one JSON array by element', async () => {
   });
 });
 
-it('can begin in the middle of either', async () => {
+it('can begin and end in the middle of either', async () => {
+  expect(await documentsIn('[{"a":1},{"a":2}]', { to: 1 })).toEqual([{ a: 1 }]);
   expect((await read('{"a":1}\n{"a":2}\n', { from: 2 })).items).toEqual([{ number: 2, document: { a: 2 } }]);
   expect((await read('[{"a":1},{"a":2}]', { from: 2 })).items).toEqual([{ number: 2, document: { a: 2 } }]);
 });
@@ -74,6 +75,10 @@ it('reads documents over several lines, as jq prints them', async () => {
       { number: 11, problem: expect.stringMatching(/^not valid JSON: /) },
     ],
   });
+});
+
+it('names gzip if a compressed file is incomplete', async () => {
+  await expect(read(gzipSync('{"a":1}\n').subarray(0, -4))).rejects.toThrow('the gzip file is damaged or incomplete');
 });
 
 it('reads files compressed with gzip', async () => {
