@@ -84,7 +84,7 @@ export class WatchedReads<Owner> implements Watcher, Disposable {
   readonly #replica: Pick<Replica, 'read' | 'watches'>;
   readonly #listener: ReadsListener<Owner>;
   readonly #sights = new Map<string, Sight<Owner>>();
-  readonly #byOwner = new Map<Owner, ReadonlyMap<string, WatchedRead<Owner>>>();
+  readonly #byOwner = new Map<Owner, Map<string, WatchedRead<Owner>>>();
   /** By key: those that hold for the present version. */
   readonly #current = new Map<string, WatchedRead<Owner>>();
   #count = 0;
@@ -178,7 +178,7 @@ export class WatchedReads<Owner> implements Watcher, Disposable {
   }
 
   /** A read is watched as long as it has an owner. */
-  #assign(owner: Owner, reads: ReadonlyMap<string, WatchedRead<Owner>>): void {
+  #assign(owner: Owner, reads: Map<string, WatchedRead<Owner>>): void {
     for (const watched of reads.values()) {
       if (watched.owners.has(owner)) continue;
       if (watched.owners.add(owner).size === 1) this.#begin(watched);
@@ -207,6 +207,13 @@ export class WatchedReads<Owner> implements Watcher, Disposable {
     this.#withdraw(watched);
   }
 
+  /** Takes a read from all its owners. Otherwise each might keep the lists of ids of another version. */
+  #drop(watched: WatchedRead<Owner>): void {
+    for (const owner of watched.owners) this.#byOwner.get(owner)?.delete(watched.read.key);
+    this.#weight -= (watched.owners.size - 1) * ownerWeight;
+    this.#end(watched);
+  }
+
   #withdraw(watched: WatchedRead<Owner>): void {
     if (this.#current.get(watched.read.key) === watched) this.#current.delete(watched.read.key);
   }
@@ -227,7 +234,7 @@ export class WatchedReads<Owner> implements Watcher, Disposable {
     for (const { collection, links, reads } of sights) {
       const referring = reads.size > 0 ? referringToTurned(links, touched) : undefined;
       if (referring === undefined) continue;
-      for (const watched of reads) if (watched.read.found.rule !== undefined) this.#withdraw(watched);
+      for (const watched of reads) if (watched.read.found.rule !== undefined) this.#drop(watched);
       judge(concerning(reads, changesOfSight(collection, referring, reads, touched)));
     }
   }

@@ -17,6 +17,7 @@ import {
   write,
 } from './site.ts';
 
+/** As in test/replica/query/histories.ts; these histories take longer, so there are fewer. */
 const { LIVE_RUNS = '100', LIVE_SEED = '1' } = process.env;
 
 interface Shape {

@@ -1,6 +1,7 @@
 /** Reads under a rule through a reference, after merges and after a replaced state: two replicas without I/O. */
 import { describe, expect, it } from 'vitest';
 import { GuardedReader } from '../../../access/guarded-reader.ts';
+import { narrowedRule } from '../../../access/narrowed-rule.ts';
 import { type Read, RecordingReader } from '../../../access/recording-reader.ts';
 import { rightsByRules } from '../../../access/rules.ts';
 import { WatchedReads } from '../../../access/watched-reads.ts';
@@ -53,6 +54,20 @@ function openSite() {
   };
   return { a, b, settle, count, outdated };
 }
+
+describe('the page of one project', () => {
+  it('R2: is planned with that id alone of all that the rule allows, unless one of its tasks has two creators', () => {
+    const { durable } = openSite().a.state;
+    const path = ['project'];
+    const rule = { kind: 'in', path, values: Array.from({ length: 20 }, (_, n) => `p${n}`) } as const;
+    const ruleFor = (value: string) =>
+      atOnce(narrowedRule(durable, { collection: 'tasks', filter: { kind: 'eq', path, value } }, rule));
+
+    expect(ruleFor('p2')).toEqual({ ...rule, values: ['p2'] });
+    expect(ruleFor('unknown')).toEqual({ ...rule, values: [] });
+    expect([ruleFor('p0'), ruleFor('p1')]).toContain(rule);
+  });
+});
 
 describe('what a member has read behind a reference', () => {
   it('L73, R2: is outdated when she leaves the project that a second creator gave to a task', () => {
