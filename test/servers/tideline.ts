@@ -65,7 +65,7 @@ export async function openServer(environment: Environment = {}, system: Partial<
 }
 
 /**
- * Starts a server in a process of its own, from source, with the same defaults as `openServer`.
+ * Starts a server in a process of its own, with the same defaults as `openServer`.
  * @param isReady whether to wait until the server is ready; otherwise only until it listens
  * @param within a command that runs the command given as its arguments
  */
@@ -96,7 +96,8 @@ export async function startServer(
 
 /** Starts the process without waiting for anything: it may fail before it listens. */
 export function startServerProcess(environment: Environment, within: readonly string[] = []): Child {
-  const args = ['--import', 'tsx', join(root, 'server', 'main.ts')];
+  // The build starts in a third of the time that the source takes. The script builds it if it is stale.
+  const args = [join(root, 'scripts/start.js')];
   const [command = process.execPath, ...rest] = [...within, process.execPath, ...args];
   return startChild(command, rest, { cwd: root, env: { ...process.env, ...defaults, ...environment } });
 }
