@@ -56,9 +56,13 @@ for (const [name, [summary, load]] of Object.entries(commands)) {
 }
 // The reader of a pipe, such as `head`, may have enough. A server goes on without its standard output.
 if (chosen !== 'serve') process.stdout.on('error', () => process.exit());
+// The timers of a replica do not keep a process alive, so a command that waits for one would end without a word.
+const alive = setInterval(() => {}, 60_000);
 try {
   await program.parseAsync(given, { from: 'user' });
 } catch (error) {
   process.exitCode = 1;
   console.error(messageOf(error));
+} finally {
+  clearInterval(alive);
 }

@@ -90,6 +90,10 @@ describe('a backup', { timeout: 180_000 }, () => {
       expect(await run('backup', [backup, '--url', other.url], first)).toMatchObject({ code: 0 });
       const refused = await run('restore', [backup], environment);
       expect(refused).toMatchObject({ code: 1, output: expect.stringContaining('REDIS_URL') });
+      // The command has nothing open but a timer while it waits for the folder.
+      await other.run('mutation { upsert(collection: "notes", document: { _id: "late" }) { document { _id } } }');
+      const late = await run('backup', [join(folders.path, 'late'), '--url', other.url, '--wait', '1'], first);
+      expect(late).toMatchObject({ code: 1, output: expect.stringContaining('lacks the last') });
     }
     await redis.wipe();
 
