@@ -40,7 +40,10 @@ async function startArguments(): Promise<string[]> {
   const { scripts }: { readonly scripts: { readonly start: string } } = JSON.parse(
     await readFile('package.json', 'utf8'),
   );
-  return scripts.start.replace(/ \|\| .*/, '').split(' ').slice(2);
+  return scripts.start
+    .replace(/ \|\| .*/, '')
+    .split(' ')
+    .slice(2);
 }
 
 /** Starts a built server as `npm start` does. A server that runs from source needs more memory. */
