@@ -47,6 +47,10 @@ export const notReached = (url: URL, problem: string): BlockedError =>
 /** Whether the server failed at this request. Own code that throws does so each time. */
 export const isServerFault = ({ code }: RequestError): boolean => code === 'INTERNAL_SERVER_ERROR';
 
+/** Whether the server failed at the rows of a push. Nothing was written. */
+export const isFaultOfRows = (error: RequestError): boolean =>
+  isServerFault(error) && error.errors.every(({ extensions }) => extensions?.argument !== undefined);
+
 /** Whether the rules may have refused a write only because of who sent it. */
 export const isDenial = ({ code }: RequestError): boolean => code === 'FORBIDDEN' || code === 'DOCUMENT_NOT_FOUND';
 

@@ -2,7 +2,7 @@
 import type { Answer, Connection, RequestOptions } from '../connection/connection.ts';
 import type { Waiting } from '../connection/endpoint.ts';
 import { pause } from '../connection/pause.ts';
-import { BlockedError, isServerFault, type RequestError } from '../connection/request-error.ts';
+import { BlockedError, isFaultOfRows } from '../connection/request-error.ts';
 import type { User } from '../connection/users.ts';
 import type { Fields } from './merge.ts';
 
@@ -40,10 +40,6 @@ export interface PulledPage {
 const changes = `subscription ($collection: String!, $where: Filter) {
   documents(collection: $collection, where: $where) { token }
 }`;
-
-/** Whether the server failed at the rows of a push, as it does if own code throws. Nothing was written. */
-export const isFaultOfRows = (error: RequestError): boolean =>
-  isServerFault(error) && error.errors.every(({ extensions }) => extensions?.argument !== undefined);
 
 /** Its requests wait for an answer. They throw a RequestError if the server refuses them, and a BlockedError if the token is not right. */
 export class Remote {

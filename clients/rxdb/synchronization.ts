@@ -7,10 +7,10 @@
  * Only the server's final verdict on a document, given to the user of the copy, takes its edits back. The app is then handed them.
  */
 import { newKey } from '../connection/connection.ts';
-import { BlockedError, isDenial, notSignedIn, RequestError } from '../connection/request-error.ts';
+import { BlockedError, isDenial, isFaultOfRows, notSignedIn, RequestError } from '../connection/request-error.ts';
 import { isEdited, type Local, type LocalCopy } from './local-copy.ts';
 import { type Fields, type IsCounter, merged, type State } from './merge.ts';
-import { type DocumentState, isFaultOfRows, type PulledPage, type PushedRow, type Remote } from './remote.ts';
+import type { DocumentState, PulledPage, PushedRow, Remote } from './remote.ts';
 
 interface Push {
   readonly key: string;

@@ -45,9 +45,15 @@ export class LiveRows<Row extends Identified> {
     this.#results.delete(result);
   }
 
-  /** Removes all results. */
+  /** Empties the collection. The results keep their rows, as a copy may be about to store them. */
   clear(): void {
-    for (const result of this.#results) this.remove(result);
+    const { begin, write, commit } = this.#sink;
+    const ids = new Set([...this.#results].flatMap((result) => [...result.keys()]));
+    this.#results.clear();
+    if (ids.size === 0) return;
+    begin();
+    for (const key of ids) write({ type: 'delete', key });
+    commit();
   }
 
   #leave(result: Result<Row>, id: string): void {

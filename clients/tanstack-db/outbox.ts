@@ -4,13 +4,18 @@
  *
  * A write belongs to the user who made it, and waits while that user is away. Only the server's final verdict on the write itself,
  * given to that user, takes it out unsent, and the app is then handed the write.
+ *
+ * A write at which the server fails steps aside, and is tried again. The next write to one of its documents takes it along in one
+ * transaction, as it may mend what the server fails at.
  */
 import { type Connection, newKey } from '../connection/connection.ts';
-import { isDenial, isServerFault, RequestError } from '../connection/request-error.ts';
+import type { Waiting } from '../connection/endpoint.ts';
+import { pause } from '../connection/pause.ts';
+import { isDenial, isFaultOfRows, RequestError } from '../connection/request-error.ts';
 import type { User } from '../connection/users.ts';
 import type { Reports } from './reports.ts';
 import type { StoredCopy, StoredWrite } from './stored-copy.ts';
-import { type ChangedRow, type Identified, sendableRow, type Write } from './write.ts';
+import { type ChangedRow, type Identified, joined, sendableRow, type Write } from './write.ts';
 
 export interface OutboxOptions<Row extends Identified> {
   readonly connection: Connection;
@@ -18,6 +23,7 @@ export interface OutboxOptions<Row extends Identified> {
   readonly counters: readonly string[] | undefined;
   readonly copy: Promise<StoredCopy<Row> | undefined>;
   readonly reports: Reports<Row>;
+  steppedAside(): void;
 }
 
 /** A write that this page sends. */
@@ -25,6 +31,22 @@ export interface Unsent<Row> {
   readonly write: Write<Row>;
   /** Resolves once the server has the write, and live queries show it. Rejects with a RequestError if it is refused. */
   readonly sent: Promise<void>;
+  /** Resolves once the browser has stored it, or cannot. */
+  readonly stored: Promise<unknown>;
+  /** Whether it has stepped aside, so that its answer may be long in coming. */
+  isAside(): boolean;
+}
+
+interface Entry<Row> {
+  /** With the rows of the writes that it has taken along. */
+  write: Write<Row>;
+  stored: StoredWrite<Row> | undefined;
+  hasSteppedAside: boolean;
+  /** The answer to the write that has taken it along. */
+  heir: Promise<string | undefined> | undefined;
+  /** Ends its pause. */
+  readonly taken: AbortController;
+  readonly report: Waiting;
 }
 
 /** The writes of one user, in their order. */
@@ -33,14 +55,13 @@ interface Queue<Row> {
   user: User | undefined;
   readonly unsent: Map<string, Unsent<Row>>;
   /** Resolves once the next write may be sent. */
-  turn: Promise<void>;
-  /** By id of a document, the last write to it that lets others pass. */
-  readonly passed: Map<string, Promise<unknown>>;
+  turn: Promise<unknown>;
+  readonly aside: Set<Entry<Row>>;
   /** The causality token of the newest answer. Later writes may build on earlier ones, whichever replica gets them. */
   newest: string | undefined;
 }
 
-/** After how many attempts a write at which the server fails lets the writes to other documents pass. */
+/** After how many attempts a write at which the server fails steps aside. */
 const attemptsInFront = 3;
 
 export class Outbox<Row extends Identified> {
@@ -117,54 +138,84 @@ export class Outbox<Row extends Identified> {
     const queue = this.#queues.get(user) ?? emptyQueue<Row>(user);
     this.#queues.set(user, queue);
     this.#known.add(write.key);
-    const ids = write.rows.map(({ newDocumentState }) => newDocumentState._id);
-    const { turn } = queue;
-    let next = () => {};
-    queue.turn = new Promise((resolve) => {
-      next = resolve;
-    });
-    let hasLetPass = false;
-    const letPass = () => {
-      if (!hasLetPass) for (const id of ids) queue.passed.set(id, ended);
-      hasLetPass = true;
-      next();
+    const report = this.#options.reports.waiting();
+    const taken = new AbortController();
+    const entry: Entry<Row> = { write, stored: undefined, hasSteppedAside: false, heir: undefined, taken, report };
+    const attempt = async () => {
+      entry.stored ??= await stored;
+      if (entry.heir !== undefined) return undefined;
+      queue.aside.delete(entry);
+      await this.#takeAlong(entry, queue, answer);
+      try {
+        return { token: await this.#deliver(entry, queue) };
+      } catch (error) {
+        if (!(error instanceof RequestError && isFaultOfRows(error))) throw error;
+        queue.aside.add(entry);
+        entry.hasSteppedAside = true;
+        this.#options.steppedAside();
+        return undefined;
+      }
     };
-    const answer = turn.then(async () => {
-      const formers = ids.flatMap((id) => queue.passed.get(id) ?? []);
-      if (formers.length > 0) letPass();
-      await Promise.all(formers);
-      return await this.#deliver(write, await stored, queue, letPass);
-    });
-    const ended: Promise<unknown> = Promise.allSettled([answer]).then(() => {
-      for (const id of ids) if (queue.passed.get(id) === ended) queue.passed.delete(id);
-      queue.unsent.delete(write.key);
-      next();
-    });
+    const attempts = async () => {
+      for (let round = attemptsInFront; entry.heir === undefined; round += 1) {
+        const attempted = queue.turn.then(attempt);
+        queue.turn = attempted.catch(() => undefined);
+        const answered = await attempted;
+        if (answered !== undefined) return answered.token;
+        await pause(round, taken.signal);
+      }
+      return await entry.heir;
+    };
+    const answer: Promise<string | undefined> = attempts().finally(() => queue.unsent.delete(write.key));
     const sent = answer.then(async (token) => {
       if (token !== undefined) await this.#options.connection.shown(token);
     });
     // The app has been told of a refusal, also if nobody waits for this write.
     sent.catch(() => undefined);
-    queue.unsent.set(write.key, { write, sent });
-    return { write, sent };
+    const unsent = { write, sent, stored, isAside: () => entry.hasSteppedAside && queue.unsent.has(write.key) };
+    queue.unsent.set(write.key, unsent);
+    return unsent;
+  }
+
+  /** Puts the writes that stand aside, and concern one of its documents, in front of the rows of a write. */
+  async #takeAlong(entry: Entry<Row>, queue: Queue<Row>, answer: Promise<string | undefined>): Promise<void> {
+    const ids = new Set(entry.write.rows.map(({ newDocumentState }) => newDocumentState._id));
+    const formers = [...queue.aside].filter(({ write }) => write.rows.some((row) => ids.has(row.newDocumentState._id)));
+    if (formers.length === 0) return;
+    entry.write = { ...entry.write, rows: joined([...formers, entry].flatMap(({ write }) => write.rows)) };
+    for (const former of formers) {
+      queue.aside.delete(former);
+      former.heir = answer;
+      former.taken.abort();
+    }
+    const contained = formers.flatMap(({ stored }) => stored ?? []);
+    const place = entry.stored ?? contained[0];
+    if (place === undefined) return;
+    entry.stored = { ...entry.write, id: place.id, user: queue.user ?? null };
+    await (await this.#options.copy)?.replaceWrites(contained, entry.stored).catch(() => undefined);
   }
 
   /** @returns the causality token of the write @throws {RequestError} */
-  async #deliver(write: Write<Row>, stored: StoredWrite<Row> | undefined, queue: Queue<Row>, letPass: () => void) {
+  async #deliver(entry: Entry<Row>, queue: Queue<Row>) {
+    const { write, stored } = entry;
     const { connection, copy, reports } = this.#options;
     // Once the server has it, a tab that opens now must not count it again. If it stays, its key guards it.
     const remove = async () => stored && (await copy)?.removeWrite(stored).catch(() => undefined);
+    if (entry.hasSteppedAside && stored !== undefined) {
+      // Another tab may have sent it, or taken it along.
+      if ((await (await copy)?.writes())?.every(({ id }) => id !== stored.id)) return undefined;
+    }
     for (;;) {
       const signal = stored && (await this.#running);
       const { user } = queue;
       try {
-        const token = await this.#push(write, queue, signal, letPass);
+        const token = await this.#push(entry, queue, signal);
         queue.newest = token ?? queue.newest;
         await remove();
         return token;
       } catch (error) {
         if (signal?.aborted) continue;
-        if (!(error instanceof RequestError)) throw error;
+        if (!(error instanceof RequestError) || isFaultOfRows(error)) throw error;
         // It was stored without a user, and sent without a token: the verdict may not be one for the user who made it.
         const isInDoubt = write.user === undefined && user === undefined && connection.hasUsers && isDenial(error);
         if (isInDoubt && queue.user !== undefined) continue;
@@ -178,9 +229,9 @@ export class Outbox<Row extends Identified> {
     }
   }
 
-  async #push({ key, rows }: Write<Row>, queue: Queue<Row>, signal: AbortSignal | undefined, letPass: () => void) {
-    const { connection, collection, counters, reports } = this.#options;
-    const report = reports.waiting();
+  async #push({ write, hasSteppedAside, report }: Entry<Row>, queue: Queue<Row>, signal: AbortSignal | undefined) {
+    const { connection, collection, counters } = this.#options;
+    const { key, rows } = write;
     try {
       const { token } = await connection.post(
         `api/v1/replication/${encodeURIComponent(collection)}/push`,
@@ -193,7 +244,7 @@ export class Outbox<Row extends Identified> {
           member: 'conflicts',
           waiting(error, attempt) {
             report(error, attempt);
-            if (isServerFault(error) && attempt + 1 >= attemptsInFront) letPass();
+            if (isFaultOfRows(error) && (hasSteppedAside || attempt + 1 >= attemptsInFront)) throw error;
           },
         },
       );
@@ -210,6 +261,6 @@ const emptyQueue = <Row>(user: User | undefined): Queue<Row> => ({
   user,
   unsent: new Map(),
   turn: Promise.resolve(),
-  passed: new Map(),
+  aside: new Set(),
   newest: undefined,
 });

@@ -4,9 +4,8 @@ import type { Unsent } from './outbox.ts';
 import { type Identified, repeat } from './write.ts';
 
 export class Overlay<Row extends Identified> {
-  readonly #open = new Set<Transaction<Row>>();
-  /** The keys of the writes that these transactions show. */
-  readonly #keys = new Set<string>();
+  /** Each with the write that it shows, once that is in the outbox, and the subscription that keeps its collection in use. */
+  readonly #open = new Map<Transaction<Row>, { unsent: Unsent<Row> | undefined; readonly release: () => void }>();
   /** By the metadata of their mutations. */
   readonly #repeated = new WeakMap<object, Unsent<Row>>();
 
@@ -17,15 +16,13 @@ export class Overlay<Row extends Identified> {
   async hold(transaction: Transaction<Row>, add: () => Promise<Unsent<Row>>) {
     const [mutation] = transaction.mutations;
     const repeated = this.#repeated.get(Object(mutation?.metadata));
-    this.#open.add(transaction);
     // TanStack DB cleans up a collection that nobody has used for some minutes, which would stop its outbox.
     const use = mutation?.collection.subscribeChanges(() => undefined);
-    let key: string | undefined;
+    const shown = { unsent: repeated, release: () => use?.unsubscribe() };
+    this.#open.set(transaction, shown);
     try {
-      const { write, sent } = repeated ?? (await add());
-      if (this.#open.has(transaction)) this.#keys.add(write.key);
-      ({ key } = write);
-      await sent;
+      shown.unsent ??= await add();
+      await shown.unsent.sent;
       if (!this.#open.has(transaction)) {
         transaction.setState('completed');
         transaction.isPersisted.resolve(transaction);
@@ -34,16 +31,15 @@ export class Overlay<Row extends Identified> {
       if (!this.#open.has(transaction)) transaction.isPersisted.reject(error);
       throw error;
     } finally {
-      this.#open.delete(transaction);
-      if (key !== undefined) this.#keys.delete(key);
-      use?.unsubscribe();
+      if (this.#open.delete(transaction)) shown.release();
     }
   }
 
   /** Shows those of the writes that it does not show yet. */
   show(collection: Collection<Row, string>, writes: readonly Unsent<Row>[]): void {
+    const shown = new Set([...this.#open.values()].map(({ unsent }) => unsent));
     for (const unsent of writes) {
-      if (this.#keys.has(unsent.write.key)) continue;
+      if (shown.has(unsent)) continue;
       const metadata = {};
       this.#repeated.set(metadata, unsent);
       try {
@@ -54,16 +50,24 @@ export class Overlay<Row extends Identified> {
     }
   }
 
+  /** TanStack DB holds the server's changes back while a transaction is open. Writes that stand aside let them through. */
+  letThrough(collection: Collection<Row, string>): void {
+    const shown = [...this.#open.values()];
+    if (!shown.every(({ unsent }) => unsent?.isAside())) return;
+    this.clear();
+    this.show(collection, [...new Set(shown.flatMap(({ unsent }) => unsent ?? []))]);
+  }
+
   /** Shows none of the writes any more. Their `isPersisted` still settles with the server's answer. */
   clear(): void {
     const open = [...this.#open];
     this.#open.clear();
-    this.#keys.clear();
-    for (const transaction of open) {
+    for (const [transaction, { release }] of open) {
       const { isPersisted } = transaction;
       transaction.isPersisted = { ...isPersisted, reject: () => undefined };
       if (transaction.state === 'persisting') transaction.rollback({ isSecondaryRollback: true });
       transaction.isPersisted = isPersisted;
+      release();
     }
   }
 }

@@ -1,6 +1,6 @@
 /** What a collection tells its app: why it waits, and which writes were refused. */
 import type { Waiting } from '../connection/endpoint.ts';
-import type { RequestError } from '../connection/request-error.ts';
+import { isServerFault, type RequestError } from '../connection/request-error.ts';
 import type { ChangedRow, Identified } from './write.ts';
 
 export interface RefusedRow<Row> {
@@ -34,7 +34,7 @@ export class Reports<Row extends Identified> {
   waiting(): Waiting {
     let last: { readonly message: string; readonly attempt: number } | undefined;
     return (error, attempt) => {
-      const isKnown = last?.message === error.message && attempt > last.attempt;
+      const isKnown = last?.message === error.message && (attempt > last.attempt || isServerFault(error));
       last = { message: error.message, attempt };
       if (isKnown) return;
       if (this.#listeners.onError) guarded(() => this.#listeners.onError?.(error));

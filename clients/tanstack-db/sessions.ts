@@ -23,12 +23,15 @@ interface Run {
   /** Resolves with the user of the newest session, once there is a session; undefined while the collection has had no user. */
   user: Promise<User | undefined>;
   showWrites(): Promise<void>;
+  letThrough(): void;
 }
 
 export class Sessions<Row extends Identified> {
   readonly #options: SessionsOptions<Row>;
   readonly #overlay = new Overlay<Row>();
   #run: Run | undefined;
+  /** Each resolves once a new write is stored. */
+  readonly #storing = new Set<Promise<unknown>>();
   /** Writes enter the outbox in the order in which they were made, however long it takes to learn their user. */
   #added: Promise<unknown> = Promise.resolve();
 
@@ -38,7 +41,13 @@ export class Sessions<Row extends Identified> {
 
   start(sink: Sink<Row>): SyncConfigRes {
     const { connection, copies, outbox } = this.#options;
-    const { begin, ...loading } = this.#options.sync(sink);
+    const letThrough = () => this.#overlay.letThrough(sink.collection);
+    const commit: Sink<Row>['commit'] = (signal) => {
+      const receipt = sink.commit(signal);
+      if (receipt !== true) queueMicrotask(letThrough);
+      return receipt;
+    };
+    const { begin, ...loading } = this.#options.sync({ ...sink, commit });
     const ended = new AbortController();
     let closed: AbortController | undefined;
     let present: User | undefined;
@@ -71,13 +80,15 @@ export class Sessions<Row extends Identified> {
       void connection.user();
       return user;
     };
-    const run: Run = { user: first(), showWrites: async () => undefined };
+    const run: Run = { user: first(), showWrites: async () => undefined, letThrough };
     this.#run = run;
     outbox.run(ended.signal);
     const cleanup = () => {
       ended.abort();
       closed?.abort();
       this.#overlay.clear();
+      // An app may leave the page after the cleanup. A collection cannot start again during one, so it waits only if it must.
+      return this.#storing.size > 0 ? Promise.all(this.#storing).then(() => undefined) : undefined;
     };
     return { ...loading, cleanup };
   }
@@ -86,6 +97,8 @@ export class Sessions<Row extends Identified> {
   write(transaction: Transaction<Row>): Promise<void> {
     const { connection, outbox } = this.#options;
     const run = this.#run;
+    const letThrough = () => this.letThrough();
+    transaction.isPersisted.promise.then(letThrough, letThrough);
     return this.#overlay.hold(transaction, () => {
       const rows = transaction.mutations.map((mutation) => changedRow(mutation));
       const adding = Promise.all([run?.user, connection.user(), this.#added]).then(async ([shown, seen]) => {
@@ -95,8 +108,20 @@ export class Sessions<Row extends Identified> {
         return unsent;
       });
       this.#added = adding.catch(() => undefined);
+      const storing: Promise<unknown> = adding
+        .then(
+          ({ stored }) => stored,
+          () => undefined,
+        )
+        .then(() => this.#storing.delete(storing));
+      this.#storing.add(storing);
       return adding;
     });
+  }
+
+  /** Shows the changes of the server that wait only for writes which stand aside. */
+  letThrough(): void {
+    this.#run?.letThrough();
   }
 
   /** @param seen undefined if it is not known who is signed in */

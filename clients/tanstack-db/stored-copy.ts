@@ -113,8 +113,23 @@ export class StoredCopy<Row extends Identified> {
   }
 
   async addWrite(write: Write<Row>): Promise<StoredWrite<Row>> {
-    const id = await resultOf(this.#database.transaction('writes', 'readwrite').objectStore('writes').add(write));
+    const transaction = this.#database.transaction('writes', 'readwrite');
+    const added = resultOf(transaction.objectStore('writes').add(write));
+    // Otherwise the browser waits for the page, and drops the write if the page is left first.
+    transaction.commit();
+    const committed = new Promise((resolve, reject) => {
+      transaction.oncomplete = resolve;
+      transaction.onabort = () => reject(transaction.error);
+    });
+    const [id] = await Promise.all([added, committed]);
     return { ...write, id: Number(id) };
+  }
+
+  /** Stores a write in the place of those that it contains. */
+  async replaceWrites(contained: readonly StoredWrite<Row>[], write: StoredWrite<Row>): Promise<void> {
+    const writes = this.#database.transaction('writes', 'readwrite').objectStore('writes');
+    for (const { id } of contained) writes.delete(id);
+    await resultOf(writes.put(write));
   }
 
   /** Gives the writes that have no user to this one. */

@@ -41,10 +41,17 @@ export function tidelineCollectionOptions<Row extends Identified>(
   const { connection, collection, offline, syncMode = 'eager', counters } = source;
   const copies = new Copies<Row>(offline === undefined ? undefined : `${collection} ${offline}`);
   const reports = new Reports<Row>(collection, source);
-  const sessions = new Sessions<Row>({
+  const sessions: Sessions<Row> = new Sessions<Row>({
     connection,
     copies,
-    outbox: new Outbox({ connection, collection, counters, copy: copies.first, reports }),
+    outbox: new Outbox({
+      connection,
+      collection,
+      counters,
+      copy: copies.first,
+      reports,
+      steppedAside: () => sessions.letThrough(),
+    }),
     keepsUser: offline !== undefined,
     sync: (sink) => (syncMode === 'eager' ? syncAll : syncOnDemand)(source, copies, reports, sink),
   });

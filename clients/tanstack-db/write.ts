@@ -59,6 +59,19 @@ export function sendableRow<Row extends Identified>(row: ChangedRow<Row>): Chang
   );
 }
 
+/** The rows of several writes as those of one. The server does not remove and write a document in one transaction. */
+export function joined<Row extends Identified>(rows: readonly ChangedRow<Row>[]): readonly ChangedRow<Row>[] {
+  const byId = new Map<string, readonly ChangedRow<Row>[]>();
+  for (const row of rows) {
+    const { newDocumentState } = row;
+    const former = byId.get(newDocumentState._id) ?? [];
+    const [first] = former;
+    const isAnew = first !== undefined && ('_deleted' in newDocumentState || '_deleted' in first.newDocumentState);
+    byId.set(newDocumentState._id, isAnew ? [{ ...first, newDocumentState }] : [...former, row]);
+  }
+  return [...byId.values()].flat();
+}
+
 /**
  * Makes the changes of a write in a collection again.
  * @param metadata of the mutations, by which their handlers know them

@@ -16,6 +16,7 @@ export interface App extends AsyncDisposable {
   /** Resolves once the app shows the write. */
   insert(note: { readonly _id: string; readonly [field: string]: unknown }): Promise<unknown>;
   change(id: string, fields: object): Promise<unknown>;
+  remove(id: string): Promise<unknown>;
   setOnline(isOnline: boolean): void;
   reload(): Promise<void>;
   /** The code and message of each error that the app was told, and the write that it was handed with it. */
@@ -45,6 +46,7 @@ async function openTanStack(server: Pick<TestServer, 'url'>, account: Account): 
     shown: async () => page.rows,
     insert: async (note) => void page.collection.insert(note),
     change: async (id, fields) => void page.collection.update(id, (draft) => void Object.assign(draft, fields)),
+    remove: async (id) => void page.collection.delete(id),
     setOnline: (isOnline) => (isOnline ? device.goOnline(0) : device.goOffline()),
     async reload() {
       await page.close();
@@ -76,6 +78,7 @@ export async function openRxDb(
     insert: (fields) => browser.notes.insert(fields).catch(note(fields)),
     change: async (id, fields) =>
       (await browser.notes.findOne(id).exec(true)).incrementalPatch(fields).catch(note(fields)),
+    remove: async (id) => (await browser.notes.findOne(id).exec(true)).incrementalRemove(),
     setOnline(isOnline) {
       browser.network = isOnline ? 'online' : 'offline';
     },

@@ -121,8 +121,8 @@ describe('TanStack DB', () => {
     await page.collection.preload();
     device.goOffline();
     const written = page.collection.insert(noteOf(ann, 'unsent'));
-    await expect.poll(() => page.unsent()).toBe(1);
     await page.collection.cleanup();
+    expect(await page.unsent()).toBe(1);
     device.goOnline(0);
     await page.connection.request('{ __typename }');
     expect(await page.unsent()).toBe(1);

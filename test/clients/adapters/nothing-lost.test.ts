@@ -163,6 +163,31 @@ describe.each(adapters)('%s', (_, open) => {
     await soon(() => notesOf(server, ann)).toContainEqual(note('a', { text: 'fails', n: 1 }));
   });
 
+  it('stays live while own code fails at writes, until the user mends or removes their documents', async () => {
+    vi.stubEnv('FAILING_TEXT', 'fails');
+    await using story = await begin<App>(open);
+    const { ann, app, note } = story;
+    await shown(app).toEqual(['first']);
+    await app.insert(note('b', { text: 'fails', hits: 2 }));
+    await app.insert(note('c', { text: 'fails' }));
+    await reported(app, { code: 'INTERNAL_SERVER_ERROR' });
+    await upsert(server, 'notes', note('d', { text: 'other' }));
+    await shown(app).toEqual(['first', 'fails', 'fails', 'other']);
+    await app.reload();
+    await shown(app).toEqual(['first', 'fails', 'fails', 'other']);
+    await upsert(server, 'notes', note('d', { text: 'later' }));
+    await shown(app).toEqual(['first', 'fails', 'fails', 'later']);
+    await app.change(`${ann.name} b`, { text: 'mended' });
+    await app.remove(`${ann.name} c`);
+    await stored(ann).toEqual(['first', 'mended', 'later']);
+    vi.unstubAllEnvs();
+    await app.reload();
+    await app.insert(note('e', { text: 'last' }));
+    await stored(ann).toEqual(['first', 'mended', 'later', 'last']);
+    await shown(app).toEqual(['first', 'mended', 'later', 'last']);
+    expect(await notesOf(server, ann)).toContainEqual(note('b', { text: 'mended', hits: 2 }));
+  });
+
   it('hands the app an offline edit of a document that was removed meanwhile', async () => {
     await using story = await begin<App>(open);
     const { app, a } = story;

@@ -60,4 +60,10 @@ it('keeps offline writes through an expired token, another user and a reload, an
   await shows(ofAnn, ofAnn);
   const large = { tags: { n: [{ $int64: String(2n ** 62n) }], day: '1970-01-01T00:00:00.000Z' } };
   expect(await notesOf(server, ann)).toMatchObject([large, large, { _id: ann.name }]);
+
+  proxy.cut();
+  const last = ['x', 'y', 'z'];
+  await Promise.all([page.waitForEvent('load'), page.evaluate((texts) => app.writeAndLeave(texts), last)]);
+  await open(ann);
+  await shows([...ofAnn, ...last], ofAnn);
 });

@@ -49,6 +49,10 @@ const app = {
     opened?.rows.insert({ _id: `TanStack DB ${text}`, ...note });
     await opened?.notes.insert({ _id: `RxDB ${text}`, ...note }).catch(({ code }) => reports.add(`RxDB ${code}`));
   },
+  writeAndLeave(texts: readonly string[]) {
+    for (const text of texts) opened?.rows.insert({ _id: text, project: opened.user, text });
+    location.reload();
+  },
   async shown() {
     const lists = [opened?.rows.toArray, await opened?.notes.find().exec()];
     return lists.map((notes = []) => notes.map(({ _id }) => _id).sort());
