@@ -15,6 +15,7 @@ interface Options extends FileOptions {
   readonly batch: number;
   readonly from: number;
   readonly verbose?: true;
+  readonly keepCounters?: true;
 }
 
 const checked = (holds: (text: string) => boolean, need: string) => (text: string) => {
@@ -43,6 +44,7 @@ export const command = new Command('import')
   )
   .option('--from <line>', 'the first line (or element) to import', line, 1)
   .option('--to <line>', 'the last one', line)
+  .option('--keep-counters', 'documents that exist keep their counters; new ones get those of the file')
   .option('--verbose', 'lists each rejected document, also if many have the same cause')
   .optionsGroup('If the file leaves it open:')
   .addOption(new Option('--format <format>', 'csv also stands for TSV').choices(['json', 'csv']))

@@ -17,6 +17,7 @@ import { withNumbersUnmarked } from './client/exact-json.ts';
 import { count, perSecond, reportProgress } from './client/progress.ts';
 import type { Document } from './client/reading.ts';
 import { messageOf, RefusedError, Server } from './client/server.ts';
+import { unknownPathIn } from './client/unknown-paths.ts';
 import { countMatches, type ManyWrites, type Progress, writeMany } from './client/write-many.ts';
 
 interface Options {
@@ -80,6 +81,8 @@ async function writeAll(
   const onAway = (problem: string) => console.error(problem);
   const server = new Server({ url, bearer: bearerIn(process.env), stopped, onAway });
   const work: Omit<ManyWrites, 'onProgress'> = { server, collection, where, set, batchDocuments: batch, stopped };
+  const unknown = after === undefined ? await unknownPathIn(work) : undefined;
+  if (unknown !== undefined) command.error(`error: ${unknown}`);
   // How many documents come after a cursor is not known.
   using report = reportProgress(after === undefined ? await countMatches(work) : undefined);
   await writeMany({ ...work, onProgress: ({ written }) => report.update(written, written) }, progress);

@@ -3,7 +3,7 @@ import { guessed, isNull, isTruthValue, jsonOfCell, valueOfCell } from './csv-ce
 import type { Heading } from './csv-header.ts';
 import { JsonProblem } from './exact-json.ts';
 import type { Field } from './fields.ts';
-import { type DateOrder, type DecimalMark, Doubt, type Notation } from './notation.ts';
+import { type DateOrder, type DecimalMark, Doubt, type Notation, shown } from './notation.ts';
 import { isPlainNumber, numberReadings } from './spelled-numbers.ts';
 import { timeReadings } from './spelled-times.ts';
 import { isNumeric, isText, isTime } from './spelled-values.ts';
@@ -32,6 +32,9 @@ export class Column implements Evidence {
   #hasOnlyTruthValues = true;
   /** Whether a cell such as 1.234 has a point. */
   #hasPoint = false;
+  /** Whether each cell is like `7.0`: pandas writes integers so in a column that has an empty cell. */
+  #hasOnlyFloatIds: boolean;
+  #currency: string | undefined;
   #notation: Notation;
 
   /** @param isId whether its values become ids, which only integers can be as numbers */
@@ -40,6 +43,7 @@ export class Column implements Evidence {
     this.#given = given;
     this.#notation = { ...given, warn: undefined };
     this.#isId = isId;
+    this.#hasOnlyFloatIds = heading.field?.kind === 'reference';
   }
 
   /** The definition, or else what all cells so far are. */
@@ -56,8 +60,13 @@ export class Column implements Evidence {
   /** @param cell is not blank */
   see(cell: string, line: number): void {
     const { field, isJson } = this.heading;
-    if (isJson || isNull(cell, field) || isText(this.field)) return;
+    if (isJson || isNull(cell, field)) return;
     const text = cell.trim();
+    this.#hasOnlyFloatIds &&= /^\d+\.0$/.test(cell);
+    if (field?.kind === 'reference' && text !== cell)
+      this.#warn('spaces', line, `the spaces of ${shown(cell)} are part of the id`);
+    if (isText(this.field)) return;
+    if (field !== undefined && isNumeric(field)) this.#seeCurrency(text, line);
     if (field === undefined) this.#hasOnlyTruthValues &&= isTruthValue(text);
     if (field === undefined || isNumeric(field)) this.#seeNumber(text);
     else if (isTime(field)) {
@@ -66,6 +75,17 @@ export class Column implements Evidence {
     }
     const doubt = this.#doubtIn(cell, this.#notation);
     if (doubt !== undefined && !this.#doubtful.has(doubt.flag)) this.#doubtful.set(doubt.flag, { line, cell });
+  }
+
+  #seeCurrency(text: string, line: number): void {
+    const [sign = this.#currency] = /\p{Sc}/u.exec(text) ?? [];
+    this.#currency ??= sign;
+    if (sign !== this.#currency)
+      this.#warn('currencies', line, `it has ${this.#currency} and ${sign}, but only the numbers are stored`);
+  }
+
+  #warn(topic: string, line: number, problem: string): void {
+    this.#given.warn?.(topic, `line ${line}: ${this.heading.name}: ${problem}`);
   }
 
   #seeNumber(text: string): void {
@@ -101,6 +121,14 @@ export class Column implements Evidence {
   read(cell: string, notation = this.#notation): unknown {
     const { field, isJson } = this.heading;
     if (isNull(cell, field)) return null;
+    if (this.#hasOnlyFloatIds && !isJson) {
+      const id = cell.slice(0, -'.0'.length);
+      notation.warn?.(
+        'ids',
+        `${this.heading.name}: ids such as ${cell} are read as ${id}; write ="${cell}" to keep one`,
+      );
+      return id;
+    }
     return isJson ? jsonOfCell(field, cell, notation) : valueOfCell(this.field, cell, notation);
   }
 

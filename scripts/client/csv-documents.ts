@@ -6,13 +6,13 @@ import { isTotal } from './csv-cells.ts';
 import { Column } from './csv-column.ts';
 import { type Heading, headingOf } from './csv-header.ts';
 import { isValue, type Layout, layoutOf, noSeparator } from './csv-layout.ts';
-import { isBlank, type Row, rowsOf } from './csv-rows.ts';
+import { endsInEscape, hasEscapes, isBlank, type Row, rowsOf } from './csv-rows.ts';
 import { JsonProblem } from './exact-json.ts';
-import { looseName } from './fields.ts';
+import { type Field, looseName } from './fields.ts';
 import { Doubt, shown } from './notation.ts';
 import type { DocumentFile, Item, Reading } from './reading.ts';
 import { isRecord } from './server.ts';
-import { isTime } from './spelled-values.ts';
+import { isNumeric, isTime } from './spelled-values.ts';
 
 interface Table extends Layout {
   readonly texts: () => AsyncIterable<string>;
@@ -76,7 +76,7 @@ function idIn(headings: readonly (Heading | undefined)[], { header }: Layout, re
   return found;
 }
 
-/** Leaves out empty rows, the header where joined files repeat it, and the count that psql prints at the end. */
+/** Leaves out empty rows, the header where joined files repeat it, and the rule and the count of psql and sqlcmd. */
 async function* valueRows({ texts, dialect, header }: Table, { to, warn }: Reading): AsyncGenerator<Row> {
   for await (const row of rowsOf(texts(), dialect)) {
     const { line, cells } = row;
@@ -84,8 +84,10 @@ async function* valueRows({ texts, dialect, header }: Table, { to, warn }: Readi
     if (line <= header.line || cells.length === 0) continue;
     const isHeader = cells.length > 1 && header.cells.every((name, index) => name.trim() === cells[index]?.trim());
     if (isHeader) warn?.('header', `line ${line} repeats the header, and is left out`);
-    const isCount = row.width === 1 && header.cells.length > 1 && /^\(\d+ rows?\)$/.test(cells[0] ?? '');
-    if (!isHeader && !isCount) yield row;
+    const isCount = row.width === 1 && header.cells.length > 1 && /^\(\d+ rows?(?: affected)?\)$/.test(cells[0] ?? '');
+    const isRule =
+      line === header.line + 1 && cells.every((cell) => /^-+$/.test(cell)) && cells.join('').includes('--');
+    if (!isHeader && !isCount && !isRule) yield row;
   }
 }
 
@@ -112,6 +114,10 @@ async function surveyed(table: Table, reading: Reading): Promise<Table> {
   let escaped: string | undefined;
   for await (const row of valueRows(table, reading)) {
     reading.stopped.throwIfAborted();
+    if (mayEscape && row.width !== table.width && row.cells.some(endsInEscape)) {
+      const choices = 'an escaped tab or line break (--escapes backslash) or a backslash (--escapes quotes)';
+      throw new Error(`line ${row.line}: a cell may end in ${choices}: say which`);
+    }
     const misfit = misfitOf(row, table);
     if (misfit !== undefined) {
       misfits += 1;
@@ -166,7 +172,18 @@ function sumsUp({ cells }: Row): boolean {
 }
 
 const escapeSequence = /\\([\\tnr])/g;
-const escapedCharacters: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r' };
+const escapedCharacters: Readonly<Record<string, string>> = {
+  t: '\t',
+  n: '\n',
+  r: '\r',
+  b: '\b',
+  f: '\f',
+  v: '\v',
+  0: '\0',
+};
+
+const unescaped = (cell: string): string =>
+  cell === '\\N' ? cell : cell.replace(/\\(.)/gs, (_, character) => escapedCharacters[character] ?? character);
 
 async function* itemsOf(table: Table, reading: Reading): AsyncGenerator<Item> {
   for await (const row of valueRows(table, reading)) {
@@ -177,15 +194,11 @@ async function* itemsOf(table: Table, reading: Reading): AsyncGenerator<Item> {
 function contentOf(row: Row, table: Table): Item['content'] {
   const misfit = misfitOf(row, table);
   if (misfit !== undefined) return { problem: misfit };
-  const { separator, escapes } = table.dialect;
-  const isEscaped = escapes === 'backslash' && separator === '\t';
   const document: Record<string, unknown> = Object.create(null);
   for (const [index, written] of row.cells.entries()) {
     const column = table.columns[index];
     if (column === undefined || isBlank(written)) continue;
-    const cell = isEscaped
-      ? written.replace(escapeSequence, (_, letter) => escapedCharacters[letter] ?? letter)
-      : written;
+    const cell = hasEscapes(table.dialect) ? unescaped(written) : written;
     const { name, path } = column.heading;
     try {
       const value = column.read(cell);
@@ -202,10 +215,19 @@ function contentOf(row: Row, table: Table): Item['content'] {
 
 function faultOf({ heading, field }: Column, cell: string): string {
   if (heading.isJson) return 'not JSON';
+  return `no value of the kind ${field.kind}${remedyFor(field, cell.trim())}`;
+}
+
+function remedyFor(field: Field, text: string): string {
+  if (isNumeric(field) && /^[\d.,]+e\+\d+$/i.test(text))
+    return ': the spreadsheet has cut its digits: get them again, and format the column as text';
+  if (!isTime(field)) return '';
   // A spreadsheet counts days, and saves that number if the cell has no format.
-  const remedy =
-    isTime(field) && /^\d{5}(?:[.,]\d+)?$/.test(cell) ? ': format the column as dates, and save it again' : '';
-  return `no value of the kind ${field.kind}${remedy}`;
+  if (/^\d{5}(?:[.,]\d+)?$/.test(text)) return ': format the column as dates, and save it again';
+  if (text.startsWith('0000-00-00')) return ': replace this placeholder of MySQL by NULL';
+  return /\d [A-Z]{3,5}$/.test(text)
+    ? ': such a name stands for several zones: leave it out, and give --time-zone'
+    : '';
 }
 
 function put(object: Record<string, unknown>, [key = '', ...rest]: Path, value: unknown): void {

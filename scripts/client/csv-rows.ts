@@ -20,11 +20,11 @@ export interface Row {
   readonly width: number;
 }
 
-const optionsOf = ({ separator, escapes }: Dialect): Options => ({
-  delimiter: separator,
+const optionsOf = (dialect: Dialect): Options => ({
+  delimiter: dialect.separator,
   record_delimiter: ['\r\n', '\n', '\r'],
-  quote: escapes === 'none' || (escapes === 'backslash' && separator === '\t') ? null : '"',
-  escape: escapes === 'backslash' ? '\\' : '"',
+  quote: dialect.escapes === 'none' || hasEscapes(dialect) ? null : '"',
+  escape: dialect.escapes === 'backslash' ? '\\' : '"',
   relax_column_count: true,
   max_record_size: limits.documentBytes,
 });
@@ -62,9 +62,14 @@ export async function* rowsOf(texts: AsyncIterable<string>, dialect: Dialect): A
       `line ${line}: a cell begins with a quote that is not closed: close it, or give --escapes none if quotes are text`,
     );
   const rows: Row[] = [];
+  /** The cells of a row that continues on the next line. */
+  let unfinished: string[] = [];
   // The rows are taken here, because a stream drops those that it holds when it fails.
   const take = (entry: unknown): undefined => {
-    const { record, raw }: { readonly record: string[]; readonly raw: string } = Object(entry);
+    const { record: parts, raw }: { readonly record: string[]; readonly raw: string } = Object(entry);
+    const record = hasEscapes(dialect) ? joinEscaped(unfinished, parts) : parts;
+    unfinished = hasEscapes(dialect) && endsInEscape(record.at(-1) ?? '') && /[\r\n]$/.test(raw) ? record : [];
+    if (unfinished.length > 0) return;
     const breaks = breaksIn(record);
     if (breaks > 0 && record.some((cell) => /^".*[\r\n]/s.test(cell)) && !isStrictly(raw, dialect)) throw unclosed();
     // A file whose line ends were converted has the same ends within its cells.
@@ -84,6 +89,26 @@ export async function* rowsOf(texts: AsyncIterable<string>, dialect: Dialect): A
   };
   for await (const text of texts) yield* await parsed((done) => parser.write(text, done));
   yield* await parsed((done) => parser.end(done));
+  if (unfinished.length > 0) yield rowOf(unfinished, line, dialect);
+}
+
+/** In these tables a backslash escapes the next character, and quotes are text. */
+export const hasEscapes = ({ separator, escapes }: Dialect): boolean => escapes === 'backslash' && separator === '\t';
+
+export function endsInEscape(cell: string): boolean {
+  let start = cell.length;
+  while (cell[start - 1] === '\\') start -= 1;
+  return (cell.length - start) % 2 === 1;
+}
+
+/** MySQL puts its backslash before a real tab or line break, at which csv-parse ends the cell all the same. */
+function joinEscaped(cells: string[], parts: readonly string[]): string[] {
+  for (const [index, part] of parts.entries()) {
+    const former = cells.at(-1);
+    if (former === undefined || !endsInEscape(former)) cells.push(part);
+    else cells[cells.length - 1] = `${former}${index === 0 ? '\n' : '\t'}${part}`;
+  }
+  return cells;
 }
 
 function breaksIn(record: readonly string[]): number {

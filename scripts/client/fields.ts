@@ -1,6 +1,6 @@
 /** The fields of a collection, as a running server tells them. */
 import { z } from 'zod';
-import type { Server } from './server.ts';
+import { isRecord, type Server } from './server.ts';
 
 export interface Field {
   /** A newer server may know more kinds than this command. */
@@ -55,3 +55,13 @@ export function storedKey(field: Field | undefined, name: string): string {
 
 /** Equal for `First Name`, `first_name` and `firstName`. */
 export const looseName = (name: string): string => name.toLowerCase().replace(/[\s_-]/g, '');
+
+export function withoutCounters(field: Field, value: unknown): unknown {
+  if (field.kind !== 'map' || !isRecord(value)) return value;
+  return Object.fromEntries(
+    Object.entries(value).flatMap(([key, member]) => {
+      const inner = memberOf(field, key);
+      return inner?.kind === 'counter' ? [] : [[key, inner ? withoutCounters(inner, member) : member]];
+    }),
+  );
+}

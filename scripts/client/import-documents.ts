@@ -7,6 +7,7 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { limits } from '../../limits.ts';
 import { digitsOf } from './exact-json.ts';
+import { type Field, withoutCounters } from './fields.ts';
 import { FormerAttachments } from './former-attachments.ts';
 import { shown } from './notation.ts';
 import type { Document, DocumentFile, Item } from './reading.ts';
@@ -28,6 +29,8 @@ export interface Import extends DocumentFile {
   readonly server: Server;
   readonly collection: string;
   readonly batchDocuments: number;
+  /** The definition, if documents that exist are to keep its counters. */
+  readonly keptCounters: Field | undefined;
   /** Ends the import after the current batch. */
   readonly stopped: AbortSignal;
   readonly warn: (topic: string, message: string) => void;
@@ -64,6 +67,13 @@ const refusalsOfDocuments = new Set([
 const upsertMany = /* GraphQL */ `
   mutation Import($collection: String!, $documents: [JSON!]!) {
     upsertMany(collection: $collection, documents: $documents, strategy: UPDATE_DIFFERENT) { __typename }
+  }
+`;
+
+const upsertKeepingCounters = /* GraphQL */ `
+  mutation Import($collection: String!, $documents: [JSON!]!, $others: [JSON!]!) {
+    new: upsertMany(collection: $collection, documents: $documents, strategy: INSERT_IF_ABSENT) { __typename }
+    upsertMany(collection: $collection, documents: $others, strategy: UPDATE_DIFFERENT) { __typename }
   }
 `;
 
@@ -132,9 +142,11 @@ async function* batchesOf(work: Import): AsyncGenerator<Batch, void> {
 
 async function upsert(work: Import, progress: Progress, batch: readonly Numbered[]): Promise<void> {
   if (batch.length === 0) return;
-  const { server, collection } = work;
+  const { server, collection, keptCounters } = work;
+  const documents = batch.map(({ document }) => document);
+  const others = keptCounters && documents.map((document) => withoutCounters(keptCounters, document));
   try {
-    await server.ask(upsertMany, { collection, documents: batch.map(({ document }) => document) });
+    await server.ask(others ? upsertKeepingCounters : upsertMany, { collection, documents, others });
     progress.imported += batch.length;
   } catch (error) {
     if (!(error instanceof RefusedError) || !refusalsOfDocuments.has(error.code)) throw error;
@@ -190,7 +202,11 @@ const ofDocument = (message: string): string =>
   message
     .replace(/\bdocuments\.\d+\./, '')
     .replace(/\bdocuments\.\d+: /, '')
-    .replace(/\bdocuments\.\d+\b/, 'the document');
+    .replace(/\bdocuments\.\d+\b/, 'the document')
+    .replace(
+      /is a counter: change it .*/,
+      'is a counter with another value: give --keep-counters to write the other fields',
+    );
 
 const idOf = ({ _id }: Document): string | undefined => (typeof _id === 'string' ? _id : undefined);
 

@@ -24,6 +24,8 @@ export interface FileImport extends FileOptions {
   readonly from: number;
   /** Whether to print each rejected document, also if many have the same cause. */
   readonly verbose?: boolean | undefined;
+  /** Whether documents that exist keep the values of their defined counters. */
+  readonly keepCounters?: boolean | undefined;
   readonly stopped: AbortSignal;
   /** The command with which the user continues from an item after an interruption. */
   readonly commandFrom: (next: number) => string;
@@ -51,7 +53,10 @@ export async function importFile(work: FileImport): Promise<number> {
     using rejections = new Rejections(unit, work.verbose === true, (line) => report.say(line));
     const onRejected = (rejection: Rejection) => rejections.add(rejection);
     const onProgress = ({ imported }: Readonly<Progress>) => report.update(source.bytesRead(), imported);
-    await importDocuments({ ...work, ...file, server, warn, onRejected, onProgress }, progress);
+    const keptCounters = work.keepCounters ? definition : undefined;
+    if (work.keepCounters && !definition)
+      throw new Error(`--keep-counters: ${collection} has no definition of counters`);
+    await importDocuments({ ...work, ...file, keptCounters, server, warn, onRejected, onProgress }, progress);
     if (progress.imported + progress.rejected === 0 && !stopped.aborted) warn('empty', 'the file has no documents');
   } catch (error) {
     if (!stopped.aborted) failure = messageOf(error);

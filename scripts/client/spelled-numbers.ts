@@ -22,6 +22,8 @@ const currency = /^\p{Sc}\s?|\s?\p{Sc}$/u;
 
 export function numberReadings(text: string): NumberReadings {
   if (/^-?[1-9]\d{0,20}$/.test(text)) return { point: text, comma: text };
+  // The accounting format of spreadsheets shows zero as a dash beside the currency.
+  if (/^(?:\p{Sc}\s*-|-\s*\p{Sc})$/u.test(text)) return { point: '0', comma: '0' };
   const narrow = text.replace(/[，－．０-９]/g, (wide) => wide.normalize('NFKC'));
   const { owed, trailed, sign = '-', rest = owed ?? trailed ?? '' } = signed.exec(narrow)?.groups ?? {};
   const digits = rest.replace(currency, '');

@@ -37,6 +37,10 @@ describe.each([
     ['with spaces behind the separators', german.replaceAll(';', '; ')],
     ['with the row numbers of pandas', `,${header}\n0,${rest[0]}\n1,${rest.slice(1).join('\n')}`],
     ['with the escapes of MySQL', clean.replace('""', '\\"')],
+    [
+      'with the rule and the count of sqlcmd',
+      `${header}\n----,---,-----,----\n${rest.join('\n')}\n(2 rows affected)\n`,
+    ],
     ['with a repeated header and a count', `${clean}${header}\n(2 rows)\n`],
   ])('%s', async (_, content) => {
     expect(await documentsIn(content, { definition, chunkBytes: 7 })).toEqual([
@@ -74,7 +78,15 @@ it.each<[Field | string | undefined, string[], unknown[], Options?]>([
   ['decimal', ['1.234', '$1,23,456.7', "1'000", '1E-7'], ['1.234', '123456.7', '1000', '0.0000001']],
   ['decimal', ['1.234', '1.5'], ['1234', 'a: "1.5" is no value of the kind decimal'], { decimal: 'comma' }],
   ['int', ['1.234', '7', 'N/A', '\\N', '', '４-'], [1234, 7, null, null, undefined, -4]],
-  ['int64', ['9007199254740993', '1.23457E+18'], ['9007199254740993', expect.stringContaining('is no value')]],
+  ['int64', ['9007199254740993', '1.23457E+18'], ['9007199254740993', expect.stringContaining('has cut its digits')]],
+  ['decimal', [' $-   ', ' -   € ', '-'], ['0', '0', expect.stringContaining('is no value')]],
+  ['reference', ['7.0', '', '12.0'], ['7', undefined, '12']],
+  ['reference', ['7.0', '7.1'], ['7.0', '7.1']],
+  [
+    'dateTime',
+    ['2026-03-01 10:00 EST', '0000-00-00 00:00:00'],
+    [expect.stringContaining('--time-zone'), expect.stringContaining('NULL')],
+  ],
   ['boolean', ['TRUE', 'f', 'Yes', '0'], [true, false, true, false]],
   [
     'string',
@@ -155,6 +167,26 @@ it("reads the escapes of PostgreSQL's text format", async () => {
   expect(documents).toEqual([{ a: '"x\ty\\', b: null }]);
   expect(await documentsIn('a\tb\nx\\ny\t\\N\n')).toEqual([{ a: 'x\ny', b: null }]);
   expect(await documentsIn('a\tb\nC:\\Users\\new\t1\n')).toEqual([{ a: 'C:\\Users\\new', b: 1 }]);
+});
+
+it("reads MySQL's escapes of real tabs and line breaks, and counts their lines", async () => {
+  const table = 'a\tb\nC:\\\\\\\nx\\\ty\t5\nz\\\\\t6\n';
+
+  expect((await read(table, { escapes: 'backslash' })).items).toEqual([
+    { number: 2, document: { a: 'C:\\\nx\ty', b: 5 } },
+    { number: 4, document: { a: 'z\\', b: 6 } },
+  ]);
+  await expect(read(table)).rejects.toThrow(/^line 2: .*--escapes backslash/);
+});
+
+it('warns of several currencies in a column, and of doubtful ids', async () => {
+  const definition = mapOf({ price: 'decimal', shop: 'reference', buyer: 'reference' });
+
+  expect((await read('price,shop,buyer\n$1,7.0,a\n2,7.0,b \n€3,7.0,c', { definition })).warnings).toEqual([
+    'line 3: buyer: the spaces of "b " are part of the id',
+    'line 4: price: it has $ and €, but only the numbers are stored',
+    'shop: ids such as 7.0 are read as 7; write ="7.0" to keep one',
+  ]);
 });
 
 it.each<[string | Buffer, RegExp, Options?]>([

@@ -15,7 +15,7 @@ import { openServer, type TestServer } from '../servers/tideline.ts';
 import { collect } from './collect.ts';
 
 const definitions = `
-import { claim, collection, dateTime, decimal, defineCollections, int64, reference, role, signedIn, string } from 'tideline';
+import { claim, collection, counter, dateTime, decimal, defineCollections, int64, map, reference, role, signedIn, string } from 'tideline';
 const member = signedIn({ shop: { is: { owner: { eq: claim('sub') } } } });
 const sale = { price: decimal(), number: int64(), at: dateTime(), shop: reference('shops'), title: string({ was: 'name' }) };
 export default defineCollections({
@@ -23,6 +23,7 @@ export default defineCollections({
   sales: collection('Sale', { ...sale, margin: decimal({ read: role('boss') }) }, { access: { read: member, create: member, update: member } }),
   orders: collection('Purchase', sale),
   copies: collection('Copy', sale),
+  posts: collection('Post', { title: string(), votes: counter(), seen: map({ times: counter() }) }),
 });`;
 
 let server: TestServer;
@@ -94,6 +95,22 @@ it("imports a member's spreadsheet by the server's definition, as far as the rul
       ],
     },
   });
+});
+
+it('writes the other fields of a document whose counters have moved, if it is told to keep these', async () => {
+  await importText('posts', '_id,title,votes,seen.times\na,old,1,1');
+  const increment = 'mutation { updatePost(id: "a", increment: { votes: 1, seen: { times: 2 } }) { __typename } }';
+  await server.ask(increment, {}, bearer(adminSecret));
+  const table = '_id,title,votes,seen.times\na,new,1,1\nb,other,5,6';
+
+  expect((await importText('posts', table, { to: 2 })).said).toEqual([
+    expect.stringMatching(/votes: .*--keep-counters/),
+  ]);
+  expect(await importText('posts', table, { keepCounters: true })).toEqual({ code: 0, said: [] });
+  expect(await stored('posts')).toEqual([
+    { _id: 'a', title: 'new', votes: 2, seen: { times: 3 } },
+    { _id: 'b', title: 'other', votes: 5, seen: { times: 6 } },
+  ]);
 });
 
 it('tells a user only the fields that the rules let them see', async () => {

@@ -78,3 +78,16 @@ it('needs to be told which documents, and what to do with them', async () => {
       stderr: expect.stringMatching(/^error: /),
     });
 });
+
+it('writes nothing if a negated keypath is no field and is in no document', async () => {
+  const countries = 'mutation ($d: [JSON!]!) { upsertMany(collection: "countries", documents: $d) { __typename } }';
+  await server.run(countries, { d: [{ _id: 'a', region: 'Asia', extra: 1 }, { _id: 'b' }] });
+  const removeWhere = (where: object) => start('countries', '--where', JSON.stringify(where), '--remove').ended;
+
+  for (const where of [{ not: { path: 'regoin', eq: 'Asia' } }, { or: [{ path: 'regoin', ne: 'Asia' }] }]) {
+    const stderr = expect.stringMatching(/^error: --where: "regoin" is no field of countries, .*region/);
+    expect(await removeWhere(where)).toEqual({ code: 1, stdout: '', stderr });
+  }
+  expect(await removeWhere({ not: { path: 'extra', eq: 1 } })).toMatchObject({ code: 0 });
+  expect(await idsIn('countries', {})).toEqual(['a']);
+});
