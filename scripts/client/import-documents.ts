@@ -140,27 +140,40 @@ async function* batchesOf(work: Import): AsyncGenerator<Batch, void> {
   yield batch;
 }
 
+/** A user pays for each document that is sent, so the parts shrink where many are refused, and grow again where none is. */
 async function upsert(work: Import, progress: Progress, batch: readonly Numbered[]): Promise<void> {
-  if (batch.length === 0) return;
+  for (let start = 0, size = batch.length; start < batch.length; ) {
+    const part = batch.slice(start, start + size);
+    const error = await refusalOf(work, part);
+    size = error === undefined ? size * 2 : Math.ceil(part.length / 2);
+    if (error === undefined) {
+      progress.imported += part.length;
+      start += part.length;
+      continue;
+    }
+    const at = part.length === 1 ? 0 : indexIn(error, part);
+    const refused = part[at];
+    if (refused === undefined) continue;
+    const { number, document } = refused;
+    reject(work, progress, { number, id: idOf(document), code: error.code, message: ofDocument(error.message) });
+    await upsert(work, progress, part.slice(0, at));
+    start += at + 1;
+    size = Math.min(size, at + 1);
+  }
+}
+
+/** Sends documents as one transaction. @returns undefined if they were written */
+async function refusalOf(work: Import, part: readonly Numbered[]): Promise<RefusedError | undefined> {
   const { server, collection, keptCounters } = work;
-  const documents = batch.map(({ document }) => document);
+  const documents = part.map(({ document }) => document);
   const others = keptCounters && documents.map((document) => withoutCounters(keptCounters, document));
   try {
     await server.ask(others ? upsertKeepingCounters : upsertMany, { collection, documents, others });
-    progress.imported += batch.length;
+    return undefined;
   } catch (error) {
     if (!(error instanceof RefusedError) || !refusalsOfDocuments.has(error.code)) throw error;
     if (error.argument?.split('.')[0] === 'collection') throw error;
-    const at = batch.length === 1 ? 0 : indexIn(error.argument);
-    const refused = at === undefined ? undefined : batch[at];
-    if (at === undefined || refused === undefined) {
-      for (const half of halvesOf(batch)) await upsert(work, progress, half);
-      return;
-    }
-    const { number, document } = refused;
-    reject(work, progress, { number, id: idOf(document), code: error.code, message: ofDocument(error.message) });
-    await upsert(work, progress, batch.slice(0, at));
-    for (const half of halvesOf(batch.slice(at + 1))) await upsert(work, progress, half);
+    return error;
   }
 }
 
@@ -186,15 +199,14 @@ function reject({ onRejected }: Import, progress: Progress, rejection: Rejection
   onRejected(rejection);
 }
 
-function halvesOf<T>(batch: readonly T[]): readonly (readonly T[])[] {
-  const middle = Math.ceil(batch.length / 2);
-  return [batch.slice(0, middle), batch.slice(middle)];
-}
-
-/** The index in a name such as `documents.17.name`, counted from 0. */
-function indexIn(argument: string | undefined): number | undefined {
-  const index = /^documents\.(\d+)(?:\.|$)/.exec(argument ?? '')?.[1];
-  return index === undefined ? undefined : Number(index);
+/** The place of the refused document, by an argument such as `documents.17.name` or the `_id` in a rule's refusal; -1 if unknown. */
+function indexIn({ argument = '', code, message }: RefusedError, part: readonly Numbered[]): number {
+  const [, index] = /^documents\.(\d+)(?:\.|$)/.exec(argument) ?? [];
+  if (index !== undefined) return Number(index);
+  const isNamed = ({ document }: Numbered) => message.includes(` document ${JSON.stringify(document._id)} of `);
+  const first = code === 'FORBIDDEN' ? part.findIndex(isNamed) : -1;
+  // Of several lines with one `_id`, any may be the refused one.
+  return first === part.findLastIndex(isNamed) ? first : -1;
 }
 
 /** Removes the place in the batch, which means nothing to people: the message is preceded by the line number. */

@@ -6,18 +6,26 @@ import { shown } from './notation.ts';
 import { isRecord } from './server.ts';
 import { countMatches, type ManyWrites } from './write-many.ts';
 
-/** @returns why the filter is refused: it negates a keypath that is not defined, is in no document, and is not being set */
+/**
+ * Looks at the keypaths that are not defined, and that no document has. One that is being set is new, unless it is the typed API's
+ * name of another field.
+ * @returns why the work is refused
+ */
 export async function unknownPathIn(work: Omit<ManyWrites, 'onProgress'>): Promise<string | undefined> {
   const { server, collection, where, set = {} } = work;
-  const paths = [...new Set(negatedPaths(where, false))].filter((path) => path !== '_id' && !Object.hasOwn(set, path));
+  const paths = [...new Set([...negatedPaths(where, false), ...Object.keys(set)])].filter((path) => path !== '_id');
   const definition = paths.length === 0 ? undefined : await definitionOf(server, collection, () => {});
   if (definition === undefined) return undefined;
+  const fields = Object.entries(definition.fields ?? {});
   for (const path of paths.filter((each) => !isDefined(definition, each))) {
+    const [meant] =
+      fields.find(
+        ([key, { kind, renamed = key }]) => path === renamed || (kind === 'reference' && path === idField(renamed)),
+      ) ?? [];
+    if (meant === undefined && Object.hasOwn(set, path)) continue;
     if ((await countMatches({ server, collection, where: { path, exists: true } })) > 0) continue;
-    const fields = Object.entries(definition.fields ?? {});
-    const [meant] = fields.find(([key, { renamed = key }]) => path === renamed || path === idField(renamed)) ?? [];
     const remedy = meant === undefined ? `choose from ${fields.map(([key]) => key).join(', ')}` : `write ${meant}`;
-    return `--where: ${shown(path)} is no field of ${collection}, so its condition holds for every document: ${remedy}`;
+    return `${shown(path)} is no field of ${collection}, and no document has it: ${remedy}`;
   }
   return undefined;
 }
@@ -33,6 +41,6 @@ function* negatedPaths(filter: unknown, isNegated: boolean): Generator<string> {
 
 function isDefined(definition: Field, keypath: string): boolean {
   let field: Field | undefined = definition;
-  for (const key of parseKeypath(keypath, '--where')) if (field?.kind !== 'json') field = memberOf(field, key);
+  for (const key of parseKeypath(keypath, 'path')) if (field?.kind !== 'json') field = memberOf(field, key);
   return field !== undefined;
 }

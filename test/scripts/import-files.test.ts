@@ -9,6 +9,7 @@ import { exportCollection } from '../../scripts/client/export-collection.ts';
 import { definitionOf } from '../../scripts/client/fields.ts';
 import { type FileImport, importFile } from '../../scripts/client/import-file.ts';
 import { Server } from '../../scripts/client/server.ts';
+import { unknownPathIn } from '../../scripts/client/unknown-paths.ts';
 import { idOf } from '../../uploads/attachments.ts';
 import { adminSecret, bearer, jwtSecret, tokenOf } from '../server/identity/tokens.ts';
 import { openServer, type TestServer } from '../servers/tideline.ts';
@@ -97,6 +98,22 @@ it("imports a member's spreadsheet by the server's definition, as far as the rul
   });
 });
 
+it('sends a row less than three times on average if the rules refuse one in a hundred', async () => {
+  const rows = Array.from({ length: 500 }, (_, index) => `r${index},${index % 100 === 50 ? 2 : 1}`);
+  const ask = vi.spyOn(Server.prototype, 'ask');
+
+  const { said } = await importText('sales', ['_id,shop', ...rows].join('\n'), { bearer: ann });
+
+  expect(said.map((line) => /_id (\w+): FORBIDDEN/.exec(line)?.[1])).toEqual(['r50', 'r150', 'r250', 'r350', 'r450']);
+  expect(ask.mock.calls.flatMap(([, { documents }]) => documents).length).toBeLessThan(3 * rows.length);
+  const { data } = await server.ask(
+    '{ sales(where: { at: { exists: false }, title: { exists: false } }) { totalCount } }',
+    {},
+    bearer(ann),
+  );
+  expect(data).toEqual({ sales: { totalCount: 495 } });
+});
+
 it('writes the other fields of a document whose counters have moved, if it is told to keep these', async () => {
   await importText('posts', '_id,title,votes,seen.times\na,old,1,1');
   const increment = 'mutation { updatePost(id: "a", increment: { votes: 1, seen: { times: 2 } }) { __typename } }';
@@ -111,6 +128,21 @@ it('writes the other fields of a document whose counters have moved, if it is to
     { _id: 'a', title: 'new', votes: 2, seen: { times: 3 } },
     { _id: 'b', title: 'other', votes: 5, seen: { times: 6 } },
   ]);
+});
+
+it("refuses an update that takes the typed API's name of a field for a keypath, but not one that adds a field", async () => {
+  const work = {
+    server: clientOf(ann),
+    collection: 'sales',
+    where: undefined,
+    set: undefined,
+    batchDocuments: 1,
+    stopped,
+  };
+
+  expect(await unknownPathIn({ ...work, where: { not: { path: 'shopId', eq: '1' } } })).toMatch(/: write shop$/);
+  expect(await unknownPathIn({ ...work, set: { title: 'x' } })).toMatch(/: write name$/);
+  expect(await unknownPathIn({ ...work, where: { path: 'seen', ne: true }, set: { seen: true } })).toBeUndefined();
 });
 
 it('tells a user only the fields that the rules let them see', async () => {

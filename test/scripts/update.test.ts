@@ -85,7 +85,7 @@ it('writes nothing if a negated keypath is no field and is in no document', asyn
   const removeWhere = (where: object) => start('countries', '--where', JSON.stringify(where), '--remove').ended;
 
   for (const where of [{ not: { path: 'regoin', eq: 'Asia' } }, { or: [{ path: 'regoin', ne: 'Asia' }] }]) {
-    const stderr = expect.stringMatching(/^error: --where: "regoin" is no field of countries, .*region/);
+    const stderr = expect.stringMatching(/^error: "regoin" is no field of countries, .*region/);
     expect(await removeWhere(where)).toEqual({ code: 1, stdout: '', stderr });
   }
   expect(await removeWhere({ not: { path: 'extra', eq: 1 } })).toMatchObject({ code: 0 });
