@@ -9,8 +9,8 @@ type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Names that other products and conventions have for the same. */
 const otherNames: Readonly<Record<string, RegExp>> = {
-  JWT_SECRET: /^JWTSECRET(?:KEY|FILE|PATH)$/,
-  JWT_JWKS_FILE: /^(?:JWT)?JWKS(?:FILE|PATH)$/,
+  JWT_SECRET: /^JWT(?:SECRET(?:KEY|FILE|PATH)|(?:SIGNING)?KEY|SIGNINGSECRET)$/,
+  JWT_JWKS_FILE: /^(?:(?:JWT)?JWKS(?:FILE|PATH)|JWTPUB(?:LIC)?KEY(?:FILE|PATH)?)$/,
   JWT_JWKS_URL: /^(?:JWKSUR[IL]|JWTJWKS)$/,
   ADMIN_SECRET: /^ADMINSECRET(?:KEY|FILE|PATH)$/,
   JWT_ISSUER: /^JWT(?:ISS|ISSUERUR[IL])$/,

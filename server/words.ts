@@ -15,6 +15,9 @@ export function firstWords({ url, isLoopback, replica }: Server, configuration: 
   if (isDevelopment({ loopback: isLoopback, publicUrl })) {
     words.push('Web pages on any port of this machine may use it; for others, set CORS_ORIGINS');
   }
+  if (isLoopback && isOpen(identity)) {
+    words.push('It has no keys, so everybody may read and write everything; for rules, set JWT_SECRET or JWT_JWKS_URL');
+  }
   if (definitionsFile === undefined) {
     words.push('There is no collections.ts here: documents of any collection work, but have no types of their own');
   }

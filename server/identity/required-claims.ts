@@ -35,5 +35,7 @@ function requiredAt(path: Path, value: Value): readonly RequiredClaim[] {
 /** A single value must be one of those required; a list must have them all. */
 export function isMet({ path, values }: RequiredClaim, claims: ValueObject): boolean {
   const found = claimAt(claims, path) ?? null;
-  return Array.isArray(found) ? values.every((value) => found.includes(value)) : values.includes(found);
+  return Array.isArray(found)
+    ? values.every((value) => value !== null && found.includes(value))
+    : values.includes(found);
 }

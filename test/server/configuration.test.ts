@@ -102,7 +102,7 @@ describe('configuration', () => {
       port: 0,
       host: '::1',
       dataFolder: '/var/lib/tideline',
-      bucket: { name: 'shop-files', prefix: 'tideline/' },
+      bucket: { name: 'shop-files', prefix: 'tideline/', hasChecksums: true },
       redirectsToBucket: true,
       redisUrl: 'rediss://user:secret@redis.example.org:6380/2',
       namespace: 'staging',

@@ -48,6 +48,7 @@ describe('the start of a server', () => {
       words: [
         expect.stringMatching(/^GraphiQL is at http:\/\/127\.0\.0\.1:\d+\/graphql$/),
         expect.stringContaining('any port of this machine'),
+        expect.stringContaining('everybody may read and write everything'),
         `Data is kept in ${join(folder, 'words')}`,
         expect.stringContaining('REDIS_URL=redis://'),
       ],

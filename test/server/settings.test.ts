@@ -90,6 +90,7 @@ describe('a variable with nearly the name of a setting', () => {
   it.each([
     ...['jwt_secret', 'JWT-SECRET', 'JWTSECRET', 'JWT_SECERT', 'JTW_SECRET', 'JWT_SECRETS', 'JWT_SECRET_KEY'],
     ...['JWT_SECRET_FILE', 'TIDELINE_JWT_SECRET', 'JWKS_URL', 'JWT_JWK_URI', 'JWT_JWKS_PATH', 'ADMIN_SECRT'],
+    ...['JWT_KEY', 'JWT_SIGNING_KEY', 'JWT_PUBLIC_KEY', 'JWT_PUBLIC_KEY_FILE'],
   ])('stops a server that would be open: %s', (name) => {
     expect(faultsOf(() => read({ [name]: secret }))).toEqual([
       expect.stringMatching(`but "${name}" is: .*ACCESS=open`),

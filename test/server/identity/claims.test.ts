@@ -79,6 +79,7 @@ describe('JWT_REQUIRED_CLAIMS', () => {
     ['{"sts":"active"}', ['"sts":"active"'], ['"sts":"pending"', '"other":1', '"sts":{"active":true}']],
     ['{"is_anonymous":false}', ['"is_anonymous":false'], ['"is_anonymous":"false"', '"is_anonymous":0', '"a":1']],
     ['{"sts":["active",null]}', ['"sts":"active"', '"other":1'], ['"sts":"pending"', '"sts":[]']],
+    ['{"act":null}', ['"other":1'], ['"act":[null,"x"]']],
     ['{"amr":["pwd","mfa"]}', ['"amr":["mfa","otp","pwd"]'], ['"amr":["pwd"]']],
     ['{"app":{"plan":"pro"},"app.seats":2}', ['"app":{"plan":"pro","seats":2,"a":1}'], ['"app":{"plan":"pro"}']],
     [
