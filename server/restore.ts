@@ -42,7 +42,7 @@ export async function restore(configuration: Configuration, source: string, opti
   const hasSameDefinitions = (await definitionsKeyOf(configuration)) === description.definitions;
   if (redisUrl !== undefined && (await siteHead(redisUrl, namespace, options)) !== undefined) {
     throw new ConfigurationError([
-      'REDIS_URL: that Redis has a site under this NAMESPACE already: stop its replicas and empty it, or name another',
+      'REDIS_URL: that Redis has a site under this NAMESPACE already: stop its replicas and empty it, or name another Redis or database, as in redis://host:6379/1',
     ]);
   }
   // The store comes last: a server finds all of the site, or none.
