@@ -6,6 +6,7 @@ export const elsewhere: readonly (readonly [part: string, reason: string])[] = [
   ["32 characters' npm start", 'test/guide/tour.test.ts opens a server with the same key'],
   ['npm run dev', 'test/scripts/dev.test.ts changes definitions under it'],
   ['npx tideline import ', 'test/scripts/import.test.ts'],
+  ['name;age;address.city', 'test/scripts/csv.test.ts reads this block'],
   ['npx tideline export ', 'test/scripts/import.test.ts'],
   ['npx tideline update ', 'test/scripts/update.test.ts'],
   ['npx tideline check ', 'test/scripts/check.test.ts'],

@@ -8,6 +8,7 @@ import { asCsv } from '../../scripts/client/csv-export.ts';
 import { stringifyExactly } from '../../scripts/client/exact-json.ts';
 import type { Field } from '../../scripts/client/fields.ts';
 import { fileNameOf } from '../../scripts/client/file-names.ts';
+import { blockOf } from '../guide/pages.ts';
 import { collect } from './collect.ts';
 import { documentsIn, mapOf, type Options, read } from './read-content.ts';
 
@@ -48,6 +49,11 @@ describe.each([
       { name: 'two\nlines', zip: '80331', price: 0.25, sold: false },
     ]);
   });
+});
+
+it("reads the guide's table", async () => {
+  const { text } = blockOf('docs/guide/import-export.md', 'csv');
+  expect(await documentsIn(text)).toEqual([{ name: 'Ada', age: 36, address: { city: 'London' } }]);
 });
 
 it('matches the names of columns with the definition', async () => {
