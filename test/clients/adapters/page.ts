@@ -31,8 +31,12 @@ class CountedWebSocket extends WebSocket {
     });
   }
 }
+/** The ports of networks that are away. A proxy alone would pass on a request that reaches it late, with the token of its time. */
+const cutPorts = new Set<number>();
 const { fetch } = globalThis;
 globalThis.fetch = async (...request) => {
+  const [target] = request;
+  if (target instanceof URL && cutPorts.has(Number(target.port))) throw new TypeError('the network is away');
   const response = await fetch(...request);
   const text = await response.text();
   received.characters += text.length;
@@ -59,23 +63,31 @@ export class Device implements AsyncDisposable {
   }
 
   goOffline(): void {
-    for (const proxy of this.#proxies) proxy.cut();
+    for (const proxy of this.#proxies) {
+      proxy.cut();
+      cutPorts.add(proxy.port);
+    }
   }
 
   goOnline(replica: number): void {
     this.goOffline();
     this.#replica = replica;
     this.#proxies[replica]?.heal();
+    cutPorts.delete(Number(new URL(this.url).port));
     announceOnline();
   }
 
   /** From now on, requests arrive, but their answers do not. */
   loseAnswers(): void {
     this.#proxies[this.#replica]?.freeze('answers');
+    cutPorts.delete(Number(new URL(this.url).port));
   }
 
   async [Symbol.asyncDispose]() {
-    for (const proxy of this.#proxies) await proxy[Symbol.asyncDispose]();
+    for (const proxy of this.#proxies) {
+      cutPorts.delete(proxy.port);
+      await proxy[Symbol.asyncDispose]();
+    }
   }
 }
 

@@ -30,11 +30,11 @@ it('keeps offline writes through an expired token, another user and a reload, an
   await open(ann);
   await shows([ann.name], [ann.name]);
   proxy.cut();
+  await setToken(ann.expired);
   await page.evaluate(async () => {
     await app.write('NO_STOCK');
     await app.write('large', { n: [2n ** 62n], day: new Date(0) });
   });
-  await setToken(ann.expired);
   proxy.heal();
   await reports('UNAUTHENTICATED');
 
@@ -59,11 +59,15 @@ it('keeps offline writes through an expired token, another user and a reload, an
   const ofAnn = ['RxDB large', 'TanStack DB large', ann.name];
   await shows(ofAnn, ofAnn);
   const large = { tags: { n: [{ $int64: String(2n ** 62n) }], day: '1970-01-01T00:00:00.000Z' } };
-  expect(await notesOf(server, ann)).toMatchObject([large, large, { _id: ann.name }]);
+  await expect.poll(() => notesOf(server, ann)).toMatchObject([large, large, { _id: ann.name }]);
 
   proxy.cut();
   const last = ['x', 'y', 'z'];
   await Promise.all([page.waitForEvent('load'), page.evaluate((texts) => app.writeAndLeave(texts), last)]);
   await open(ann);
   await shows([...ofAnn, ...last], ofAnn);
+  const more = ['z1', 'z2', 'z3', 'z4', 'z5'];
+  await Promise.all([page.waitForEvent('load'), page.evaluate((texts) => app.writeAndCleanUp(texts), more)]);
+  await open(ann);
+  await shows([...ofAnn, ...last, ...more], ofAnn);
 });

@@ -13,7 +13,11 @@ interface Note {
 }
 
 const url = new URLSearchParams(location.search).get('server') ?? '';
-const connection = new Connection({ url, accessToken: () => localStorage.getItem('token') ?? undefined });
+let isSlow = false;
+const present = () => localStorage.getItem('token') ?? undefined;
+/** A slow one returns in a later task of the page, which a page that is left does not get. */
+const token = () => (isSlow ? new Promise((later) => setTimeout(later)).then(present) : present());
+const connection = new Connection({ url, accessToken: token });
 const reports = new Set<string>();
 
 async function open(user: string) {
@@ -51,6 +55,12 @@ const app = {
   },
   writeAndLeave(texts: readonly string[]) {
     for (const text of texts) opened?.rows.insert({ _id: text, project: opened.user, text });
+    location.reload();
+  },
+  async writeAndCleanUp(texts: readonly string[]) {
+    isSlow = true;
+    for (const text of texts) opened?.rows.insert({ _id: text, project: opened.user, text });
+    await opened?.rows.cleanup();
     location.reload();
   },
   async shown() {
