@@ -45,6 +45,8 @@ export interface RequestOptions extends FollowOptions {
   readonly signal?: AbortSignal | undefined;
   /** A member that the answer has. An answer without it is not Tideline's. */
   readonly member?: string;
+  /** Each attempt waits for it. It returns the causality token, in the place of `token`. */
+  readonly ready?: () => Promise<string | undefined>;
 }
 
 interface Follower {
@@ -113,15 +115,18 @@ export class Connection {
    * @param path relative to the GraphQL endpoint, such as `api/v1/store/write`
    */
   async post<Data>(path: string, json: object, options: RequestOptions = {}): Promise<Answer<Data>> {
-    const { idempotencyKey = newKey(), signal, member, waiting } = options;
+    const { idempotencyKey = newKey(), signal, member, waiting, ready } = options;
     const body = JSON.stringify(jsonFieldsOf(json, []));
-    let { token, user } = options;
+    let { user } = options;
+    let lost: string | undefined;
     const diagnose = this.#endpoint.diagnosis(
       'gives no answer that this page may read, though the GraphQL endpoint does',
       waiting,
       signal,
     );
     for (let attempt = 0; ; attempt += 1) {
+      const wanted = ready ? await ready() : options.token;
+      const token = wanted === lost ? undefined : wanted;
       signal?.throwIfAborted();
       const address = this.#endpoint.address;
       const url = new URL(path, address);
@@ -145,7 +150,7 @@ export class Connection {
           if (isSent && path !== '') await diagnose(url, attempt);
         } else if (isServerFault(error)) waiting?.(error, attempt);
         // The site lost the state that the token names. What it has now counts.
-        else if (error.code === 'TOKEN_UNREACHABLE' && token !== undefined) token = undefined;
+        else if (error.code === 'TOKEN_UNREACHABLE' && token !== undefined) lost = token;
         else if (!error.isTemporary) throw error;
         this.#endpoint.leave(address);
       }

@@ -39,12 +39,15 @@ function converted(given: unknown, path: string[], parents: object[]): unknown {
   return json;
 }
 
-const members = (object: object, path: string[], parents: object[]): Record<string, unknown> =>
-  Object.fromEntries(
+function members(object: object, path: string[], parents: object[]): Record<string, unknown> {
+  // Libraries that copy an object make its prototype of this key, or drop it.
+  if (Object.hasOwn(object, '__proto__')) throw refusal(path, 'has the key __proto__', 'give it another name');
+  return Object.fromEntries(
     Object.entries(object)
       .filter(([, value]) => value !== undefined)
       .map(([key, value]) => [key, member(value, key, path, parents)]),
   );
+}
 
 function member(value: unknown, key: string, path: string[], parents: object[]): unknown {
   path.push(key);

@@ -13,6 +13,7 @@ import {
 } from 'rxdb';
 import { filter, map, type Observable } from 'rxjs';
 import { documentJson } from '../connection/json.ts';
+import type { Made } from '../connection/lane.ts';
 import { RequestError } from '../connection/request-error.ts';
 import type { Fields, State } from './merge.ts';
 
@@ -32,6 +33,11 @@ export interface Local {
   readonly fault?: RequestError;
 }
 
+export interface Found extends Local {
+  /** When its unsent edits were made, if it has any. */
+  readonly made: Made;
+}
+
 type Row = RxDocumentData<{ readonly _id: string }>;
 
 /** Marks the writes of the replication, which are no edits. */
@@ -49,11 +55,13 @@ export class LocalCopy {
     this.#collection = collection;
   }
 
-  /** The ids of documents that the app writes, in any tab. */
-  get edits(): Observable<readonly string[]> {
+  /** The documents that the app writes, in any tab. */
+  get edits(): Observable<ReadonlyMap<string, Made>> {
     return this.#collection.storageInstance.changeStream().pipe(
       filter((bulk) => bulk.context !== context),
-      map(({ events }) => events.map(({ documentId }) => documentId)),
+      map(
+        ({ events }) => new Map(events.map(({ documentId, documentData }) => [documentId, madeOf(documentData._meta)])),
+      ),
     );
   }
 
@@ -70,18 +78,27 @@ export class LocalCopy {
     this.#collection.preSave(convert, false);
   }
 
+  /** Keeps the time of the first unsent edit in each document. */
+  timeEdits(): void {
+    this.#collection.preSave((row: Row) => {
+      const times: Times = row._meta;
+      const editedSince = times.editedSince === null ? now() : madeOf(times).first;
+      Object.assign(row, { _meta: { ...row._meta, editedSince } });
+    }, false);
+  }
+
   async read(ids: readonly string[]): Promise<ReadonlyMap<string, Local>> {
     const rows: readonly Row[] = await this.#collection.storageInstance.findDocumentsById([...ids], true);
     return new Map(rows.map((row) => [row._id, localOf(row)]));
   }
 
   /** Reads all documents that changed since a place of the storage, in steps. @returns the last place */
-  async scan(since: unknown, look: (documents: ReadonlyMap<string, Local>) => Promise<void>): Promise<unknown> {
+  async scan(since: unknown, look: (documents: ReadonlyMap<string, Found>) => Promise<void>): Promise<unknown> {
     for (let place = since; ; ) {
       const { storageInstance } = this.#collection;
       const { documents, checkpoint } = await getChangedDocumentsSince(storageInstance, documentsAtOnce, place);
       const rows: readonly Row[] = documents;
-      await look(new Map(rows.map((row) => [row._id, localOf(row)])));
+      await look(new Map(rows.map((row) => [row._id, { ...localOf(row), made: madeOf(row._meta) }])));
       place = checkpoint;
       if (rows.length < documentsAtOnce) return place;
     }
@@ -103,6 +120,7 @@ export class LocalCopy {
         const local = previous === undefined ? nothing : localOf(previous);
         const after = next(id, local);
         if (after === local || deepEqual(after, local) || (previous === undefined && after.fields === null)) return [];
+        const times = timesOf(previous !== undefined && isEdited(after) ? madeOf(previous._meta) : undefined);
         const document: Row = {
           // RxDB gives removed documents to the strategies of a migration, too, which count on their fields.
           ...(after.fields ?? previous),
@@ -110,7 +128,7 @@ export class LocalCopy {
           _deleted: after.fields === null,
           _attachments: previous?._attachments ?? {},
           _rev: createRevision(database.token, previous),
-          _meta: Object.assign({}, previous?._meta, { lwt: now(), tideline: after.known ?? null }),
+          _meta: Object.assign({}, previous?._meta, times, { tideline: after.known ?? null }),
         };
         return [{ previous, document }];
       });
@@ -138,6 +156,26 @@ function localOf({ _id, _deleted, _rev, _attachments, _meta, ...fields }: Row): 
     if (error instanceof RequestError) return { fields, known, fault: error };
     throw error;
   }
+}
+
+/** RxDB has the time of the last write to a document, `lwt`, which may be a write of the replication. */
+interface Times {
+  readonly lwt: number;
+  /** Of the first unsent edit. Null if there is none. Missing if the app has inserted the document, and not changed it since. */
+  readonly editedSince?: number | null;
+  /** The last write of the replication, and the time of the last edit before it. */
+  readonly merged?: { readonly lwt: number; readonly edited: number };
+}
+
+function madeOf({ lwt, editedSince, merged }: Times): Made {
+  const last = merged?.lwt === lwt ? merged.edited : lwt;
+  return { first: editedSince ?? last, last };
+}
+
+/** The times after a write of the replication. @param made undefined if no edits are left */
+function timesOf(made: Made | undefined): Times {
+  const lwt = now();
+  return made ? { lwt, editedSince: made.first, merged: { lwt, edited: made.last } } : { lwt, editedSince: null };
 }
 
 const isKnown = (meta: object): meta is { readonly tideline: Known | null } => 'tideline' in meta;

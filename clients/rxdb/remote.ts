@@ -1,6 +1,7 @@
 /** The server's replication endpoint of one collection. */
 import type { Answer, Connection, RequestOptions } from '../connection/connection.ts';
 import type { Waiting } from '../connection/endpoint.ts';
+import type { Lane } from '../connection/lane.ts';
 import { pause } from '../connection/pause.ts';
 import { BlockedError, isFaultOfRows } from '../connection/request-error.ts';
 import type { User } from '../connection/users.ts';
@@ -21,6 +22,7 @@ export interface Surroundings {
   user(): User | undefined;
   /** Is told why a request has to wait. */
   readonly waiting: Waiting;
+  readonly lane: Lane;
 }
 
 export type DocumentState = Fields & { readonly _id: string; readonly _deleted: boolean };
@@ -58,9 +60,9 @@ export class Remote {
 
   /** @param seen a causality token: the answer shows at least what it names */
   async pull(checkpoint: object | null, limit: number, seen: string | undefined): Promise<PulledPage> {
-    const { where } = this.#options;
+    const { name, where } = this.#options;
     const { data } = await this.#post<PulledPage>(
-      `${this.#endpoint}/pull`,
+      `api/v1/replication/${encodeURIComponent(name)}/pull`,
       { checkpoint, limit, where },
       { token: seen, member: 'checkpoint' },
     );
@@ -68,14 +70,9 @@ export class Remote {
   }
 
   /** Counts once for each key. @returns the causality token of the write @throws also a fault of its rows */
-  async push(
-    rows: readonly PushedRow[],
-    counters: readonly string[],
-    idempotencyKey: string,
-  ): Promise<string | undefined> {
-    const options = { idempotencyKey, member: 'conflicts' };
-    const { token } = await this.#post(`${this.#endpoint}/push`, { rows, counters }, options);
-    return token;
+  push(rows: readonly PushedRow[], counters: readonly string[], idempotencyKey: string): Promise<string | undefined> {
+    const id = rows[0]?.newDocumentState._id ?? '';
+    return this.#around.lane.push(id, { rows, counters }, { ...this.#requestOptions, idempotencyKey });
   }
 
   /** The fields of a document; null if this copy may not have it. */
@@ -104,17 +101,17 @@ export class Remote {
     }
   }
 
-  get #endpoint(): string {
-    return `api/v1/replication/${encodeURIComponent(this.#options.name)}`;
+  #post<Data>(path: string, body: object, options: RequestOptions): Promise<Answer<Data>> {
+    return this.#options.connection.post<Data>(path, body, { ...options, ...this.#requestOptions });
   }
 
-  #post<Data>(path: string, body: object, options: RequestOptions): Promise<Answer<Data>> {
+  get #requestOptions(): RequestOptions {
     const { closed: signal, user } = this.#around;
     const waiting: Waiting = (error, attempt) => {
       // The step ends, so that another user can take the collection over.
       if (isFaultOfRows(error) || (error instanceof BlockedError && error.code === 'UNAUTHENTICATED')) throw error;
       this.#around.waiting(error, attempt);
     };
-    return this.#options.connection.post<Data>(path, body, { waiting, ...options, user: user(), signal });
+    return { waiting, user: user(), signal };
   }
 }

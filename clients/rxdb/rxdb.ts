@@ -9,6 +9,7 @@ import {
 } from 'rxdb';
 import { type RxReplicationState, replicateRxCollection } from 'rxdb/plugins/replication';
 import { Subject } from 'rxjs';
+import { announce, Lane } from '../connection/lane.ts';
 import { countersIn } from './counters.ts';
 import { exclusively } from './exclusively.ts';
 import { LocalCopy } from './local-copy.ts';
@@ -33,7 +34,7 @@ export interface TidelineReplicationOptions extends Omit<RemoteOptions, 'name'> 
  * and the state that edits are based on one after the other: a tab that is closed in between would send increments twice.
  */
 export function replicateTideline(options: TidelineReplicationOptions): RxReplicationState<unknown, unknown> {
-  const { collection, name = collection.name, where, retryTime = 5_000 } = options;
+  const { collection, connection, name = collection.name, where, retryTime = 5_000 } = options;
   if (collection.schema.primaryPath !== '_id')
     throw new Error('the primary key of a replicated collection must be _id');
   if (hasEncryption(collection.schema.jsonSchema)) {
@@ -44,15 +45,20 @@ export function replicateTideline(options: TidelineReplicationOptions): RxReplic
   const closed = new AbortController();
   const copy = new LocalCopy(collection);
   copy.convertEdits(closed.signal);
+  copy.timeEdits();
   let turn: Promise<unknown> = Promise.resolve();
   const betweenSteps = (work: () => Promise<void>) => {
     const done = turn.then(() => exclusively(`${collection.database.name} tideline ${collection.name}`, work));
     turn = done.catch(() => undefined);
     return done;
   };
-  const owner = new Owner({ collection, connection: options.connection, copy, closed: closed.signal, betweenSteps });
+  const owner = new Owner({ collection, connection, copy, closed: closed.signal, betweenSteps });
   const failed = (error: unknown) => report('RC_PULL', error);
-  const remote = new Remote({ ...options, name }, { closed: closed.signal, user: () => owner.user, waiting: failed });
+  const user = () => owner.user;
+  const place = `rxdb ${collection.database.name} ${collection.name}`;
+  const lane = new Lane({ connection, collection: name, place, user, isRunning: () => !closed.signal.aborted });
+  collection.onRemove.push(() => lane.clear());
+  const remote = new Remote({ ...options, name }, { closed: closed.signal, user, waiting: failed, lane });
   const changes = new Subject<'RESYNC'>();
   let isFollowing = false;
   const replicationIdentifier = `tideline ${name} ${JSON.stringify(where ?? {})}`;
@@ -89,6 +95,7 @@ export function replicateTideline(options: TidelineReplicationOptions): RxReplic
   const synchronization = new Synchronization({
     copy,
     remote,
+    lane,
     ...countersIn(collection.schema.jsonSchema),
     async load() {
       const state = replication.internalReplicationState;
@@ -103,13 +110,24 @@ export function replicateTideline(options: TidelineReplicationOptions): RxReplic
   });
   const resync = () => changes.next('RESYNC');
   const follow = () => {
-    const edits = copy.edits.subscribe((ids) => {
-      synchronization.edited(ids);
+    const edits = copy.edits.subscribe((documents) => {
+      for (const [id, made] of documents) lane.add(id, made);
       resync();
     });
     closed.signal.addEventListener('abort', () => edits.unsubscribe());
     void remote.follow(resync, failed);
   };
-  replication.onCancel.push(() => closed.abort());
+  // Other collections wait until the tab that replicates knows how old its edits are.
+  void collection.database.waitForLeadership().then(async () => {
+    if (closed.signal.aborted) return;
+    const found = announce(connection, name);
+    closed.signal.addEventListener('abort', found);
+    await synchronization.hasFoundEdits;
+    found();
+  });
+  replication.onCancel.push(() => {
+    closed.abort();
+    lane.publish();
+  });
   return replication;
 }

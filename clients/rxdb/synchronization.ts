@@ -4,11 +4,12 @@
  * Why each edit counts once: a push is stored with its idempotency key before it is sent, and repeated as it is until there is an
  * answer. Only then do the pushed states become the known ones, and later edits are differences from them.
  *
- * Only the server's final verdict on a document, given to the user of the copy, takes its edits back. The app is then handed them.
+ * W5. Only the server's final verdict on a document, given to the user of the copy, takes its edits back. The app is then handed them.
  */
 import { newKey } from '../connection/connection.ts';
-import { BlockedError, isDenial, isFaultOfRows, notSignedIn, RequestError } from '../connection/request-error.ts';
-import { isEdited, type Local, type LocalCopy } from './local-copy.ts';
+import type { Lane } from '../connection/lane.ts';
+import { BlockedError, isDenial, isUndecided, notSignedIn, RequestError } from '../connection/request-error.ts';
+import { type Found, isEdited, type Local, type LocalCopy } from './local-copy.ts';
 import { type Fields, type IsCounter, merged, type State } from './merge.ts';
 import type { DocumentState, PulledPage, PushedRow, Remote } from './remote.ts';
 
@@ -43,6 +44,8 @@ export interface Progress {
 export interface SynchronizationOptions {
   readonly copy: LocalCopy;
   readonly remote: Remote;
+  /** Has the ids of the documents that the app has written. */
+  readonly lane: Lane;
   readonly counters: readonly string[];
   readonly isCounter: IsCounter;
   load(): Promise<Progress | undefined>;
@@ -70,21 +73,20 @@ const tooMuch: ReadonlySet<string> = new Set(['PAYLOAD_TOO_LARGE', 'OPERATION_TO
 
 export class Synchronization {
   readonly #options: SynchronizationOptions;
-  readonly #edited = new Set<string>();
+  #foundEdits = () => {};
+  /** Resolves once the lane has the edits of former sessions. */
+  readonly hasFoundEdits = new Promise<void>((resolve) => {
+    this.#foundEdits = resolve;
+  });
   #progress = begun;
   /** Undefined until the edits of former sessions are found. */
   #scannedUpTo: unknown;
   #pageSize = 1_000;
-  /** The documents at which the server has failed in this step. */
+  /** The documents that have stepped aside in this step. */
   readonly #postponed = new Map<string, RequestError>();
 
   constructor(options: SynchronizationOptions) {
     this.#options = options;
-  }
-
-  /** Must be called with the ids of documents that the app has written. */
-  edited(ids: readonly string[]): void {
-    for (const id of ids) this.#edited.add(id);
   }
 
   /** @param takeovers how often the collection has changed hands @throws if something is left to do: call it again later */
@@ -92,7 +94,6 @@ export class Synchronization {
     // Another tab may have been at work meanwhile.
     const stored = await this.#options.load();
     this.#progress = stored !== undefined && (stored.takeovers ?? 0) === takeovers ? stored : { ...begun, takeovers };
-    this.edited([...this.#postponed.keys()]);
     this.#postponed.clear();
     await this.#push();
     await this.#pull();
@@ -106,36 +107,49 @@ export class Synchronization {
   }
 
   async #push(): Promise<void> {
+    const { copy, lane } = this.#options;
+    if (this.#scannedUpTo === undefined) await this.#findEdits();
+    lane.publish();
     if (this.#progress.push !== null) await this.#finish(this.#progress.push);
     await this.#undo();
-    // Only now is it certain what the server has, and so which documents differ from that.
-    this.#scannedUpTo ??= await this.#options.copy.scan(this.#progress.sentUpTo, async (documents) =>
-      this.#note(documents),
-    );
-    for (let size = rowsAtOnce; this.#edited.size > 0; ) {
-      const ids = [...this.#edited].slice(0, size);
-      // Each further edit notes its document again.
-      for (const id of ids) this.#edited.delete(id);
-      try {
-        const rows: PushedRow[] = [];
-        for (const [id, local] of await this.#options.copy.read(ids)) {
-          if (local.fault !== undefined) await this.#discard(id, local, local.fault);
-          else if (isEdited(local)) rows.push(rowOf(id, local));
-        }
-        if (rows.length === 0) continue;
+    // Each alone, as the server is likely to refuse it again.
+    const aside = lane.aside.filter(([id]) => !this.#postponed.has(id)).reverse();
+    for (let size = rowsAtOnce; ; ) {
+      const due = aside.length > 0 ? aside.splice(-1) : lane.due(size);
+      if (due.length === 0) break;
+      const rows: PushedRow[] = [];
+      const documents = await copy.read(due.map(([id]) => id));
+      for (const [id] of due) {
+        this.#postponed.delete(id);
+        const local = documents.get(id);
+        if (local?.fault !== undefined) await this.#discard(id, local, local.fault);
+        else if (local !== undefined && isEdited(local)) rows.push(rowOf(id, local));
+      }
+      if (rows.length > 0) {
         const push = { key: newKey(), rows, isAnswered: false };
         await this.#save({ push });
         const isDone = await this.#finish(push);
-        if (!isDone) this.edited(ids);
         size = isDone ? rowsAtOnce : Math.ceil(rows.length / 2);
-      } catch (error) {
-        this.edited(ids);
-        throw error;
+        if (!isDone) continue;
       }
+      // A further edit has put its document into the lane again.
+      lane.remove(due.flatMap(([id, made]) => (lane.get(id) === made && !this.#postponed.has(id) ? [id] : [])));
     }
     const { sentUpTo, hasKnownOwner } = this.#progress;
-    if (this.#postponed.size > 0 || (sentUpTo === this.#scannedUpTo && hasKnownOwner)) return;
+    if (lane.aside.length > 0 || (sentUpTo === this.#scannedUpTo && hasKnownOwner)) return;
     await this.#save({ sentUpTo: this.#scannedUpTo, hasKnownOwner: true });
+  }
+
+  async #findEdits(): Promise<void> {
+    const { copy, lane } = this.#options;
+    const { sentUpTo, push, refused } = this.#progress;
+    // It is not certain yet what the server has of these, and so whether they differ from that.
+    const unsettled = new Set([refused, ...(push?.rows ?? []).map(({ newDocumentState }) => newDocumentState._id)]);
+    this.#scannedUpTo = await copy.scan(sentUpTo, async (documents) => {
+      for (const [id, found] of documents) if (isEdited(found) || unsettled.has(id)) lane.add(id, found.made);
+    });
+    lane.takeOver();
+    this.#foundEdits();
   }
 
   /** Takes back the edits of a document that JSON cannot hold, which were made while no replication ran. */
@@ -148,8 +162,9 @@ export class Synchronization {
     await this.#undo();
   }
 
-  #note(documents: ReadonlyMap<string, Local>): void {
-    for (const [id, local] of documents) if (isEdited(local)) this.#edited.add(id);
+  #note(documents: ReadonlyMap<string, Found>): void {
+    const { lane } = this.#options;
+    for (const [id, found] of documents) if (isEdited(found) && lane.get(id) === undefined) lane.add(id, found.made);
   }
 
   /** @returns false if the server refused the push as a whole: its documents must be sent in smaller groups */
@@ -161,8 +176,9 @@ export class Synchronization {
     }
     const [row] = push.rows;
     if (row !== undefined && refusal !== undefined) {
-      if (isFaultOfRows(refusal)) {
+      if (isUndecided(refusal)) {
         this.#postponed.set(row.newDocumentState._id, refusal);
+        this.#options.lane.setAside(row.newDocumentState._id, refusal);
         await this.#save({ push: null });
         return true;
       }
@@ -193,8 +209,7 @@ export class Synchronization {
     } catch (error) {
       if (!(error instanceof RequestError) || error instanceof BlockedError) throw error;
       if (isInDoubt && isDenial(error)) throw notSignedIn();
-      // Nothing else has this key, so the push counted. A newer server would only write it in other words.
-      if (error.code !== 'IDEMPOTENCY_MISMATCH') return error;
+      return error;
     }
     await this.#save({ push: { ...push, isAnswered: true }, written });
     return undefined;

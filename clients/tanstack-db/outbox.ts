@@ -2,16 +2,17 @@
  * The writes of an app on their way to the server, one after the other. They are stored until then, so they survive a reload, and
  * a write that was sent but not answered is sent again with the same key.
  *
- * A write belongs to the user who made it, and waits while that user is away. Only the server's final verdict on the write itself,
+ * W5. A write belongs to the user who made it, and waits while that user is away. Only the server's final verdict on the write itself,
  * given to that user, takes it out unsent, and the app is then handed the write.
  *
- * A write at which the server fails steps aside, and is tried again. The next write to one of its documents takes it along in one
- * transaction, as it may mend what the server fails at.
+ * A write at which the server fails, or whose refusal is not final, steps aside, and is tried again. The next write to one of its
+ * documents takes it along in one transaction, as it may mend it.
  */
 import { type Connection, newKey } from '../connection/connection.ts';
 import type { Waiting } from '../connection/endpoint.ts';
+import { Lane } from '../connection/lane.ts';
 import { pause } from '../connection/pause.ts';
-import { isDenial, isFaultOfRows, RequestError } from '../connection/request-error.ts';
+import { isDenial, isFaultOfRows, isUndecided, OvertakingError, RequestError } from '../connection/request-error.ts';
 import type { User } from '../connection/users.ts';
 import type { Reports } from './reports.ts';
 import type { StoredCopy, StoredWrite } from './stored-copy.ts';
@@ -21,6 +22,8 @@ export interface OutboxOptions<Row extends Identified> {
   readonly connection: Connection;
   readonly collection: string;
   readonly counters: readonly string[] | undefined;
+  /** The name of the copy; undefined if nothing is stored. */
+  readonly place: string | undefined;
   readonly copy: Promise<StoredCopy<Row> | undefined>;
   readonly reports: Reports<Row>;
   steppedAside(): void;
@@ -57,12 +60,14 @@ interface Queue<Row> {
   /** Resolves once the next write may be sent. */
   turn: Promise<unknown>;
   readonly aside: Set<Entry<Row>>;
-  /** The causality token of the newest answer. Later writes may build on earlier ones, whichever replica gets them. */
-  newest: string | undefined;
+  readonly lane: Lane;
 }
 
 /** After how many attempts a write at which the server fails steps aside. */
 const attemptsInFront = 3;
+
+/** Writes in the first format are older than all others, and each may be older than the next. */
+const longAgo = { first: 0, last: 1 };
 
 export class Outbox<Row extends Identified> {
   readonly #options: OutboxOptions<Row>;
@@ -72,6 +77,7 @@ export class Outbox<Row extends Identified> {
   /** Resolves while the collection runs, with the signal of its cleanup. */
   #running: Promise<AbortSignal>;
   #started: (ended: AbortSignal) => void = () => {};
+  #isRunning = false;
 
   constructor(options: OutboxOptions<Row>) {
     this.#options = options;
@@ -80,15 +86,21 @@ export class Outbox<Row extends Identified> {
 
   /** Stored writes are sent until the signal ends. The others go on, as they would be lost. */
   run(ended: AbortSignal): void {
+    const setRunning = (isRunning: boolean) => {
+      this.#isRunning = isRunning;
+      for (const { lane } of this.#queues.values()) lane.publish();
+    };
     this.#started(ended);
+    setRunning(true);
     ended.addEventListener('abort', () => {
       this.#running = this.#nextStart();
+      setRunning(false);
     });
   }
 
   /** @throws {RequestError} JSON cannot hold one of the values */
-  add(rows: readonly ChangedRow<Row>[], user: User | undefined): Unsent<Row> {
-    const write = { key: newKey(), rows: this.#sendable(rows), user: user ?? null };
+  add(rows: readonly ChangedRow<Row>[], time: number, user: User | undefined): Unsent<Row> {
+    const write = { key: newKey(), rows: this.#sendable(rows), user: user ?? null, made: { first: time, last: time } };
     // If the disk is full, the write is sent all the same.
     const stored = this.#options.copy.then((copy) => copy?.addWrite(write)).catch(() => undefined);
     return this.#enqueue(write, stored, user);
@@ -101,6 +113,7 @@ export class Outbox<Row extends Identified> {
     queue.user = user;
     this.#queues.delete(undefined);
     this.#queues.set(user, queue);
+    queue.lane.publish();
   }
 
   /**
@@ -116,7 +129,15 @@ export class Outbox<Row extends Identified> {
       const isOwn = (write.user ?? (isSignedIn ? user : undefined)) === user;
       if (isOwn && !this.#known.has(write.key)) this.#enqueue(write, Promise.resolve(write), user);
     }
-    return [...(this.#queues.get(user)?.unsent.values() ?? [])];
+    const queue = this.#queues.get(user) ?? this.#emptyQueue(user);
+    queue.lane.takeOver();
+    return [...queue.unsent.values()];
+  }
+
+  #emptyQueue(user: User | undefined): Queue<Row> {
+    const lane = new Lane({ ...this.#options, user: () => queue.user, isRunning: () => this.#isRunning });
+    const queue: Queue<Row> = { user, unsent: new Map(), turn: Promise.resolve(), aside: new Set(), lane };
+    return queue;
   }
 
   #nextStart(): Promise<AbortSignal> {
@@ -135,21 +156,29 @@ export class Outbox<Row extends Identified> {
   }
 
   #enqueue(write: Write<Row>, stored: Promise<StoredWrite<Row> | undefined>, user: User | undefined): Unsent<Row> {
-    const queue = this.#queues.get(user) ?? emptyQueue<Row>(user);
+    const queue = this.#queues.get(user) ?? this.#emptyQueue(user);
     this.#queues.set(user, queue);
     this.#known.add(write.key);
+    queue.lane.add(write.key, write.made ?? longAgo);
     const report = this.#options.reports.waiting();
     const taken = new AbortController();
     const entry: Entry<Row> = { write, stored: undefined, hasSteppedAside: false, heir: undefined, taken, report };
-    const attempt = async () => {
+    const attempt = async (round: number) => {
       entry.stored ??= await stored;
       if (entry.heir !== undefined) return undefined;
       queue.aside.delete(entry);
       await this.#takeAlong(entry, queue, answer);
       try {
-        return { token: await this.#deliver(entry, queue) };
+        const token = await this.#deliver(entry, queue);
+        queue.lane.remove([write.key]);
+        return { token };
       } catch (error) {
-        if (!(error instanceof RequestError && isFaultOfRows(error))) throw error;
+        if (!(error instanceof RequestError && isUndecided(error))) {
+          queue.lane.remove([write.key]);
+          throw error;
+        }
+        if (error instanceof OvertakingError) report(error, round);
+        queue.lane.setAside(write.key, error);
         queue.aside.add(entry);
         entry.hasSteppedAside = true;
         this.#options.steppedAside();
@@ -158,7 +187,7 @@ export class Outbox<Row extends Identified> {
     };
     const attempts = async () => {
       for (let round = attemptsInFront; entry.heir === undefined; round += 1) {
-        const attempted = queue.turn.then(attempt);
+        const attempted = queue.turn.then(() => attempt(round));
         queue.turn = attempted.catch(() => undefined);
         const answered = await attempted;
         if (answered !== undefined) return answered.token;
@@ -182,7 +211,10 @@ export class Outbox<Row extends Identified> {
     const ids = new Set(entry.write.rows.map(({ newDocumentState }) => newDocumentState._id));
     const formers = [...queue.aside].filter(({ write }) => write.rows.some((row) => ids.has(row.newDocumentState._id)));
     if (formers.length === 0) return;
-    entry.write = { ...entry.write, rows: joined([...formers, entry].flatMap(({ write }) => write.rows)) };
+    const { key } = entry.write;
+    const keys = formers.map(({ write }) => write.key);
+    const rows = joined([...formers, entry].flatMap(({ write }) => write.rows));
+    entry.write = { ...entry.write, rows, made: queue.lane.join(key, keys) };
     for (const former of formers) {
       queue.aside.delete(former);
       former.heir = answer;
@@ -210,12 +242,11 @@ export class Outbox<Row extends Identified> {
       const { user } = queue;
       try {
         const token = await this.#push(entry, queue, signal);
-        queue.newest = token ?? queue.newest;
         await remove();
         return token;
       } catch (error) {
         if (signal?.aborted) continue;
-        if (!(error instanceof RequestError) || isFaultOfRows(error)) throw error;
+        if (!(error instanceof RequestError) || isUndecided(error)) throw error;
         // It was stored without a user, and sent without a token: the verdict may not be one for the user who made it.
         const isInDoubt = write.user === undefined && user === undefined && connection.hasUsers && isDenial(error);
         if (isInDoubt && queue.user !== undefined) continue;
@@ -229,38 +260,12 @@ export class Outbox<Row extends Identified> {
     }
   }
 
-  async #push({ write, hasSteppedAside, report }: Entry<Row>, queue: Queue<Row>, signal: AbortSignal | undefined) {
-    const { connection, collection, counters } = this.#options;
-    const { key, rows } = write;
-    try {
-      const { token } = await connection.post(
-        `api/v1/replication/${encodeURIComponent(collection)}/push`,
-        { rows: rows.map(sendableRow), counters },
-        {
-          idempotencyKey: key,
-          token: queue.newest,
-          user: queue.user,
-          signal,
-          member: 'conflicts',
-          waiting(error, attempt) {
-            report(error, attempt);
-            if (isFaultOfRows(error) && (hasSteppedAside || attempt + 1 >= attemptsInFront)) throw error;
-          },
-        },
-      );
-      return token;
-    } catch (error) {
-      // Nothing else has this key, so the write counted. A newer app or server only puts it in other words.
-      if (error instanceof RequestError && error.code === 'IDEMPOTENCY_MISMATCH') return undefined;
-      throw error;
-    }
+  #push({ write, hasSteppedAside, report }: Entry<Row>, { lane, user }: Queue<Row>, signal: AbortSignal | undefined) {
+    const waiting: Waiting = (error, attempt) => {
+      report(error, attempt);
+      if (isFaultOfRows(error) && (hasSteppedAside || attempt + 1 >= attemptsInFront)) throw error;
+    };
+    const body = { rows: write.rows.map(sendableRow), counters: this.#options.counters };
+    return lane.push(write.key, body, { idempotencyKey: write.key, user, signal, waiting });
   }
 }
-
-const emptyQueue = <Row>(user: User | undefined): Queue<Row> => ({
-  user,
-  unsent: new Map(),
-  turn: Promise.resolve(),
-  aside: new Set(),
-  newest: undefined,
-});

@@ -1,6 +1,7 @@
 /** Whose rows and writes a collection shows. When another user signs in, it ends the session of the former one, and begins anew. */
 import type { SyncConfigRes, Transaction } from '@tanstack/db';
 import type { Connection } from '../connection/connection.ts';
+import { announce, backlogsOf } from '../connection/lane.ts';
 import { isSomebody, nobody, type User } from '../connection/users.ts';
 import type { Copies } from './copies.ts';
 import type { Sink } from './live-rows.ts';
@@ -11,6 +12,7 @@ import { changedRow, type Identified } from './write.ts';
 
 export interface SessionsOptions<Row extends Identified> {
   readonly connection: Connection;
+  readonly collection: string;
   readonly copies: Copies<Row>;
   readonly outbox: Outbox<Row>;
   /** Whether the collection stays with its user while there is no token: an app stores data under the name of a user. */
@@ -34,13 +36,16 @@ export class Sessions<Row extends Identified> {
   readonly #storing = new Set<Promise<unknown>>();
   /** Writes enter the outbox in the order in which they were made, however long it takes to learn their user. */
   #added: Promise<unknown> = Promise.resolve();
+  /** When the writes were made that are not in the outbox yet. Other collections are told of the oldest. */
+  readonly #adding = new Set<number>();
+  #withdraw: (() => void) | undefined;
 
   constructor(options: SessionsOptions<Row>) {
     this.#options = options;
   }
 
   start(sink: Sink<Row>): SyncConfigRes {
-    const { connection, copies, outbox } = this.#options;
+    const { connection, collection, copies, outbox } = this.#options;
     const letThrough = () => this.#overlay.letThrough(sink.collection);
     const commit: Sink<Row>['commit'] = (signal) => {
       const receipt = sink.commit(signal);
@@ -61,8 +66,10 @@ export class Sessions<Row extends Identified> {
       const { signal } = closed;
       present = user;
       run.user = Promise.resolve(user);
+      const resumed = announce(connection, collection);
+      signal.addEventListener('abort', resumed);
       run.showWrites = async () => {
-        const writes = await outbox.resume(user, isSignedIn);
+        const writes = await outbox.resume(user, isSignedIn).finally(resumed);
         if (!signal.aborted) this.#overlay.show(sink.collection, writes);
       };
       begin({ user: user ?? nobody, signal, showWrites: run.showWrites });
@@ -80,10 +87,20 @@ export class Sessions<Row extends Identified> {
       void connection.user();
       return user;
     };
-    const run: Run = { user: first(), showWrites: async () => undefined, letThrough };
+    const run: Run = {
+      user: first().finally(announce(connection, collection)),
+      showWrites: async () => undefined,
+      letThrough,
+    };
     this.#run = run;
     outbox.run(ended.signal);
+    const { reminded } = backlogsOf(connection);
+    const remind = (awaited: string) => {
+      if (awaited === collection) run.showWrites().catch(() => undefined);
+    };
+    reminded.add(remind);
     const cleanup = () => {
+      reminded.delete(remind);
       ended.abort();
       closed?.abort();
       this.#overlay.clear();
@@ -101,13 +118,15 @@ export class Sessions<Row extends Identified> {
     transaction.isPersisted.promise.then(letThrough, letThrough);
     return this.#overlay.hold(transaction, () => {
       const rows = transaction.mutations.map((mutation) => changedRow(mutation));
+      const time = backlogsOf(connection).now();
+      const added = this.#announce(time);
       const adding = Promise.all([run?.user, connection.user(), this.#added]).then(async ([shown, seen]) => {
-        const unsent = outbox.add(rows, this.#userAfter(shown, seen) ?? (await run?.user));
+        const unsent = outbox.add(rows, time, this.#userAfter(shown, seen) ?? (await run?.user));
         // The collection has changed its user since the write was made, perhaps to the one who made it.
         if (transaction.state !== 'persisting') run?.showWrites().catch(() => undefined);
         return unsent;
       });
-      this.#added = adding.catch(() => undefined);
+      this.#added = adding.then(added, added);
       const storing: Promise<unknown> = adding
         .then(
           ({ stored }) => stored,
@@ -122,6 +141,19 @@ export class Sessions<Row extends Identified> {
   /** Shows the changes of the server that wait only for writes which stand aside. */
   letThrough(): void {
     this.#run?.letThrough();
+  }
+
+  /** @returns a function to call once the write of this time is in the outbox */
+  #announce(time: number): () => void {
+    const { connection, collection } = this.#options;
+    this.#adding.add(time);
+    this.#withdraw ??= announce(connection, collection, time);
+    return () => {
+      this.#adding.delete(time);
+      const [[next], withdraw] = [this.#adding, this.#withdraw];
+      this.#withdraw = next === undefined ? undefined : announce(connection, collection, next);
+      withdraw?.();
+    };
   }
 
   /** @param seen undefined if it is not known who is signed in */

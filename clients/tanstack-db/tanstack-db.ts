@@ -39,15 +39,18 @@ export function tidelineCollectionOptions<Row extends Identified>(
   source: TidelineCollection<NoInfer<Row>>,
 ): CollectionConfig<Row, string> {
   const { connection, collection, offline, syncMode = 'eager', counters } = source;
-  const copies = new Copies<Row>(offline === undefined ? undefined : `${collection} ${offline}`);
+  const place = offline === undefined ? undefined : `${collection} ${offline}`;
+  const copies = new Copies<Row>(place);
   const reports = new Reports<Row>(collection, source);
   const sessions: Sessions<Row> = new Sessions<Row>({
     connection,
+    collection,
     copies,
     outbox: new Outbox({
       connection,
       collection,
       counters,
+      place,
       copy: copies.first,
       reports,
       steppedAside: () => sessions.letThrough(),

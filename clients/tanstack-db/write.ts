@@ -1,6 +1,7 @@
 /** Writes as they are sent to the replication endpoint: two states of each document. The server merges what differs between them. */
 import { type Collection, deepEquals, type PendingMutation } from '@tanstack/db';
 import { documentJson } from '../connection/json.ts';
+import type { Made } from '../connection/lane.ts';
 import type { User } from '../connection/users.ts';
 
 export interface Identified {
@@ -24,6 +25,8 @@ export interface Write<Row> {
   readonly rows: readonly ChangedRow<Row>[];
   /** Who made it. Null if the collection had no user yet. Missing in the first format of stored writes. */
   readonly user?: User | null;
+  /** Missing in the first format, too. */
+  readonly made?: Made;
 }
 
 export function changedRow<Row extends Identified>({

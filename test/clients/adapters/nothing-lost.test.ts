@@ -61,7 +61,7 @@ async function begin<Opened extends App>(
 
 describe.each(adapters)('%s', (_, open) => {
   it.each(['expired', 'missing', 'wrong', 'of another user'] as const)(
-    'keeps offline writes while the token is %s, also over a reload',
+    'W5: keeps offline writes while the token is %s, also over a reload',
     async (kind) => {
       await using story = await begin<App>(open);
       const { ann, account, app, note, a } = story;
@@ -108,6 +108,7 @@ describe.each(adapters)('%s', (_, open) => {
     [{ tags: { x: [Number.POSITIVE_INFINITY] } }, 'BAD_USER_INPUT', '.tags.x.0 is Infinity'],
     [{ tags: { x: new Set([1]) } }, 'BAD_USER_INPUT', '.tags.x is of the type Set'],
     [{ tags: { x: 2n ** 64n } }, 'BAD_USER_INPUT', 'more than 64 bits'],
+    [{ tags: { x: JSON.parse('{"__proto__":{"y":1}}') } }, 'BAD_USER_INPUT', '.tags.x has the key __proto__'],
   ])('hands the app a write of %o, and sends the others', async (fields, code, words) => {
     await using story = await begin<App>(open);
     const { ann, app, note, a } = story;
@@ -323,6 +324,7 @@ describe('a database of RxDB', () => {
     await shown(app).toEqual(['first']);
     const { database, replication } = app.browser.session;
     await replication.awaitInSync();
+    app.setOnline(false);
     await replication.pause();
     await app.change(a, { text: 'edited' });
     // That format has no owner, and its progress says nothing of one.
@@ -332,6 +334,7 @@ describe('a database of RxDB', () => {
     }));
     account.token = undefined;
     await app.reload();
+    app.setOnline(true);
     await reported(app, { code: 'UNAUTHENTICATED' });
     expect(texts(await app.shown())).toEqual(['edited']);
     account.token = ann.token;

@@ -1,0 +1,288 @@
+/** The writes of a user to several collections, under rules through references. */
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { WebSocket } from 'ws';
+import { z } from 'zod';
+import { Connection } from '../../../clients/connection/connection.ts';
+import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
+import { addMember, asAdmin, closedSite, upsert } from './members.ts';
+import { announceOnline } from './network.ts';
+import { type Opened, openers, withTanStack } from './several.ts';
+
+let server: EmbeddedServer;
+/** The collections whose pushes the network loses. */
+const cut = new Set<string>();
+const all = ['projects', 'notes', 'comments'] as const;
+type Name = (typeof all)[number];
+/** How many requests have asked whether the server answers: only a write that waits for its turn does. */
+let probes = 0;
+/** Pulls of RxDB wait for it. */
+let pulling: (() => Promise<void>) | undefined;
+
+beforeAll(async () => {
+  server = await openServer(closedSite);
+});
+afterAll(() => server?.[Symbol.asyncDispose]());
+beforeEach(() => {
+  const { fetch } = globalThis;
+  vi.stubGlobal('fetch', async (url: URL, init: RequestInit) => {
+    const [, collection = ''] = /replication\/(\w+)\/push/.exec(String(url)) ?? [];
+    const isProbe = String(init.body).includes('{ __typename }');
+    if (cut.has(collection) || (isProbe && cut.size === all.length)) throw new TypeError('the network is away');
+    probes += Number(isProbe);
+    if (String(url).endsWith('notes/pull')) await pulling?.();
+    return await fetch(url, init);
+  });
+  const items: Record<string, string> = Object.create({
+    getItem: (key: string) => items[key] ?? null,
+    setItem: (key: string, value: string) => Reflect.set(items, key, value),
+    removeItem: (key: string) => Reflect.deleteProperty(items, key),
+  });
+  vi.stubGlobal('localStorage', items);
+});
+afterEach(() => {
+  vi.unstubAllGlobals();
+  vi.unstubAllEnvs();
+  cut.clear();
+  pulling = undefined;
+});
+
+const soon = <Value>(read: () => Value | Promise<Value>) =>
+  expect.poll(() => {
+    announceOnline();
+    return read();
+  });
+const found = z.object({ document: z.object({ value: z.looseObject({}) }).nullable() });
+async function stored(collection: Name, id: string) {
+  const query = 'query ($collection: String!, $id: ID!) { document(collection: $collection, id: $id) { value } }';
+  return found.parse(await asAdmin(server, query, { collection, id })).document?.value;
+}
+const goOffline = () => all.map((name) => cut.add(name));
+
+describe.each(openers)('%s', (adapter, openCollection) => {
+  /** Ann has a project with one note, both of the id `own`, and no network. */
+  async function begin() {
+    const { name, token } = await addMember(server, 'ann');
+    await upsert(server, 'notes', { _id: name, project: name });
+    const connect = () =>
+      new Connection({ url: `${server.url}/graphql`, accessToken: () => token, webSocketImpl: WebSocket });
+    let connection = connect();
+    const opened = new Map<Name, Opened>();
+    const refused: unknown[] = [];
+    const waits: string[] = [];
+    const of = (collection: Name) => opened.get(collection) ?? expect.unreachable(collection);
+    const open = async (...collections: readonly Name[]) => {
+      const listeners = { refused: (id: unknown) => refused.push(id), waits: (why: string) => waits.push(why) };
+      for (const collection of collections) {
+        opened.set(collection, await openCollection({ connection, collection, name, ...listeners }));
+      }
+    };
+    const close = async () => {
+      for (const collection of opened.values()) await collection.close();
+      opened.clear();
+      await connection.dispose();
+      connection = connect();
+    };
+    await open(...all);
+    await soon(async () => (await of('projects').has(name)) && (await of('notes').has(name))).toBe(true);
+    goOffline();
+    const id = `${name} new`;
+    const create = async (text = '') => {
+      await of('projects').insert({ _id: id, text, members: { [name]: true } });
+      await of('notes').insert({ _id: id, project: id });
+      await of('comments').insert({ _id: id, note: id });
+    };
+    return { own: name, id, of, open, close, create, refused, waits, [Symbol.asyncDispose]: close };
+  }
+
+  /** The network returns for these collections first, until a write has noticed that it waits. */
+  async function returnFor(...collections: readonly Name[]) {
+    const before = probes;
+    for (const collection of collections) cut.delete(collection);
+    await soon(() => probes).toBeGreaterThan(before);
+    cut.clear();
+  }
+
+  it('W6: sends a project, its note and a comment on that in this order', async () => {
+    await using app = await begin();
+    await app.create();
+    await returnFor('comments', 'notes');
+    await soon(() => stored('comments', app.id)).toBeDefined();
+    expect(app.refused).toEqual([]);
+  });
+
+  it('keeps them if each is edited again, the project last', async () => {
+    await using app = await begin();
+    await app.create();
+    for (const name of all.toReversed()) await app.of(name).change(app.id, { text: 'edited' });
+    await app.close();
+    await app.open(...all.toReversed());
+    cut.clear();
+    for (const name of all) await soon(() => stored(name, app.id)).toMatchObject({ text: 'edited' });
+    expect(app.refused).toEqual([]);
+  });
+
+  it.each([false, true])('W6: sends an edit before its user leaves the project; reloaded: %s', async (isReloaded) => {
+    await using app = await begin();
+    await app.of('notes').change(app.own, { text: 'edited' });
+    await app.of('projects').change(app.own, { members: { [app.own]: false } });
+    if (isReloaded) {
+      await app.close();
+      await app.open('projects', 'notes');
+    }
+    await returnFor('projects');
+    await soon(() => stored('projects', app.own)).toMatchObject({ members: { [app.own]: false } });
+    expect(await stored('notes', app.own)).toMatchObject({ text: 'edited' });
+  });
+
+  it('keeps the place of an edit with which a change of the server is merged', async () => {
+    await using app = await begin();
+    let edited: Promise<void> | undefined;
+    const edit = async () => {
+      await app.of('notes').change(app.own, { text: 'edited' });
+      await app.of('projects').change(app.own, { members: { [app.own]: false } });
+      await upsert(server, 'notes', { _id: app.own, n: 1 });
+      await upsert(server, 'notes', { _id: app.id, project: app.own });
+    };
+    const editOnce = () => (edited ??= edit());
+    if (adapter === 'RxDB') {
+      pulling = editOnce;
+      await upsert(server, 'notes', { _id: app.own, n: 0 });
+      await soon(() => app.of('notes').has(app.id)).toBe(true);
+    }
+    await editOnce();
+    await app.close();
+    await app.open('projects', 'notes');
+    await returnFor('projects');
+    await soon(() => stored('projects', app.own)).toMatchObject({ members: { [app.own]: false } });
+    expect(await stored('notes', app.own)).toMatchObject({ text: 'edited' });
+  });
+
+  it('sends a write to a project after its user has joined it', async () => {
+    await using app = await begin();
+    const { name: other } = await addMember(server, 'bob');
+    await soon(() => app.of('projects').has(other)).toBe(true);
+    await app.of('projects').change(other, { members: { [other]: true, [app.own]: true } });
+    await app.of('notes').insert({ _id: app.id, project: other });
+    await returnFor('notes');
+    await soon(() => stored('notes', app.id)).toBeDefined();
+    expect(app.refused).toEqual([]);
+  });
+
+  it('W7: keeps writes that need one of a collection that is not open, and sends the others', async () => {
+    await using app = await begin();
+    await app.create();
+    await app.of('notes').change(app.own, { text: 'passes' });
+    await app.close();
+    cut.clear();
+    await app.open('comments', 'notes');
+    await soon(() => stored('notes', app.own)).toMatchObject({ text: 'passes' });
+    await soon(() => app.waits).toContainEqual(expect.stringMatching(/may not create.*older write to projects/));
+    await app.open('projects');
+    await soon(() => stored('comments', app.id)).toBeDefined();
+    expect(app.refused).toEqual([]);
+    await soon(() => Object.keys(localStorage)).toEqual([]);
+  });
+
+  it('keeps the order of collections that open without a network, where there is no localStorage', async () => {
+    vi.stubGlobal('localStorage', undefined);
+    await using app = await begin();
+    await app.create();
+    await app.close();
+    for (const name of all.toReversed()) {
+      await app.open(name);
+      await soon(() => app.of(name).has(app.id)).toBe(true);
+    }
+    await returnFor('comments', 'notes');
+    await soon(() => stored('comments', app.id)).toBeDefined();
+    expect(app.refused).toEqual([]);
+  });
+
+  it.each(['own code', 'the network'])('W7: passes a project at which %s fails, and loses nothing', async (cause) => {
+    vi.stubEnv('FAILING_TEXT', 'fails');
+    await using app = await begin();
+    await app.create(cause === 'own code' ? 'fails' : '');
+    await app.of('notes').change(app.own, { text: 'passes' });
+    cut.clear();
+    if (cause === 'the network') cut.add('projects');
+    await soon(() => stored('notes', app.own)).toMatchObject({ text: 'passes' });
+    vi.unstubAllEnvs();
+    cut.clear();
+    await soon(() => stored('comments', app.id)).toBeDefined();
+    expect(app.refused).toEqual([]);
+  });
+
+  it('keeps a note that is edited, and then moved into a project at which own code fails', async () => {
+    vi.stubEnv('FAILING_TEXT', 'fails');
+    await using app = await begin();
+    await app.of('notes').change(app.own, { text: 'edited' });
+    await app.of('projects').insert({ _id: app.id, text: 'fails', members: { [app.own]: true } });
+    await app.of('notes').change(app.own, { project: app.id });
+    await app.close();
+    await app.open('notes', 'projects');
+    cut.clear();
+    await soon(() => app.waits).toContainEqual(expect.stringContaining('older write to projects'));
+    vi.unstubAllEnvs();
+    await soon(() => stored('notes', app.own)).toMatchObject({ text: 'edited', project: app.id });
+  });
+
+  it('keeps a comment that is moved to a younger note, which waits for its project', async () => {
+    vi.stubEnv('FAILING_TEXT', 'fails');
+    await using app = await begin();
+    await app.of('comments').insert({ _id: app.own, note: app.own });
+    await app.of('projects').insert({ _id: app.id, text: 'fails', members: { [app.own]: true } });
+    await app.of('notes').insert({ _id: app.id, project: app.id });
+    await app.of('comments').change(app.own, { note: app.id });
+    await app.close();
+    await app.open(...all);
+    cut.clear();
+    await soon(() => app.waits).toContainEqual(expect.stringMatching(/"comments".*older write/));
+    cut.add('notes');
+    vi.unstubAllEnvs();
+    await soon(() => stored('projects', app.id)).toBeDefined();
+    const reported = app.waits.length;
+    // RxDB reports each attempt.
+    if (adapter === 'RxDB') await soon(() => app.waits.length).toBeGreaterThan(reported + 2);
+    cut.clear();
+    await soon(() => stored('comments', app.own)).toMatchObject({ note: app.id });
+    expect(app.refused).toEqual([]);
+  });
+
+  it('hands the app all three if the project is refused for good, though their edits overlap', async () => {
+    await using app = await begin();
+    await app.create('NO_ROOM');
+    for (const name of all.toReversed()) await app.of(name).change(app.id, { text: 'NO_ROOM' });
+    await app.close();
+    await app.open(...all);
+    await soon(() => app.of('notes').has(app.own)).toBe(true);
+    await app.of('notes').change(app.own, { text: 'passes' });
+    cut.clear();
+    await soon(() => Object.keys(localStorage)).toEqual([]);
+    expect(app.refused.length).toBeGreaterThanOrEqual(all.length);
+    expect(new Set(app.refused)).toEqual(new Set([app.id]));
+    await soon(() => stored('notes', app.own)).toMatchObject({ text: 'passes' });
+  });
+});
+
+it('sends the project that a closed tab of TanStack DB has left, once a note of an open tab needs it', async () => {
+  const { name, token } = await addMember(server, 'ann');
+  const refused = vi.fn();
+  const openTab = async () => {
+    const url = `${server.url}/graphql`;
+    const connection = new Connection({ url, accessToken: () => token, webSocketImpl: WebSocket });
+    const open = (collection: Name) => withTanStack({ connection, collection, name, refused, waits: () => undefined });
+    const [projects, notes] = [await open('projects'), await open('notes')];
+    await soon(() => projects.has(name)).toBe(true);
+    const close = () => Promise.all([projects.close(), notes.close(), connection.dispose()]);
+    return { projects, notes, close };
+  };
+  const [left, right] = [await openTab(), await openTab()];
+  const id = `${name} new`;
+  cut.add('projects');
+  await left.projects.insert({ _id: id, members: { [name]: true } });
+  await left.close();
+  cut.clear();
+  await right.notes.insert({ _id: id, project: id });
+  await soon(() => stored('notes', id)).toBeDefined();
+  expect(refused).not.toHaveBeenCalled();
+  await right.close();
+});
