@@ -46,8 +46,18 @@ function read(value: unknown, field: Field | undefined, notation: Notation): unk
   }
   // MongoDB's DBRef.
   if (field?.kind === 'reference' && '$ref' in value && '$id' in value) return read(value.$id, field, notation);
+  if (field?.kind === 'dateTime') return firestoreInstant(value) ?? value;
   for (const key of keys) readMember(value, key, field, notation);
   return value;
+}
+
+/** A timestamp as Firestore's SDKs and export tools write it. */
+function firestoreInstant(object: Record<string, unknown>): string | undefined {
+  const stamp = object.__datatype__ === 'timestamp' && isRecord(object.value) ? object.value : object;
+  const [seconds, nanoseconds] = [stamp._seconds ?? stamp.seconds, stamp._nanoseconds ?? stamp.nanoseconds];
+  if (typeof seconds !== 'number' || typeof nanoseconds !== 'number') return undefined;
+  const date = new Date(seconds * 1000 + Math.floor(nanoseconds / 1e6));
+  return Number.isNaN(date.getTime()) ? undefined : date.toISOString();
 }
 
 function readMember(object: Record<string, unknown>, key: string, field: Field | undefined, notation: Notation): void {

@@ -284,3 +284,14 @@ it('reads the doubles and integers that an export writes unchanged', () => {
     { examples: [[Number('384622082018771968')], [1e20], [2 ** 53], [-(2 ** 63)], [5e-324], [1.7976931348623157e308]] },
   );
 });
+
+it("reads Firestore's timestamps where the field is a dateTime", async () => {
+  const stamp = { _seconds: 86_400, _nanoseconds: 250_000_000 };
+  const damaged = { _seconds: 1e15, _nanoseconds: 0 };
+  const values = [stamp, { seconds: 86_400, nanoseconds: 250_000_000 }, { __datatype__: 'timestamp', value: stamp }];
+  const lines = [...values, damaged].map((at) => JSON.stringify({ at, other: stamp })).join('\n');
+  expect(await documentsIn(lines, { definition: mapOf({ at: 'dateTime' }) })).toEqual([
+    ...values.map(() => ({ at: '1970-01-02T00:00:00.250Z', other: stamp })),
+    { at: damaged, other: stamp },
+  ]);
+});
