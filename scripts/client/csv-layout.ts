@@ -134,12 +134,16 @@ export function isValue(cell: string): boolean {
   return (point ?? comma ?? dmy ?? mdy) !== undefined;
 }
 
+const isAddress = (cell: string): boolean => /^(?:[^\s@]+@[^\s@]+\.[a-z]+|https?:\/\/\S+)$/i.test(cell.trim());
+
 function checkHeader({ header: { line, cells }, known, titles }: Candidate, { definition, warn }: Reading): void {
   // Columns may be named after years.
   const value =
     known > 0
       ? undefined
-      : cells.find((cell, index) => isValue(cell) && (index === 0 || !/^\s*(?:19|20)\d\d\s*$/.test(cell)));
+      : cells.find(
+          (cell, index) => isAddress(cell) || (isValue(cell) && (index === 0 || !/^\s*(?:19|20)\d\d\s*$/.test(cell))),
+        );
   const remedy = `name the columns with --columns a,b,c if the file has no header, or give its line with --header ${line}`;
   if (value !== undefined)
     throw new Error(`line ${line}: ${shown(value)} looks like a value, not like the name of a column: ${remedy}`);

@@ -333,3 +333,12 @@ describe('an export', () => {
     expect(fileNameOf(collection, 'csv', taken)).toBe(name);
   });
 });
+
+it.each(['ada@example.org', 'https://example.org/ada'])('does not take a row with %s for the header', async (cell) => {
+  const content = `Ada,${cell}\nBob,none\n`;
+  await expect(read(content)).rejects.toThrow(/^line 1: .* looks like a value.*--columns/);
+  expect(await documentsIn(content, { columns: ['name', 'contact'] })).toEqual([
+    { name: 'Ada', contact: cell },
+    { name: 'Bob', contact: 'none' },
+  ]);
+});
