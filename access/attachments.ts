@@ -3,8 +3,8 @@
  * as anyone with an equal file can compute them. So a principal must have uploaded the file, or see a document that
  * contains the attachment now.
  */
-import { UnauthenticatedError } from '../errors.ts';
-import type { DocumentKey } from '../replica/query/access/document-reader.ts';
+import { UnauthenticatedError } from '../common/errors.ts';
+import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
 import type { Rights } from './rights.ts';
 import { shortHash } from './text.ts';
 

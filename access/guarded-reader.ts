@@ -1,10 +1,10 @@
 /** Reads documents at one version, as far as a principal may see them. */
-import { limits } from '../limits.ts';
+import { limits } from '../common/limits.ts';
 import { namedAttachments } from '../replica/crdt/attachments.ts';
 import { mapped, SharedSteps, type Steps } from '../replica/environment/turns.ts';
-import type { DocumentKey, DocumentReader } from '../replica/query/access/document-reader.ts';
-import { matching } from '../replica/query/access/query-plan.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
+import type { DocumentKey, DocumentReader } from '../replica/query/indexes/document-reader.ts';
+import { matching } from '../replica/query/indexes/query-plan.ts';
 import { readPage } from '../replica/query/pages/page.ts';
 import type { Page, PageRequest } from '../replica/query/pages/page-request.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';

@@ -1,5 +1,5 @@
 /** A replica as far as a principal may see it: its status, and the streams of its changes. */
-import { limits } from '../limits.ts';
+import { limits } from '../common/limits.ts';
 import type { ChangesPage, ChangesRequest } from '../replica/changes-page.ts';
 import { allPaths, writtenPaths } from '../replica/crdt/written-paths.ts';
 import type { Steps } from '../replica/environment/turns.ts';

@@ -4,14 +4,14 @@
  * A11. The rules judge each run of a request: the one at commit sees what others wrote meanwhile.
  */
 
+import { AttachmentNotFoundError, DocumentNotFoundError } from '../common/errors.ts';
+import { invariant } from '../common/invariant.ts';
 import type { Definitions } from '../definitions/definitions.ts';
-import { AttachmentNotFoundError, DocumentNotFoundError } from '../errors.ts';
-import { invariant } from '../invariant.ts';
 import { dividedMapsWritten } from '../replica/crdt/unsettled.ts';
 import { DraftWriter } from '../replica/crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation, type WriteStrategy } from '../replica/crdt/writes.ts';
 import type { Steps } from '../replica/environment/turns.ts';
-import type { DocumentKey } from '../replica/query/access/document-reader.ts';
+import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type {
   CounterPaths,

@@ -6,7 +6,7 @@
  *      changes documents on both sides of a reference. All results have reached the new version before the first of them
  *      notifies (L12), so whoever hears of it first can look at all.
  */
-import { limits } from '../limits.ts';
+import { limits } from '../common/limits.ts';
 import type { Steps } from '../replica/environment/turns.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import type { LiveQueryDefinition } from '../replica/query/live/result-change.ts';

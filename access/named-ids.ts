@@ -2,9 +2,9 @@
  * R3. References outlive the document that they name. Whoever creates a document with that `_id` decides who sees the
  * documents whose read rule follows them.
  */
-import { limits } from '../limits.ts';
-import type { DocumentKey, DocumentReader } from '../replica/query/access/document-reader.ts';
-import { matching } from '../replica/query/access/query-plan.ts';
+import { limits } from '../common/limits.ts';
+import type { DocumentKey, DocumentReader } from '../replica/query/indexes/document-reader.ts';
+import { matching } from '../replica/query/indexes/query-plan.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Rights } from './rights.ts';
 import { isVisible } from './sight.ts';

@@ -3,10 +3,10 @@
  * `projects { nodes { tasks { totalCount } } }` would cost as much as all that the reader sees.
  */
 import type { Steps } from '../replica/environment/turns.ts';
-import type { DocumentReader } from '../replica/query/access/document-reader.ts';
-import { costOfMatching, matching } from '../replica/query/access/query-plan.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import { unsettledPath } from '../replica/query/filters/merge-paths.ts';
+import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
+import { costOfMatching, matching } from '../replica/query/indexes/query-plan.ts';
 import type { Value } from '../replica/values/value.ts';
 import type { ReadFrom } from './joined-live.ts';
 

@@ -1,5 +1,5 @@
 /** The transaction of a mutation that was carried out before, and whose client sent it again with its idempotency key. */
-import { DocumentNotFoundError, ResultNotKeptError } from '../errors.ts';
+import { DocumentNotFoundError, ResultNotKeptError } from '../common/errors.ts';
 import type { RecordedResult } from '../replica/crdt/delta.ts';
 import { atOnce, done, type Steps } from '../replica/environment/turns.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';

@@ -1,4 +1,6 @@
 /** The rights of one principal by the rules. Each part is compiled when it is first asked for. */
+
+import { ForbiddenError } from '../common/errors.ts';
 import type { Definitions } from '../definitions/definitions.ts';
 import { type DefinedField, definedFields } from '../definitions/misfits.ts';
 import {
@@ -10,7 +12,6 @@ import {
   type Rule,
   type RulePath,
 } from '../definitions/rules.ts';
-import { ForbiddenError } from '../errors.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, type Path } from '../replica/values/keypath.ts';

@@ -2,8 +2,9 @@
  * What a principal may see and do. The rules of `collections.ts` are compiled to it once for each set of claims that they
  * use; the documents that an operation reads and writes are then held to it in one place.
  */
+
+import { ForbiddenError } from '../common/errors.ts';
 import type { Link } from '../definitions/rule-reach.ts';
-import { ForbiddenError } from '../errors.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Path } from '../replica/values/keypath.ts';

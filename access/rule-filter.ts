@@ -3,12 +3,12 @@
  * A14. One document is judged by reading the documents that it refers to. Only a list needs a search behind the references,
  *      which gives way to other work (L65).
  */
-import { PayloadTooLargeError } from '../errors.ts';
-import { limits } from '../limits.ts';
+import { PayloadTooLargeError } from '../common/errors.ts';
+import { limits } from '../common/limits.ts';
 import type { Steps } from '../replica/environment/turns.ts';
-import type { DocumentReader } from '../replica/query/access/document-reader.ts';
 import { fieldReader } from '../replica/query/filters/fields.ts';
 import { certain, compileWith, type Filter, type IfMissing, negated } from '../replica/query/filters/filter.ts';
+import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { ReadFrom } from './joined-live.ts';

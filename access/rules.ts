@@ -1,8 +1,9 @@
 /** Makes the rights of each principal from the rules of a definitions file. */
+
+import { limits } from '../common/limits.ts';
 import { claimAt } from '../definitions/claims.ts';
 import type { Definitions, FieldDefinition, FieldDefinitions } from '../definitions/definitions.ts';
 import { waysBack } from '../definitions/rule-reach.ts';
-import { limits } from '../limits.ts';
 import type { Principal } from './principal.ts';
 import { allRights, type Rights } from './rights.ts';
 import { type Holder, type Reach, RightsByRules } from './rights-by-rules.ts';

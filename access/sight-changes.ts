@@ -2,12 +2,12 @@
  * L73. A rule that follows references shows and hides documents that do not change themselves. These are found from the changed
  *      documents behind the references, so the cost is that of what comes into sight or leaves it.
  */
-import { PayloadTooLargeError } from '../errors.ts';
-import { limits } from '../limits.ts';
-import type { DocumentReader } from '../replica/query/access/document-reader.ts';
-import { costOfMatching, matching } from '../replica/query/access/query-plan.ts';
+import { PayloadTooLargeError } from '../common/errors.ts';
+import { limits } from '../common/limits.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import { unsettledPath } from '../replica/query/filters/merge-paths.ts';
+import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
+import { costOfMatching, matching } from '../replica/query/indexes/query-plan.ts';
 import type { DocumentChange, Watched } from '../replica/query/live/result-change.ts';
 import type { Touched, Watch, Watcher } from '../replica/query/live/watches.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';

@@ -1,5 +1,5 @@
 /** Applies the rights to read: which documents a principal sees, and which fields of them. */
-import { BadUserInputError } from '../errors.ts';
+import { BadUserInputError } from '../common/errors.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import { storedPath } from '../replica/query/filters/fields.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';

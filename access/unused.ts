@@ -2,9 +2,9 @@
  * Marks of attachments that no document contains, as documents of a system collection with the attachment's id.
  * docs/internals/unused-attachments.md has the rules.
  */
-import { AttachmentNotFoundError } from '../errors.ts';
+import { AttachmentNotFoundError } from '../common/errors.ts';
 import { documentValue } from '../replica/crdt/document.ts';
-import type { DocumentReader } from '../replica/query/access/document-reader.ts';
+import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
 import type { DocumentWriter } from '../replica/transaction.ts';
 
 export const unusedCollection = '__unusedAttachments';

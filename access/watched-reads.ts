@@ -4,8 +4,8 @@
  *      reader sees a difference. So no event tells of a hidden document or field.
  * L74. The reads of one live query are limited.
  */
-import { PayloadTooLargeError, TidelineError } from '../errors.ts';
-import { limits } from '../limits.ts';
+import { PayloadTooLargeError, TidelineError } from '../common/errors.ts';
+import { limits } from '../common/limits.ts';
 import { showsSame } from '../replica/crdt/document.ts';
 import { compileFilter, type Filter, type Predicate } from '../replica/query/filters/filter.ts';
 import type { DocumentChange, Watched } from '../replica/query/live/result-change.ts';

@@ -3,7 +3,7 @@
  * A14. Live queries watch the documents behind the references. They are read in steps, and then know the present ids in
  *      every turn without a search.
  */
-import { PayloadTooLargeError } from '../errors.ts';
+import { PayloadTooLargeError } from '../common/errors.ts';
 import { atOnce, done, type Steps } from '../replica/environment/turns.ts';
 import type { Replica } from '../replica/replica.ts';
 import { type JoinedFilter, type Keep, type ReadFrom, watching } from './joined-live.ts';

@@ -2,8 +2,8 @@
 import { existsSync, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { readConfiguration } from '../server/configuration.ts';
-import { serve } from '../server/server.ts';
+import { readConfiguration } from '../server/config/configuration.ts';
+import { serve } from '../server/process/server.ts';
 import { openSystem, type System } from '../server/system.ts';
 
 /** Opens it on a free port, with an empty folder, and waits until it is ready. */

@@ -2,7 +2,7 @@
  * Who gets a name that several want. docs/guide/upgrades.md, "Names". A release adds built-in and derived names, so these give
  * way: the names of the definitions and of own code come first, then the derived ones, then the built-in ones.
  */
-import { invariant } from '../invariant.ts';
+import { invariant } from '../common/invariant.ts';
 import type { CollectionDefinition } from './definitions.ts';
 import {
   type DerivedNames,

@@ -1,7 +1,7 @@
 /** Checks the filters of rules against the fields of their collection. */
 import { closest, distance } from 'fastest-levenshtein';
-import { BadUserInputError, DefinitionError } from '../errors.ts';
-import { limits } from '../limits.ts';
+import { BadUserInputError, DefinitionError } from '../common/errors.ts';
+import { limits } from '../common/limits.ts';
 import { valueFromJson } from '../replica/values/json.ts';
 import { claimAs, parseClaimPath } from './claims.ts';
 import { testsByType, testsOf } from './comparisons.ts';

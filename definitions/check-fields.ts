@@ -1,6 +1,6 @@
 /** Checks the fields of a collection definition. */
-import { BadUserInputError, DefinitionError } from '../errors.ts';
-import { limits } from '../limits.ts';
+import { BadUserInputError, DefinitionError } from '../common/errors.ts';
+import { limits } from '../common/limits.ts';
 import { valueFromJson } from '../replica/values/json.ts';
 import type { Value } from '../replica/values/value.ts';
 import { isRecord, suggestion } from './check-conditions.ts';

@@ -1,5 +1,5 @@
 /** Checks the rules of a collection, and those of a field. */
-import { BadUserInputError, DefinitionError } from '../errors.ts';
+import { BadUserInputError, DefinitionError } from '../common/errors.ts';
 import { parseKeypath } from '../replica/values/keypath.ts';
 import {
   checkCondition,

@@ -1,6 +1,6 @@
 /** Checks the export of a definitions file. It is user code, so it may export anything. */
-import { DefinitionError } from '../errors.ts';
-import { limits } from '../limits.ts';
+import { DefinitionError } from '../common/errors.ts';
+import { limits } from '../common/limits.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import { isRecord, suggestion } from './check-conditions.ts';
 import { checkFieldsOf, graphqlName } from './check-fields.ts';

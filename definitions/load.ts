@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import * as graphql from 'graphql';
 import { createJiti, type Jiti } from 'jiti';
-import { DefinitionError } from '../errors.ts';
+import { DefinitionError } from '../common/errors.ts';
 import { checkDefinitions } from './check.ts';
 import type { Definitions } from './definitions.ts';
 import * as helpers from './language.ts';

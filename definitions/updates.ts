@@ -1,5 +1,5 @@
 /** Checks updates against definitions: the operation allowed at a path, and its value. */
-import { BadUserInputError } from '../errors.ts';
+import { BadUserInputError } from '../common/errors.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import { formatKeypath } from '../replica/values/keypath.ts';

@@ -1,6 +1,6 @@
 /** Checks written values against the definitions of their fields. */
-import { BadUserInputError } from '../errors.ts';
-import { invariant } from '../invariant.ts';
+import { BadUserInputError } from '../common/errors.ts';
+import { invariant } from '../common/invariant.ts';
 import { isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
 import type { FieldDefinition, FieldDefinitions } from './definitions.ts';
 import { type Problem, readAs } from './kinds.ts';

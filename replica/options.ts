@@ -1,12 +1,12 @@
 /** The options of a replica: its adapters, and its clock, randomness and logger. */
-import type { Logger } from './environment/logger.ts';
+import type { Logger } from '../common/logger.ts';
 import type { Timers } from './environment/timers.ts';
 import type { Gossip } from './gossip/gossip.ts';
 import type { FormatRange } from './log/formats.ts';
 import type { Journal } from './log/journal.ts';
 import type { Log } from './log/log.ts';
 import type { Snapshots } from './log/snapshots.ts';
-import type { IndexedPath } from './query/access/sorted-index.ts';
+import type { IndexedPath } from './query/indexes/sorted-index.ts';
 import type { Tables } from './table/table.ts';
 
 export interface ReplicaTiming {

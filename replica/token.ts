@@ -2,7 +2,7 @@
  * Causality tokens: the version that a response shows, as text that is opaque to clients. docs/internals/protocol.md,
  * section "Tokens".
  */
-import { BadUserInputError } from '../errors.ts';
+import { BadUserInputError } from '../common/errors.ts';
 import type { LogId, Origin, Position, Time } from './crdt/version.ts';
 
 export interface Token {

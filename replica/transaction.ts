@@ -1,11 +1,11 @@
 /** One mutation operation as a transaction: requests that run now over a private view, and again at commit. */
 
-import { PayloadTooLargeError } from '../errors.ts';
-import { limits } from '../limits.ts';
+import { PayloadTooLargeError } from '../common/errors.ts';
+import { limits } from '../common/limits.ts';
 import type { UpdateOperation, WriteStrategy } from './crdt/writes.ts';
 import type { Steps } from './environment/turns.ts';
-import type { DocumentReader } from './query/access/document-reader.ts';
 import type { Filter } from './query/filters/filter.ts';
+import type { DocumentReader } from './query/indexes/document-reader.ts';
 import type { StoredDocument } from './query/stored-document.ts';
 import type { Path } from './values/keypath.ts';
 import type { ValueObject } from './values/value.ts';

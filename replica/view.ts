@@ -1,5 +1,5 @@
 /** A read view: shows one version from beginning to end, also while a resolver awaits. */
-import type { DocumentReader } from './query/access/document-reader.ts';
+import type { DocumentReader } from './query/indexes/document-reader.ts';
 
 export interface View extends DocumentReader, Disposable {
   /** The token of the version that the view shows. */

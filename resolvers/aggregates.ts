@@ -2,8 +2,8 @@
 
 import type { GuardedReader } from '../access/guarded-reader.ts';
 import { type JoinedFilter, JoinedLiveQuery, type ReadFrom } from '../access/joined-live.ts';
-import { BadUserInputError } from '../errors.ts';
-import { limits } from '../limits.ts';
+import { BadUserInputError } from '../common/errors.ts';
+import { limits } from '../common/limits.ts';
 import type { MaybePromise, Steps } from '../replica/environment/turns.ts';
 import {
   checkGroupCount,

@@ -1,6 +1,6 @@
 /** Checks arguments that need no state. Each error names the argument as the client wrote it. */
-import { BadUserInputError, PayloadTooLargeError } from '../errors.ts';
-import { limits } from '../limits.ts';
+import { BadUserInputError, PayloadTooLargeError } from '../common/errors.ts';
+import { limits } from '../common/limits.ts';
 import { isSystemCollection, systemPrefix } from '../replica/values/collections.ts';
 import { objectFromJson, type TakesDigits } from '../replica/values/json.ts';
 import { emptyObject, type Value, type ValueObject } from '../replica/values/value.ts';

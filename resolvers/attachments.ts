@@ -1,6 +1,6 @@
 /** Resolvers of attachments: their records, uploads and fetches. */
 import type { GuardedReader } from '../access/guarded-reader.ts';
-import { AttachmentNotFoundError, ForbiddenError } from '../errors.ts';
+import { AttachmentNotFoundError, ForbiddenError } from '../common/errors.ts';
 import { jsonFromValue, valueFromJson } from '../replica/values/json.ts';
 import {
   type Attachment,
@@ -9,8 +9,8 @@ import {
   type FetchEvent,
   findAttachment,
   type UploadedFile,
-} from '../uploads/attachments.ts';
-import { type ImageFit, imageBox } from '../uploads/image-box.ts';
+} from '../uploads/records/attachments.ts';
+import { type ImageFit, imageBox } from '../uploads/records/image-box.ts';
 import type { Context } from './context.ts';
 import { newestOnly, Source } from './streams.ts';
 import { transactionOf } from './writes.ts';

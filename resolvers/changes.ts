@@ -1,5 +1,5 @@
 /** Resolver of `changes`: the documents that changed since a token, for clients that keep a copy. */
-import { limits } from '../limits.ts';
+import { limits } from '../common/limits.ts';
 import type { ChangesPage } from '../replica/changes-page.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { checkCollection, checkPageSize } from './arguments.ts';

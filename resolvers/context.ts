@@ -8,7 +8,7 @@ import type { GuardedReplica } from '../access/guarded-replica.ts';
 import type { GuardedTransaction } from '../access/guarded-writer.ts';
 import type { Principal } from '../access/principal.ts';
 import type { Definitions } from '../definitions/definitions.ts';
-import type { Attachments } from '../uploads/attachments.ts';
+import type { Attachments } from '../uploads/records/attachments.ts';
 import type { OperationTurns } from './operation-turns.ts';
 import type { RequestMemory } from './request-memory.ts';
 import type { Warnings } from './warnings.ts';

@@ -1,8 +1,8 @@
 /** Writes documents as their collection's definition asks: new ones get its defaults, and required fields keep a value. */
 import type { GuardedWriter } from '../access/guarded-writer.ts';
+import { BadUserInputError } from '../common/errors.ts';
 import type { CollectionDefinition } from '../definitions/definitions.ts';
 import { defaultsFor, fieldLost } from '../definitions/required.ts';
-import { BadUserInputError } from '../errors.ts';
 import type { UpdateOperation, WriteStrategy } from '../replica/crdt/writes.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, type Path } from '../replica/values/keypath.ts';

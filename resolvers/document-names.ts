@@ -4,10 +4,10 @@
  * run.
  */
 import type { GuardedReader } from '../access/guarded-reader.ts';
+import { BadUserInputError, DocumentNotFoundError } from '../common/errors.ts';
+import { limits } from '../common/limits.ts';
 import type { FieldDefinition, FieldDefinitions } from '../definitions/definitions.ts';
 import { fieldAt } from '../definitions/values.ts';
-import { BadUserInputError, DocumentNotFoundError } from '../errors.ts';
-import { limits } from '../limits.ts';
 import type { LiveQueryDefinition } from '../replica/query/live/result-change.ts';
 import { compareValues, emptyObject, isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
 import { checkId } from './arguments.ts';

@@ -8,7 +8,7 @@ import { documentJson } from '../replica/store/documents.ts';
 import { type Json, jsonFromValue } from '../replica/values/json.ts';
 import { formatKeypath, parseKeypath } from '../replica/values/keypath.ts';
 import { AttachmentToken } from '../replica/values/value.ts';
-import { type Attachment, attachmentIn } from '../uploads/attachments.ts';
+import { type Attachment, attachmentIn } from '../uploads/records/attachments.ts';
 import type { Context } from './context.ts';
 import { encodeGlobalId } from './global-ids.ts';
 

@@ -1,9 +1,10 @@
 /** Checks `Filter` and `Order` of the generic API. */
+
+import { BadUserInputError } from '../common/errors.ts';
+import { limits } from '../common/limits.ts';
 import type { FieldDefinition } from '../definitions/definitions.ts';
 import { takesDigitsIn } from '../definitions/kinds.ts';
 import { fieldBelow, rootOf } from '../definitions/values.ts';
-import { BadUserInputError } from '../errors.ts';
-import { limits } from '../limits.ts';
 import { isIdPath } from '../replica/query/filters/fields.ts';
 import type { Comparison, Filter } from '../replica/query/filters/filter.ts';
 import { conflictsPath } from '../replica/query/filters/merge-paths.ts';

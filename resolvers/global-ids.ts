@@ -3,7 +3,7 @@
  * encode the view, the collection and the `_id`. A document and its typed view have different ones, because client
  * caches keep one object per id. Attachments use their own ids.
  */
-import { limits } from '../limits.ts';
+import { limits } from '../common/limits.ts';
 
 export type DocumentView = 'document' | 'typed';
 

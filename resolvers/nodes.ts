@@ -3,7 +3,7 @@
 import type { ApiNames } from '../definitions/api-names.ts';
 import type { CollectionDefinition } from '../definitions/definitions.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
-import { type Attachment, findAttachment, isAttachmentId } from '../uploads/attachments.ts';
+import { type Attachment, findAttachment, isAttachmentId } from '../uploads/records/attachments.ts';
 import type { Context } from './context.ts';
 import { decodeGlobalId } from './global-ids.ts';
 

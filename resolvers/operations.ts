@@ -1,16 +1,16 @@
 /** Checks the operations of `update`. */
 import type { GuardedReader } from '../access/guarded-reader.ts';
+import { AttachmentNotFoundError, BadUserInputError, IdImmutableError } from '../common/errors.ts';
+import { limits } from '../common/limits.ts';
 import type { FieldDefinition } from '../definitions/definitions.ts';
 import { takesDigitsIn } from '../definitions/kinds.ts';
 import { fieldBelow, rootOf } from '../definitions/values.ts';
-import { AttachmentNotFoundError, BadUserInputError, IdImmutableError } from '../errors.ts';
-import { limits } from '../limits.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import { valueFromJson } from '../replica/values/json.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import { parseKeypath } from '../replica/values/keypath.ts';
 import { AttachmentToken, isValueObject, levelsOf, type Value } from '../replica/values/value.ts';
-import { findAttachment } from '../uploads/attachments.ts';
+import { findAttachment } from '../uploads/records/attachments.ts';
 import { checkBytes } from './arguments.ts';
 import type { Context } from './context.ts';
 import { hasIn, withNamedIds } from './document-names.ts';

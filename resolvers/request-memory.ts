@@ -3,8 +3,8 @@
  * JSON. Otherwise one operation with many aliases, or long pages of large documents, could fill the memory of the server.
  */
 import type { GraphQLResolveInfo } from 'graphql';
-import { PayloadTooLargeError } from '../errors.ts';
-import { limits } from '../limits.ts';
+import { PayloadTooLargeError } from '../common/errors.ts';
+import { limits } from '../common/limits.ts';
 import { Tally } from '../replica/crdt/memory.ts';
 import { memoryOf } from '../replica/values/memory-costs.ts';
 import type { Value } from '../replica/values/value.ts';

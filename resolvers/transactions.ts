@@ -1,6 +1,6 @@
 /** Resolver of the `transactions` subscription: whole transactions, in the order in which this replica applies them. */
-import { HistoryUnavailableError, TokenUnreachableError } from '../errors.ts';
-import { limits } from '../limits.ts';
+import { HistoryUnavailableError, TokenUnreachableError } from '../common/errors.ts';
+import { limits } from '../common/limits.ts';
 import type { LoggedTransaction } from '../replica/replica.ts';
 import { decodeToken } from '../replica/token.ts';
 import { isSystemCollection } from '../replica/values/collections.ts';

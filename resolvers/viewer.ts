@@ -1,7 +1,7 @@
 /** Resolvers for the principal who sends a request, and for ending the sessions of a subject. */
 import { endedSessionsCollection } from '../access/ended-sessions.ts';
 import type { Principal } from '../access/principal.ts';
-import { ForbiddenError } from '../errors.ts';
+import { ForbiddenError } from '../common/errors.ts';
 import { checkId } from './arguments.ts';
 import type { Context } from './context.ts';
 import { transactionOf } from './writes.ts';

@@ -4,8 +4,8 @@
  */
 import type { GuardedReader } from '../access/guarded-reader.ts';
 import { pathsOf } from '../access/sight.ts';
+import { limits } from '../common/limits.ts';
 import type { Definitions } from '../definitions/definitions.ts';
-import { limits } from '../limits.ts';
 import { atOnce } from '../replica/environment/turns.ts';
 import { fieldReader, isIdPath, storedPath } from '../replica/query/filters/fields.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';

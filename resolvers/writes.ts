@@ -5,9 +5,9 @@
 
 import type { GuardedReader } from '../access/guarded-reader.ts';
 import type { GuardedTransaction, GuardedWriter } from '../access/guarded-writer.ts';
+import { TypeMismatchError } from '../common/errors.ts';
 import { takesDigitsIn } from '../definitions/kinds.ts';
 import { rootOf } from '../definitions/values.ts';
-import { TypeMismatchError } from '../errors.ts';
 import type { WriteStrategy } from '../replica/crdt/writes.ts';
 import { converted, done, type MaybePromise, mapped, type Steps } from '../replica/environment/turns.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';

@@ -12,7 +12,7 @@ import {
   isObjectType,
   isUnionType,
 } from 'graphql';
-import { limits } from '../limits.ts';
+import { limits } from '../common/limits.ts';
 import { withDoubles } from '../replica/values/long-number.ts';
 import type { Context } from '../resolvers/context.ts';
 import type { LiveResult } from '../resolvers/live.ts';

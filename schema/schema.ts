@@ -1,8 +1,8 @@
 /** Builds the GraphQL schema: the generic API, the typed API generated from collection definitions, and what own code adds. */
 import type { GraphQLSchema } from 'graphql';
+import { DefinitionError } from '../common/errors.ts';
 import { ApiNames } from '../definitions/api-names.ts';
 import type { Definitions, Extension } from '../definitions/definitions.ts';
-import { DefinitionError } from '../errors.ts';
 import { extensionTools } from '../resolvers/typed/extension-tools.ts';
 import { type Builder, createBuilder } from './builder/builder.ts';
 import { builtInView, collectionsView, runOwnCode } from './builder/views.ts';

@@ -85,7 +85,7 @@ function ensureBuilt({ configuration, target }) {
   try {
     compile(configuration, folder);
     // `npx tideline` runs it as a program.
-    const command = join(folder, 'scripts/main.js');
+    const command = join(folder, 'cli/main.js');
     if (existsSync(command)) chmodSync(command, 0o755);
     writeFileSync(stampOf(folder), stamp);
     install(target, folder, stamp);

@@ -1,9 +1,9 @@
 /** `npm run sample`: imports the 250 countries of the npm package world-countries into the collection `countries`. */
 import { createRequire } from 'node:module';
 import { Command } from 'commander';
-import { limits } from '../limits.ts';
-import { bearerIn, stopOnInterrupt, urlOption } from './client/command-line.ts';
-import { importFile } from './client/import-file.ts';
+import { bearerIn, stopOnInterrupt, urlOption } from '../cli/client/command-line.ts';
+import { importFile } from '../cli/import/import-file.ts';
+import { limits } from '../common/limits.ts';
 
 const program = new Command('npm run sample --')
   .description('Imports the countries of the world into the collection countries of a running server.')

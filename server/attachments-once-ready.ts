@@ -1,10 +1,10 @@
 /** Attachments that open once the replica is ready, and are unavailable until then. */
 import type { Principal } from '../access/principal.ts';
-import { StoreUnavailableError } from '../errors.ts';
+import { StoreUnavailableError } from '../common/errors.ts';
 import type { Replica } from '../replica/replica.ts';
-import type { Attachment, AttachmentRecord, FetchEvent } from '../uploads/attachments.ts';
 import type { Presentation } from '../uploads/blobs/blobs.ts';
-import type { ImageBox } from '../uploads/image-box.ts';
+import type { Attachment, AttachmentRecord, FetchEvent } from '../uploads/records/attachments.ts';
+import type { ImageBox } from '../uploads/records/image-box.ts';
 import type { AttachmentService } from '../uploads/service.ts';
 
 export class AttachmentsOnceReady implements AttachmentService {

@@ -2,10 +2,10 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Logger } from '../replica/environment/logger.ts';
+import type { Logger } from '../common/logger.ts';
 import type { BlobStore } from '../uploads/blobs/blobs.ts';
 import { openFolderBlobs } from '../uploads/blobs/folder.ts';
-import type { Configuration } from './configuration.ts';
+import type { Configuration } from './config/configuration.ts';
 
 /** @param closers gets what closes the store */
 export async function openBlobStore(

@@ -2,14 +2,14 @@
 import { existsSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
+import { answerError } from '../common/http/answers.ts';
 import { checkDefinitions } from '../definitions/check.ts';
-import { answerError } from '../uploads/answers.ts';
+import { readOptions, type TidelineOptions, withOptionNames } from './config/options.ts';
 import { answerFetch } from './http/fetch.ts';
-import { readOptions, type TidelineOptions, withOptionNames } from './options.ts';
 import { openSystem } from './system.ts';
 import { openTideline } from './tideline.ts';
 
-export type { TidelineOptions } from './options.ts';
+export type { TidelineOptions } from './config/options.ts';
 
 export interface EmbeddedTideline {
   /** Answers requests of node:http, and of what is built on it. Nothing may have read their bodies. */

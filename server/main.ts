@@ -1,15 +1,15 @@
 /** The server process: configuration, start, signals and exit. */
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { limits } from '../limits.ts';
-import { type Configuration, readConfiguration } from './configuration.ts';
-import { faultOfListening, isPortTaken } from './listening.ts';
-import { type Server, serve } from './server.ts';
-import { checkSettingsFiles } from './settings-file.ts';
-import { onEndingSignal } from './signals.ts';
+import { limits } from '../common/limits.ts';
+import { type Configuration, readConfiguration } from './config/configuration.ts';
+import { checkSettingsFiles } from './config/settings-file.ts';
+import { faultsOf, firstWords } from './process/banner.ts';
+import { faultOfListening, isPortTaken } from './process/listening.ts';
+import { type Server, serve } from './process/server.ts';
+import { onEndingSignal } from './process/signals.ts';
 import { openSystem, type System } from './system.ts';
 import { withinTime } from './traffic/within-time.ts';
-import { faultsOf, firstWords } from './words.ts';
 
 /** The part of the shutdown time reserved for the exit itself. */
 const reserveMilliseconds = 250;

@@ -3,12 +3,12 @@
  * fit.
  */
 import { setImmediate } from 'node:timers/promises';
+import { HistoryUnavailableError } from '../common/errors.ts';
+import { limits } from '../common/limits.ts';
+import type { Logger } from '../common/logger.ts';
 import type { CollectionDefinition, Definitions } from '../definitions/definitions.ts';
 import { definedFields, fitsWhole } from '../definitions/misfits.ts';
 import { kindName } from '../definitions/values.ts';
-import { HistoryUnavailableError } from '../errors.ts';
-import { limits } from '../limits.ts';
-import type { Logger } from '../replica/environment/logger.ts';
 import { fieldReader } from '../replica/query/filters/fields.ts';
 import type { Replica } from '../replica/replica.ts';
 import { formatKeypath } from '../replica/values/keypath.ts';

@@ -1,12 +1,12 @@
 /** The clock, randomness and log of this machine, created here and passed to everything that needs them. */
 import { type Logger as PinoLogger, pino } from 'pino';
-import type { Logger } from '../replica/environment/logger.ts';
+import type { Logger } from '../common/logger.ts';
 import type { Timers } from '../replica/environment/timers.ts';
 import type { FormatRange } from '../replica/log/formats.ts';
 import type { ReplicaTiming } from '../replica/options.ts';
 import { heapBytes, random, timers } from '../replica/store/machine.ts';
-import type { LogLevel } from './configuration.ts';
-import { readableLine } from './log-lines.ts';
+import type { LogLevel } from './config/configuration.ts';
+import { readableLine } from './telemetry/log-lines.ts';
 import type { ByteBudget } from './traffic/byte-budget.ts';
 import type { Pace } from './traffic/least-rate.ts';
 

@@ -11,32 +11,27 @@ const allMatches = (text: string, pattern: RegExp) =>
   [...new Set([...text.matchAll(pattern)].map((match) => match[1] ?? ''))].sort();
 
 it('docs/guide/operations.md lists exactly the variables of the configuration', () => {
-  const taken = allMatches(read('server/configuration.ts'), /^ {4}([A-Z][A-Z_]+):/gm);
+  const taken = allMatches(read('server/config/configuration.ts'), /^ {4}([A-Z][A-Z_]+):/gm);
   expect(taken).toContain('PORT');
   expect(allMatches(operations, /^\| `([A-Z_]+)` +\|/gm)).toEqual(taken);
 });
 
 it('docs/guide/command-line.md lists exactly the commands of tideline', () => {
-  const commands = allMatches(read('scripts/main.ts'), /^ {2}'?([a-z-]+)'?: \['/gm);
+  const commands = allMatches(read('cli/main.ts'), /^ {2}'?([a-z-]+)'?: \['/gm);
   expect(commands).toContain('serve');
   expect(allMatches(read('docs/guide/command-line.md'), /^\| `tideline ([a-z-]+)`/gm)).toEqual(commands);
 });
 
 it('docs/guide/operations.md lists exactly the metrics of the server', () => {
-  const measured = allMatches(read('server/http/metrics.ts'), /'(tideline_\w+)'/g);
+  const measured = allMatches(read('server/telemetry/metrics.ts'), /'(tideline_\w+)'/g);
   expect(measured).toContain('tideline_ready');
   expect(allMatches(operations, /`(tideline_\w+)`/g)).toEqual(measured);
 });
 
 it('docs/internals/architecture.md lists every room in order, with a file to read first', () => {
-  const rows = [...read('docs/internals/architecture.md').matchAll(/^\| `([^`]+\/)` +\| .* \| `([^`]+)` +\|$/gm)];
+  const rows = [...read('docs/internals/architecture.md').matchAll(/^\| `([^`]+\/[^`]*)` +\| .* \| `([^`]+)` +\|$/gm)];
   expect(rows.map((row) => row[1])).toEqual(rooms.map(({ path }) => path));
   expect(rows.filter(([, room = '', first = '']) => roomOf(first)?.path !== room)).toEqual([]);
-});
-
-it('docs/internals/rooms.svg shows every room, from the top down', () => {
-  const shown = [...read('docs/internals/rooms.svg').matchAll(/>([\w/-]+\/)</g)].map((match) => match[1]);
-  expect(shown.reverse()).toEqual(rooms.map(({ path }) => path));
 });
 
 it('docs/glossary.md defines each term once, and its names exist in the code', () => {

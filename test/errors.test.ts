@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import * as errors from '../errors.ts';
+import * as errors from '../common/errors.ts';
 import { projectFiles, root } from './tidy/source-files.ts';
 
 const sections = new Map(
@@ -14,13 +14,13 @@ const codesIn = (section: string) =>
   [...(sections.get(section) ?? '').matchAll(/^\| `([A-Z_]+)` +\|/gm)].map((match) => match[1] ?? '');
 const documented = [...codesIn('Answered to clients'), ...codesIn('In logs, and at the start')];
 
-const source = readFileSync(join(root, 'errors.ts'), 'utf8');
+const source = readFileSync(join(root, 'common/errors.ts'), 'utf8');
 const classes = [
   ...source.matchAll(/^export class (\w+) extends TidelineError \{\n {2}readonly code = '([A-Z_]+)';$/gm),
 ].map((match) => ({ name: match[1] ?? '', code: match[2] ?? '' }));
 
 describe('docs/guide/errors.md', () => {
-  it('lists exactly the codes of errors.ts', () => {
+  it('lists exactly the codes of common/errors.ts', () => {
     expect([...documented].sort()).toEqual(classes.map(({ code }) => code).sort());
   });
 
@@ -54,7 +54,7 @@ it('docs/guide/clients.md lists exactly the codes after which a client may send 
   expect(codesAfter('never')).toEqual([]);
 });
 
-describe('errors.ts', () => {
+describe('common/errors.ts', () => {
   it('gives every class its own code, which follows from its name', () => {
     const names = Object.keys(errors).filter((name) => /Error$/.test(name) && name !== 'TidelineError');
     expect(classes.map(({ name }) => name).sort()).toEqual(names.sort());

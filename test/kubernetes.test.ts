@@ -9,8 +9,8 @@ import type { StatefulSet } from 'kubernetes-types/apps/v1.d.ts';
 import type { Service } from 'kubernetes-types/core/v1.d.ts';
 import { expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { limits } from '../limits.ts';
-import { variableNames } from '../server/configuration.ts';
+import { limits } from '../common/limits.ts';
+import { variableNames } from '../server/config/configuration.ts';
 import { there } from './servers/there.ts';
 import { root } from './tidy/source-files.ts';
 

@@ -4,16 +4,7 @@ import { isBuiltin } from 'node:module';
 import { dirname, join, normalize } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import packageFile from '../package.json' with { type: 'json' };
-import {
-  beforeEveryRoom,
-  circle,
-  circlesIn,
-  isGivenTime,
-  keptTo,
-  roomOf,
-  timeChanceAndIo,
-  whyNot,
-} from './tidy/rooms.ts';
+import { circle, circlesIn, isGivenTime, keptTo, roomOf, timeChanceAndIo, whyNot } from './tidy/rooms.ts';
 import {
   commentsOf,
   filesNamedIn,
@@ -43,7 +34,7 @@ describe('rooms', () => {
       const own = roomOf(file.path);
       if (own === undefined) return [];
       return importsOf(file)
-        .files.filter((path) => byPath.has(path) && !beforeEveryRoom.has(path))
+        .files.filter((path) => byPath.has(path))
         .flatMap((path) => {
           const other = roomOf(path);
           const why = other === undefined ? 'it is in no room' : whyNot(own, other);
@@ -103,10 +94,9 @@ describe('files', () => {
     );
     const entries = product.filter(
       ({ path }) =>
-        [...published, 'server/main.ts', 'collections.ts', 'vitest.config.ts'].includes(path) ||
+        [...published, 'server/main.ts', 'scripts/main.ts', 'collections.ts', 'vitest.config.ts'].includes(path) ||
         isBeside({ path }) ||
         commands.includes(path) ||
-        commands.includes(`scripts/run.js ${path.replace(/^scripts\/(.*)\.ts$/, '$1')}`) ||
         byPath.get('.ci/run')?.text.includes(path),
     );
     const ofProduct = reachedFrom(entries);
@@ -123,7 +113,7 @@ describe('files', () => {
 
   it('have one subject and no more than 400 lines, except the tables of limits and errors', () => {
     const long = code
-      .filter(({ path }) => path !== 'limits.ts' && path !== 'errors.ts')
+      .filter(({ path }) => path !== 'common/limits.ts' && path !== 'common/errors.ts')
       .map(({ path, text }) => ({ path, lines: text.split('\n').length - 1 }))
       .filter(({ lines }) => lines > 400)
       .map(({ path, lines }) => `${path} has ${lines} lines: split it by subject`);

@@ -2,8 +2,8 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { pipeline, type Readable, Transform } from 'node:stream';
-import type { AttachmentRecord } from './attachments.ts';
 import type { ByteRange, Sha256 } from './blobs/blobs.ts';
+import type { AttachmentRecord } from './records/attachments.ts';
 
 export const hasHash = (bytes: Uint8Array, sha256: Sha256): boolean =>
   createHash('sha256').update(bytes).digest('hex') === sha256;

@@ -7,16 +7,16 @@
  */
 import { uploadsCollection } from '../access/attachments.ts';
 import { unusedCollection } from '../access/unused.ts';
-import { limits } from '../limits.ts';
-import type { Logger } from '../replica/environment/logger.ts';
+import { limits } from '../common/limits.ts';
+import type { Logger } from '../common/logger.ts';
 import type { Timers } from '../replica/environment/timers.ts';
-import type { DocumentReader } from '../replica/query/access/document-reader.ts';
-import { matching } from '../replica/query/access/query-plan.ts';
+import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
+import { matching } from '../replica/query/indexes/query-plan.ts';
 import type { Replica } from '../replica/replica.ts';
 import type { DocumentWriter } from '../replica/transaction.ts';
-import { attachmentsCollection } from './attachments.ts';
 import type { BlobStore } from './blobs/blobs.ts';
-import { recordPages } from './record-pages.ts';
+import { attachmentsCollection } from './records/attachments.ts';
+import { recordPages } from './records/record-pages.ts';
 import type { AttachmentService } from './service.ts';
 import { dueStep, isLeftOver, takeStep } from './unused.ts';
 

@@ -1,8 +1,8 @@
 /** Images in a smaller size, made when somebody asks for them, if the optional package sharp is installed. */
 import { buffer } from 'node:stream/consumers';
-import { limits } from '../limits.ts';
-import type { AttachmentRecord, Attachments } from './attachments.ts';
-import { type ImageBox, parametersOf } from './image-box.ts';
+import { limits } from '../common/limits.ts';
+import type { AttachmentRecord, Attachments } from './records/attachments.ts';
+import { type ImageBox, parametersOf } from './records/image-box.ts';
 
 /** Types that sharp reads and browsers show. */
 const resizableTypes = /^image\/(?:jpeg|png|webp|avif|gif)$/;

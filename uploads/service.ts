@@ -2,9 +2,13 @@
 import type { FileHandle } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import type { Principal } from '../access/principal.ts';
-import { AttachmentUnavailableError } from '../errors.ts';
-import { limits } from '../limits.ts';
+import { AttachmentUnavailableError } from '../common/errors.ts';
+import { limits } from '../common/limits.ts';
 import type { Channel } from '../replica/gossip/channel.ts';
+import type { ByteRange, Presentation } from './blobs/blobs.ts';
+import { FaultLog } from './blobs/fault-log.ts';
+import { checkedStream, hasHash } from './checked-stream.ts';
+import { Holds } from './holds.ts';
 import {
   type Attachment,
   type AttachmentRecord,
@@ -13,14 +17,10 @@ import {
   attachmentsPath,
   type FetchEvent,
   resumablePath,
-} from './attachments.ts';
-import type { ByteRange, Presentation } from './blobs/blobs.ts';
-import { FaultLog } from './blobs/fault-log.ts';
-import { checkedStream, hasHash } from './checked-stream.ts';
-import { Holds } from './holds.ts';
-import { type ImageBox, parametersOf } from './image-box.ts';
+} from './records/attachments.ts';
+import { type ImageBox, parametersOf } from './records/image-box.ts';
 import { ResumableUploads } from './resumable-uploads.ts';
-import { type SignedUrls, signatureParameter } from './signed-urls.ts';
+import { type SignedUrls, signatureParameter } from './signing/signed-urls.ts';
 import { readEarly } from './transfer/early-bytes.ts';
 import type { TransferCounters, TransferOptions } from './transfer/ports.ts';
 import { Transfer } from './transfer/transfer.ts';

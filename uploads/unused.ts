@@ -8,10 +8,10 @@
  */
 import { uploadsCollection } from '../access/attachments.ts';
 import { type UnusedMark, unusedCollection, unusedMark } from '../access/unused.ts';
-import { limits } from '../limits.ts';
-import type { DocumentReader } from '../replica/query/access/document-reader.ts';
+import { limits } from '../common/limits.ts';
+import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
 import type { DocumentWriter } from '../replica/transaction.ts';
-import { attachmentsCollection } from './attachments.ts';
+import { attachmentsCollection } from './records/attachments.ts';
 
 type Step = 'MARK' | 'UNMARK' | 'EXPIRE' | 'REMOVE';
 

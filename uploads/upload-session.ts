@@ -4,12 +4,12 @@
  * deleted at the end.
  */
 import type { Readable } from 'node:stream';
-import { PayloadTooLargeError, StoreUnavailableError } from '../errors.ts';
-import { UploadedFile } from './attachments.ts';
+import { PayloadTooLargeError, StoreUnavailableError } from '../common/errors.ts';
 import type { BlobStore, PartialBlob } from './blobs/blobs.ts';
 import { countGarbage } from './blobs/garbage.ts';
-import { Examination } from './examination.ts';
 import type { Holds } from './holds.ts';
+import { UploadedFile } from './records/attachments.ts';
+import { Examination } from './records/examination.ts';
 
 interface ReceivedFile {
   readonly field: string;

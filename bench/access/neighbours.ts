@@ -1,7 +1,7 @@
 /** What clients notice while another one asks for a hundred times what it may. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import type { Compiled } from '../children.ts';
 import { startFlags } from '../children.ts';
 import { median } from '../results.ts';

@@ -2,7 +2,7 @@
 import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import { startBucket } from '../../test/servers/bucket.ts';
 import { type Compiled, startFlags } from '../children.ts';
 import { Child } from '../site/child.ts';

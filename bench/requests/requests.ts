@@ -1,6 +1,6 @@
 /** Requests that ask for much at once. The benchmark measures how long each keeps the server from answering others. */
 import { getIntrospectionQuery } from 'graphql';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import { collection, idOf } from '../crdt/workload.ts';
 
 /** @param url of a server with the documents of `bench:scale` */

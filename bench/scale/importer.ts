@@ -1,7 +1,7 @@
 /** Does the work of `npx tideline import` for each file that it is asked to import. */
 
-import { limits } from '../../limits.ts';
-import { importFile } from '../../scripts/client/import-file.ts';
+import { importFile } from '../../cli/import/import-file.ts';
+import { limits } from '../../common/limits.ts';
 import { collection } from '../crdt/workload.ts';
 import { answerQuestions } from '../site/child.ts';
 

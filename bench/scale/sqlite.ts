@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import Database from 'better-sqlite3';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import { liveBytes } from '../measure.ts';
 import { answerQuestions, cpuMicroseconds } from '../site/child.ts';
 import { listen } from '../site/servers/serve.ts';

@@ -1,8 +1,8 @@
 /** An embedded server on a folder. It answers the questions of measure.ts. */
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { readConfiguration } from '../../server/configuration.ts';
-import { serve } from '../../server/server.ts';
+import { readConfiguration } from '../../server/config/configuration.ts';
+import { serve } from '../../server/process/server.ts';
 import { openSystem } from '../../server/system.ts';
 import { collection } from '../crdt/workload.ts';
 import { liveBytes } from '../measure.ts';

@@ -10,7 +10,7 @@ const tideline = {
   apply: 'serve',
   configureServer({ httpServer }) {
     httpServer?.once('listening', () => {
-      const command = ['node_modules/tideline/dist/scripts/main.js', 'dev'];
+      const command = ['node_modules/tideline/dist/cli/main.js', 'dev'];
       const server = spawn(process.execPath, command, { stdio: 'inherit' });
       httpServer.once('close', () => server.kill());
     });

@@ -3,7 +3,7 @@
  * a value or a MalformedBytesError. Time and memory are proportional to the input's length, because a count is refused
  * if the bytes left cannot hold so many items. docs/internals/codec.md.
  */
-import { MalformedBytesError, UnknownFormatError } from '../../errors.ts';
+import { MalformedBytesError, UnknownFormatError } from '../../common/errors.ts';
 import type { StringPlaces } from './strings.ts';
 import { readRareText, readText } from './text.ts';
 

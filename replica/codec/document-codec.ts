@@ -1,5 +1,5 @@
 /** Document states as bytes. docs/internals/codec.md, section "Documents". */
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import { type Counter, emptyCounter } from '../crdt/counter.ts';
 import type { DocumentNode, DocumentState } from '../crdt/document-node.ts';
 import { MapNode } from '../crdt/map-node.ts';

@@ -1,6 +1,6 @@
 /** Encodes and decodes the records of indexes at rest. docs/internals/codec.md, section "Indexes". */
 
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import type { Path } from '../values/keypath.ts';
 import type { Value } from '../values/value.ts';
 import { ByteReader, checkFormat } from './byte-reader.ts';

@@ -2,7 +2,7 @@
  * B1. The memory that a decoded document or transaction may take. The least of it suffices for all that this version writes. The
  * first release limited only the text of documents, so what it stored may take whatever the heap has room for.
  */
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 
 /** One for all replicas of a process, as they share its heap. Too little blocks a replica; it never changes a result. */
 let heapRoomBytes = 0;

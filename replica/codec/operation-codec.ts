@@ -1,5 +1,5 @@
 /** Encodes and decodes the operations of a transaction on documents. docs/internals/codec.md, section "Operations". */
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import type { DocumentOperations, Floor, Totals, WireOperation } from '../crdt/delta.ts';
 import type { Path } from '../values/keypath.ts';
 import { memoryOf } from '../values/memory-costs.ts';

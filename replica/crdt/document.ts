@@ -4,7 +4,7 @@
  * M23. Replicas that have applied the same transactions, in any causal order, show the same document.
  */
 
-import { invariant } from '../../invariant.ts';
+import { invariant } from '../../common/invariant.ts';
 import type { Path } from '../values/keypath.ts';
 import { equalValues, isValueObject, type Value, type ValueObject } from '../values/value.ts';
 import { applyOperation, applyVoidOperation } from './apply.ts';

@@ -2,8 +2,8 @@
  * Turns users' writes into wire operations, based on what the writer sees. docs/internals/data-model.md, section
  * "Writes".
  */
-import { BadUserInputError, IdImmutableError, TypeMismatchError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
+import { BadUserInputError, IdImmutableError, TypeMismatchError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import type { Path } from '../values/keypath.ts';
 import { formatKeypath } from '../values/keypath.ts';
 import { equalValues, isValueObject, levelsOf, type Value, type ValueObject } from '../values/value.ts';

@@ -3,7 +3,7 @@
  * L65. Work that turns out to be large gives way after some milliseconds, and goes on in a later turn. Small work runs to its end
  *      at once, and does not even look at the clock.
  */
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import { Backlog } from './backlog.ts';
 
 /** Work that may be interrupted wherever it yields, which it does after some tenths of a millisecond. */

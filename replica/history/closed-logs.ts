@@ -6,7 +6,7 @@
  * list keeps some of its chain hashes, so that a replica that followed an ancestor can find the position where its own
  * history branched off.
  */
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import type { Ancestry, Head, LogId, Mark, Position } from '../crdt/version.ts';
 import { markAtStart } from '../log/entry.ts';
 import type { ClosedLog, ClosedMark } from '../log/snapshots.ts';

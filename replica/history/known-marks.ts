@@ -2,7 +2,7 @@
  * The positions and chain hashes of the newest entries. They serve to check tokens and messages, and the journal keeps
  * some of them.
  */
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import type { Head, Mark, Origin, Position } from '../crdt/version.ts';
 import { bytesOf, type EntryPlace } from '../log/entry.ts';
 import type { KnownEntry, KnownHistory } from '../log/journal.ts';

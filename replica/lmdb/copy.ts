@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ConfigurationError, MalformedBytesError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
+import { ConfigurationError, MalformedBytesError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import { decodeDelta } from '../codec/delta-codec.ts';
 import { decodeDocument } from '../codec/document-codec.ts';
 import type { Delta } from '../crdt/delta.ts';

@@ -5,8 +5,8 @@
 import { randomBytes } from 'node:crypto';
 import { access, constants, mkdir, open, realpath, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { ConfigurationError, UnknownFormatError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
+import { ConfigurationError, UnknownFormatError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import type { Journal } from '../log/journal.ts';
 import type { EmbeddedSite, Log } from '../log/log.ts';
 import type { Tables } from '../table/table.ts';

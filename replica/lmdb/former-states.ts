@@ -2,8 +2,8 @@
  * Reads the documents of an embedded site from a folder of format 1, which has them beside the log, as of its head.
  * They are copied to the folder's table when it is opened.
  */
-import { MalformedBytesError, UnknownFormatError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
+import { MalformedBytesError, UnknownFormatError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import { decodeDocument } from '../codec/document-codec.ts';
 import { documentExists } from '../crdt/document.ts';
 import type { Log } from '../log/log.ts';

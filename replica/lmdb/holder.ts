@@ -11,7 +11,7 @@ import { closeSync, openSync } from 'node:fs';
 import { statfs, unlink } from 'node:fs/promises';
 import { connect, createServer, type Server } from 'node:net';
 import { join } from 'node:path';
-import { ConfigurationError, FolderInUseError } from '../../errors.ts';
+import { ConfigurationError, FolderInUseError } from '../../common/errors.ts';
 import type { Store, Table } from './store.ts';
 
 /** The longest path for a socket's address on every system (104 bytes on macOS, 108 on Linux, with the final zero). */

@@ -2,7 +2,7 @@
  * The journal: what a replica keeps on its own disk in addition to the log, on LMDB. docs/internals/protocol.md, P17
  * and P18.
  */
-import { MalformedBytesError, StoreUnavailableError, UnknownFormatError } from '../../errors.ts';
+import { MalformedBytesError, StoreUnavailableError, UnknownFormatError } from '../../common/errors.ts';
 import type { Origin } from '../crdt/version.ts';
 import { isLogId, isMark, isOrigin } from '../log/ids.ts';
 import type {

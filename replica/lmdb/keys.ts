@@ -1,5 +1,5 @@
 /** The keys of the tables in a data folder: bytes that sort as ranges need, and far shorter than LMDB's limit. */
-import { MalformedBytesError } from '../../errors.ts';
+import { MalformedBytesError } from '../../common/errors.ts';
 import { writeText } from '../codec/text.ts';
 
 /** LMDB throws if it is asked for a longer key. */

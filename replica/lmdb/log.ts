@@ -2,8 +2,8 @@
  * The log of an embedded site on LMDB. docs/internals/protocol.md, P13 and P14. Entries, origins and head are written in one
  * transaction, which is on disk when append resolves.
  */
-import { LogUnavailableError, MalformedBytesError, StoreUnavailableError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
+import { LogUnavailableError, MalformedBytesError, StoreUnavailableError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import type { Head, LogId, Origin, Position } from '../crdt/version.ts';
 import { admit } from '../log/admission.ts';
 import { decodeEntry, encodeEntry, makeEntry, markAtStart } from '../log/entry.ts';

@@ -2,7 +2,7 @@
 import { closeSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Database, open, type RootDatabase } from 'lmdb';
-import { StoreUnavailableError } from '../../errors.ts';
+import { StoreUnavailableError } from '../../common/errors.ts';
 
 export type Table = Database<Buffer, Buffer>;
 /** Puts a value; an undefined value removes the key. */

@@ -5,9 +5,9 @@
  */
 import { setImmediate } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
-import { MalformedBytesError, StoreUnavailableError } from '../../errors.ts';
-import { invariant } from '../../invariant.ts';
-import { limits } from '../../limits.ts';
+import { MalformedBytesError, StoreUnavailableError } from '../../common/errors.ts';
+import { invariant } from '../../common/invariant.ts';
+import { limits } from '../../common/limits.ts';
 import type { StoredKeyBlock } from '../codec/idempotency-codec.ts';
 import type { Head, Origin, Position } from '../crdt/version.ts';
 import { isLogId, isMark, isOrigin } from '../log/ids.ts';

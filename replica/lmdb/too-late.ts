@@ -4,7 +4,7 @@
  */
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { StoreUnavailableError } from '../../errors.ts';
+import { StoreUnavailableError } from '../../common/errors.ts';
 import { decodeDelta } from '../codec/delta-codec.ts';
 import { millisecondsOf } from '../crdt/clock.ts';
 import type { WireOperation } from '../crdt/delta.ts';

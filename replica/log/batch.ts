@@ -1,6 +1,6 @@
 /** Prepares transactions for a log: encodes their deltas together, and adds what admission needs. */
 
-import { invariant } from '../../invariant.ts';
+import { invariant } from '../../common/invariant.ts';
 import { encodeBatchInSteps } from '../codec/delta-codec.ts';
 import type { Delta } from '../crdt/delta.ts';
 import type { LogId, Origin } from '../crdt/version.ts';

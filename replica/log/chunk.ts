@@ -5,7 +5,7 @@
  * docs/internals/protocol.md, P26 and P27.
  */
 
-import { MalformedBytesError } from '../../errors.ts';
+import { MalformedBytesError } from '../../common/errors.ts';
 import { ByteReader, checkFormat } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
 import { type ChunkRecord, decodeChunk, encodeChunk } from '../codec/chunk-codec.ts';

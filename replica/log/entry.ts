@@ -5,7 +5,7 @@
  * which the log never decodes.
  */
 
-import { MalformedBytesError } from '../../errors.ts';
+import { MalformedBytesError } from '../../common/errors.ts';
 import { decodeBatch } from '../codec/delta-codec.ts';
 import { sharedName } from '../codec/shared-names.ts';
 import type { Delta } from '../crdt/delta.ts';

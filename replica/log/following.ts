@@ -1,5 +1,5 @@
 /** The checks that every adapter of the log makes on its stored entries. docs/internals/protocol.md, P2 and P8. */
-import { LogReplacedError, MalformedBytesError, UnknownFormatError } from '../../errors.ts';
+import { LogReplacedError, MalformedBytesError, UnknownFormatError } from '../../common/errors.ts';
 import type { Head, LogId, Position } from '../crdt/version.ts';
 import { decodeEntry } from './entry.ts';
 import type { LogEntry } from './log.ts';

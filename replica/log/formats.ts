@@ -7,7 +7,7 @@
  * 2             3                   the same, with idempotency keys in chunks, snapshots by ranges of keys, and
  *                                   checksums in the chunks of attachments
  */
-import { UnknownFormatError } from '../../errors.ts';
+import { UnknownFormatError } from '../../common/errors.ts';
 
 /** The first and the last format, both included. */
 export type FormatRange = readonly [from: number, to: number];

@@ -1,4 +1,4 @@
-/** The port for the site's log. Every adapter passes its contract suite, test/replica/log/contract.ts. */
+/** The port for the site's log. Every adapter passes its contract suite, replica/contracts/log.ts. */
 
 import type { DocumentState } from '../crdt/document-node.ts';
 import type { Head, LogId, Mark, Origin, Position, Time } from '../crdt/version.ts';

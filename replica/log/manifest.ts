@@ -4,7 +4,7 @@
  * docs/internals/protocol.md, P20.
  */
 
-import { MalformedBytesError } from '../../errors.ts';
+import { MalformedBytesError } from '../../common/errors.ts';
 import type { Origin } from '../crdt/version.ts';
 import { isGenerationName, isLogId, isMark, isOrigin } from './ids.ts';
 import { parseNumber, seal, unseal } from './sealed.ts';

@@ -4,7 +4,7 @@
  * the length of their lines in bytes. Its body has a line for each entry (origin, first number, last number, count of
  * transactions, length of its body), then the bodies. So an entry takes only a line, and no checksum or key of its own.
  */
-import { MalformedBytesError } from '../../errors.ts';
+import { MalformedBytesError } from '../../common/errors.ts';
 import { sharedName } from '../codec/shared-names.ts';
 import type { Mark, Position } from '../crdt/version.ts';
 import { isRange, markOf } from './entry.ts';

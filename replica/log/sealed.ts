@@ -6,7 +6,7 @@
  * The checksum is the SHA-1, in hex, of all but its own line. It finds damage, not malice: no source of trust.
  */
 import { createHash, hash } from 'node:crypto';
-import { MalformedBytesError, UnknownFormatError } from '../../errors.ts';
+import { MalformedBytesError, UnknownFormatError } from '../../common/errors.ts';
 
 /** More than the fields of any record take. */
 const maximumHeaderBytes = 512;

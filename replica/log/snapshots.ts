@@ -1,6 +1,6 @@
 /**
  * The port for a site's snapshots: all documents, stored beside the log so that the log can be trimmed. Every adapter
- * passes its contract suite, test/replica/log/snapshots-contract.ts. docs/internals/protocol.md, section "Snapshots".
+ * passes its contract suite, replica/contracts/snapshots.ts. docs/internals/protocol.md, section "Snapshots".
  *
  * A generation is one snapshot: chunks under a random name. The manifest names the newest complete generation, and the
  * one before it. A generation is *listed* from before its first chunk is written until its last chunk is deleted, so no

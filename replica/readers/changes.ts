@@ -8,8 +8,8 @@
  *      collection.
  */
 
-import { invariant } from '../../invariant.ts';
-import { limits } from '../../limits.ts';
+import { invariant } from '../../common/invariant.ts';
+import { limits } from '../../common/limits.ts';
 import type { ChangesPage, ChangesRequest } from '../changes-page.ts';
 import type { Head, Position } from '../crdt/version.ts';
 import type { Random } from '../environment/random.ts';
@@ -17,7 +17,7 @@ import type { Steps } from '../environment/turns.ts';
 import { newSecret } from '../log/ids.ts';
 import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
 import { noNumbers } from '../state/journaled-numbers.ts';
-import type { Prefix } from '../state/prefix.ts';
+import type { Prefix } from '../state/prefix/prefix.ts';
 import type { ReplicaState } from '../state/state.ts';
 import { type CopyProgress, decodeToken, type Token } from '../token.ts';
 import { ReaderChanges, type Versions, type VisibleChange } from './reader-changes.ts';

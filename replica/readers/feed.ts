@@ -3,19 +3,19 @@
  * section "Feeds".
  */
 
-import { HistoryUnavailableError, LogReplacedError, TokenUnreachableError } from '../../errors.ts';
-import { invariant } from '../../invariant.ts';
-import { limits } from '../../limits.ts';
+import { HistoryUnavailableError, LogReplacedError, TokenUnreachableError } from '../../common/errors.ts';
+import { invariant } from '../../common/invariant.ts';
+import { limits } from '../../common/limits.ts';
 import { millisecondsOf } from '../crdt/clock.ts';
 import type { Delta, WireOperation } from '../crdt/delta.ts';
 import type { Head, Mark, Position } from '../crdt/version.ts';
 import { writtenPaths } from '../crdt/written-paths.ts';
 import { deltasOf, markAtStart } from '../log/entry.ts';
 import type { Log, LogEntry } from '../log/log.ts';
-import type { DocumentReader } from '../query/access/document-reader.ts';
+import type { DocumentReader } from '../query/indexes/document-reader.ts';
 import { storedDocument } from '../query/stored-document.ts';
 import type { LoggedChange, LoggedTransaction, TransactionListener } from '../replica.ts';
-import type { PreparedTransaction } from '../state/prefix.ts';
+import type { PreparedTransaction } from '../state/prefix/prefix.ts';
 import type { ReplicaState } from '../state/state.ts';
 import { encodeToken, type Token, tokenMarkDigits } from '../token.ts';
 import { isSystemCollection } from '../values/collections.ts';

@@ -3,7 +3,7 @@
  * L36. A client that resumes with a token first gets the changes from its result to the present one.
  */
 
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import { compileFilter } from '../query/filters/filter.ts';
 import { changeBetween } from '../query/live/change-between.ts';
 import {
@@ -19,7 +19,7 @@ import type { DocumentChange, LiveQueryDefinition } from '../query/live/result-c
 import type { LiveReader } from '../query/live/shared-results.ts';
 import { storedDocument } from '../query/stored-document.ts';
 import type { LiveEvent, OpenLiveQuery } from '../replica.ts';
-import type { Formers } from '../state/recent-history.ts';
+import type { Formers } from '../state/prefix/recent-history.ts';
 import type { ReplicaState } from '../state/state.ts';
 import { decodeToken } from '../token.ts';
 import type { Standing } from './standing.ts';

@@ -1,8 +1,8 @@
 /** Documents just before and just after a transaction of the log, as far as recent history knows them. */
-import { HistoryUnavailableError } from '../../errors.ts';
+import { HistoryUnavailableError } from '../../common/errors.ts';
 import type { Position } from '../crdt/version.ts';
 import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
-import type { Formers } from '../state/recent-history.ts';
+import type { Formers } from '../state/prefix/recent-history.ts';
 import type { ReplicaState } from '../state/state.ts';
 
 export interface Around {

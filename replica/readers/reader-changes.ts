@@ -9,7 +9,7 @@ import { showsSame } from '../crdt/document.ts';
 import { compileFilter, type Predicate } from '../query/filters/filter.ts';
 import { withoutHidden } from '../query/hidden-fields.ts';
 import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
-import type { Formers } from '../state/recent-history.ts';
+import type { Formers } from '../state/prefix/recent-history.ts';
 
 export type VisibleChange = StoredDocument | 'REMOVED';
 

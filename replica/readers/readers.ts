@@ -3,7 +3,7 @@ import type { Head } from '../crdt/version.ts';
 import type { Log } from '../log/log.ts';
 import { LiveQueries } from '../query/live/live-queries.ts';
 import type { DocumentChange } from '../query/live/result-change.ts';
-import type { PreparedTransaction } from '../state/prefix.ts';
+import type { PreparedTransaction } from '../state/prefix/prefix.ts';
 import type { StateWatcher } from '../state/roles.ts';
 import type { ReplicaState } from '../state/state.ts';
 import { TransactionFeed } from './feed.ts';

@@ -1,7 +1,7 @@
 /**
  * Decides whether this replica shows everything that a token shows, even if the token names a position within an entry.
  */
-import { TokenUnreachableError } from '../../errors.ts';
+import { TokenUnreachableError } from '../../common/errors.ts';
 import type { Mark } from '../crdt/version.ts';
 import { mayBeOf } from '../history/closed-logs.ts';
 import { markAtStart } from '../log/entry.ts';

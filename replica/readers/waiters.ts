@@ -1,5 +1,5 @@
 /** Requests that wait until this replica shows the version of their token. */
-import { ReplicaBehindError } from '../../errors.ts';
+import { ReplicaBehindError } from '../../common/errors.ts';
 import type { Timers } from '../environment/timers.ts';
 
 interface Waiter {

@@ -1,7 +1,7 @@
 /** Stores snapshot chunks on all nodes of a cluster. Connects to each node when it is first needed. */
 import type { Redis } from 'ioredis';
-import { LogUnavailableError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
+import { LogUnavailableError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import type { ChunkServers } from './chunks.ts';
 import type { RedisAddress, RedisHost } from './connection/address.ts';
 import { nameOf } from './connection/client.ts';

@@ -1,5 +1,5 @@
 /** Gossip over Redis pub/sub. docs/internals/protocol.md, P12. */
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import type { Gossip, GossipHandlers } from '../gossip/gossip.ts';
 import { decodeUnlessKnown } from '../log/entry.ts';
 import type { LogEntry } from '../log/log.ts';

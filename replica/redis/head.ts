@@ -1,5 +1,5 @@
 /** Parses the head of the log as Redis stores it, and detects keys of a foreign type. */
-import { LogUnavailableError } from '../../errors.ts';
+import { LogUnavailableError } from '../../common/errors.ts';
 import type { Head } from '../crdt/version.ts';
 import { firstFormat } from '../log/formats.ts';
 import { isLogId, isMark } from '../log/ids.ts';

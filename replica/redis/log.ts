@@ -1,6 +1,6 @@
 /** The log of a site in Redis: a Stream to which scripts append. docs/internals/protocol.md, P1 to P11. */
-import { LogReplacedError, LogUnavailableError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
+import { LogReplacedError, LogUnavailableError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import type { Head, LogId, Origin, Position } from '../crdt/version.ts';
 import { bodyOf, markAtStart } from '../log/entry.ts';
 import { decodeFollowing, type StoredEntry } from '../log/following.ts';

@@ -3,8 +3,8 @@
  * entry; the last numbers by origin, from the snapshot and the entries since then. The sources are verified when they
  * are read. A repair writes what an append would have written, and only if the damaged values are still the same.
  */
-import { isUndecodable } from '../../errors.ts';
-import { limits } from '../../limits.ts';
+import { isUndecodable } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import type { Head, LogId, Origin } from '../crdt/version.ts';
 import { decodeEntry, markAtStart } from '../log/entry.ts';
 import { isLogId } from '../log/ids.ts';

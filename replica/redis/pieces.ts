@@ -4,8 +4,8 @@
  */
 import { createHash } from 'node:crypto';
 import type { Redis } from 'ioredis';
-import { LogUnavailableError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
+import { LogUnavailableError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import { orUnavailable } from './connection/errors.ts';
 
 /**

@@ -2,8 +2,8 @@
  * A site on Redis: the only code that opens connections to Redis. Opens at once, and reconnects for as long as Redis is
  * away.
  */
-import { limits } from '../../limits.ts';
-import type { Logger } from '../environment/logger.ts';
+import { limits } from '../../common/limits.ts';
+import type { Logger } from '../../common/logger.ts';
 import type { Channel } from '../gossip/channel.ts';
 import type { Gossip } from '../gossip/gossip.ts';
 import type { Log } from '../log/log.ts';

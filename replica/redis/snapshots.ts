@@ -1,7 +1,7 @@
 /** The snapshots of a site in Redis. docs/internals/protocol.md, P19 to P25, P46 and P47. */
-import { LogReplacedError, LogUnavailableError, MalformedBytesError } from '../../errors.ts';
-import { invariant } from '../../invariant.ts';
-import { limits } from '../../limits.ts';
+import { LogReplacedError, LogUnavailableError, MalformedBytesError } from '../../common/errors.ts';
+import { invariant } from '../../common/invariant.ts';
+import { limits } from '../../common/limits.ts';
 import type { Head, Position } from '../crdt/version.ts';
 import { encodeEntry } from '../log/entry.ts';
 import type { LogEntry } from '../log/log.ts';

@@ -2,14 +2,14 @@
  * Moves an embedded site into a Redis that holds no log yet. docs/internals/protocol.md, P80. The site's table becomes
  * that of a replica. That replica then starts against an empty Redis and begins a log with its state (P43).
  */
-import { ConfigurationError, LogUnavailableError, StoreUnavailableError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
+import { ConfigurationError, LogUnavailableError, StoreUnavailableError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
+import type { Logger } from '../../common/logger.ts';
 import type { Head } from '../crdt/version.ts';
-import type { Logger } from '../environment/logger.ts';
 import { pause, type Timers } from '../environment/timers.ts';
 import type { EmbeddedSite, Log } from '../log/log.ts';
 import type { Snapshots } from '../log/snapshots.ts';
-import type { IndexedPath } from '../query/access/sorted-index.ts';
+import type { IndexedPath } from '../query/indexes/sorted-index.ts';
 import { loadStored, readTail } from '../sync/snapshots/load.ts';
 import { loadKept } from '../sync/start/start-from-disk.ts';
 import { TableWriter } from '../sync/table-writer.ts';

@@ -12,7 +12,7 @@ import { noGeneration } from '../log/ids.ts';
 import type { GenerationName, Manifest } from '../log/snapshots.ts';
 import type { ReplicaOptions, ReplicaTiming } from '../options.ts';
 import type { StatusWatch } from '../readers/status-watch.ts';
-import type { Prefix } from '../state/prefix.ts';
+import type { Prefix } from '../state/prefix/prefix.ts';
 import type { LogObserver } from '../sync/follower.ts';
 import { Rejoin, type RejoinHost } from '../sync/healing/rejoin.ts';
 import type { Heartbeat } from '../sync/heartbeat.ts';

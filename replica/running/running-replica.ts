@@ -1,6 +1,6 @@
 /** A running replica: it starts, passes each call of the `Replica` interface to its parts, and closes. */
-import { StoreUnavailableError, TokenUnreachableError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
+import { StoreUnavailableError, TokenUnreachableError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import type { ChangesPage, ChangesRequest } from '../changes-page.ts';
 import { HybridClock, millisecondsOf } from '../crdt/clock.ts';
 import type { Steps } from '../environment/turns.ts';

@@ -1,9 +1,9 @@
 /** Replaces the state by a prefix that was loaded beside it. docs/internals/protocol.md, P31 and P48. */
-import { HistoryUnavailableError } from '../../errors.ts';
+import { HistoryUnavailableError } from '../../common/errors.ts';
 import type { Steps } from '../environment/turns.ts';
 import type { KeptTransaction } from '../history/kept-entries.ts';
 import { recut, stagedAgain } from '../history/staged.ts';
-import type { Prefix } from '../state/prefix.ts';
+import type { Prefix } from '../state/prefix/prefix.ts';
 import { ReplicaState } from '../state/state.ts';
 import type { Parts } from './wiring.ts';
 

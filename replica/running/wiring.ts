@@ -12,7 +12,7 @@ import { Readers } from '../readers/readers.ts';
 import { Standing } from '../readers/standing.ts';
 import type { StatusWatch } from '../readers/status-watch.ts';
 import type { Waiters } from '../readers/waiters.ts';
-import type { Prefix } from '../state/prefix.ts';
+import type { Prefix } from '../state/prefix/prefix.ts';
 import { ReplicaState } from '../state/state.ts';
 import { Applier } from '../sync/applier.ts';
 import { Follower, type LogObserver } from '../sync/follower.ts';

@@ -3,12 +3,12 @@
 import { documentExists, showsSame } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import type { Position } from '../crdt/version.ts';
-import type { DocumentKey, DocumentReader } from '../query/access/document-reader.ts';
+import type { DocumentKey, DocumentReader } from '../query/indexes/document-reader.ts';
 import type { DocumentChange } from '../query/live/result-change.ts';
 import { storedDocument } from '../query/stored-document.ts';
 import type { Evictions } from './evictions.ts';
-import type { Overlay } from './overlay.ts';
-import type { Prefix } from './prefix.ts';
+import type { Overlay } from './prefix/overlay.ts';
+import type { Prefix } from './prefix/prefix.ts';
 
 export interface Present {
   readonly prefix: Prefix;

@@ -1,5 +1,5 @@
 /** The number of documents that readers see, by collection. */
-import type { DocumentReader } from '../query/access/document-reader.ts';
+import type { DocumentReader } from '../query/indexes/document-reader.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
 
 export class DocumentCounts {

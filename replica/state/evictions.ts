@@ -5,9 +5,9 @@
 import type { DocumentState } from '../crdt/document-node.ts';
 import type { Eviction } from '../log/journal.ts';
 import type { DocumentKey } from '../log/log.ts';
-import { DocumentMap } from './document-map.ts';
 import type { JournaledNumbers } from './journaled-numbers.ts';
-import type { States } from './overlay.ts';
+import { DocumentMap } from './prefix/document-map.ts';
+import type { States } from './prefix/overlay.ts';
 
 interface NumberedMark {
   readonly mark: Eviction;

@@ -2,7 +2,7 @@
  * L58. The newest writes that readers see, with their authors, so that a live event can name those of its reader.
  * docs/internals/live-queries.md.
  */
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import type { Delta } from '../crdt/delta.ts';
 import type { WriteRange } from '../replica.ts';
 

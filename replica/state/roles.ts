@@ -6,7 +6,7 @@ import type { Head, Mark, Origin, Position } from '../crdt/version.ts';
 import type { StagedTransaction } from '../history/staged.ts';
 import type { Eviction, KnownHistory } from '../log/journal.ts';
 import type { DocumentChange } from '../query/live/result-change.ts';
-import type { Prefix, PreparedTransaction } from './prefix.ts';
+import type { Prefix, PreparedTransaction } from './prefix/prefix.ts';
 
 /** This replica's place in the log. ReplicaState implements it. */
 export interface LogPlace {

@@ -4,14 +4,14 @@
  */
 import type { DocumentState } from '../crdt/document-node.ts';
 import type { Steps } from '../environment/turns.ts';
-import { attachmentEntries, documentsIn, textOfKey } from '../query/access/attachment-index.ts';
-import type { DocumentKey, DocumentReader } from '../query/access/document-reader.ts';
-import { IndexOverlay, type SeenOtherwise } from '../query/access/index-overlay.ts';
-import { type IndexEntry, KeptIndex, type SortedIndex } from '../query/access/sorted-index.ts';
 import { fieldReader } from '../query/filters/fields.ts';
+import { attachmentEntries, documentsIn, textOfKey } from '../query/indexes/attachment-index.ts';
+import type { DocumentKey, DocumentReader } from '../query/indexes/document-reader.ts';
+import { IndexOverlay, type SeenOtherwise } from '../query/indexes/index-overlay.ts';
+import { type IndexEntry, KeptIndex, type SortedIndex } from '../query/indexes/sorted-index.ts';
 import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
 import type { Path } from '../values/keypath.ts';
-import type { Prefix } from './prefix.ts';
+import type { Prefix } from './prefix/prefix.ts';
 
 const none: readonly IndexEntry[] = [];
 

@@ -4,8 +4,8 @@
  */
 import type { Delta, DocumentName } from '../crdt/delta.ts';
 import type { StagedTransaction } from '../history/staged.ts';
-import { DocumentMap } from './document-map.ts';
-import type { PreparedTransaction } from './prefix.ts';
+import { DocumentMap } from './prefix/document-map.ts';
+import type { PreparedTransaction } from './prefix/prefix.ts';
 
 const nothing: readonly StagedTransaction[] = [];
 

@@ -2,18 +2,18 @@
  * Read views. While a view is open, it keeps the former state of each document that changes. A view that is open for
  * too long is closed, because it takes memory.
  */
-import { HistoryUnavailableError, StoreUnavailableError } from '../../errors.ts';
+import { HistoryUnavailableError, StoreUnavailableError } from '../../common/errors.ts';
 import { documentExists } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
-import type { DocumentKey, DocumentReader } from '../query/access/document-reader.ts';
-import { OverlaidIndexes } from '../query/access/overlaid-indexes.ts';
-import type { SortedIndex } from '../query/access/sorted-index.ts';
+import type { DocumentKey, DocumentReader } from '../query/indexes/document-reader.ts';
+import { OverlaidIndexes } from '../query/indexes/overlaid-indexes.ts';
+import type { SortedIndex } from '../query/indexes/sorted-index.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
 import { SmallSet } from '../query/structures/small-set.ts';
 import type { Path } from '../values/keypath.ts';
 import type { View } from '../view.ts';
-import { DocumentMap } from './document-map.ts';
-import { isWithin, type States } from './overlay.ts';
+import { DocumentMap } from './prefix/document-map.ts';
+import { isWithin, type States } from './prefix/overlay.ts';
 
 /** Whether a state that exists is hidden from readers. */
 export type Hides = (collection: string, id: string, state: DocumentState) => boolean;

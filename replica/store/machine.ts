@@ -1,7 +1,7 @@
 /** The clock, randomness and memory of this machine, for replicas that run on it. */
 import { randomBytes } from 'node:crypto';
 import { getHeapStatistics } from 'node:v8';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import type { Random } from '../environment/random.ts';
 import type { Timers } from '../environment/timers.ts';
 

@@ -1,7 +1,7 @@
 /** The document store: a replica with its adapters, in a data folder, on Redis, or both. */
-import { ConfigurationError } from '../../errors.ts';
+import { ConfigurationError } from '../../common/errors.ts';
+import type { Logger } from '../../common/logger.ts';
 import { decodeWithin } from '../codec/memory-room.ts';
-import type { Logger } from '../environment/logger.ts';
 import type { Channel } from '../gossip/channel.ts';
 import { inProcessGossip } from '../gossip/in-process.ts';
 import { type DataFolder, openDataFolder } from '../lmdb/folder.ts';

@@ -1,11 +1,12 @@
 /** Applies each entry of the log as a whole, in one turn, and answers the clients whose transactions it holds. */
+
+import type { Logger } from '../../common/logger.ts';
 import { type HybridClock, millisecondsOf } from '../crdt/clock.ts';
 import type { Delta } from '../crdt/delta.ts';
 import type { Origin } from '../crdt/version.ts';
-import type { Logger } from '../environment/logger.ts';
 import type { Steps } from '../environment/turns.ts';
 import type { LogEntry } from '../log/log.ts';
-import type { PreparedEntry } from '../state/prefix.ts';
+import type { PreparedEntry } from '../state/prefix/prefix.ts';
 import type { OwnWrites } from '../state/roles.ts';
 import type { ReplicaState } from '../state/state.ts';
 import type { EntryApplier } from './follower.ts';

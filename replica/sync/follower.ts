@@ -6,17 +6,17 @@
  * one history. If an entry from gossip does not fit, the follower reads the log. It stops only because of what it reads
  * there.
  */
-import { isUndecodable, LogReplacedError, LogUnavailableError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
+import { isUndecodable, LogReplacedError, LogUnavailableError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
+import type { Logger } from '../../common/logger.ts';
 import type { Delta } from '../crdt/delta.ts';
 import type { Head, Position } from '../crdt/version.ts';
-import type { Logger } from '../environment/logger.ts';
 import { type Timers, turn } from '../environment/timers.ts';
 import type { Steps } from '../environment/turns.ts';
 import { deltasOf } from '../log/entry.ts';
 import { checkFormat, type FormatRange } from '../log/formats.ts';
 import type { Log, LogEntry } from '../log/log.ts';
-import type { PreparedEntry } from '../state/prefix.ts';
+import type { PreparedEntry } from '../state/prefix/prefix.ts';
 import type { LogPlace } from '../state/roles.ts';
 import type { Link } from './link.ts';
 

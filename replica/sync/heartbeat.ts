@@ -1,6 +1,6 @@
 /** Encodes and decodes heartbeats: JSON, checked on arrival. docs/internals/protocol.md, section "Heartbeats". */
-import { MalformedBytesError, UnknownFormatError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
+import { MalformedBytesError, UnknownFormatError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import type { Head, Origin, Position } from '../crdt/version.ts';
 import { type FormatRange, firstFormat } from '../log/formats.ts';
 import { isGenerationName } from '../log/ids.ts';

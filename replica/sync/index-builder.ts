@@ -1,7 +1,7 @@
 /** Builds the indexes that a prefix lacks (P91), in short turns, while it is read and written to. */
-import type { Logger } from '../environment/logger.ts';
+import type { Logger } from '../../common/logger.ts';
 import { type Timers, turn } from '../environment/timers.ts';
-import type { PrefixDocuments } from '../state/prefix-documents.ts';
+import type { PrefixDocuments } from '../state/prefix/prefix-documents.ts';
 
 export class IndexBuilder {
   readonly #timers: Timers;

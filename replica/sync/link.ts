@@ -11,7 +11,7 @@
  * stopped    the replica can neither load nor heal, but keeps looking
  * closed     the replica is closed, and all its writes are answered
  */
-import { invariant } from '../../invariant.ts';
+import { invariant } from '../../common/invariant.ts';
 import type { StatusChanges } from '../status.ts';
 import type { TableRow } from '../values/table-row.ts';
 

@@ -3,7 +3,7 @@
  * second.
  */
 
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import type { Head, Origin } from '../crdt/version.ts';
 import type { Timers } from '../environment/timers.ts';
 import type { Gossip } from '../gossip/gossip.ts';

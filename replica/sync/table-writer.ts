@@ -5,18 +5,18 @@
  * A prefix that was loaded from the site comes in parts first, and counts only with the last of them; until then the table before it
  * does.
  */
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
+import type { Logger } from '../../common/logger.ts';
 import { encodeDocument, newestDocumentFormat } from '../codec/document-codec.ts';
 import { encodeIndexRecord } from '../codec/index-codec.ts';
 import type { Origin, Position } from '../crdt/version.ts';
-import type { Logger } from '../environment/logger.ts';
 import { inTurns, type Timers, turn } from '../environment/timers.ts';
 import { bytesOf } from '../log/entry.ts';
 import type { LogEntry } from '../log/log.ts';
 import { encodeRun } from '../log/run.ts';
-import type { ChangedRecord } from '../state/index-records.ts';
-import type { Prefix } from '../state/prefix.ts';
-import type { KeptRecord } from '../state/prefix-documents.ts';
+import type { ChangedRecord } from '../state/indexes/index-records.ts';
+import type { Prefix } from '../state/prefix/prefix.ts';
+import type { KeptRecord } from '../state/prefix/prefix-documents.ts';
 import type { TableChange, TableDocument, TableIndexRecord, TableKeys, TableRun, Tables } from '../table/table.ts';
 import { IndexBuilder } from './index-builder.ts';
 

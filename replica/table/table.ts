@@ -1,7 +1,7 @@
 /**
  * The port of documents at rest, and of their indexes: the state of a log up to a position, as bytes in a table that a replica
  * reads in the same turn.
- * Held by the contract suite test/replica/table/contract.ts. docs/internals/protocol.md, P33.
+ * Held by the contract suite replica/contracts/table.ts. docs/internals/protocol.md, P33.
  */
 
 import type { StoredKeyBlock } from '../codec/idempotency-codec.ts';

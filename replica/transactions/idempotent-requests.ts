@@ -7,14 +7,14 @@ import {
   OutcomeUnknownError,
   ReplicaBehindError,
   StoreUnavailableError,
-} from '../../errors.ts';
-import { limits } from '../../limits.ts';
+} from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import type { KeyedTransaction } from '../codec/idempotency-codec.ts';
 import type { StagedTransaction } from '../history/staged.ts';
 import { keyedFormat } from '../log/formats.ts';
 import type { Log } from '../log/log.ts';
 import type { IdempotencyKey } from '../replica.ts';
-import type { PreparedTransaction } from '../state/prefix.ts';
+import type { PreparedTransaction } from '../state/prefix/prefix.ts';
 import type { StateWatcher } from '../state/roles.ts';
 import type { ReplicaState } from '../state/state.ts';
 

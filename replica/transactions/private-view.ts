@@ -1,5 +1,5 @@
 /** One run of a transaction's requests. Holds drafts of the documents that they write, over a view of staging. */
-import { DocumentNotFoundError, TransactionConflictError } from '../../errors.ts';
+import { DocumentNotFoundError, TransactionConflictError } from '../../common/errors.ts';
 import type { DocumentOperations } from '../crdt/delta.ts';
 import { documentExists } from '../crdt/document.ts';
 import type { Time, Writer } from '../crdt/version.ts';
@@ -7,11 +7,11 @@ import { DraftWriter } from '../crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation, type WriteStrategy } from '../crdt/writes.ts';
 import type { Steps } from '../environment/turns.ts';
 import type { Eviction } from '../log/journal.ts';
-import type { DocumentKey } from '../query/access/document-reader.ts';
-import { OverlaidIndexes } from '../query/access/overlaid-indexes.ts';
-import type { SortedIndex } from '../query/access/sorted-index.ts';
+import type { DocumentKey } from '../query/indexes/document-reader.ts';
+import { OverlaidIndexes } from '../query/indexes/overlaid-indexes.ts';
+import type { SortedIndex } from '../query/indexes/sorted-index.ts';
 import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
-import { DocumentMap } from '../state/document-map.ts';
+import { DocumentMap } from '../state/prefix/document-map.ts';
 import { type FormerState, type OpenView, shown } from '../state/views.ts';
 import { type CounterPaths, checkDocumentCount, type DocumentChange, type DocumentWriter } from '../transaction.ts';
 import type { Path } from '../values/keypath.ts';

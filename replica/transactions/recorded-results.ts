@@ -1,5 +1,5 @@
 /** The results of a transaction with an idempotency key, as far as it records them. */
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import type { DocumentName, RecordedResult } from '../crdt/delta.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
 import type { RequestResult } from '../transaction.ts';

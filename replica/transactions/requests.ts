@@ -4,10 +4,10 @@
  */
 import { showsSame } from '../crdt/document.ts';
 import { atOnce, done, each, type Steps } from '../environment/turns.ts';
-import type { DocumentReader } from '../query/access/document-reader.ts';
-import { matching } from '../query/access/query-plan.ts';
 import { compileFilter, type Filter } from '../query/filters/filter.ts';
 import { sameFilter } from '../query/filters/spelling.ts';
+import type { DocumentReader } from '../query/indexes/document-reader.ts';
+import { matching } from '../query/indexes/query-plan.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
 import {
   checkDocumentCount,

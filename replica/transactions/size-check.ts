@@ -1,6 +1,6 @@
 /** Checks that the writes of a transaction fit: in this replica's memory, and in that of every other replica. */
-import { PayloadTooLargeError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
+import { PayloadTooLargeError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import { type Size, sizeOfDocument, Tally } from '../crdt/memory.ts';
 import type { DocumentDraft } from '../crdt/writes.ts';
 import { splitDocument } from '../values/json.ts';

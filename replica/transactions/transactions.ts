@@ -8,8 +8,8 @@ import {
   StoreUnavailableError,
   TidelineError,
   TransactionConflictError,
-} from '../../errors.ts';
-import { limits } from '../../limits.ts';
+} from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import { encodeDeltaInSteps } from '../codec/delta-codec.ts';
 import type { KeyedTransaction } from '../codec/idempotency-codec.ts';
 import type { HybridClock } from '../crdt/clock.ts';

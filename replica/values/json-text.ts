@@ -4,8 +4,8 @@
  * JSON.parse would silently round them. keepDigits marks the other numbers that it has rounded.
  */
 
-import { BadUserInputError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
+import { BadUserInputError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import { codeUnitAt } from './code-units.ts';
 import { isBareKey } from './keypath.ts';
 import { LongNumber, numberFrom } from './long-number.ts';

@@ -2,8 +2,8 @@
  * Parses and formats keypaths: `a.b`, `a["x.y"]`. A key that is not empty and contains none of `. [ ] "` may be written
  * bare; any key may be written as a JSON string in brackets.
  */
-import { BadUserInputError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
+import { BadUserInputError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import { isWellFormed } from './value.ts';
 
 const bareKey = /^[^.[\]"]+$/;

@@ -2,8 +2,8 @@
 
 import type { GraphQLResolveInfo } from 'graphql';
 import { type JoinedDefinition, type JoinedFilter, JoinedLiveQuery } from '../../access/joined-live.ts';
+import { limits } from '../../common/limits.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
-import { limits } from '../../limits.ts';
 import type { MaybePromise, Steps } from '../../replica/environment/turns.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import type { LiveQueryDefinition } from '../../replica/query/live/result-change.ts';

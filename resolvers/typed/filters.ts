@@ -1,6 +1,9 @@
 /** Translates typed filters and orders (`PersonFilter`, `PersonOrder`) into those of the generic API. */
 
 import type { ReadFrom } from '../../access/joined-live.ts';
+import { BadUserInputError } from '../../common/errors.ts';
+import { invariant } from '../../common/invariant.ts';
+import { limits } from '../../common/limits.ts';
 import type {
   CollectionDefinition,
   Definitions,
@@ -11,9 +14,6 @@ import type {
 import { fieldComparison, sortedPath } from '../../definitions/field-comparison.ts';
 import { referenceShownBy, storedKey } from '../../definitions/names.ts';
 import { fieldAt } from '../../definitions/values.ts';
-import { BadUserInputError } from '../../errors.ts';
-import { invariant } from '../../invariant.ts';
-import { limits } from '../../limits.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
 import { fieldReader } from '../../replica/query/filters/fields.ts';
 import type { Comparison, Filter } from '../../replica/query/filters/filter.ts';

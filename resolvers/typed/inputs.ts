@@ -1,8 +1,9 @@
 /** Translates typed inputs (`PersonInput`, `PersonIncrement`) into documents and operations of the generic API. */
+
+import { BadUserInputError } from '../../common/errors.ts';
 import type { FieldDefinition, FieldDefinitions } from '../../definitions/definitions.ts';
 import { storedKey } from '../../definitions/names.ts';
 import { fieldAt } from '../../definitions/values.ts';
-import { BadUserInputError } from '../../errors.ts';
 import type { UpdateOperation } from '../../replica/crdt/writes.ts';
 import type { Path } from '../../replica/values/keypath.ts';
 import { checkFinite } from '../operations.ts';

@@ -7,7 +7,7 @@ import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { jsonFromValue } from '../../replica/values/json.ts';
 import { memoryOf } from '../../replica/values/memory-costs.ts';
 import { AttachmentToken, isValueObject, type Value, type ValueObject } from '../../replica/values/value.ts';
-import { attachmentIn } from '../../uploads/attachments.ts';
+import { attachmentIn } from '../../uploads/records/attachments.ts';
 import type { Context } from '../context.ts';
 import { type ConflictShape, conflicts } from '../document.ts';
 import type { TypedDocument } from '../nodes.ts';

@@ -1,9 +1,9 @@
 /** Resolvers of a defined collection's typed fields: writes, translated into those of the generic API. */
 
 import type { GuardedWriter } from '../../access/guarded-writer.ts';
+import { BadUserInputError } from '../../common/errors.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { singularField, storedKey } from '../../definitions/names.ts';
-import { BadUserInputError } from '../../errors.ts';
 import type { UpdateOperation, WriteStrategy } from '../../replica/crdt/writes.ts';
 import type { MaybePromise } from '../../replica/environment/turns.ts';
 import { converted } from '../../replica/environment/turns.ts';

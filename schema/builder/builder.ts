@@ -20,8 +20,8 @@ import type { Node } from '../../resolvers/nodes.ts';
 import type { UpdateOperationInput } from '../../resolvers/operations.ts';
 import type { FieldOfGroup } from '../../resolvers/typed/aggregates.ts';
 import type { DocumentPayload, DocumentsPayload, IdsPayload } from '../../resolvers/writes.ts';
-import type { Attachment, AttachmentState, FetchEvent, UploadedFile } from '../../uploads/attachments.ts';
-import type { ImageFit } from '../../uploads/image-box.ts';
+import type { Attachment, AttachmentState, FetchEvent, UploadedFile } from '../../uploads/records/attachments.ts';
+import type { ImageFit } from '../../uploads/records/image-box.ts';
 
 /** A type whose input and output values are the same: an enum, or a scalar written as text. */
 interface Same<Value> {

@@ -1,7 +1,7 @@
 /** The fields of a document that list the documents that refer to it. */
 import type { FieldMap } from '@pothos/core';
+import { invariant } from '../../common/invariant.ts';
 import type { CollectionDefinition, Definitions } from '../../definitions/definitions.ts';
-import { invariant } from '../../invariant.ts';
 import type { TypedDocument } from '../../resolvers/nodes.ts';
 import { contextAt, readsOthers } from '../../resolvers/recording.ts';
 import { typedReads } from '../../resolvers/typed/documents.ts';

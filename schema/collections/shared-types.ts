@@ -3,6 +3,7 @@
  * and enumerations.
  */
 import type { EnumRef, InputFieldMap, InputRefShape } from '@pothos/core';
+import { invariant } from '../../common/invariant.ts';
 import type { ApiNames } from '../../definitions/api-names.ts';
 import {
   type ComparedType,
@@ -13,7 +14,6 @@ import {
 } from '../../definitions/comparisons.ts';
 import type { CollectionDefinition, EnumerationDefinition, FieldDefinition } from '../../definitions/definitions.ts';
 import { filterType, listFilterType, mapFilterType } from '../../definitions/names.ts';
-import { invariant } from '../../invariant.ts';
 import type { Connection } from '../../resolvers/documents.ts';
 import type { TypedDocument } from '../../resolvers/nodes.ts';
 import type { TypedInput } from '../../resolvers/typed/filters.ts';

@@ -1,14 +1,14 @@
 /** Adds the scalars of the API to the schema, with their parsing and serialisation. */
 import { GraphQLError, Kind, type ValueNode } from 'graphql';
+import { withoutStack } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import { noZone } from '../../definitions/kinds.ts';
-import { withoutStack } from '../../errors.ts';
-import { limits } from '../../limits.ts';
 import { decimalFrom } from '../../replica/values/decimal.ts';
 import { inForm } from '../../replica/values/forms.ts';
 import { keepsDigits, lostDigits } from '../../replica/values/json-text.ts';
 import { type LongNumber, numberFrom } from '../../replica/values/long-number.ts';
 import { dayFrom, instantFrom, lacksZone } from '../../replica/values/times.ts';
-import { UploadedFile } from '../../uploads/attachments.ts';
+import { UploadedFile } from '../../uploads/records/attachments.ts';
 import type { Builder } from '../builder/builder.ts';
 
 const refusal = (problem: string, nodes?: ValueNode): GraphQLError =>

@@ -1,5 +1,5 @@
 /** Charges clients for their operations: an estimate before an operation runs, and its time if it runs for long. */
-import { OperationTooCostlyError } from '../../errors.ts';
+import { OperationTooCostlyError } from '../../common/errors.ts';
 import type { Meter } from '../../replica/environment/turns.ts';
 import type { Operation } from '../operation/operation-cache.ts';
 import { costOfTime } from '../operation/operation-cost.ts';

@@ -1,6 +1,6 @@
 /** Batches: several operations in one POST request, as a JSON array, as Apollo's batching link sends them. */
 import type { GraphQLParams } from 'graphql-yoga';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import type { Execution } from '../execution/execution.ts';
 import { requestError } from '../operation/graphql-errors.ts';
 import type { OperationRequest } from '../operation/request.ts';

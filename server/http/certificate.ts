@@ -4,9 +4,9 @@
  */
 import { readFile } from 'node:fs/promises';
 import { createSecureContext } from 'node:tls';
-import { ConfigurationError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
-import type { Logger } from '../../replica/environment/logger.ts';
+import { ConfigurationError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
+import type { Logger } from '../../common/logger.ts';
 
 /** Absolute paths of PEM files. */
 export interface CertificateFiles {

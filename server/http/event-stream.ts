@@ -5,7 +5,7 @@
  */
 import type { ServerResponse } from 'node:http';
 import type { GraphQLError } from 'graphql';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import type { Execution } from '../execution/execution.ts';
 import type { Identity } from '../identity/identity.ts';
 import type { Prepared } from '../operation/request.ts';

@@ -6,12 +6,12 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createYoga, type GraphQLParams, type Plugin } from 'graphql-yoga';
 import type { Principal } from '../../access/principal.ts';
-import { BadUserInputError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
-import type { Logger } from '../../replica/environment/logger.ts';
+import { BadUserInputError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
+import type { Logger } from '../../common/logger.ts';
 import { checkIntegers, jsonProblem, keepDigits } from '../../replica/values/json-text.ts';
-import { type HasRoom, isForm } from '../../uploads/form.ts';
-import { readMultipartOperation } from '../../uploads/multipart.ts';
+import { type HasRoom, isForm } from '../../uploads/http/form.ts';
+import { readMultipartOperation } from '../../uploads/http/multipart.ts';
 import type { UploadSession } from '../../uploads/upload-session.ts';
 import type { Execution } from '../execution/execution.ts';
 import type { Identity } from '../identity/identity.ts';

@@ -1,6 +1,6 @@
 /** The HTTP status of GraphQL responses, by the codes of their errors. */
 import type { GraphQLError } from 'graphql';
-import { statusByCode } from '../../errors.ts';
+import { statusByCode } from '../../common/errors.ts';
 import { clientError } from '../operation/graphql-errors.ts';
 
 /** Refusals by HTTP itself: their status applies whatever media type the client accepts. */

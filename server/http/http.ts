@@ -4,20 +4,22 @@ import type { Duplex } from 'node:stream';
 import { getHeapStatistics } from 'node:v8';
 import type { GraphQLSchema } from 'graphql';
 import { anonymous, type Principal } from '../../access/principal.ts';
+import { hiddenMessage, StoreUnavailableError, UnauthenticatedError } from '../../common/errors.ts';
+import { answerError, answerJson, answerThrown } from '../../common/http/answers.ts';
+import { limits } from '../../common/limits.ts';
+import type { Logger } from '../../common/logger.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
-import { hiddenMessage, StoreUnavailableError, UnauthenticatedError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
-import type { Logger } from '../../replica/environment/logger.ts';
 import type { Replica } from '../../replica/replica.ts';
-import { answerError, answerJson, answerThrown } from '../../uploads/answers.ts';
-import { resumablePath } from '../../uploads/attachments.ts';
-import type { AttachmentsHandler } from '../../uploads/http.ts';
-import { protocolHeaders } from '../../uploads/resumable-http.ts';
+import { protocolHeaders } from '../../uploads/http/resumable.ts';
+import type { AttachmentsHandler } from '../../uploads/http/routes.ts';
+import { resumablePath } from '../../uploads/records/attachments.ts';
 import type { UploadSession } from '../../uploads/upload-session.ts';
 import type { Execution } from '../execution/execution.ts';
 import { asksForPage, graphiqlHandler } from '../graphiql/graphiql.ts';
 import type { Identity } from '../identity/identity.ts';
 import type { AuditLog } from '../operation/audit-log.ts';
+import { healthOf } from '../telemetry/health.ts';
+import type { Metrics } from '../telemetry/metrics.ts';
 import type { ByteBudget } from '../traffic/byte-budget.ts';
 import type { ClientBudget } from '../traffic/client-budget.ts';
 import { type Sender, senderOf } from '../traffic/clients.ts';
@@ -39,8 +41,6 @@ import {
   setHeaders,
 } from './access.ts';
 import { type GraphQLHandler, graphqlHandler } from './graphql-http.ts';
-import { healthOf } from './health.ts';
-import type { Metrics } from './metrics.ts';
 import { declineOffer, offersWebSocket } from './offered-protocol.ts';
 import { pathOf, resolveTarget } from './request-target.ts';
 

@@ -4,8 +4,8 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { GraphQLParams } from 'graphql-yoga';
-import { ServerBusyError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
+import { ServerBusyError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import type { Execution } from '../execution/execution.ts';
 import { clientError } from '../operation/graphql-errors.ts';
 import { type OperationRequest, Prepared } from '../operation/request.ts';

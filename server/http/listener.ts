@@ -3,8 +3,8 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { createServer as createTlsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { limits } from '../../limits.ts';
-import { awaitExpectation } from '../../uploads/expectation.ts';
+import { awaitExpectation } from '../../common/http/expectation.ts';
+import { limits } from '../../common/limits.ts';
 import type { Certificate } from './certificate.ts';
 
 /** What answers the requests. */

@@ -1,12 +1,12 @@
 /** Reads the JSON body of a request, within limits. */
 import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { PayloadTooLargeError, ServerBusyError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
+import { PayloadTooLargeError, ServerBusyError } from '../../common/errors.ts';
+import { withoutByteOrderMark } from '../../common/http/byte-order-mark.ts';
+import { askForBody, isBodyHeldBack } from '../../common/http/expectation.ts';
+import { limits } from '../../common/limits.ts';
 import { checkIntegers, jsonProblem, keepDigits } from '../../replica/values/json-text.ts';
-import { withoutByteOrderMark } from '../../uploads/byte-order-mark.ts';
-import { askForBody, isBodyHeldBack } from '../../uploads/expectation.ts';
-import type { HasRoom } from '../../uploads/form.ts';
+import type { HasRoom } from '../../uploads/http/form.ts';
 import { requestError } from '../operation/graphql-errors.ts';
 
 /**

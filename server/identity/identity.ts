@@ -5,9 +5,9 @@
  */
 import { timingSafeEqual } from 'node:crypto';
 import { anonymous, type Principal } from '../../access/principal.ts';
-import { UnauthenticatedError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
-import type { Logger } from '../../replica/environment/logger.ts';
+import { UnauthenticatedError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
+import type { Logger } from '../../common/logger.ts';
 import { type KeyName, type Keys, openKeys } from './keys.ts';
 import { type IdentitySettings, isOpen } from './settings.ts';
 import { expired, verifyToken } from './tokens.ts';

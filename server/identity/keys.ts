@@ -14,9 +14,9 @@ import {
   type JWTVerifyOptions,
   jwtVerify,
 } from 'jose';
-import { ConfigurationError, StoreUnavailableError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
-import type { Logger } from '../../replica/environment/logger.ts';
+import { ConfigurationError, StoreUnavailableError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
+import type { Logger } from '../../common/logger.ts';
 import type { KeySource } from './settings.ts';
 
 /** Equal for the same key in each version of a JWKS. */

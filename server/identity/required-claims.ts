@@ -1,6 +1,7 @@
 /** The values that the claims of every token must have: JWT_REQUIRED_CLAIMS. */
+
+import { BadUserInputError } from '../../common/errors.ts';
 import { claimAt, parseClaimPath } from '../../definitions/claims.ts';
-import { BadUserInputError } from '../../errors.ts';
 import type { Path } from '../../replica/values/keypath.ts';
 import { isValueObject, type Value, type ValueObject } from '../../replica/values/value.ts';
 import { parseClaims } from './claims-json.ts';

@@ -1,6 +1,6 @@
 /** The settings by which the server identifies clients, and the checks that concern several of them. */
-import { BadUserInputError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
+import { BadUserInputError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import type { Path } from '../../replica/values/keypath.ts';
 import type { RequiredClaim } from './required-claims.ts';
 import { otherFormOf } from './secret-forms.ts';

@@ -1,8 +1,8 @@
 /** Makes principals of JSON Web Tokens (RFC 7519). */
 import { base64url, errors, type JWTPayload } from 'jose';
 import type { Principal } from '../../access/principal.ts';
+import { StoreUnavailableError, UnauthenticatedError } from '../../common/errors.ts';
 import { claimAt } from '../../definitions/claims.ts';
-import { StoreUnavailableError, UnauthenticatedError } from '../../errors.ts';
 import type { Path } from '../../replica/values/keypath.ts';
 import { isValueObject, type Value, type ValueObject } from '../../replica/values/value.ts';
 import { parseClaims } from './claims-json.ts';

@@ -3,7 +3,7 @@
  * documents, and never holds a value: neither variables nor the text of a query. Each line is bounded in length.
  */
 import type { Principal } from '../../access/principal.ts';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import type { Operation } from './operation-cache.ts';
 import type { OperationRequest } from './request.ts';
 import { codeOf, type Result } from './result.ts';

@@ -1,5 +1,5 @@
 /** Causality tokens in requests, and whether the response has one in its body. docs/guide/clients.md */
-import { BadUserInputError } from '../../errors.ts';
+import { BadUserInputError } from '../../common/errors.ts';
 import { decodeToken } from '../../replica/token.ts';
 import type { OperationRequest } from './request.ts';
 

@@ -2,8 +2,8 @@
  * Makes errors safe for clients: ours keep their codes, GraphQL's get the customary ones, and all others are hidden.
  */
 import { GraphQLError, type GraphQLErrorOptions, Kind } from 'graphql';
-import { hiddenMessage, retryOf, TidelineError, withoutStack } from '../../errors.ts';
-import type { Logger } from '../../replica/environment/logger.ts';
+import { hiddenMessage, retryOf, TidelineError, withoutStack } from '../../common/errors.ts';
+import type { Logger } from '../../common/logger.ts';
 
 /** GraphQL quotes whole values in its messages, however long they are. */
 const messageCharacters = 1_000;
@@ -17,7 +17,7 @@ export function clientError(message: string, { extensions, ...options }: GraphQL
   return withoutStack(() => new GraphQLError(message, { ...options, extensions: { ...extensions, retry } }));
 }
 
-/** A fault of the request itself, for which errors.ts has no class. */
+/** A fault of the request itself, for which common/errors.ts has no class. */
 export const requestError = (message: string, code: string) => clientError(shorten(message), { extensions: { code } });
 
 /** The error and its causes: GraphQL wraps what a resolver or a scalar throws, sometimes twice. */

@@ -1,7 +1,7 @@
 /** Idempotency keys of requests. docs/guide/clients.md, "Send a write again" */
 import { createHash } from 'node:crypto';
 import { authorOf } from '../../access/author.ts';
-import { BadUserInputError } from '../../errors.ts';
+import { BadUserInputError } from '../../common/errors.ts';
 import type { IdempotencyKey } from '../../replica/replica.ts';
 import { canonicalJson } from '../../replica/values/canonical-json.ts';
 import type { OperationRequest } from './request.ts';

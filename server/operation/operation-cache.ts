@@ -18,8 +18,8 @@ import {
   visit,
   visitWithTypeInfo,
 } from 'graphql';
-import { withoutStack } from '../../errors.ts';
-import { limits } from '../../limits.ts';
+import { withoutStack } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import { withBuiltInNames } from '../../schema/built-in-names.ts';
 import { isOwnField } from '../../schema/extension.ts';
 import { clientError, requestError } from './graphql-errors.ts';

@@ -22,7 +22,7 @@ import {
   type SelectionSetNode,
   type ValueNode,
 } from 'graphql';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 
 /** The smallest operation takes as long as ten objects of a page. */
 const baseCost = 10;

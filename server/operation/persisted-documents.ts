@@ -4,7 +4,7 @@
  * Sources: GraphQL over HTTP, appendix "Persisted Documents"; Apollo's automatic persisted queries.
  */
 import { createHash } from 'node:crypto';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import { requestError } from './graphql-errors.ts';
 import type { OperationRequest } from './request.ts';
 import { StoredQueries } from './stored-queries.ts';

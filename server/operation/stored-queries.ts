@@ -3,7 +3,7 @@
  * used queries are dropped first. Each client has a share: beyond it, its own oldest queries are dropped, so it cannot
  * displace those of the others.
  */
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 
 interface StoredQuery {
   readonly query: string;

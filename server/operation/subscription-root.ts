@@ -8,7 +8,7 @@ import {
   OperationTypeNode,
   type SelectionSetNode,
 } from 'graphql';
-import { withoutStack } from '../../errors.ts';
+import { withoutStack } from '../../common/errors.ts';
 
 const conditions: ReadonlySet<string> = new Set(['skip', 'include']);
 

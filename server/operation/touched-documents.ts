@@ -1,4 +1,4 @@
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 
 /** The documents to which an operation writes. Its requests may run again at the commit, and may then add others. */
 export class TouchedDocuments {

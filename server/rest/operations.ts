@@ -1,6 +1,6 @@
 /** Translates requests without GraphQL into operations of the GraphQL schema, and the errors of these back. */
 import type { GraphQLError } from 'graphql';
-import { BadUserInputError } from '../../errors.ts';
+import { BadUserInputError } from '../../common/errors.ts';
 import { clientError } from '../operation/graphql-errors.ts';
 import type { Command } from './requests.ts';
 

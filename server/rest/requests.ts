@@ -3,8 +3,8 @@
  * shows them.
  */
 import { z } from 'zod';
-import { BadUserInputError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
+import { BadUserInputError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import { LongNumber } from '../../replica/values/long-number.ts';
 import type { FilterInput } from '../../resolvers/filters.ts';
 

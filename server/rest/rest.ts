@@ -4,11 +4,11 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { GraphQLError } from 'graphql';
+import { BadUserInputError, ForbiddenError, statusByCode } from '../../common/errors.ts';
+import { answerError, answerJson, answerThrown } from '../../common/http/answers.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
-import { BadUserInputError, ForbiddenError, statusByCode } from '../../errors.ts';
 import { canonicalJson } from '../../replica/values/canonical-json.ts';
 import { keepDigits } from '../../replica/values/json-text.ts';
-import { answerError, answerJson, answerThrown } from '../../uploads/answers.ts';
 import { type GraphQLHandler, type GraphQLHandlerOptions, requestOf, roomFor } from '../http/graphql-http.ts';
 import type { PathHandler } from '../http/http.ts';
 import { isJsonPost, send } from '../http/json-post.ts';

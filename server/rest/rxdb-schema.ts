@@ -1,6 +1,7 @@
 /** The JSON schema of a collection, in the form that RxDB takes. */
+
+import { limits } from '../../common/limits.ts';
 import type { CollectionDefinition, FieldDefinition, FieldDefinitions } from '../../definitions/definitions.ts';
-import { limits } from '../../limits.ts';
 
 /** Any field may be null. */
 const orNull = (type: string, more: object = {}) => ({ type: [type, 'null'], ...more });

@@ -11,7 +11,7 @@
  *      is unsent when there is more to send.
  */
 import type { GraphQLError } from 'graphql';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import type { Payload, SharedEvent } from './payload.ts';
 import type { SubscriberConnection, Subscription } from './subscription.ts';
 

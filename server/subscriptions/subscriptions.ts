@@ -5,8 +5,8 @@
  * L41. Their total is limited, and the share of each client, as each takes memory for as long as its reader stays.
  */
 import type { GraphQLError } from 'graphql';
-import { BadUserInputError, TooManySubscriptionsError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
+import { BadUserInputError, TooManySubscriptionsError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import { ClientShares } from '../traffic/client-shares.ts';
 import type { Connection } from './connection.ts';
 import type { Payload, SharedEvent } from './payload.ts';

@@ -5,7 +5,7 @@
  * be allocated outside the heap. A queued large frame holds the shared bytes and its own beginning.
  */
 import type { Writable } from 'node:stream';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import { SharedBytes } from '../traffic/socket-buffers.ts';
 
 const finalText = 0x81;

@@ -5,7 +5,7 @@
  * client that uses all replicas at once gets at most a fiftieth more from each. While Redis is away, each replica
  * counts alone.
  */
-import { RateLimitedError } from '../../errors.ts';
+import { RateLimitedError } from '../../common/errors.ts';
 
 /** What all replicas have counted for a client. */
 export interface SiteCount {

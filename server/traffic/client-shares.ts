@@ -1,5 +1,5 @@
 /** Shares of a resource that all clients of this process use: no client may hold more than limits.clientShare of it. */
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 
 export class ClientShares {
   readonly #maximum: number;

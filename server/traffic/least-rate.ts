@@ -5,7 +5,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import { takenBytes } from './taken-bytes.ts';
 import { withinTime } from './within-time.ts';
 

@@ -4,7 +4,7 @@
  * limits.longestSlowdownMilliseconds at most. Requests go on in batches: a refusal that follows another takes a fraction of
  * the time of one for which the process wakes up.
  */
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import type { ClientBudget } from './client-budget.ts';
 
 interface WaitingRequest {

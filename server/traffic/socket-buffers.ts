@@ -3,7 +3,7 @@
  * L43. Their total is bounded. Above the bound the most expensive connections are cut off, until an eighth of it is
  *      free. Bytes shared by several connections count once, and cost each connection its share.
  */
-import type { Logger } from '../../replica/environment/logger.ts';
+import type { Logger } from '../../common/logger.ts';
 
 /** Bytes that several connections write without copying. */
 export class SharedBytes {

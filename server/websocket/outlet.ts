@@ -5,7 +5,7 @@
 import type { Socket } from 'node:net';
 import type { GraphQLError } from 'graphql';
 import { WebSocket } from 'ws';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import type { Connection, Outlet } from '../subscriptions/connection.ts';
 import type { Payload } from '../subscriptions/payload.ts';
 import type { SocketBuffer, SocketBuffers } from '../traffic/socket-buffers.ts';

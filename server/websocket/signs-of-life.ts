@@ -4,7 +4,7 @@
  *      pinged only if nothing is unsent, because the ping would have to wait. The answer may take as long as a slow
  *      line needs for the bytes that the operating system may have buffered before it.
  */
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 
 /** The observable state of a connection. Bytes are counted from its beginning, except the unsent ones. */
 export interface Line {

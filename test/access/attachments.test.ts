@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { GuardedReader } from '../../access/guarded-reader.ts';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import { AttachmentToken } from '../../replica/values/value.ts';
 import { storeOf } from '../replica/query/store.ts';
 import { rightsBy } from './rights.ts';

@@ -4,14 +4,14 @@ import { describe, expect, it } from 'vitest';
 import { GuardedWriter } from '../../access/guarded-writer.ts';
 import { anonymous } from '../../access/principal.ts';
 import { rightsByRules } from '../../access/rules.ts';
+import { SampleDocuments } from '../../cli/access/access-trial.ts';
+import { BadUserInputError, DocumentNotFoundError, ForbiddenError } from '../../common/errors.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import { anyone } from '../../definitions/language.ts';
-import { BadUserInputError, DocumentNotFoundError, ForbiddenError } from '../../errors.ts';
 import { valueAt } from '../../replica/crdt/document.ts';
 import type { UpdateOperation } from '../../replica/crdt/writes.ts';
 import { atOnce } from '../../replica/environment/turns.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
-import { SampleDocuments } from '../../scripts/access-trial.ts';
 import { type Fields, isObject, type Keys, NaiveRights, truthOf, valueIn, withValue } from './naive-rules.ts';
 import { access, condition, fields, operations, principal, restrictions, things, upserted } from './random-rules.ts';
 

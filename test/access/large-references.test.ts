@@ -2,9 +2,9 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { GuardedReplica } from '../../access/guarded-replica.ts';
 import { rightsByRules } from '../../access/rules.ts';
+import { limits } from '../../common/limits.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import { boolean, claim, collection, int, mapOf, path, reference, signedIn } from '../../definitions/language.ts';
-import { limits } from '../../limits.ts';
 import { atOnce } from '../../replica/environment/turns.ts';
 import { type Api, openApi } from '../schema/api.ts';
 import { searchesOf, turnsOfSearch } from '../schema/turns-of-search.ts';

@@ -3,11 +3,11 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { GuardedWriter } from '../../access/guarded-writer.ts';
 import { rightsByRules } from '../../access/rules.ts';
+import { SampleDocuments } from '../../cli/access/access-trial.ts';
+import { ForbiddenError } from '../../common/errors.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import { anyone, claim, collection, reference, string } from '../../definitions/language.ts';
-import { ForbiddenError } from '../../errors.ts';
 import { atOnce } from '../../replica/environment/turns.ts';
-import { SampleDocuments } from '../../scripts/access-trial.ts';
 import { person } from './rights.ts';
 
 type Tree =

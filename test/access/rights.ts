@@ -3,7 +3,7 @@ import { anonymous, type Principal } from '../../access/principal.ts';
 import type { Rights, UpdateRules } from '../../access/rights.ts';
 import { allRights } from '../../access/rights.ts';
 import type { Referred } from '../../access/rule-filter.ts';
-import { ForbiddenError } from '../../errors.ts';
+import { ForbiddenError } from '../../common/errors.ts';
 import { compileFilter, type Filter } from '../../replica/query/filters/filter.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { Path } from '../../replica/values/keypath.ts';

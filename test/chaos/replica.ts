@@ -2,8 +2,8 @@
  * A replica process of a chaos run. It starts as by `npm start`, with two more variables in JSON: TIMING for shorter waits, and READS
  * for the formats that its version reads.
  */
-import { readConfiguration } from '../../server/configuration.ts';
-import { serve } from '../../server/server.ts';
+import { readConfiguration } from '../../server/config/configuration.ts';
+import { serve } from '../../server/process/server.ts';
 import { openSystem } from '../../server/system.ts';
 
 const configuration = readConfiguration(process.env, 'chaos', process.cwd());

@@ -1,6 +1,6 @@
 /** Two versions in one site: replicas change between them at random, and in the end all change to the new one. P83 and P84. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import { formerReads, newReads } from '../replica/former-version.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Site } from './site.ts';

@@ -2,7 +2,7 @@
 import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import { type EmbeddedServer, openServer, startServer } from '../servers/tideline.ts';
 
 let server: EmbeddedServer;

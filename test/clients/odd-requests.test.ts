@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { buildClientSchema, type GraphQLSchema, getIntrospectionQuery, type IntrospectionQuery } from 'graphql';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import { type Choose, chooseBy } from '../server/plans/any-schema.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
 import { type AnyRequest, anyJson, anyRequest } from './any-request.ts';

@@ -1,6 +1,6 @@
 /** Clients that send requests and do not read the answers: the server bounds the unread bytes per connection and in total. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import { type ServerProcess, startServer } from '../servers/tideline.ts';
 import { eventually } from '../servers/wait.ts';
 import { clientFrame, openRawWebSocket, writeOften } from './raw-web-socket.ts';

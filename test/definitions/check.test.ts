@@ -1,5 +1,6 @@
 import { isObjectType } from 'graphql';
 import { describe, expect, it } from 'vitest';
+import { DefinitionError } from '../../common/errors.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import {
   boolean,
@@ -14,7 +15,6 @@ import {
   mapOf,
   string,
 } from '../../definitions/language.ts';
-import { DefinitionError } from '../../errors.ts';
 import { buildSchema } from '../../schema/schema.ts';
 
 /** The faults that checkDefinitions reports, one per line. */

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { BadUserInputError } from '../../common/errors.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import {
   claim,
@@ -21,7 +22,6 @@ import {
   uint64,
   url,
 } from '../../definitions/language.ts';
-import { BadUserInputError } from '../../errors.ts';
 import { objectFromJson } from '../../replica/values/json.ts';
 import { faultsOf } from './rule-faults.ts';
 

@@ -3,8 +3,8 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { DefinitionError } from '../../common/errors.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
-import { DefinitionError } from '../../errors.ts';
 import { objectFromJson } from '../../replica/values/json.ts';
 
 let folder: string;

@@ -1,5 +1,6 @@
 /** The faults of rules for a sample collection. */
 import { expect } from 'vitest';
+import { DefinitionError } from '../../common/errors.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import {
   attachment,
@@ -15,7 +16,6 @@ import {
   string,
 } from '../../definitions/language.ts';
 import type { Access } from '../../definitions/rule-language.ts';
-import { DefinitionError } from '../../errors.ts';
 
 export const fields = {
   title: string(),

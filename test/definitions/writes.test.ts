@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { BadUserInputError } from '../../common/errors.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import {
   attachment,
@@ -13,7 +14,6 @@ import {
   mapOf,
   string,
 } from '../../definitions/language.ts';
-import { BadUserInputError } from '../../errors.ts';
 import { objectFromJson, valueFromJson } from '../../replica/values/json.ts';
 import { parseKeypath } from '../../replica/values/keypath.ts';
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseEnv, promisify } from 'node:util';
 import { expect, it } from 'vitest';
-import { readConfiguration } from '../../server/configuration.ts';
+import { readConfiguration } from '../../server/config/configuration.ts';
 import { blocksOf } from './pages.ts';
 
 it('The server accepts the settings of the guide, which other users cannot read', async () => {

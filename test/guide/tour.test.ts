@@ -5,7 +5,7 @@ import { basename, join } from 'node:path';
 import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
-import { importFile } from '../../scripts/client/import-file.ts';
+import { importFile } from '../../cli/import/import-file.ts';
 import { bearer, tokenOf } from '../server/identity/tokens.ts';
 import { openServer, type TestServer } from '../servers/tideline.ts';
 import { root } from '../tidy/source-files.ts';

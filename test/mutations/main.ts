@@ -20,11 +20,7 @@ const copied = [
   'test/servers/there.ts',
   'test/simulation',
   'docs/internals/codec.md',
-  'errors.ts',
-  'invariant.ts',
-  'limits.ts',
-  'attachment-limits.ts',
-  'command-limits.ts',
+  'common',
   'package.json',
   'vitest.config.ts',
 ];

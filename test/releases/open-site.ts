@@ -2,8 +2,8 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { readConfiguration } from '../../server/configuration.ts';
-import { restore } from '../../server/restore.ts';
+import { restore } from '../../cli/site/restore.ts';
+import { readConfiguration } from '../../server/config/configuration.ts';
 import { openSystem } from '../../server/system.ts';
 import type { RedisServer } from '../servers/redis.ts';
 import { type Environment, openServer } from '../servers/tideline.ts';

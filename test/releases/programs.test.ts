@@ -29,7 +29,7 @@ describe.each(releases())('what %s offered', (release) => {
     await using server = await openServer({ REDIS_URL: redis.url, NAMESPACE: release });
     const present = [...surfaceOfFiles(root), ...(await surfaceOfServer(server.url))];
     for (const name of offered.flatMap((line) => /^command (.+)/.exec(line)?.[1] ?? [])) {
-      const { command }: { readonly command: Command } = await import(join(root, 'scripts', `${name}.ts`));
+      const { command }: { readonly command: Command } = await import(join(root, 'cli/commands', `${name}.ts`));
       present.push(...surfaceOfCommand(name, command.helpInformation()));
     }
     expect(offered.filter((line) => !present.includes(line))).toEqual([]);

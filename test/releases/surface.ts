@@ -27,7 +27,9 @@ export function surfaceOfFiles(root: string): readonly string[] {
     ...Object.keys(scripts).flatMap((name) => (name.includes(':') ? [] : [`script ${name}`])),
     ...exported,
     ...matches(read(`${guide}/operations.md`), /^\| `([A-Z_]+)` /gm).map((name) => `setting ${name}`),
-    ...matches(read('errors.ts'), /\bcode = '([A-Z_]+)'/g).map((code) => `error ${code}`),
+    ...matches(read(existsSync(join(root, 'common')) ? 'common/errors.ts' : 'errors.ts'), /\bcode = '([A-Z_]+)'/g).map(
+      (code) => `error ${code}`,
+    ),
   ];
 }
 

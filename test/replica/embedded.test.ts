@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import type { Logger } from '../../replica/environment/logger.ts';
+import type { Logger } from '../../common/logger.ts';
 import { inProcessGossip } from '../../replica/gossip/in-process.ts';
 import { openDataFolder } from '../../replica/lmdb/folder.ts';
 import type { LiveEvent, LoggedTransaction } from '../../replica/replica.ts';

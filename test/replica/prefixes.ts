@@ -6,8 +6,8 @@ import type { Head, Origin } from '../../replica/crdt/version.ts';
 import { atOnce } from '../../replica/environment/turns.ts';
 import type { DocumentRecord } from '../../replica/log/log.ts';
 import type { ClosedLog } from '../../replica/log/snapshots.ts';
-import { Prefix } from '../../replica/state/prefix.ts';
-import { type DocumentsOptions, PrefixDocuments } from '../../replica/state/prefix-documents.ts';
+import { Prefix } from '../../replica/state/prefix/prefix.ts';
+import { type DocumentsOptions, PrefixDocuments } from '../../replica/state/prefix/prefix-documents.ts';
 import { memoryTables } from '../../replica/table/memory.ts';
 import type { TableChange } from '../../replica/table/table.ts';
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import { Turns } from '../../replica/environment/turns.ts';
 import { OperationTurns, PacedList } from '../../resolvers/operation-turns.ts';
 

@@ -4,7 +4,7 @@ import { checkDefinitions } from '../../definitions/check.ts';
 import { boolean, collection, defineCollections, float, int, reference, signedIn } from '../../definitions/language.ts';
 import { valueAt } from '../../replica/crdt/document.ts';
 import { isRemnant, rivalStates } from '../../replica/crdt/unsettled.ts';
-import type { DocumentReader } from '../../replica/query/access/document-reader.ts';
+import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 
 const inOpenProject = { project: { is: { isOpen: { eq: true } } } } as const;

@@ -21,8 +21,8 @@ beforeEach(async () => {
     await cp(join(root, file), join(project, file));
   }
   await symlink(join(root, 'node_modules'), join(project, 'node_modules'));
-  await mkdir(join(project, 'server'));
-  await write('server/main.ts', "import { limit } from '../limits.ts';\nconsole.log('limit', limit);\n");
+  for (const folder of ['server', 'common']) await mkdir(join(project, folder));
+  await write('server/main.ts', "import { limit } from '../common/limits.ts';\nconsole.log('limit', limit);\n");
   const { include }: { readonly include: readonly string[] } = JSON.parse(
     await readFile(join(root, 'tsconfig.build.json'), 'utf8'),
   );
@@ -30,7 +30,7 @@ beforeEach(async () => {
     await mkdir(dirname(join(project, file)), { recursive: true });
     await write(file, 'export {};\n');
   }
-  await write('limits.ts', 'export const limit: number = 1;\n');
+  await write('common/limits.ts', 'export const limit: number = 1;\n');
 });
 
 afterEach(async () => {
@@ -57,7 +57,7 @@ it('builds what is missing', async () => {
 it('builds nothing that has not changed, even if files are newer', async () => {
   await build();
   const before = await builtAt();
-  await write('limits.ts', 'export const limit: number = 1;\n');
+  await write('common/limits.ts', 'export const limit: number = 1;\n');
   await build();
   expect(await builtAt()).toBe(before);
 });
@@ -66,7 +66,7 @@ it('builds what changed, and deletes the output of deleted files', async () => {
   await write('server/gone.ts', 'export const gone = 1;\n');
   await build();
   await rm(join(project, 'server/gone.ts'));
-  await write('limits.ts', 'export const limit: number = 2;\n');
+  await write('common/limits.ts', 'export const limit: number = 2;\n');
   await build();
   expect((await run('dist/server/main.js')).output).toBe('limit 2\n');
   expect(await readdir(join(project, 'dist/server'))).toEqual(['main.d.ts', 'main.js', 'main.js.map']);
@@ -74,7 +74,7 @@ it('builds what changed, and deletes the output of deleted files', async () => {
 
 it('keeps the last build and reports the errors if the sources do not compile', async () => {
   await build();
-  await write('limits.ts', "export const limit: number = 'two';\n");
+  await write('common/limits.ts', "export const limit: number = 'two';\n");
   const { code, output } = await build();
   expect(code).toBe(1);
   expect(output).toMatch(/limits\.ts.*TS2322/);

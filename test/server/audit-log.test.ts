@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
 import { bearer, jwtSecret, tokenOf } from './identity/tokens.ts';
 

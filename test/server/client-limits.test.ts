@@ -2,7 +2,7 @@
 import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import { type RedisServer, startRedis } from '../servers/redis.ts';
 import { type EmbeddedServer, openServer, type TestServer } from '../servers/tideline.ts';
 import { eventually } from '../servers/wait.ts';

@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { collection, defineCollections, string } from '../../definitions/language.ts';
-import { variableNames } from '../../server/configuration.ts';
+import { variableNames } from '../../server/config/configuration.ts';
+import { readOptions } from '../../server/config/options.ts';
 import { createTideline, type TidelineOptions } from '../../server/embedded.ts';
-import { readOptions } from '../../server/options.ts';
 import { showing } from '../servers/answers.ts';
 import { startChild } from '../servers/child.ts';
 import { silentLogger as logger } from '../servers/silent-logger.ts';
@@ -37,7 +37,7 @@ const none = showing({ notes: { totalCount: 0 } });
 
 describe('the options', () => {
   it('are the variables of the server in camel case', async () => {
-    const text = await readFile(join(root, 'server/options.ts'), 'utf8');
+    const text = await readFile(join(root, 'server/config/options.ts'), 'utf8');
     const options = [...text.matchAll(/^ {2}readonly (\w+)\?:/gm)].map(([, name = '']) => name);
     // The application listens, and gives the collections.
     const others = ['PORT', 'HOST', 'COLLECTIONS', 'TLS_CERT_FILE', 'TLS_KEY_FILE'];

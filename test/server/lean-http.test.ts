@@ -6,7 +6,7 @@ import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import { serverAudits } from 'graphql-http';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import { decodeToken } from '../../replica/token.ts';
 import { mediaTypeOf } from '../../server/http/json-post.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';

@@ -1,7 +1,7 @@
 /** P80: an embedded site whose server restarts with REDIS_URL moves into that Redis, if it is empty. */
 import { cp } from 'node:fs/promises';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { ConfigurationError } from '../../errors.ts';
+import { ConfigurationError } from '../../common/errors.ts';
 import { startRedis } from '../servers/redis.ts';
 import { type Environment, openServer, type TestServer } from '../servers/tideline.ts';
 

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
 
 let server: EmbeddedServer;

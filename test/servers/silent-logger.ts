@@ -1,3 +1,3 @@
-import type { Logger } from '../../replica/environment/logger.ts';
+import type { Logger } from '../../common/logger.ts';
 
 export const silentLogger: Logger = { info: () => undefined, warn: () => undefined, error: () => undefined };

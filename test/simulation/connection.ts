@@ -2,8 +2,8 @@
  * A process's connection to the simulated Redis: it reconnects by itself, and carries requests and messages. It keeps the
  * promise of replica/redis/connection/connection.ts: a refused request did nothing, and the outcome of an unanswered one is unknown.
  */
-import { LogUnavailableError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
+import { LogUnavailableError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import type { GossipHandlers } from '../../replica/gossip/gossip.ts';
 import { decodeUnlessKnown } from '../../replica/log/entry.ts';
 import type { Process } from './process.ts';

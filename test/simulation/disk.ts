@@ -1,5 +1,5 @@
 /** A machine's disk with its journal and checkpoint. Changes are flushed one after the other, each as a whole or not at all. */
-import { MalformedBytesError, StoreUnavailableError } from '../../errors.ts';
+import { MalformedBytesError, StoreUnavailableError } from '../../common/errors.ts';
 import type { StoredKeyBlock } from '../../replica/codec/idempotency-codec.ts';
 import type { Origin } from '../../replica/crdt/version.ts';
 import type { CleanMark, Eviction, Journal, JournaledTransaction, KnownHistory } from '../../replica/log/journal.ts';

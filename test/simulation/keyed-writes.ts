@@ -8,7 +8,7 @@ import {
   TidelineError,
   TransactionConflictError,
   TypeMismatchError,
-} from '../../errors.ts';
+} from '../../common/errors.ts';
 import type { RecordedResult } from '../../replica/crdt/delta.ts';
 import type { IdempotencyKey } from '../../replica/replica.ts';
 import type { Request, RequestResult, Transaction } from '../../replica/transaction.ts';

@@ -1,10 +1,10 @@
 /** The result of a live query at its reader, built only from the changes that the reader received. */
 import { showsSame } from '../../replica/crdt/document.ts';
 import { atOnce } from '../../replica/environment/turns.ts';
-import type { DocumentReader } from '../../replica/query/access/document-reader.ts';
-import { sortedMatches } from '../../replica/query/access/query-plan.ts';
 import { compileFilter } from '../../replica/query/filters/filter.ts';
 import { sortDocuments } from '../../replica/query/filters/order.ts';
+import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
+import { sortedMatches } from '../../replica/query/indexes/query-plan.ts';
 import type { LiveQueryDefinition, ResultChange } from '../../replica/query/live/result-change.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 

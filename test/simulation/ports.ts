@@ -1,6 +1,6 @@
 /** The ports of a replica, over a connection to the simulated Redis. */
-import { LogUnavailableError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
+import { LogUnavailableError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import type { Gossip } from '../../replica/gossip/gossip.ts';
 import { type FormatRange, firstFormat } from '../../replica/log/formats.ts';
 import type { Log } from '../../replica/log/log.ts';

@@ -1,6 +1,6 @@
 /** The simulated Redis passes the contract suite of logs, as the real one does. */
-import { describeLog, type LogUnderTest } from '../replica/log/contract.ts';
-import { batch } from '../replica/log/transactions.ts';
+import { describeLog, type LogUnderTest } from '../../replica/contracts/log.ts';
+import { batch } from '../../replica/contracts/transactions.ts';
 import { logOver } from './ports.ts';
 import { SimulatedRedis } from './redis.ts';
 

@@ -2,8 +2,8 @@
  * The simulated Redis: the data of a site, and the effect of the scripts in replica/redis/scripts/. Entries are stored as the real
  * bytes. Each call is atomic.
  */
-import { LogUnavailableError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
+import { LogUnavailableError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import type { Head, LogId, Origin, Position } from '../../replica/crdt/version.ts';
 import { admit } from '../../replica/log/admission.ts';
 import { decodeEntry, encodeEntry, makeEntry, markAtStart } from '../../replica/log/entry.ts';

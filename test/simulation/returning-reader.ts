@@ -1,5 +1,5 @@
 /** Readers of live queries that leave, and come back to any replica with their last token and result. */
-import { ReplicaBehindError, StoreUnavailableError, TokenUnreachableError } from '../../errors.ts';
+import { ReplicaBehindError, StoreUnavailableError, TokenUnreachableError } from '../../common/errors.ts';
 import type { LiveQueryDefinition } from '../../replica/query/live/result-change.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { LiveResult } from './live-result.ts';

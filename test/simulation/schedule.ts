@@ -1,6 +1,6 @@
 /** Runs one schedule from a seed: a site with clients and faults. Then all faults end, and the site must come to rest without a loss. */
-import { ReplicaBehindError, TokenUnreachableError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
+import { ReplicaBehindError, TokenUnreachableError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import { decodeToken } from '../../replica/token.ts';
 import { Faults, type Weights } from './faults.ts';
 import { writeUntilAnswered } from './keyed-writes.ts';

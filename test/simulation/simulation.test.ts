@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { StoreUnavailableError } from '../../errors.ts';
+import { StoreUnavailableError } from '../../common/errors.ts';
 import { there } from '../servers/there.ts';
 import { kinds, runSchedule } from './schedule.ts';
 import { evicting, simulate, upserting } from './site.ts';

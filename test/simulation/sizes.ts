@@ -1,5 +1,5 @@
 /** The sizes of caches, pages and turns in a world. Most are so small that a few documents take the ways of millions. */
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import type { ReplicaOptions, ReplicaTiming } from '../../replica/options.ts';
 
 export interface Sizes {

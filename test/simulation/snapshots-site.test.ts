@@ -1,6 +1,6 @@
 /** Snapshots of a simulated site: replicas write and load them, and trim the log, in virtual time. */
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import type { UpdateOperation } from '../../replica/crdt/writes.ts';
 import type { LiveEvent } from '../../replica/replica.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';

@@ -1,6 +1,6 @@
 /** The simulated Redis passes the contract suites of snapshots and healing, as the real one does. */
-import { describeHealing } from '../replica/log/healing-contract.ts';
-import { describeSnapshots, type SnapshotsUnderTest } from '../replica/log/snapshots-contract.ts';
+import { describeHealing } from '../../replica/contracts/healing.ts';
+import { describeSnapshots, type SnapshotsUnderTest } from '../../replica/contracts/snapshots.ts';
 import { logOver, snapshotsOver } from './ports.ts';
 import { SimulatedRedis } from './redis.ts';
 

@@ -1,8 +1,8 @@
 /** The simulated disk passes the contract suite of tables, as LMDB does. Replicas start from their checkpoints. */
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
+import { describeLastingTables, type TablesUnderTest } from '../../replica/contracts/table.ts';
 import type { DocumentTable } from '../../replica/table/table.ts';
-import { describeLastingTables, type TablesUnderTest } from '../replica/table/contract.ts';
 import { Disk, emptyDisk, SimulatedJournal } from './disk.ts';
 import { Process } from './process.ts';
 import { Random } from './random.ts';

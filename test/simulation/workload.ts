@@ -7,8 +7,8 @@ import {
   TidelineError,
   TransactionConflictError,
   TypeMismatchError,
-} from '../../errors.ts';
-import { limits } from '../../limits.ts';
+} from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import { documentValue } from '../../replica/crdt/document.ts';
 import type { LastWriter } from '../../replica/crdt/document-node.ts';
 import type { UpdateOperation, WriteStrategy } from '../../replica/crdt/writes.ts';

@@ -1,8 +1,8 @@
 /** All parts of a simulated site, and the methods by which schedules and tests act on it. */
 
-import { UnknownFormatError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
-import type { Logger } from '../../replica/environment/logger.ts';
+import { UnknownFormatError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
+import type { Logger } from '../../common/logger.ts';
 import type { ReplicaTiming } from '../../replica/options.ts';
 import type { LiveQueryDefinition } from '../../replica/query/live/result-change.ts';
 import { openReplica } from '../../replica/running/running-replica.ts';

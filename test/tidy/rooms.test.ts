@@ -10,7 +10,7 @@ const room = (path: string) => {
 it('assigns a file to the room with the longest matching path', () => {
   expect(room('replica/replica.ts').path).toBe('replica/');
   expect(room('replica/query/live/live-query.ts').path).toBe('replica/query/live/');
-  expect(roomOf('errors.ts')).toBeUndefined();
+  expect(roomOf('collections.ts')).toBeUndefined();
 });
 
 it('lets a room import only from earlier rooms, and the inner rooms of the replica only from the replica', () => {

@@ -1,7 +1,4 @@
-/**
- * The rooms (folders) in one order, which decides who may import whom: a room imports only from rooms before it. errors.ts,
- * invariant.ts and limits.ts come before all rooms.
- */
+/** The rooms (folders) in one order, which decides who may import whom: a room imports only from rooms before it. */
 
 export interface Room {
   readonly path: string;
@@ -26,6 +23,8 @@ export const rooms: readonly Room[] = [
     packages: ['graphql', 'graphql-ws', '@tanstack/db', '@tanstack/react-query', 'rxdb', 'rxjs'],
     seenBy: nothing,
   },
+  { path: 'common/', packages: nothing },
+  { path: 'common/http/', seenBy: ['uploads/', 'server/'] },
   { path: 'replica/environment/', packages: nothing },
   { path: 'replica/values/', packages: nothing },
   { path: 'replica/crdt/', packages: nothing },
@@ -37,15 +36,17 @@ export const rooms: readonly Room[] = [
     seenBy: ['replica/query/', 'replica/table/', 'replica/state/'],
   },
   { path: 'replica/query/filters/', packages: nothing },
-  { path: 'replica/query/access/', packages: nothing },
+  { path: 'replica/query/indexes/', packages: nothing },
   { path: 'replica/query/pages/', packages: hashing },
   { path: 'replica/query/aggregates/', packages: nothing },
   { path: 'replica/query/live/', packages: nothing },
-  { path: 'replica/log/', packages: hashing, seenBy: ['replica/', 'server/', 'uploads/'] },
+  { path: 'replica/log/', packages: hashing, seenBy: ['replica/', 'server/', 'uploads/', 'cli/site/'] },
   { path: 'replica/table/', packages: nothing, seenBy: ['replica/'] },
   { path: 'replica/gossip/', packages: nothing },
   { path: 'replica/', packages: nothing },
   { path: 'replica/history/', ...inside },
+  { path: 'replica/state/indexes/', ...inside },
+  { path: 'replica/state/prefix/', ...inside },
   { path: 'replica/state/', ...inside },
   { path: 'replica/sync/', ...inside },
   { path: 'replica/sync/outbox/', ...inside },
@@ -56,16 +57,20 @@ export const rooms: readonly Room[] = [
   { path: 'replica/readers/', ...inside },
   { path: 'replica/running/', packages: nothing, seenBy: ['replica/store/'] },
   { path: 'replica/redis/scripts/', seenBy: ['replica/redis/'] },
-  { path: 'replica/redis/connection/', seenBy: ['replica/redis/', 'server/'] },
-  { path: 'replica/redis/', seenBy: ['replica/store/', 'server/'] },
-  { path: 'replica/lmdb/', seenBy: ['replica/store/', 'server/'] },
+  { path: 'replica/redis/connection/', seenBy: ['replica/redis/', 'server/', 'cli/site/'] },
+  { path: 'replica/redis/', seenBy: ['replica/store/', 'server/', 'cli/site/'] },
+  { path: 'replica/lmdb/', seenBy: ['replica/store/', 'server/', 'cli/site/'] },
   { path: 'replica/store/', packages: ['node:crypto', 'node:v8'] },
+  { path: 'replica/contracts/', packages: [...hashing, 'vitest'], seenBy: nothing },
   { path: 'definitions/' },
   { path: 'access/', packages: hashing },
   { path: 'uploads/blobs/' },
   // node:zlib for its CRC-32.
   { path: 'uploads/transfer/', packages: [...hashing, 'node:stream', 'node:stream/consumers', 'node:zlib'] },
+  { path: 'uploads/records/' },
+  { path: 'uploads/signing/' },
   { path: 'uploads/' },
+  { path: 'uploads/http/' },
   { path: 'resolvers/', packages: ['graphql'] },
   { path: 'resolvers/typed/', packages: ['graphql'] },
   { path: 'schema/builder/' },
@@ -80,14 +85,26 @@ export const rooms: readonly Room[] = [
   { path: 'server/identity/' },
   { path: 'server/graphiql/' },
   { path: 'server/websocket/' },
+  { path: 'server/telemetry/' },
   { path: 'server/http/' },
   { path: 'server/rest/' },
+  { path: 'server/config/' },
   { path: 'server/' },
-  { path: 'scripts/client/' },
+  { path: 'server/process/' },
+  // Deployments start `dist/server/main.js`, so it stays outside server/process/.
+  { path: 'server/main.ts' },
+  { path: 'cli/client/' },
+  { path: 'cli/formats/' },
+  { path: 'cli/formats/csv/' },
+  { path: 'cli/import/' },
+  { path: 'cli/export/' },
+  { path: 'cli/check/' },
+  { path: 'cli/access/' },
+  { path: 'cli/site/' },
+  { path: 'cli/commands/' },
+  { path: 'cli/' },
   { path: 'scripts/' },
 ];
-
-export const beforeEveryRoom: ReadonlySet<string> = new Set(['errors.ts', 'invariant.ts', 'limits.ts']);
 
 /** The only permitted circle of imports: the recursive types of a document's nodes. */
 export const circle: readonly string[] = [
@@ -106,7 +123,7 @@ export const keptTo: Readonly<Record<string, readonly string[]>> = {
   lmdb: ['replica/lmdb/'],
   jose: ['server/identity/'],
   multer: ['uploads/'],
-  koffi: ['uploads/zero-copy.ts'],
+  koffi: ['uploads/http/zero-copy.ts'],
   '@pothos/core': ['schema/', 'definitions/extension.ts'],
 };
 

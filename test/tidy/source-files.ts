@@ -18,17 +18,18 @@ export function projectFiles(): readonly SourceFile[] {
     .map(
       (line) => new RegExp(`^${line.replaceAll('.', '\\.').replaceAll('*', '.*')}${line.endsWith('/') ? '' : '/?'}$`),
     );
-  const isOurs = (name: string) => name !== '.git/' && !ignored.some((pattern) => pattern.test(name));
+  const isOurs = (folder: string, name: string) =>
+    name !== '.git/' && !ignored.some((pattern) => pattern.test(name) || pattern.test(`/${folder}${name}`));
   const walk = (folder: string): readonly string[] =>
     readdirSync(join(root, folder), { withFileTypes: true }).flatMap((entry) => {
-      if (entry.isDirectory()) return isOurs(`${entry.name}/`) ? walk(`${folder}${entry.name}/`) : [];
-      return entry.isFile() && isOurs(entry.name) ? [`${folder}${entry.name}`] : [];
+      if (entry.isDirectory()) return isOurs(folder, `${entry.name}/`) ? walk(`${folder}${entry.name}/`) : [];
+      return entry.isFile() && isOurs(folder, entry.name) ? [`${folder}${entry.name}`] : [];
     });
   return walk('').map((path) => ({ path, text: readFileSync(join(root, path), 'utf8') }));
 }
 
 export const isCode = ({ path }: SourceFile): boolean => /\.(ts|js|sh)$/.test(path);
-export const isTest = ({ path }: SourceFile): boolean => path.startsWith('test/');
+export const isTest = ({ path }: SourceFile): boolean => /^(test|replica\/contracts)\//.test(path);
 
 /** @returns the imports of a TypeScript or JavaScript file: paths from the root, and names of packages */
 export function importsOf(file: SourceFile): {

@@ -2,7 +2,7 @@
 import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
 import { openFolderBlobs } from '../../uploads/blobs/folder.ts';
 import { Collector } from '../../uploads/collector.ts';

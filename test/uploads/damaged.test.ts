@@ -2,7 +2,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import { blobPath } from '../../uploads/blobs/folder.ts';
 import { startRedis } from '../servers/redis.ts';
 import { silentLogger } from '../servers/silent-logger.ts';

@@ -4,7 +4,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import { openBucketBlobs } from '../../uploads/blobs/bucket.ts';
 import { parseBucketAddress } from '../../uploads/blobs/bucket-address.ts';
 import { FaultLog } from '../../uploads/blobs/fault-log.ts';

@@ -6,7 +6,7 @@ import { anonymous } from '../../access/principal.ts';
 import { allRights } from '../../access/rights.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { BlobStore } from '../../uploads/blobs/blobs.ts';
-import { attachmentsHandler } from '../../uploads/http.ts';
+import { attachmentsHandler } from '../../uploads/http/routes.ts';
 import { openAttachments } from '../../uploads/service.ts';
 import { openEmbedded, quiet, temporaryFolder, timers } from '../replica/replicas.ts';
 import { sha256 } from './blobs/contract.ts';

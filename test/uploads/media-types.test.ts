@@ -1,6 +1,6 @@
 import sharp from 'sharp';
 import { expect, it } from 'vitest';
-import { mediaTypeOf, sampleBytes } from '../../uploads/media-types.ts';
+import { mediaTypeOf, sampleBytes } from '../../uploads/records/media-types.ts';
 import { openServer } from '../servers/tideline.ts';
 import { fileOf, patterned, upload } from './fixtures.ts';
 

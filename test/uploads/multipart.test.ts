@@ -2,10 +2,10 @@ import { request as httpRequest, type IncomingMessage, type ServerResponse } fro
 import { connect } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { describe, expect, it, vi } from 'vitest';
-import { TidelineError } from '../../errors.ts';
-import { UploadedFile } from '../../uploads/attachments.ts';
+import { TidelineError } from '../../common/errors.ts';
 import { Holds } from '../../uploads/holds.ts';
-import { type OperationParameters, readMultipartOperation } from '../../uploads/multipart.ts';
+import { type OperationParameters, readMultipartOperation } from '../../uploads/http/multipart.ts';
+import { UploadedFile } from '../../uploads/records/attachments.ts';
 import { UploadSession } from '../../uploads/upload-session.ts';
 import { sha256 } from './blobs/contract.ts';
 import { fileOf, patterned, serve, temporaryBlobs } from './fixtures.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { rangesOf } from '../../uploads/range.ts';
+import { rangesOf } from '../../uploads/http/range.ts';
 
 it.each([
   [undefined, 10, undefined],

@@ -1,6 +1,6 @@
 /** Resumable uploads and lists of attachments on a server with keys. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import { adminSecret, bearer, jwtSecret } from '../server/identity/tokens.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
 import { person } from './people.ts';

@@ -3,11 +3,11 @@ import { randomBytes } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { anonymous } from '../../access/principal.ts';
-import { limits } from '../../limits.ts';
-import { attachmentOf, UploadedFile } from '../../uploads/attachments.ts';
-import { seal, sealingKeyBytes, unseal } from '../../uploads/sealing.ts';
-import { SignedUrls } from '../../uploads/signed-urls.ts';
-import { openSiteKeys } from '../../uploads/site-keys.ts';
+import { limits } from '../../common/limits.ts';
+import { attachmentOf, UploadedFile } from '../../uploads/records/attachments.ts';
+import { seal, sealingKeyBytes, unseal } from '../../uploads/signing/sealing.ts';
+import { SignedUrls } from '../../uploads/signing/signed-urls.ts';
+import { openSiteKeys } from '../../uploads/signing/site-keys.ts';
 import { openEmbedded, quiet, temporaryFolder, timers } from '../replica/replicas.ts';
 
 const { record } = attachmentOf(new UploadedFile('0'.repeat(64), 1, 'a', 'a/b'), {});

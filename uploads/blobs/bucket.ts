@@ -14,9 +14,9 @@ import {
   S3ServiceException,
 } from '@aws-sdk/client-s3';
 import { getSignedUrl } from '@aws-sdk/s3-request-presigner';
-import { StoreUnavailableError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
-import type { Logger } from '../../replica/environment/logger.ts';
+import { StoreUnavailableError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
+import type { Logger } from '../../common/logger.ts';
 import {
   type BlobStore,
   type ByteRange,

@@ -1,6 +1,6 @@
 /** Logs the faults of a bucket or disk, each kind once in a while: a fault meets every request for as long as it lasts. */
-import { limits } from '../../limits.ts';
-import type { Logger } from '../../replica/environment/logger.ts';
+import { limits } from '../../common/limits.ts';
+import type { Logger } from '../../common/logger.ts';
 
 export class FaultLog {
   readonly #logger: Logger;

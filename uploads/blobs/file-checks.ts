@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import type { Stats } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import type { Sha256 } from './blobs.ts';
 
 interface Check {

@@ -6,7 +6,7 @@
 import { type FileHandle, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
-import type { Logger } from '../../replica/environment/logger.ts';
+import type { Logger } from '../../common/logger.ts';
 import {
   type BlobStore,
   type ByteRange,

@@ -2,7 +2,7 @@
  * Node takes a new buffer for each piece of a body that it receives. V8 frees such buffers only once it has 32 MiB of them or more, and
  * the process keeps that memory. docs/decisions/0026-collections-during-transfers.md.
  */
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 
 /** Of the whole process, as the heap is. */
 let uncollectedBytes = 0;

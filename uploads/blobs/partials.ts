@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto';
 import { type FileHandle, mkdir, open, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import { type ByteRange, checkedSha256, type PartialBlob, type Sha256 } from './blobs.ts';
 
 const uploadSuffix = '.upload';

@@ -15,7 +15,7 @@ import {
   type S3Client,
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import type { BucketAddress } from './bucket-address.ts';
 import { fill } from './fill.ts';
 import { countGarbage } from './garbage.ts';

@@ -9,7 +9,7 @@
  */
 import { createHash, type Hash } from 'node:crypto';
 import { Readable } from 'node:stream';
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import type { ByteRange, PartialBlob, Sha256 } from '../blobs/blobs.ts';
 import { ChunkWindow, type Wanted } from './chunk-window.ts';
 import { Holders } from './holders.ts';

@@ -4,7 +4,7 @@
  *      wrong, the reader gets an error instead, so that nobody takes wrong bytes for the whole.
  */
 import type { Readable } from 'node:stream';
-import { AttachmentUnavailableError } from '../../errors.ts';
+import { AttachmentUnavailableError } from '../../common/errors.ts';
 import type { BlobStore, ByteRange } from '../blobs/blobs.ts';
 import type { Download } from './download.ts';
 

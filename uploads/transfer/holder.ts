@@ -4,7 +4,7 @@
  *      limits.servedAtOnce requests are read and sent at once and limits.servedWaiting wait; more are dropped, as they
  *      will be repeated.
  */
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import { firstFormat } from '../../replica/log/formats.ts';
 import type { Sha256 } from '../blobs/blobs.ts';
 import { type ChunkRequest, checksumBytes, chunkHeadBytes, encodeMessage, type Holding } from './messages.ts';

@@ -5,7 +5,7 @@
  * T2. "Nobody has it" is certain once every live peer has said so, and is assumed after a timeout. It is not cached;
  *      "somebody has it" is cached for a moment.
  */
-import { limits } from '../../limits.ts';
+import { limits } from '../../common/limits.ts';
 import type { Sha256 } from '../blobs/blobs.ts';
 import { encodeMessage, type Holding } from './messages.ts';
 import type { Send, TransferOptions } from './ports.ts';

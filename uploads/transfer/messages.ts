@@ -3,8 +3,8 @@
  * "Messages".
  */
 import { crc32 } from 'node:zlib';
-import { MalformedBytesError, UnknownFormatError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
+import { MalformedBytesError, UnknownFormatError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import type { Sha256 } from '../blobs/blobs.ts';
 
 /** `from` is the sender. */

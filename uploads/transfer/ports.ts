@@ -1,6 +1,6 @@
 /** The options of the transfer: it opens nothing itself, and its clock is passed in. */
 
-import type { Logger } from '../../replica/environment/logger.ts';
+import type { Logger } from '../../common/logger.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
 import type { Channel } from '../../replica/gossip/channel.ts';
 import type { BlobStore } from '../blobs/blobs.ts';

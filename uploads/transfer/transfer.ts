@@ -2,8 +2,8 @@
  * Transfers attachments' bytes between replicas: dispatches the messages of the channel and queues downloads.
  * docs/internals/transfer.md.
  */
-import { isUndecodable } from '../../errors.ts';
-import { limits } from '../../limits.ts';
+import { isUndecodable } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import type { Sha256 } from '../blobs/blobs.ts';
 import { Download, type Pace } from './download.ts';
 import { Holder } from './holder.ts';

@@ -3,7 +3,7 @@ import { createHash, randomFillSync } from 'node:crypto';
 import { open } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import { answerQuestions } from '../../site/child.ts';
 
 const [redisUrl = '', path] = process.argv.slice(2);

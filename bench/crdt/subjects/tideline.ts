@@ -8,7 +8,7 @@ import { DeltaWriter } from '../../../replica/crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation } from '../../../replica/crdt/writes.ts';
 import { batchOf, type Offer } from '../../../replica/log/batch.ts';
 import { decodeEntry, deltasOf, encodeEntry, makeEntry, markAtStart } from '../../../replica/log/entry.ts';
-import { DocumentMap } from '../../../replica/state/document-map.ts';
+import { DocumentMap } from '../../../replica/state/prefix/document-map.ts';
 import type { ValueObject } from '../../../replica/values/value.ts';
 import type { Store, Subject } from '../subject.ts';
 import { collection, type Fields, type Update } from '../workload.ts';

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { readConfiguration } from '../../../server/configuration.ts';
-import { serve } from '../../../server/server.ts';
+import { readConfiguration } from '../../../server/config/configuration.ts';
+import { serve } from '../../../server/process/server.ts';
 import { openSystem } from '../../../server/system.ts';
 import { answerQuestions, cpuMicroseconds } from '../../site/child.ts';
 

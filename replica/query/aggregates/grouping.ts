@@ -2,8 +2,8 @@
  * Aggregates of documents by groups. docs/internals/live-queries.md.
  * L61. Aggregates do not depend on the order in which documents come and go.
  */
-import { BadUserInputError } from '../../../errors.ts';
-import { limits } from '../../../limits.ts';
+import { BadUserInputError } from '../../../common/errors.ts';
+import { limits } from '../../../common/limits.ts';
 import { canonicalJson } from '../../values/canonical-json.ts';
 import { jsonFromValue } from '../../values/json.ts';
 import type { Path } from '../../values/keypath.ts';

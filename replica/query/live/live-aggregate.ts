@@ -3,10 +3,9 @@
  * L62. After each turn, the groups equal those of a fresh query. A change has exactly the groups that are new, changed or gone.
  * L68. No document stays in memory: a group is updated from the states of a document before and after its change.
  */
-import { PayloadTooLargeError } from '../../../errors.ts';
-import { limits } from '../../../limits.ts';
+import { PayloadTooLargeError } from '../../../common/errors.ts';
+import { limits } from '../../../common/limits.ts';
 import type { Steps } from '../../environment/turns.ts';
-import { matching } from '../access/query-plan.ts';
 import {
   checkGroupCount,
   compareGroups,
@@ -15,6 +14,7 @@ import {
   type GroupingDefinition,
 } from '../aggregates/grouping.ts';
 import { compileFilter, type Predicate } from '../filters/filter.ts';
+import { matching } from '../indexes/query-plan.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { CountedList, itemsBetween, type ListNode } from '../structures/counted-list.ts';
 import type { FirstVersion } from './missed-changes.ts';

@@ -1,8 +1,8 @@
 /** All live queries of a replica: sorted results, aggregates, and the watches of what their selections read. */
 import type { Steps } from '../../environment/turns.ts';
-import { textOfKey } from '../access/attachment-index.ts';
-import type { DocumentReader } from '../access/document-reader.ts';
 import { compileFilter } from '../filters/filter.ts';
+import { textOfKey } from '../indexes/attachment-index.ts';
+import type { DocumentReader } from '../indexes/document-reader.ts';
 import { changeBetween } from './change-between.ts';
 import type { DocumentList } from './document-list.ts';
 import {

@@ -8,8 +8,8 @@
  */
 
 import type { Steps } from '../../environment/turns.ts';
-import type { DocumentReader } from '../access/document-reader.ts';
 import { compileFilter, type Predicate } from '../filters/filter.ts';
+import type { DocumentReader } from '../indexes/document-reader.ts';
 import { checkCount } from '../pages/page.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { DocumentList } from './document-list.ts';

@@ -4,11 +4,11 @@
  * `first`: when a document leaves a full result, the next one is known at once. With `first: 0` it only counts.
  */
 import { atOnce, mapped, type Steps } from '../../environment/turns.ts';
-import type { DocumentReader } from '../access/document-reader.ts';
-import { inOrder, type OrderedPlan, orderedPlan, sortedMatches } from '../access/query-plan.ts';
 import { compileFilter, type Predicate } from '../filters/filter.ts';
 import { compilePrecedes, type Precedes } from '../filters/order.ts';
 import { withoutHidden } from '../hidden-fields.ts';
+import type { DocumentReader } from '../indexes/document-reader.ts';
+import { inOrder, type OrderedPlan, orderedPlan, sortedMatches } from '../indexes/query-plan.ts';
 import { readPage } from '../pages/page.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { CountedList } from '../structures/counted-list.ts';

@@ -1,6 +1,6 @@
 /** The changes since a version that is still being read: one for each document, from its state then to its present state. */
 import type { Steps } from '../../environment/turns.ts';
-import type { DocumentReader } from '../access/document-reader.ts';
+import type { DocumentReader } from '../indexes/document-reader.ts';
 import type { DocumentChange } from './result-change.ts';
 
 /** What a live query reads first. */

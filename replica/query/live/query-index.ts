@@ -5,7 +5,7 @@
  *      the keys of one cover of its filter: single keys in a map, intervals in a tree. So a change costs as many steps
  *      as it concerns queries, however many there are.
  */
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import type { Path } from '../../values/keypath.ts';
 import { type FieldReader, fieldReader } from '../filters/fields.ts';
 import type { Filter } from '../filters/filter.ts';

@@ -1,6 +1,6 @@
 /** Live query definitions, and the changes of their results. */
 
-import { PayloadTooLargeError } from '../../../errors.ts';
+import { PayloadTooLargeError } from '../../../common/errors.ts';
 import type { Path } from '../../values/keypath.ts';
 import type { Filter } from '../filters/filter.ts';
 import type { OrderField } from '../filters/order.ts';

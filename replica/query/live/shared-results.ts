@@ -7,10 +7,10 @@
  * L67. A large result is read in several turns, over a view. What changes meanwhile is applied before its first reader gets it.
  * P95. If nobody lists the changes to another state, each result is read from that state beforehand, and takes the place of the present one.
  */
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import { atOnce, SharedSteps, type Steps } from '../../environment/turns.ts';
-import type { DocumentReader } from '../access/document-reader.ts';
 import { spellFilter, spellOutline } from '../filters/spelling.ts';
+import type { DocumentReader } from '../indexes/document-reader.ts';
 import type { DocumentList } from './document-list.ts';
 import { type FirstVersion, MissedChanges } from './missed-changes.ts';
 import { QueryIndex } from './query-index.ts';

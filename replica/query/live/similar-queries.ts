@@ -3,12 +3,12 @@
  * L71. A query that is opened in one turn begins with the result of a similar one, if that is cheaper than a search. It then reads
  *      only the documents that have one of the ids in which the lists differ.
  */
-import { PayloadTooLargeError } from '../../../errors.ts';
-import { limits } from '../../../limits.ts';
-import type { DocumentReader } from '../access/document-reader.ts';
-import { costOfMatching, matching } from '../access/query-plan.ts';
+import { PayloadTooLargeError } from '../../../common/errors.ts';
+import { limits } from '../../../common/limits.ts';
 import type { Filter } from '../filters/filter.ts';
 import { unsettledPath } from '../filters/merge-paths.ts';
+import type { DocumentReader } from '../indexes/document-reader.ts';
+import { costOfMatching, matching } from '../indexes/query-plan.ts';
 import type { LiveQuery, Watched } from './result-change.ts';
 
 interface OpenQuery<Result, Change> {

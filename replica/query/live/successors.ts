@@ -3,9 +3,9 @@
  * All others of a collection share one scan, as thousands of clients may each have a filter that no index serves.
  */
 import { atOnce, type Steps } from '../../environment/turns.ts';
-import type { DocumentReader } from '../access/document-reader.ts';
-import { matching } from '../access/query-plan.ts';
-import { KeptIndex } from '../access/sorted-index.ts';
+import type { DocumentReader } from '../indexes/document-reader.ts';
+import { matching } from '../indexes/query-plan.ts';
+import { KeptIndex } from '../indexes/sorted-index.ts';
 import { QueryIndex } from './query-index.ts';
 import type { LiveQuery, Watched } from './result-change.ts';
 

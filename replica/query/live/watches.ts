@@ -1,5 +1,5 @@
 /** Tells watchers which changes may concern their filters. Unlike a live query, a watch reads nothing and keeps no document. */
-import type { DocumentReader } from '../access/document-reader.ts';
+import type { DocumentReader } from '../indexes/document-reader.ts';
 import { QueryIndex } from './query-index.ts';
 import type { DocumentChange, Watched } from './result-change.ts';
 

@@ -1,8 +1,8 @@
 /** A page read without an index of its order: gathers all matches, and sorts them as far as the page needs. */
 import { done, type Steps } from '../../environment/turns.ts';
-import type { DocumentReader } from '../access/document-reader.ts';
-import { matching } from '../access/query-plan.ts';
 import { compileKeys, compileRankedOrder } from '../filters/order.ts';
+import type { DocumentReader } from '../indexes/document-reader.ts';
+import { matching } from '../indexes/query-plan.ts';
 import { compileCursorOrder } from './cursor.ts';
 import { Least } from './least.ts';
 import type { Page, PageCut, PageRequest } from './page-request.ts';

@@ -8,8 +8,8 @@
  *      repeated, but are never skipped.
  */
 import { createHash } from 'node:crypto';
-import { BadUserInputError } from '../../../errors.ts';
-import { limits } from '../../../limits.ts';
+import { BadUserInputError } from '../../../common/errors.ts';
+import { limits } from '../../../common/limits.ts';
 import { jsonFromValue, objectFromJson, valueFromJson } from '../../values/json.ts';
 import type { Path } from '../../values/keypath.ts';
 import { AttachmentToken, compareValues, isValueObject, type Value } from '../../values/value.ts';

@@ -1,10 +1,10 @@
 /** A page read from an index that has the order of the query, whether all entries match or each must be tested. */
 import { done, type Steps } from '../../environment/turns.ts';
 import { compareValues } from '../../values/value.ts';
-import type { DocumentReader } from '../access/document-reader.ts';
-import type { OrderedEntries } from '../access/ordered-entries.ts';
-import { inOrder, matching, type OrderedPlan } from '../access/query-plan.ts';
 import type { OrderField } from '../filters/order.ts';
+import type { DocumentReader } from '../indexes/document-reader.ts';
+import type { OrderedEntries } from '../indexes/ordered-entries.ts';
+import { inOrder, matching, type OrderedPlan } from '../indexes/query-plan.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { collectedPage } from './collected-page.ts';
 import { type Cursor, compareToKey } from './cursor.ts';

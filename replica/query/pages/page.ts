@@ -6,11 +6,11 @@
  *      but at most twice the documents that the filter's own indexes find. The properties beside the page are computed on demand.
  */
 
-import { BadUserInputError } from '../../../errors.ts';
+import { BadUserInputError } from '../../../common/errors.ts';
 import type { Steps } from '../../environment/turns.ts';
-import type { DocumentReader } from '../access/document-reader.ts';
-import { orderedPlan } from '../access/query-plan.ts';
 import type { OrderField } from '../filters/order.ts';
+import type { DocumentReader } from '../indexes/document-reader.ts';
+import { orderedPlan } from '../indexes/query-plan.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { collectedPage } from './collected-page.ts';
 import { type Cursor, completeCursor, decodeCursor, encodeCursor } from './cursor.ts';

@@ -10,7 +10,7 @@
  * and Clones (ACM Transactions on Storage, 2008).
  * Invariant: only a root may be empty, all leaves are equally deep, and no node has more than `widest` members.
  */
-import { invariant } from '../../../invariant.ts';
+import { invariant } from '../../../common/invariant.ts';
 
 /**
  * The maximum of members of a node: a path from root to leaf is a few kilobytes to copy, and a million items need four

@@ -9,7 +9,7 @@
  * `rediss` instead of `redis` uses TLS on every connection, except for a Unix socket. Names and passwords are
  * percent-encoded.
  */
-import { ConfigurationError } from '../../../errors.ts';
+import { ConfigurationError } from '../../../common/errors.ts';
 
 export interface RedisHost {
   readonly host: string;

@@ -2,7 +2,7 @@
 import { isIP } from 'node:net';
 import { type ConnectionOptions, checkServerIdentity } from 'node:tls';
 import { Redis, type RedisOptions } from 'ioredis';
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import type { Credentials, RedisAddress, RedisHost } from './address.ts';
 import { explained } from './problems.ts';
 import { guardReplies } from './reply-guard.ts';

@@ -6,7 +6,7 @@
  * process that was itself stopped reads the bytes that have arrived before it judges.
  */
 import { Redis } from 'ioredis';
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import type { RedisAddress } from './address.ts';
 import type { Locator } from './client.ts';
 import { connectorOptions, locatorOf, type ServerInfo } from './connector.ts';

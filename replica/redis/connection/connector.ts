@@ -6,7 +6,7 @@
 import { connect, Socket } from 'node:net';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { AbstractConnector, type RedisOptions } from 'ioredis';
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import type { RedisAddress } from './address.ts';
 import { credentialOptions, type Locator, tlsOptions } from './client.ts';
 import { clusterLocator } from './cluster.ts';

@@ -1,5 +1,5 @@
 /** Classifies failed Redis commands: was the command certainly not executed? docs/internals/protocol.md, P10. */
-import { LogUnavailableError } from '../../../errors.ts';
+import { LogUnavailableError } from '../../../common/errors.ts';
 import { explained } from './problems.ts';
 
 /**

@@ -5,7 +5,7 @@
  */
 import { createRequire } from 'node:module';
 import type { Redis } from 'ioredis';
-import { invariant } from '../../../invariant.ts';
+import { invariant } from '../../../common/invariant.ts';
 import { isUnasked, outOfStep } from './problems.ts';
 
 interface DataHandler {

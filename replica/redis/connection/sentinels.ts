@@ -4,7 +4,7 @@
  * Why not ioredis' connector for sentinels: it opens connections that client.ts cannot give a server name or guard.
  */
 import type { Redis } from 'ioredis';
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import type { RedisAddress, RedisHost } from './address.ts';
 import { hostsIn, Informants, itemsOf, type Locator, nameOf, plainClient } from './client.ts';
 

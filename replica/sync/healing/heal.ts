@@ -4,11 +4,11 @@
  * the last step, and that step does nothing if the stored data changed meanwhile. docs/internals/protocol.md, P43, P46
  * and P47.
  */
-import { LogReplacedError, LogUnavailableError } from '../../../errors.ts';
-import { limits } from '../../../limits.ts';
+import { LogReplacedError, LogUnavailableError } from '../../../common/errors.ts';
+import { limits } from '../../../common/limits.ts';
+import type { Logger } from '../../../common/logger.ts';
 import type { Delta } from '../../crdt/delta.ts';
 import type { Context, Head, Mark, Origin, Position } from '../../crdt/version.ts';
-import type { Logger } from '../../environment/logger.ts';
 import type { Random } from '../../environment/random.ts';
 import type { Timers } from '../../environment/timers.ts';
 import { closeLogs, LogHistory } from '../../history/closed-logs.ts';
@@ -19,7 +19,7 @@ import { deltasOf, makeEntry, markAtStart } from '../../log/entry.ts';
 import { isGrown, newGrownLogId, newSecret } from '../../log/ids.ts';
 import type { Log, LogEntry } from '../../log/log.ts';
 import type { ClosedLog, Generation, Snapshots } from '../../log/snapshots.ts';
-import type { Prefix } from '../../state/prefix.ts';
+import type { Prefix } from '../../state/prefix/prefix.ts';
 import { writeChunks } from '../snapshots/write-chunks.ts';
 import type { Beginning, Found } from './rejoin-decision.ts';
 

@@ -4,8 +4,8 @@
  * the replica follows and appends nothing, and still shows its documents. It loads a state beside its own and swaps
  * them in one turn (P31), or heals the log. docs/internals/protocol.md, P44, P45 and P48.
  */
-import { isUndecodable, LogReplacedError, LogUnavailableError } from '../../../errors.ts';
-import { limits } from '../../../limits.ts';
+import { isUndecodable, LogReplacedError, LogUnavailableError } from '../../../common/errors.ts';
+import { limits } from '../../../common/limits.ts';
 import { showsSame } from '../../crdt/document.ts';
 import type { Head } from '../../crdt/version.ts';
 import { pause, type Timers, turn } from '../../environment/timers.ts';
@@ -14,7 +14,7 @@ import type { KeptTransaction } from '../../history/kept-entries.ts';
 import { checkFormat, type FormatRange } from '../../log/formats.ts';
 import { noGeneration } from '../../log/ids.ts';
 import type { GenerationName, Manifest } from '../../log/snapshots.ts';
-import type { Prefix } from '../../state/prefix.ts';
+import type { Prefix } from '../../state/prefix/prefix.ts';
 import { isFurthest } from '../candidate.ts';
 import type { Peers } from '../peers.ts';
 import { LoadInterrupted, type LoadParts, loadStored, readManifest } from '../snapshots/load.ts';

@@ -5,11 +5,11 @@
  * Invariants: transactions are sent in the order in which they were made. The outbox never refuses a transaction that
  * may be in the log. Each answered transaction is in the log or in the journal.
  */
-import { LogReplacedError, LogUnavailableError, StoreUnavailableError } from '../../../errors.ts';
-import { limits } from '../../../limits.ts';
+import { LogReplacedError, LogUnavailableError, StoreUnavailableError } from '../../../common/errors.ts';
+import { limits } from '../../../common/limits.ts';
+import type { Logger } from '../../../common/logger.ts';
 import { isKeyed } from '../../codec/delta-codec.ts';
 import type { Head, Origin } from '../../crdt/version.ts';
-import type { Logger } from '../../environment/logger.ts';
 import { Backoff, inTurns, type Timers, turn } from '../../environment/timers.ts';
 import type { StagedTransaction } from '../../history/staged.ts';
 import { batchInSteps, batchOf, offeredIn } from '../../log/batch.ts';

@@ -2,8 +2,9 @@
  * Removes transactions from the journal in the background, once they came back in the log: a whole entry in one step.
  * Late transactions are set aside before they leave the journal.
  */
+
+import type { Logger } from '../../../common/logger.ts';
 import type { Origin } from '../../crdt/version.ts';
-import type { Logger } from '../../environment/logger.ts';
 import type { Journal, JournaledTransaction } from '../../log/journal.ts';
 
 export class Returned {

@@ -2,9 +2,9 @@
  * The transactions of this replica that have not come back in the log: journaled ones, then pending ones, each oldest
  * first. The journal may hold very many, so a write never goes through all of them.
  */
-import { OutcomeUnknownError, StoreUnavailableError } from '../../../errors.ts';
+import { OutcomeUnknownError, StoreUnavailableError } from '../../../common/errors.ts';
+import type { Logger } from '../../../common/logger.ts';
 import type { Origin } from '../../crdt/version.ts';
-import type { Logger } from '../../environment/logger.ts';
 import type { StagedTransaction } from '../../history/staged.ts';
 import type { Journal } from '../../log/journal.ts';
 import type { OwnWrites, Shown } from '../../state/roles.ts';

@@ -1,5 +1,5 @@
 /** A transaction of this replica that has not come back in the log, and its stage. */
-import { invariant } from '../../../invariant.ts';
+import { invariant } from '../../../common/invariant.ts';
 import type { StagedTransaction } from '../../history/staged.ts';
 import type { TableRow } from '../../values/table-row.ts';
 

@@ -2,18 +2,18 @@
  * Loads a prefix from the site alone: from the manifest, the chunks of a generation, and the log after its beginning.
  * Entries that a chunk's label covers do not change that chunk's documents. docs/internals/protocol.md, P29 to P31.
  */
-import { isUndecodable, LogReplacedError, StoreUnavailableError, UnknownFormatError } from '../../../errors.ts';
-import { limits } from '../../../limits.ts';
+import { isUndecodable, LogReplacedError, StoreUnavailableError, UnknownFormatError } from '../../../common/errors.ts';
+import { limits } from '../../../common/limits.ts';
+import type { Logger } from '../../../common/logger.ts';
 import type { Head, Position } from '../../crdt/version.ts';
-import type { Logger } from '../../environment/logger.ts';
 import { type Timers, turn } from '../../environment/timers.ts';
 import { type Chunk, decodeStoredChunk } from '../../log/chunk.ts';
 import { markAtStart } from '../../log/entry.ts';
 import { isGrown, noGeneration } from '../../log/ids.ts';
 import type { Log, LogEntry } from '../../log/log.ts';
 import type { ClosedLog, Generation, GenerationName, Manifest, Snapshots } from '../../log/snapshots.ts';
-import { Prefix } from '../../state/prefix.ts';
-import { type DocumentsOptions, PrefixDocuments } from '../../state/prefix-documents.ts';
+import { Prefix } from '../../state/prefix/prefix.ts';
+import { type DocumentsOptions, PrefixDocuments } from '../../state/prefix/prefix-documents.ts';
 import type { Tables } from '../../table/table.ts';
 import { writePart } from '../table-writer.ts';
 import { ChunkLabels } from './chunk-labels.ts';

@@ -3,17 +3,17 @@
  * decides which one does. The writer may die, pause or lose the lease at any step: its chunks expire or the next writer
  * deletes them, and the site takes none of its later steps. docs/internals/protocol.md, P19 to P28, P32 and P90.
  */
-import { LogReplacedError, LogUnavailableError } from '../../../errors.ts';
-import { limits } from '../../../limits.ts';
+import { LogReplacedError, LogUnavailableError } from '../../../common/errors.ts';
+import { limits } from '../../../common/limits.ts';
+import type { Logger } from '../../../common/logger.ts';
 import type { StoredKeyBlock } from '../../codec/idempotency-codec.ts';
-import type { Logger } from '../../environment/logger.ts';
 import type { Random } from '../../environment/random.ts';
 import type { Timers } from '../../environment/timers.ts';
 import { firstFormat } from '../../log/formats.ts';
 import { newSecret, noGeneration } from '../../log/ids.ts';
 import type { Log } from '../../log/log.ts';
 import type { Generation, GenerationName, ListedGeneration, Manifest, Snapshots } from '../../log/snapshots.ts';
-import type { Prefix } from '../../state/prefix.ts';
+import type { Prefix } from '../../state/prefix/prefix.ts';
 import { readManifest, trimmedUpTo } from './load.ts';
 import { type WrittenChunks, writeChunks } from './write-chunks.ts';
 

@@ -2,16 +2,16 @@
  * Writes all documents of a prefix into a generation, chunk by chunk, while the prefix keeps changing. Reads the keys
  * once, in their order. docs/internals/protocol.md, P21, P22, P26 and P27.
  */
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import type { ChunkRecord } from '../../codec/chunk-codec.ts';
 import type { StoredKeyBlock } from '../../codec/idempotency-codec.ts';
 import type { Head } from '../../crdt/version.ts';
 import { type Chunk, type ChunkEnd, encodeStoredChunk } from '../../log/chunk.ts';
 import type { DocumentKey, RemovedDocument } from '../../log/log.ts';
 import type { GenerationName, ListedGeneration, Snapshots } from '../../log/snapshots.ts';
-import type { Prefix } from '../../state/prefix.ts';
-import type { PrefixDocuments } from '../../state/prefix-documents.ts';
-import { retainedBytes } from '../../state/retained-bytes.ts';
+import type { Prefix } from '../../state/prefix/prefix.ts';
+import type { PrefixDocuments } from '../../state/prefix/prefix-documents.ts';
+import { retainedBytes } from '../../state/prefix/retained-bytes.ts';
 import { keyBlocksAtOnce } from '../table-writer.ts';
 
 export interface ChunkParts {

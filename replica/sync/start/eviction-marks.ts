@@ -1,5 +1,5 @@
 /** Removes the eviction mark of a document from the disk after another write to the document. */
-import type { Logger } from '../../environment/logger.ts';
+import type { Logger } from '../../../common/logger.ts';
 import type { Eviction, Journal } from '../../log/journal.ts';
 import type { StateWatcher } from '../../state/roles.ts';
 import type { TableWriter } from '../table-writer.ts';

@@ -1,6 +1,6 @@
 /** Starts from the replica's checkpoint (P33): for its site, the restart is only a pause. */
-import { isUndecodable, LogUnavailableError, UnknownFormatError } from '../../../errors.ts';
-import { limits } from '../../../limits.ts';
+import { isUndecodable, LogUnavailableError, UnknownFormatError } from '../../../common/errors.ts';
+import { limits } from '../../../common/limits.ts';
 import { newestDocumentFormat } from '../../codec/document-codec.ts';
 import type { Head, Origin } from '../../crdt/version.ts';
 import { Backoff, pause, type Timers, turn } from '../../environment/timers.ts';
@@ -10,8 +10,8 @@ import type { JournaledTransaction } from '../../log/journal.ts';
 import type { LogEntry } from '../../log/log.ts';
 import { decodeRun } from '../../log/run.ts';
 import type { GenerationName } from '../../log/snapshots.ts';
-import { type EarlierEntries, Prefix } from '../../state/prefix.ts';
-import { PrefixDocuments } from '../../state/prefix-documents.ts';
+import { type EarlierEntries, Prefix } from '../../state/prefix/prefix.ts';
+import { PrefixDocuments } from '../../state/prefix/prefix-documents.ts';
 import type { TableRun } from '../../table/table.ts';
 import { isWithin } from '../healing/rejoin-decision.ts';
 import { type LoadedPrefix, LoadInterrupted, type LoadParts, readManifest, readTail } from '../snapshots/load.ts';

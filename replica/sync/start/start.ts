@@ -2,10 +2,10 @@
  * How a replica starts. It finds its site's log or makes one, loads the prefix up to the log's end, and takes over the
  * transactions in its journal. It has the prefix in its own table and the log's tail, or loads the site's snapshot.
  */
-import { LogUnavailableError, MalformedBytesError } from '../../../errors.ts';
+import { LogUnavailableError, MalformedBytesError } from '../../../common/errors.ts';
+import type { Logger } from '../../../common/logger.ts';
 import { decodeDelta } from '../../codec/delta-codec.ts';
 import type { Head, Origin } from '../../crdt/version.ts';
-import type { Logger } from '../../environment/logger.ts';
 import { Backoff, pause, type Timers } from '../../environment/timers.ts';
 import type { SeenHistories } from '../../history/contexts.ts';
 import { recut, type StagedTransaction } from '../../history/staged.ts';
@@ -14,8 +14,8 @@ import { newLogId, newSecret } from '../../log/ids.ts';
 import type { Journal, JournaledTransaction } from '../../log/journal.ts';
 import type { Log } from '../../log/log.ts';
 import type { Snapshots } from '../../log/snapshots.ts';
-import type { Prefix } from '../../state/prefix.ts';
-import type { DocumentsOptions } from '../../state/prefix-documents.ts';
+import type { Prefix } from '../../state/prefix/prefix.ts';
+import type { DocumentsOptions } from '../../state/prefix/prefix-documents.ts';
 import type { Tables } from '../../table/table.ts';
 import type { Peers } from '../peers.ts';
 import { type LoadedPrefix, LoadInterrupted, loadStored } from '../snapshots/load.ts';

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { MalformedBytesError, UnknownFormatError } from '../../../errors.ts';
-import { limits } from '../../../limits.ts';
+import { MalformedBytesError, UnknownFormatError } from '../../../common/errors.ts';
+import { limits } from '../../../common/limits.ts';
 import {
   decodeBatch,
   decodeDelta,

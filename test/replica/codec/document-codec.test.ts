@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { MalformedBytesError, UnknownFormatError } from '../../../errors.ts';
-import { limits } from '../../../limits.ts';
+import { MalformedBytesError, UnknownFormatError } from '../../../common/errors.ts';
+import { limits } from '../../../common/limits.ts';
 import { type ChunkRecord, decodeChunk, encodeChunk } from '../../../replica/codec/chunk-codec.ts';
 import { decodeDelta, encodeDelta } from '../../../replica/codec/delta-codec.ts';
 import { decodeDocument, encodeDocument } from '../../../replica/codec/document-codec.ts';

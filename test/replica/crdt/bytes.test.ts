@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { MalformedBytesError } from '../../../errors.ts';
+import { MalformedBytesError } from '../../../common/errors.ts';
 import { ByteReader } from '../../../replica/codec/byte-reader.ts';
 import { ByteWriter } from '../../../replica/codec/byte-writer.ts';
 import { StringTable } from '../../../replica/codec/strings.ts';

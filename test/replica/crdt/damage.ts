@@ -1,6 +1,6 @@
 /** Random damage to bytes, and the allowed outcomes of decoding them. */
 import fc from 'fast-check';
-import { MalformedBytesError, UnknownFormatError } from '../../../errors.ts';
+import { MalformedBytesError, UnknownFormatError } from '../../../common/errors.ts';
 
 /** @returns the decoded value, or the code of an error that decoding may throw @throws any other error */
 export function outcomeOf<Value>(decode: () => Value): { readonly value: Value } | { readonly code: string } {

@@ -1,7 +1,7 @@
 /** Combinations of the rules of docs/internals/data-model.md: every order of arrival, every pair of types, every way to end. */
 import { describe, expect, it } from 'vitest';
-import { TypeMismatchError } from '../../../errors.ts';
-import { limits } from '../../../limits.ts';
+import { TypeMismatchError } from '../../../common/errors.ts';
+import { limits } from '../../../common/limits.ts';
 import { decodeChunk, encodeChunk } from '../../../replica/codec/chunk-codec.ts';
 import { decodeDocument, encodeDocument } from '../../../replica/codec/document-codec.ts';
 import { countInto, ownCell } from '../../../replica/crdt/counter.ts';

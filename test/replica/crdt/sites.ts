@@ -2,7 +2,7 @@
  * Sites as far as merging goes: replicas that stage, append, apply, restart over a journal, save and load snapshots chunk by
  * chunk, hand on after their log went back, and bridges between sites. Some documents, in two chunks.
  */
-import { TypeMismatchError } from '../../../errors.ts';
+import { TypeMismatchError } from '../../../common/errors.ts';
 import { type ChunkRecord, decodeChunk, encodeChunk } from '../../../replica/codec/chunk-codec.ts';
 import { decodeDelta, encodeDelta } from '../../../replica/codec/delta-codec.ts';
 import type { Delta, Idempotency } from '../../../replica/crdt/delta.ts';

@@ -1,7 +1,7 @@
 /** Transactions that do not count: void ones, and those that the log went on without. docs/internals/data-model.md, M26 to M28. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import { decodeDocument, encodeDocument } from '../../../replica/codec/document-codec.ts';
 import { conflictsOf, documentValue, updatedAt } from '../../../replica/crdt/document.ts';
 import { there } from '../../servers/there.ts';

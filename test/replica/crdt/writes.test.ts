@@ -1,8 +1,8 @@
 /** The effect of users' requests, by the rules of docs/internals/data-model.md, section "Writes". */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { BadUserInputError, IdImmutableError, TypeMismatchError } from '../../../errors.ts';
-import { limits } from '../../../limits.ts';
+import { BadUserInputError, IdImmutableError, TypeMismatchError } from '../../../common/errors.ts';
+import { limits } from '../../../common/limits.ts';
 import { applyOperations, documentValue } from '../../../replica/crdt/document.ts';
 import { DocumentDraft } from '../../../replica/crdt/writes.ts';
 import { type Json, jsonFromValue } from '../../../replica/values/json.ts';

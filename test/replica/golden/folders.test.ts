@@ -7,6 +7,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { decodeDocument } from '../../../replica/codec/document-codec.ts';
+import { removalsIn } from '../../../replica/contracts/table.ts';
 import { documentValue } from '../../../replica/crdt/document.ts';
 import type { DocumentState } from '../../../replica/crdt/document-node.ts';
 import { identityOfFile } from '../../../replica/lmdb/file-identity.ts';
@@ -16,7 +17,6 @@ import { jsonFromValue } from '../../../replica/values/json.ts';
 import { there } from '../../servers/there.ts';
 import { newPath, openEmbedded, openFolder, putRaw, type RawRecord, rawRecords } from '../lmdb/folders.ts';
 import { openEmbedded as openEmbeddedReplica, openOnRedis, readAll } from '../replicas.ts';
-import { removalsIn } from '../table/contract.ts';
 import {
   cleanMark,
   evictions,

@@ -8,7 +8,7 @@ import { batchOf } from '../../../replica/log/batch.ts';
 import { makeEntry, markAtStart } from '../../../replica/log/entry.ts';
 import type { LogEntry } from '../../../replica/log/log.ts';
 import type { Generation, Manifest } from '../../../replica/log/snapshots.ts';
-import { IdempotencyKeys } from '../../../replica/state/idempotency-keys.ts';
+import { IdempotencyKeys } from '../../../replica/state/prefix/idempotency-keys.ts';
 import type { Token } from '../../../replica/token.ts';
 import { AttachmentToken } from '../../../replica/values/value.ts';
 

@@ -1,12 +1,12 @@
 /** Gossip and the channel between replicas, over Redis. */
 import { createHash, randomBytes } from 'node:crypto';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
+import { describeGossip, listen } from '../../../replica/contracts/gossip.ts';
 import { openRedisSite, type RedisSite } from '../../../replica/redis/site.ts';
 import { startProxy } from '../../servers/proxy.ts';
 import { type RedisServer, startRedis } from '../../servers/redis.ts';
 import { connected, quiet } from '../redis/sites.ts';
-import { describeGossip, listen } from './contract.ts';
 
 async function openServer(): Promise<RedisServer> {
   const server = await startRedis();

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import { ancestryOf, closeLogs, isAncestor, LogHistory, mayBeOf } from '../../../replica/history/closed-logs.ts';
 import { markAtStart } from '../../../replica/log/entry.ts';
 import type { ClosedMark } from '../../../replica/log/snapshots.ts';

@@ -2,7 +2,7 @@ import { chmod, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { ConfigurationError, FolderInUseError, UnknownFormatError } from '../../../errors.ts';
+import { ConfigurationError, FolderInUseError, UnknownFormatError } from '../../../common/errors.ts';
 import { type Child, startTypeScript } from '../../servers/child.ts';
 import { damage, newPath, openEmbedded, openFolder } from './folders.ts';
 

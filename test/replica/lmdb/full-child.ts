@@ -1,7 +1,7 @@
 /** A process with a limit on the size of its files. It writes beyond the limit, and prints the errors. */
-import { TidelineError } from '../../../errors.ts';
+import { TidelineError } from '../../../common/errors.ts';
+import { batch, transaction } from '../../../replica/contracts/transactions.ts';
 import { openDataFolder } from '../../../replica/lmdb/folder.ts';
-import { batch, transaction } from '../log/transactions.ts';
 
 const [path = ''] = process.argv.slice(2);
 process.on('unhandledRejection', () => process.stdout.write('unhandled\n'));

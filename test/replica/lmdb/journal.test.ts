@@ -1,9 +1,15 @@
 import { cp, readFile, rename, rm } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { MalformedBytesError, StoreUnavailableError } from '../../../errors.ts';
+import { MalformedBytesError, StoreUnavailableError } from '../../../common/errors.ts';
+import {
+  describeJournal,
+  history,
+  type JournalUnderTest,
+  journaled,
+  known,
+} from '../../../replica/contracts/journal.ts';
 import { startChild } from '../../servers/child.ts';
-import { describeJournal, history, type JournalUnderTest, journaled, known } from '../log/journal-contract.ts';
 import { damage, newPath, openEmbedded, openFolder } from './folders.ts';
 
 describeJournal('the journal on LMDB', async () => underTest(await newPath()));

@@ -1,11 +1,11 @@
 /** What the embedded log does beyond the contract: trimming, damage. */
 import { describe, expect, it } from 'vitest';
-import { LogReplacedError, LogUnavailableError, MalformedBytesError } from '../../../errors.ts';
+import { LogReplacedError, LogUnavailableError, MalformedBytesError } from '../../../common/errors.ts';
+import { batch, transaction, transactions } from '../../../replica/contracts/transactions.ts';
 import type { Head } from '../../../replica/crdt/version.ts';
 import { markAtStart } from '../../../replica/log/entry.ts';
 import { readableFormats } from '../../../replica/log/formats.ts';
 import type { Log } from '../../../replica/log/log.ts';
-import { batch, transaction, transactions } from '../log/transactions.ts';
 import { damage, newPath, openEmbedded } from './folders.ts';
 
 const start: Head = { log: 'log', position: 0, mark: markAtStart('log') };

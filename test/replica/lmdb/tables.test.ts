@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { MalformedBytesError } from '../../../errors.ts';
-import { describeLastingTables, type TablesUnderTest } from '../table/contract.ts';
+import { MalformedBytesError } from '../../../common/errors.ts';
+import { describeLastingTables, type TablesUnderTest } from '../../../replica/contracts/table.ts';
 import { damage, newPath, openFolder } from './folders.ts';
 
 describeLastingTables('tables on LMDB', async () => underTest(await newPath()));

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { MalformedBytesError, UnknownFormatError } from '../../../errors.ts';
+import { MalformedBytesError, UnknownFormatError } from '../../../common/errors.ts';
+import { shared, transaction } from '../../../replica/contracts/transactions.ts';
 import { KnownMarks } from '../../../replica/history/known-marks.ts';
 import {
   decodeEntry,
@@ -12,7 +13,6 @@ import {
 } from '../../../replica/log/entry.ts';
 import type { LogEntry, OfferedTransaction } from '../../../replica/log/log.ts';
 import { seal } from '../../../replica/log/sealed.ts';
-import { shared, transaction } from './transactions.ts';
 
 const name = (maximum: number) => fc.stringMatching(new RegExp(`^[A-Za-z0-9._-]{1,${maximum}}$`));
 

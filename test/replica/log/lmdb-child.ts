@@ -1,6 +1,7 @@
 /** A process that opens an embedded site, appends the transactions named by its arguments, and waits to be killed. */
+
+import { batch, transactions } from '../../../replica/contracts/transactions.ts';
 import { openDataFolder } from '../../../replica/lmdb/folder.ts';
-import { batch, transactions } from './transactions.ts';
 
 const [path = '', origin = '', first = '', last = ''] = process.argv.slice(2);
 const { log } = await openDataFolder({ path, kind: 'EMBEDDED', namespace: 'test' });

@@ -2,9 +2,9 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { describeLog, type LogUnderTest } from '../../../replica/contracts/log.ts';
 import { openDataFolder } from '../../../replica/lmdb/folder.ts';
 import { startTypeScript } from '../../servers/child.ts';
-import { describeLog, type LogUnderTest } from './contract.ts';
 
 describeLog('the log on LMDB', async () => underTest(await mkdtemp(join(tmpdir(), 'tideline-lmdb-'))));
 

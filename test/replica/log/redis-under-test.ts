@@ -1,11 +1,11 @@
 /** Opens the Redis adapters for the contract suites. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { LogUnderTest } from '../../../replica/contracts/log.ts';
+import type { SnapshotsUnderTest } from '../../../replica/contracts/snapshots.ts';
+import { batch } from '../../../replica/contracts/transactions.ts';
 import { openRedisSite } from '../../../replica/redis/site.ts';
 import type { RedisServer } from '../../servers/redis.ts';
 import { connected, quiet } from '../redis/sites.ts';
-import type { LogUnderTest } from './contract.ts';
-import type { SnapshotsUnderTest } from './snapshots-contract.ts';
-import { batch } from './transactions.ts';
 
 /** The place of a test site: one server or a cluster. */
 export interface Place {

@@ -1,11 +1,11 @@
 /** The Redis adapters pass the contract suites of their ports, on one server and on a cluster. */
 import { afterAll, beforeAll, describe } from 'vitest';
+import { describeHealing } from '../../../replica/contracts/healing.ts';
+import { describeLog } from '../../../replica/contracts/log.ts';
+import { describeSnapshots } from '../../../replica/contracts/snapshots.ts';
 import { startRedis } from '../../servers/redis.ts';
 import { type RedisCluster, startRedisCluster } from '../../servers/redis-cluster.ts';
-import { describeLog } from './contract.ts';
-import { describeHealing } from './healing-contract.ts';
 import { logUnderTest, type Place, snapshotsUnderTest } from './redis-under-test.ts';
-import { describeSnapshots } from './snapshots-contract.ts';
 
 describe('one server', () => {
   describeAll(async () => {

@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { MalformedBytesError, UnknownFormatError } from '../../../errors.ts';
+import { MalformedBytesError, UnknownFormatError } from '../../../common/errors.ts';
+import { shared, transaction } from '../../../replica/contracts/transactions.ts';
 import { makeEntry, markAtStart } from '../../../replica/log/entry.ts';
 import type { LogEntry } from '../../../replica/log/log.ts';
 import { decodeRun, encodeRun } from '../../../replica/log/run.ts';
 import { seal } from '../../../replica/log/sealed.ts';
-import { shared, transaction } from './transactions.ts';
 
 /** Consecutive entries of one log, from several origins, with gaps where numbers were refused. */
 const runs: fc.Arbitrary<[LogEntry, ...LogEntry[]]> = fc

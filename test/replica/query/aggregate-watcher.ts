@@ -1,5 +1,5 @@
 /** A client of a live aggregate, compared with a fresh evaluation after every turn. */
-import type { DocumentReader } from '../../../replica/query/access/document-reader.ts';
+import type { DocumentReader } from '../../../replica/query/indexes/document-reader.ts';
 import {
   type GroupsChange,
   groupsIn,

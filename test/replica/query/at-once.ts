@@ -1,9 +1,9 @@
 /** Reads queries in one turn. */
 import { atOnce } from '../../../replica/environment/turns.ts';
-import type { DocumentReader } from '../../../replica/query/access/document-reader.ts';
-import { matching, sortedMatches } from '../../../replica/query/access/query-plan.ts';
 import type { Filter } from '../../../replica/query/filters/filter.ts';
 import type { OrderField } from '../../../replica/query/filters/order.ts';
+import type { DocumentReader } from '../../../replica/query/indexes/document-reader.ts';
+import { matching, sortedMatches } from '../../../replica/query/indexes/query-plan.ts';
 import { openLiveQuery } from '../../../replica/query/live/live-query.ts';
 import { MissedChanges } from '../../../replica/query/live/missed-changes.ts';
 import type { LiveQuery, LiveQueryDefinition } from '../../../replica/query/live/result-change.ts';

@@ -2,10 +2,10 @@
  * Two replicas of one site. After every turn, each live query, open view and reader is compared with a full scan.
  */
 import { expect } from 'vitest';
-import { StoreUnavailableError } from '../../../errors.ts';
+import { StoreUnavailableError } from '../../../common/errors.ts';
 import type { UpdateOperation } from '../../../replica/crdt/writes.ts';
 import type { Steps } from '../../../replica/environment/turns.ts';
-import type { DocumentReader } from '../../../replica/query/access/document-reader.ts';
+import type { DocumentReader } from '../../../replica/query/indexes/document-reader.ts';
 import { LiveQueries } from '../../../replica/query/live/live-queries.ts';
 import type { DocumentChange, LiveQueryDefinition, ResultChange } from '../../../replica/query/live/result-change.ts';
 import type { LiveReader } from '../../../replica/query/live/shared-results.ts';

@@ -1,7 +1,7 @@
 /** Questions to readers, whose answers must not depend on indexes. */
 import { expect } from 'vitest';
-import type { DocumentReader } from '../../../replica/query/access/document-reader.ts';
 import type { GroupingDefinition } from '../../../replica/query/aggregates/grouping.ts';
+import type { DocumentReader } from '../../../replica/query/indexes/document-reader.ts';
 import type { LiveQueryDefinition } from '../../../replica/query/live/result-change.ts';
 import { cursorOf } from '../../../replica/query/pages/page.ts';
 import { pageOf } from './at-once.ts';

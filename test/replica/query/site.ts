@@ -3,15 +3,15 @@
  * here.
  */
 
-import { TidelineError } from '../../../errors.ts';
+import { TidelineError } from '../../../common/errors.ts';
 import { type Head, noOthers } from '../../../replica/crdt/version.ts';
 import { atOnce } from '../../../replica/environment/turns.ts';
 import type { StagedTransaction } from '../../../replica/history/staged.ts';
 import { batchOf } from '../../../replica/log/batch.ts';
 import { makeEntry, markAtStart } from '../../../replica/log/entry.ts';
 import type { LogEntry } from '../../../replica/log/log.ts';
-import type { Prefix } from '../../../replica/state/prefix.ts';
-import type { PrefixDocuments } from '../../../replica/state/prefix-documents.ts';
+import type { Prefix } from '../../../replica/state/prefix/prefix.ts';
+import type { PrefixDocuments } from '../../../replica/state/prefix/prefix-documents.ts';
 import { ReplicaState } from '../../../replica/state/state.ts';
 import type { TableChange } from '../../../replica/table/table.ts';
 import { PrivateView } from '../../../replica/transactions/private-view.ts';

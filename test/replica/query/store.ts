@@ -4,11 +4,11 @@ import { applyOperations, documentExists } from '../../../replica/crdt/document.
 import type { DocumentState } from '../../../replica/crdt/document-node.ts';
 import type { Writer } from '../../../replica/crdt/version.ts';
 import { DocumentDraft } from '../../../replica/crdt/writes.ts';
-import type { DocumentKey, DocumentReader } from '../../../replica/query/access/document-reader.ts';
-import type { SortedIndex } from '../../../replica/query/access/sorted-index.ts';
+import type { DocumentKey, DocumentReader } from '../../../replica/query/indexes/document-reader.ts';
+import type { SortedIndex } from '../../../replica/query/indexes/sorted-index.ts';
 import type { DocumentChange } from '../../../replica/query/live/result-change.ts';
 import type { StoredDocument } from '../../../replica/query/stored-document.ts';
-import { PrefixIndexes } from '../../../replica/state/prefix-indexes.ts';
+import { PrefixIndexes } from '../../../replica/state/indexes/prefix-indexes.ts';
 import { memoryTables } from '../../../replica/table/memory.ts';
 import type { Path } from '../../../replica/values/keypath.ts';
 import { AttachmentToken, type Value, type ValueObject } from '../../../replica/values/value.ts';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { DocumentNotFoundError } from '../../../errors.ts';
+import { DocumentNotFoundError } from '../../../common/errors.ts';
 import type { Filter } from '../../../replica/query/filters/filter.ts';
 import type { DocumentWriter } from '../../../replica/transaction.ts';
 import { startProxy } from '../../servers/proxy.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import { TransactionFeed } from '../../../replica/readers/feed.ts';
 import type { LoggedTransaction } from '../../../replica/replica.ts';
 import { decodeToken, encodeToken } from '../../../replica/token.ts';

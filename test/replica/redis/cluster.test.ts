@@ -1,9 +1,9 @@
 /** The site on a real Redis Cluster of three masters: it follows the slot of its keys. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { listen } from '../../../replica/contracts/gossip.ts';
 import { openRedisSite, type RedisSite } from '../../../replica/redis/site.ts';
 import { type RedisCluster, startRedisCluster } from '../../servers/redis-cluster.ts';
 import { eventually } from '../../servers/wait.ts';
-import { listen } from '../gossip/contract.ts';
 import { appendAtLast, connected, hearing, positionsAtLast, quiet, replicated } from './sites.ts';
 
 const key = '{test}:log';

@@ -1,7 +1,13 @@
 /** The log on Redis beyond its contract suite: refusals, damage and network failures. */
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { LogReplacedError, LogUnavailableError, MalformedBytesError, UnknownFormatError } from '../../../errors.ts';
-import { limits } from '../../../limits.ts';
+import {
+  LogReplacedError,
+  LogUnavailableError,
+  MalformedBytesError,
+  UnknownFormatError,
+} from '../../../common/errors.ts';
+import { limits } from '../../../common/limits.ts';
+import { batch, shared, transaction, transactions } from '../../../replica/contracts/transactions.ts';
 import type { Head } from '../../../replica/crdt/version.ts';
 import { encodeEntry, makeEntry, markAtStart } from '../../../replica/log/entry.ts';
 import type { Log, OfferedTransaction } from '../../../replica/log/log.ts';
@@ -9,7 +15,6 @@ import { openRedisSite } from '../../../replica/redis/site.ts';
 import { freePort } from '../../servers/free-port.ts';
 import { startProxy } from '../../servers/proxy.ts';
 import { type RedisServer, type RedisServerOptions, startRedis } from '../../servers/redis.ts';
-import { batch, shared, transaction, transactions } from '../log/transactions.ts';
 import { connected, quiet } from './sites.ts';
 
 const start: Head = { log: 'log', position: 0, mark: markAtStart('log') };

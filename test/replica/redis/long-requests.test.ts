@@ -1,7 +1,7 @@
 /** Replicas on a Redis with the lowest limits that Redis allows, which does not tell them. */
 import { randomBytes } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import { openRedisSite } from '../../../replica/redis/site.ts';
 import { startProxy } from '../../servers/proxy.ts';
 import { type RedisServer, startRedis } from '../../servers/redis.ts';

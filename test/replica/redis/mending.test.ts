@@ -1,12 +1,12 @@
 /** P63: replicas repair the keys beside the log from the log itself. */
 import { randomBytes } from 'node:crypto';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { batch, transaction, transactions } from '../../../replica/contracts/transactions.ts';
 import type { Head } from '../../../replica/crdt/version.ts';
 import { markAtStart } from '../../../replica/log/entry.ts';
 import type { Log, LogEntry } from '../../../replica/log/log.ts';
 import { openRedisSite, type RedisSite } from '../../../replica/redis/site.ts';
 import { type RedisServer, startRedis } from '../../servers/redis.ts';
-import { batch, transaction, transactions } from '../log/transactions.ts';
 import { connected, quiet } from './sites.ts';
 
 const generation = 'a'.repeat(32);

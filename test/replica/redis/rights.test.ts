@@ -2,15 +2,15 @@
 import { readFileSync } from 'node:fs';
 import type { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { listen } from '../../../replica/contracts/gossip.ts';
+import { describeHealing } from '../../../replica/contracts/healing.ts';
+import { describeLog } from '../../../replica/contracts/log.ts';
+import { describeSnapshots } from '../../../replica/contracts/snapshots.ts';
+import { batch, transactions } from '../../../replica/contracts/transactions.ts';
 import { openRedisSite, type RedisSite } from '../../../replica/redis/site.ts';
 import { type RedisServer, startRedis } from '../../servers/redis.ts';
 import { startRedisCluster } from '../../servers/redis-cluster.ts';
-import { listen } from '../gossip/contract.ts';
-import { describeLog } from '../log/contract.ts';
-import { describeHealing } from '../log/healing-contract.ts';
 import { logUnderTest, type Place, snapshotsUnderTest } from '../log/redis-under-test.ts';
-import { describeSnapshots } from '../log/snapshots-contract.ts';
-import { batch, transactions } from '../log/transactions.ts';
 import { connected, documentedRights, quiet } from './sites.ts';
 
 const documentation = readFileSync(new URL('../../../docs/guide/redis.md', import.meta.url), 'utf8');

@@ -1,9 +1,9 @@
 /** The site on a real master with three sentinels: it follows the master that they name. */
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { listen } from '../../../replica/contracts/gossip.ts';
 import { openRedisSite, type RedisSite } from '../../../replica/redis/site.ts';
 import { type SentinelSite, startSentinelSite } from '../../servers/redis-sentinel.ts';
 import { eventually } from '../../servers/wait.ts';
-import { listen } from '../gossip/contract.ts';
 import { appendAtLast, connected, hearing, positionsAtLast, quiet, replicated } from './sites.ts';
 
 async function openSentinels(count: 1 | 3 = 1): Promise<SentinelSite> {

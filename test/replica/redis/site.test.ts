@@ -1,10 +1,10 @@
 /** A site on Redis watches its connections, and reconnects. */
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { Logger } from '../../../replica/environment/logger.ts';
+import type { Logger } from '../../../common/logger.ts';
+import { batch, transaction } from '../../../replica/contracts/transactions.ts';
 import { openRedisSite, type RedisSite } from '../../../replica/redis/site.ts';
 import { startProxy } from '../../servers/proxy.ts';
 import { type RedisServer, startRedis } from '../../servers/redis.ts';
-import { batch, transaction } from '../log/transactions.ts';
 import { connected, quiet } from './sites.ts';
 
 /** The upper bound for "about two seconds" on a busy machine. */

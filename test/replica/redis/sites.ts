@@ -2,15 +2,15 @@
 import { once } from 'node:events';
 import { createServer, type Socket } from 'node:net';
 import { onTestFinished } from 'vitest';
-import { LogUnavailableError } from '../../../errors.ts';
+import { LogUnavailableError } from '../../../common/errors.ts';
+import type { Logger } from '../../../common/logger.ts';
+import { batch, transactions } from '../../../replica/contracts/transactions.ts';
 import type { Head } from '../../../replica/crdt/version.ts';
-import type { Logger } from '../../../replica/environment/logger.ts';
 import type { Log } from '../../../replica/log/log.ts';
 import type { RedisSite } from '../../../replica/redis/site.ts';
 import { readPage } from '../../guide/pages.ts';
 import type { RedisServer } from '../../servers/redis.ts';
 import { eventually } from '../../servers/wait.ts';
-import { batch, transactions } from '../log/transactions.ts';
 
 export const quiet: Logger = { info: () => {}, warn: () => {}, error: () => {} };
 

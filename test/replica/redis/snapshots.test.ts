@@ -1,11 +1,11 @@
 /** The snapshots on Redis beyond their contract suites: refusals, and writes in several parts. */
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { batch, shared, transaction, transactions } from '../../../replica/contracts/transactions.ts';
 import type { Head } from '../../../replica/crdt/version.ts';
 import { makeEntry, markAtStart } from '../../../replica/log/entry.ts';
 import type { LogEntry } from '../../../replica/log/log.ts';
 import { openRedisSite, type RedisSite } from '../../../replica/redis/site.ts';
 import { type RedisServer, startRedis } from '../../servers/redis.ts';
-import { batch, shared, transaction, transactions } from '../log/transactions.ts';
 import { connected, quiet } from './sites.ts';
 
 const long = 60_000;

@@ -1,11 +1,11 @@
 /** Redis behind a proxy that adds or replaces replies. An uncaught error fails the run of this file. */
 import { connect, type Socket } from 'node:net';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { listen } from '../../../replica/contracts/gossip.ts';
+import { batch, transactions } from '../../../replica/contracts/transactions.ts';
 import { openRedisSite } from '../../../replica/redis/site.ts';
 import { type RedisServer, startRedis } from '../../servers/redis.ts';
 import { eventually } from '../../servers/wait.ts';
-import { listen } from '../gossip/contract.ts';
-import { batch, transactions } from '../log/transactions.ts';
 import { appendAtLast, connected, hearing, listenOnLoopback, quiet } from './sites.ts';
 
 let redis: RedisServer;

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import { RecentWrites } from '../../../replica/state/recent-writes.ts';
 
 it('L58: names the writes of one author in a range, as long as they are among the newest', () => {

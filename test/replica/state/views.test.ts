@@ -2,11 +2,11 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { documentValue } from '../../../replica/crdt/document.ts';
-import type { DocumentReader } from '../../../replica/query/access/document-reader.ts';
+import type { DocumentReader } from '../../../replica/query/indexes/document-reader.ts';
 import { CurrentReader, Views } from '../../../replica/state/views.ts';
 import { PrivateView } from '../../../replica/transactions/private-view.ts';
 import { objectFromJson } from '../../../replica/values/json.ts';
-import { entriesOf, expectEntries } from '../query/access/entries.ts';
+import { entriesOf, expectEntries } from '../query/indexes/entries.ts';
 import { assertProperty } from '../query/properties.ts';
 import { Store } from '../query/store.ts';
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import type { Head } from '../../../replica/crdt/version.ts';
 import { makeEntry } from '../../../replica/log/entry.ts';
 import type { LogEntry } from '../../../replica/log/log.ts';

@@ -1,6 +1,6 @@
 /** The parts of one replica, wired over a simulated log, for tests of single parts. */
-import { LogUnavailableError } from '../../../errors.ts';
-import { limits } from '../../../limits.ts';
+import { LogUnavailableError } from '../../../common/errors.ts';
+import { limits } from '../../../common/limits.ts';
 import { encodeDelta } from '../../../replica/codec/delta-codec.ts';
 import { HybridClock } from '../../../replica/crdt/clock.ts';
 import { documentValue } from '../../../replica/crdt/document.ts';

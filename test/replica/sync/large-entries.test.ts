@@ -2,7 +2,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import { documentValue } from '../../../replica/crdt/document.ts';
 import type { LogEntry } from '../../../replica/log/log.ts';
 import { readTail } from '../../../replica/sync/snapshots/load.ts';

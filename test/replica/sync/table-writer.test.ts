@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { StoreUnavailableError } from '../../../errors.ts';
+import { StoreUnavailableError } from '../../../common/errors.ts';
 import { applyOperations } from '../../../replica/crdt/document.ts';
 import { markAtStart } from '../../../replica/log/entry.ts';
-import type { Prefix } from '../../../replica/state/prefix.ts';
+import type { Prefix } from '../../../replica/state/prefix/prefix.ts';
 import { TableWriter } from '../../../replica/sync/table-writer.ts';
 import type { Tables } from '../../../replica/table/table.ts';
 import { newPath, openFolder } from '../lmdb/folders.ts';

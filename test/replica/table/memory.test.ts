@@ -1,4 +1,4 @@
+import { describeTable } from '../../../replica/contracts/table.ts';
 import { memoryTables } from '../../../replica/table/memory.ts';
-import { describeTable } from './contract.ts';
 
 describeTable('a table in memory', async () => ({ tables: memoryTables }));

@@ -1,4 +1,4 @@
-import { StoreUnavailableError } from '../../../errors.ts';
+import { StoreUnavailableError } from '../../../common/errors.ts';
 import { HybridClock } from '../../../replica/crdt/clock.ts';
 import type { StagedTransaction } from '../../../replica/history/staged.ts';
 import type { Eviction } from '../../../replica/log/journal.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { PayloadTooLargeError } from '../../../errors.ts';
-import { limits } from '../../../limits.ts';
+import { PayloadTooLargeError } from '../../../common/errors.ts';
+import { limits } from '../../../common/limits.ts';
 import { applyOperations } from '../../../replica/crdt/document.ts';
 import { SizeCheck } from '../../../replica/transactions/size-check.ts';
 

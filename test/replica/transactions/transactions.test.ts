@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { StoreUnavailableError } from '../../../errors.ts';
+import { StoreUnavailableError } from '../../../common/errors.ts';
 import { documentValue } from '../../../replica/crdt/document.ts';
 import { done } from '../../../replica/environment/turns.ts';
 import type { Filter } from '../../../replica/query/filters/filter.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { BadUserInputError } from '../../../errors.ts';
-import { limits } from '../../../limits.ts';
+import { BadUserInputError } from '../../../common/errors.ts';
+import { limits } from '../../../common/limits.ts';
 import { checkIntegers, jsonProblem, keepsDigits } from '../../../replica/values/json-text.ts';
 
 function refusedArgument(text: string, argument = '', within: readonly string[] = []): string | undefined {

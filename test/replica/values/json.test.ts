@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { BadUserInputError } from '../../../errors.ts';
-import { limits } from '../../../limits.ts';
+import { BadUserInputError } from '../../../common/errors.ts';
+import { limits } from '../../../common/limits.ts';
 import { jsonFromValue, objectFromJson, valueFromJson } from '../../../replica/values/json.ts';
 import { AttachmentToken, isValueObject, type Value } from '../../../replica/values/value.ts';
 import { values } from '../crdt/arbitraries.ts';

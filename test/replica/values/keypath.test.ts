@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { BadUserInputError } from '../../../errors.ts';
-import { limits } from '../../../limits.ts';
+import { BadUserInputError } from '../../../common/errors.ts';
+import { limits } from '../../../common/limits.ts';
 import { formatKeypath, parseKeypath } from '../../../replica/values/keypath.ts';
 import { paths } from '../crdt/arbitraries.ts';
 

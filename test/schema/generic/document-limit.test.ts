@@ -1,6 +1,6 @@
 /** One operation writes to a limited number of documents, however it names them. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import { type Api, openApi } from '../api.ts';
 
 let api: Api;

@@ -1,6 +1,6 @@
 /** The result of one operation takes a limited amount of memory, however the operation asks for much. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import { memoryOf } from '../../../replica/values/memory-costs.ts';
 import { type Api, openApi } from '../api.ts';
 

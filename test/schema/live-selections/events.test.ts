@@ -2,7 +2,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Principal } from '../../../access/principal.ts';
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import { operator } from '../../access/rights.ts';
 import type { Api } from '../api.ts';
 import { searchesOf } from '../turns-of-search.ts';

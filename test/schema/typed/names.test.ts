@@ -1,6 +1,7 @@
 /** The names of definitions win over built-in and derived ones, and clients of the generic API do not notice. */
 import { findBreakingChanges, type GraphQLSchema, validateSchema } from 'graphql';
 import { describe, expect, it } from 'vitest';
+import { definitionChanges } from '../../../cli/check/definition-changes.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import {
   collection,
@@ -13,7 +14,6 @@ import {
 } from '../../../definitions/language.ts';
 import { genericRootFields, genericTypes } from '../../../definitions/names.ts';
 import { buildSchema } from '../../../schema/schema.ts';
-import { definitionChanges } from '../../../scripts/definition-changes.ts';
 import { openApi, textAt } from '../api.ts';
 
 const a = { a: int() };

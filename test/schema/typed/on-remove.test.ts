@@ -2,6 +2,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { rightsByRules } from '../../../access/rules.ts';
+import { limits } from '../../../common/limits.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import {
   claim,
@@ -12,7 +13,6 @@ import {
   signedIn,
   string,
 } from '../../../definitions/language.ts';
-import { limits } from '../../../limits.ts';
 import { operator, person } from '../../access/rights.ts';
 import { type Api, openApi } from '../api.ts';
 

@@ -3,6 +3,7 @@ import { GraphQLError } from 'graphql';
 import { afterAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { anonymous, type Principal } from '../../../access/principal.ts';
 import { rightsByRules } from '../../../access/rules.ts';
+import { limits } from '../../../common/limits.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import {
   anyone,
@@ -15,7 +16,6 @@ import {
   signedIn,
   string,
 } from '../../../definitions/language.ts';
-import { limits } from '../../../limits.ts';
 import { type Api, openApi } from '../api.ts';
 
 /** What the own code of this file waits for. */

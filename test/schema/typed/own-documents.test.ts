@@ -1,6 +1,7 @@
 /** Documents as own code reads and writes them. */
 import { inspect } from 'node:util';
 import { expect, it } from 'vitest';
+import { limits } from '../../../common/limits.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import {
   collection,
@@ -15,7 +16,6 @@ import {
   mapOf,
   string,
 } from '../../../definitions/language.ts';
-import { limits } from '../../../limits.ts';
 import { memoryOf } from '../../../replica/values/memory-costs.ts';
 import { openApi } from '../api.ts';
 

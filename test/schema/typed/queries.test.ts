@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import { type Api, idsAt, openApi, sample, textAt } from '../api.ts';
 
 let api: Api;

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import { showing } from '../../servers/answers.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
 

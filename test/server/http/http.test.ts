@@ -3,7 +3,7 @@ import { request as httpRequest } from 'node:http';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import { answerOf, type EmbeddedServer, openServer, startServer } from '../../servers/tideline.ts';
 
 const upsert = 'mutation { upsert(collection: "cars", document: { _id: "vw" }) { document { _id } } }';

@@ -1,11 +1,11 @@
 /** What a principal knows of the claims of its token. */
 import { CompactSign } from 'jose';
 import { describe, expect, it } from 'vitest';
-import { readConfiguration } from '../../../server/configuration.ts';
+import { readConfiguration } from '../../../server/config/configuration.ts';
+import { readOptions } from '../../../server/config/options.ts';
 import { parseClaims } from '../../../server/identity/claims-json.ts';
 import { openIdentity } from '../../../server/identity/identity.ts';
 import { signToken } from '../../../server/identity/sign-token.ts';
-import { readOptions } from '../../../server/options.ts';
 import { silentLogger } from '../../servers/silent-logger.ts';
 import type { Environment } from '../../servers/tideline.ts';
 import { jwtSecret } from './tokens.ts';

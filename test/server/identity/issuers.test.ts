@@ -1,7 +1,7 @@
 /** Tokens as the services of docs/guide/tokens.md make them, at a server with the settings of that page. */
 import { exportJWK, generateKeyPair, type JWTPayload, SignJWT } from 'jose';
 import { describe, expect, it } from 'vitest';
-import { readConfiguration } from '../../../server/configuration.ts';
+import { readConfiguration } from '../../../server/config/configuration.ts';
 import { openIdentity } from '../../../server/identity/identity.ts';
 import { readPage } from '../../guide/pages.ts';
 import { silentLogger } from '../../servers/silent-logger.ts';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { base64url, type JWTPayload, SignJWT, UnsecuredJWT } from 'jose';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import { type Identity, openIdentity } from '../../../server/identity/identity.ts';
 import type { IdentitySettings, KeySource } from '../../../server/identity/settings.ts';
 import { silentLogger } from '../../servers/silent-logger.ts';

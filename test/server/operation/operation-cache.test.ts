@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import { freePort } from '../../servers/free-port.ts';
 import { type Answer, answerOf, type EmbeddedServer, openServer, startServer } from '../../servers/tideline.ts';
 

@@ -1,6 +1,6 @@
 import { getOperationAST, parse } from 'graphql';
 import { expect, it } from 'vitest';
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import { buildSchema } from '../../../schema/schema.ts';
 import { OperationCost } from '../../../server/operation/operation-cost.ts';
 import { sample } from '../../schema/api.ts';

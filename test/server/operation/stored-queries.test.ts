@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import { StoredQueries } from '../../../server/operation/stored-queries.ts';
 
 const { storedQueryCharacters, storedQueryCharactersPerClient } = limits;

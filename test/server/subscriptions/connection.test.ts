@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import type { Result } from '../../../server/operation/result.ts';
 import type { Subscription } from '../../../server/subscriptions/subscription.ts';
 import { opened, received } from './counter.ts';

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import { Slowdown } from '../../../server/traffic/slowdown.ts';
 
 beforeEach(() => void vi.useFakeTimers());

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import { SignsOfLife } from '../../../server/websocket/signs-of-life.ts';
 
 const { signOfLifeMilliseconds: between, systemBufferBytes, slowestBytesPerSecond } = limits;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { CreateMultipartUploadCommand, UploadPartCommand } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import { type BucketBlobsOptions, openBucketBlobs } from '../../../uploads/blobs/bucket.ts';
 import { parseBucketAddress } from '../../../uploads/blobs/bucket-address.ts';
 import { type BucketServer, startBucket } from '../../servers/bucket.ts';

@@ -2,7 +2,7 @@ import { mkdtemp, readdir, rm, symlink, utimes } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import { openFolderBlobs } from '../../../uploads/blobs/folder.ts';
 import { describeBlobStore, keepBlob, sha256 } from './contract.ts';
 

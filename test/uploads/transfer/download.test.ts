@@ -1,7 +1,7 @@
 import { buffer } from 'node:stream/consumers';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import type { Progress } from '../../../uploads/transfer/download.ts';
 import { sha256 } from '../blobs/contract.ts';
 import { MemoryBlobs } from '../blobs/memory.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { MalformedBytesError, UnknownFormatError } from '../../../errors.ts';
-import { limits } from '../../../limits.ts';
+import { MalformedBytesError, UnknownFormatError } from '../../../common/errors.ts';
+import { limits } from '../../../common/limits.ts';
 import { decodeMessage, encodeMessage, type Message } from '../../../uploads/transfer/messages.ts';
 
 const from = fc.stringMatching(/^[A-Za-z0-9._-]{1,64}$/);

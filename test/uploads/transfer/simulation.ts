@@ -1,6 +1,6 @@
 /** Replicas transfer blobs in virtual time over a channel that loses, repeats, delays and reorders messages. */
 import { setImmediate } from 'node:timers/promises';
-import { limits } from '../../../limits.ts';
+import { limits } from '../../../common/limits.ts';
 import type { Timers } from '../../../replica/environment/timers.ts';
 import type { Channel } from '../../../replica/gossip/channel.ts';
 import type { Download } from '../../../uploads/transfer/download.ts';

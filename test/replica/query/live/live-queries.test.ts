@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../../limits.ts';
+import { limits } from '../../../../common/limits.ts';
 import { atOnce } from '../../../../replica/environment/turns.ts';
-import type { DocumentReader } from '../../../../replica/query/access/document-reader.ts';
 import type { Filter } from '../../../../replica/query/filters/filter.ts';
+import type { DocumentReader } from '../../../../replica/query/indexes/document-reader.ts';
 import { LiveQueries } from '../../../../replica/query/live/live-queries.ts';
 import type { LiveQueryDefinition, ResultChange } from '../../../../replica/query/live/result-change.ts';
 import type { LiveReader } from '../../../../replica/query/live/shared-results.ts';

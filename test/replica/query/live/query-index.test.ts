@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../../limits.ts';
+import { limits } from '../../../../common/limits.ts';
 import { compileFilter, type Filter } from '../../../../replica/query/filters/filter.ts';
 import { QueryIndex } from '../../../../replica/query/live/query-index.ts';
 import type { DocumentChange } from '../../../../replica/query/live/result-change.ts';

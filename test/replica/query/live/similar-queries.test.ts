@@ -1,8 +1,8 @@
 /** Live queries that begin with the result of a similar one. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { PayloadTooLargeError } from '../../../../errors.ts';
-import { limits } from '../../../../limits.ts';
+import { PayloadTooLargeError } from '../../../../common/errors.ts';
+import { limits } from '../../../../common/limits.ts';
 import type { Filter } from '../../../../replica/query/filters/filter.ts';
 import { groupsIn } from '../../../../replica/query/live/live-aggregate.ts';
 import { LiveQueries } from '../../../../replica/query/live/live-queries.ts';

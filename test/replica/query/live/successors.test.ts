@@ -1,6 +1,6 @@
 /** Live queries whose state is replaced by another one, without a list of the changes. */
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../../limits.ts';
+import { limits } from '../../../../common/limits.ts';
 import { atOnce } from '../../../../replica/environment/turns.ts';
 import type { Filter } from '../../../../replica/query/filters/filter.ts';
 import { checkSize, type GroupsChange } from '../../../../replica/query/live/live-aggregate.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { BadUserInputError } from '../../../../errors.ts';
-import { limits } from '../../../../limits.ts';
+import { BadUserInputError } from '../../../../common/errors.ts';
+import { limits } from '../../../../common/limits.ts';
 import type { OrderField } from '../../../../replica/query/filters/order.ts';
 import { cursorOf } from '../../../../replica/query/pages/page.ts';
 import type { PageRequest } from '../../../../replica/query/pages/page-request.ts';

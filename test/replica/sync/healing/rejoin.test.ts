@@ -3,7 +3,7 @@ import type { Steps } from '../../../../replica/environment/turns.ts';
 import type { KeptTransaction } from '../../../../replica/history/kept-entries.ts';
 import { readableFormats } from '../../../../replica/log/formats.ts';
 import { isGrown, newSecret } from '../../../../replica/log/ids.ts';
-import type { Prefix } from '../../../../replica/state/prefix.ts';
+import type { Prefix } from '../../../../replica/state/prefix/prefix.ts';
 import type { Candidate } from '../../../../replica/sync/candidate.ts';
 import { Rejoin, type RejoinHost } from '../../../../replica/sync/healing/rejoin.ts';
 import { SnapshotWriter } from '../../../../replica/sync/snapshots/snapshot-writer.ts';

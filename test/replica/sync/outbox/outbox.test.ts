@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../../limits.ts';
+import { limits } from '../../../../common/limits.ts';
 import { there } from '../../../servers/there.ts';
 import { batchFormatIn, formerReads } from '../../former-version.ts';
 import { Inside, TestJournal, TestSite, write } from '../inside.ts';

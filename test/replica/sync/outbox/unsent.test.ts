@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { StoreUnavailableError } from '../../../../errors.ts';
+import { StoreUnavailableError } from '../../../../common/errors.ts';
 import type { StagedTransaction } from '../../../../replica/history/staged.ts';
 import { Unsent } from '../../../../replica/sync/outbox/unsent.ts';
 import { quiet } from '../../replicas.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { InvariantError } from '../../../../invariant.ts';
+import { InvariantError } from '../../../../common/invariant.ts';
 import { isAnswered, nextStage, type Stage, type StageEvent, stages } from '../../../../replica/sync/outbox/waiting.ts';
 
 /** The next stage for each event and stage. The other combinations cannot occur. */

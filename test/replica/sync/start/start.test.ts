@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { MalformedBytesError } from '../../../../errors.ts';
+import { MalformedBytesError } from '../../../../common/errors.ts';
 import { SeenHistories } from '../../../../replica/history/contexts.ts';
 import { markAtStart } from '../../../../replica/log/entry.ts';
 import { readableFormats } from '../../../../replica/log/formats.ts';
 import type { CleanMark } from '../../../../replica/log/journal.ts';
-import { Prefix } from '../../../../replica/state/prefix.ts';
-import { PrefixDocuments } from '../../../../replica/state/prefix-documents.ts';
+import { Prefix } from '../../../../replica/state/prefix/prefix.ts';
+import { PrefixDocuments } from '../../../../replica/state/prefix/prefix-documents.ts';
 import { chooseOrigin, openPrefix, type StartOptions, unsentOf } from '../../../../replica/sync/start/start.ts';
 import { TableWriter } from '../../../../replica/sync/table-writer.ts';
 import { inMemory } from '../../prefixes.ts';

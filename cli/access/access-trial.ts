@@ -1,0 +1,161 @@
+/** Tries what a principal may do with sample documents, without a server. `npx tideline test-access` asks. */
+
+import type { AttachmentAccess } from '../../access/attachments.ts';
+import { GuardedWriter } from '../../access/guarded-writer.ts';
+import type { Principal } from '../../access/principal.ts';
+import { rightsByRules } from '../../access/rules.ts';
+import { BadUserInputError, ForbiddenError } from '../../common/errors.ts';
+import { invariant } from '../../common/invariant.ts';
+import type { Definitions } from '../../definitions/definitions.ts';
+import { defaultsFor } from '../../definitions/required.ts';
+import type { AccessRules } from '../../definitions/rules.ts';
+import { valueAt } from '../../replica/crdt/document.ts';
+import { DraftWriter } from '../../replica/crdt/writers.ts';
+import { DocumentDraft, type UpdateOperation, type WriteStrategy } from '../../replica/crdt/writes.ts';
+import { atOnce } from '../../replica/environment/turns.ts';
+import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import type { CounterPaths, DocumentWriter } from '../../replica/transaction.ts';
+import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
+import type { ValueObject } from '../../replica/values/value.ts';
+
+export type Action =
+  /** Reads a document, or one field of it. */
+  | { readonly kind: 'read'; readonly field: Path | undefined }
+  | { readonly kind: 'create'; readonly fields: ValueObject }
+  | { readonly kind: 'update'; readonly operations: readonly UpdateOperation[] }
+  | { readonly kind: 'remove' };
+
+export interface Trial {
+  readonly principal: Principal;
+  readonly collection: string;
+  readonly id: string;
+  readonly action: Action;
+}
+
+/** The rules do not decide about what else a removal changes. */
+const withoutDependents = { get: () => undefined };
+
+/** Why the rules refuse an action; undefined if they allow it. @throws {TypeMismatchError} the action cannot be done */
+export function refusalOf(trial: Trial, definitions: Definitions, documents: SampleDocuments): string | undefined {
+  const { principal, collection, id, action } = trial;
+  const writer = new TrialWriter(documents, rightsByRules(definitions)(principal), principal.subject);
+  const isCounter = (path: Path) => definitions.isCounter(collection, path);
+  try {
+    const seen = writer.get(collection, id);
+    if (action.kind === 'create') {
+      const defaults = defaultsFor(definitions.get(collection), action.fields);
+      writer.upsert(collection, id, action.fields, 'MERGE', isCounter, defaults);
+    } else if (seen === undefined) return 'no rule of read shows the document';
+    else if (action.kind === 'update') writer.update(collection, id, action.operations, isCounter);
+    else if (action.kind === 'remove') atOnce(writer.removeInSteps(collection, id, withoutDependents));
+    else if (action.field !== undefined && valueAt(seen.state, action.field) === undefined) {
+      return `${formatKeypath(action.field)} is hidden`;
+    }
+    return undefined;
+  } catch (error) {
+    if (error instanceof ForbiddenError || error instanceof BadUserInputError) return error.message;
+    throw error;
+  }
+}
+
+/** The rules alone decide: every attachment counts as uploaded by the principal. */
+class TrialWriter extends GuardedWriter {
+  override accessTo(): AttachmentAccess {
+    return { through: undefined };
+  }
+}
+
+/** The place of the first rule that allows an action by itself: `access.update.1`. */
+export function allowingRule(trial: Trial, definitions: Definitions, documents: SampleDocuments): string | undefined {
+  const { collection, action } = trial;
+  const definition = definitions.get(collection);
+  const rules = definition === undefined ? definitions.otherRules : definition.access;
+  if (rules === undefined) return undefined;
+  const only = (index: number): AccessRules => ({
+    ...rules,
+    [action.kind]: rules[action.kind].slice(index, index + 1),
+  });
+  const found = rules[action.kind].findIndex(
+    (_, index) => refusalOf(trial, withRules(definitions, collection, only(index)), documents) === undefined,
+  );
+  return found < 0 ? undefined : `access.${action.kind}${rules[action.kind].length > 1 ? `.${found}` : ''}`;
+}
+
+function withRules(definitions: Definitions, collection: string, access: AccessRules): Definitions {
+  const definition = definitions.get(collection);
+  if (definition === undefined) return { ...definitions, otherRules: access };
+  const changed = { ...definition, access };
+  return { ...definitions, get: (name) => (name === collection ? changed : definitions.get(name)) };
+}
+
+/** Documents to try actions on: a write returns what would come to be, and changes nothing. */
+export class SampleDocuments implements DocumentWriter {
+  readonly #byCollection = new Map<string, Map<string, StoredDocument>>();
+
+  add(collection: string, id: string, fields: ValueObject, isCounter: CounterPaths): void {
+    const documents = this.#byCollection.get(collection) ?? new Map<string, StoredDocument>();
+    this.#byCollection.set(collection, documents);
+    documents.set(id, this.upsert(collection, id, fields, 'MERGE', isCounter));
+  }
+
+  get(collection: string, id: string): StoredDocument | undefined {
+    return this.#byCollection.get(collection)?.get(id);
+  }
+
+  stored(collection: string, id: string): StoredDocument | undefined {
+    return this.get(collection, id);
+  }
+
+  all(collection: string): Iterable<StoredDocument> {
+    return this.#byCollection.get(collection)?.values() ?? [];
+  }
+
+  collections(): Iterable<string> {
+    return this.#byCollection.keys();
+  }
+
+  count(collection: string): number {
+    return this.#byCollection.get(collection)?.size ?? 0;
+  }
+
+  index(): undefined {}
+
+  documentsWith(): Iterable<never> {
+    return [];
+  }
+
+  noteQuery(): void {}
+
+  upsert(
+    collection: string,
+    id: string,
+    fields: ValueObject,
+    strategy: WriteStrategy,
+    isCounter: CounterPaths,
+    defaults?: ValueObject,
+  ) {
+    return this.#written(collection, id, (draft) => draft.upsert(fields, strategy, isCounter, undefined, defaults));
+  }
+
+  update(collection: string, id: string, operations: readonly UpdateOperation[], isCounter: CounterPaths) {
+    return this.#written(collection, id, (draft) => {
+      for (const operation of operations) draft.update(operation, isCounter);
+    });
+  }
+
+  remove(): boolean {
+    return true;
+  }
+
+  evict(): boolean {
+    return true;
+  }
+
+  #written(collection: string, id: string, write: (draft: DocumentDraft) => void): StoredDocument {
+    const draft = new DocumentDraft(this.get(collection, id)?.state, new DraftWriter('', 0, 0));
+    write(draft);
+    const { state } = draft;
+    invariant(state !== undefined, 'a written document exists');
+    return { collection, id, state };
+  }
+}

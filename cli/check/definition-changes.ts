@@ -1,0 +1,122 @@
+/**
+ * Compares the collections of a deployed schema with those of new definitions, and tells for each change whether clients of the
+ * former keep working.
+ */
+import type { GraphQLSchema } from 'graphql';
+import { isFormerName } from '../../definitions/names.ts';
+import { collectionsIn, type ShownCollection, type ShownField } from './shown-collections.ts';
+
+export interface Change {
+  /**
+   * `additive`: clients keep working. `twoSteps`: they do if the change is deployed in the steps. `breaking`: they do not, however
+   * it is deployed.
+   */
+  readonly effect: 'additive' | 'twoSteps' | 'breaking';
+  /** The plural root field of the collection, in the new schema if it is there. */
+  readonly plural: string;
+  /** The keypath in the API; undefined if the change is about the collection as a whole. */
+  readonly field?: string;
+  /** What happens to it, as the rest of a sentence. */
+  readonly what: string;
+  readonly steps?: readonly string[];
+  /** Whether it is in the former schema only. */
+  readonly isRemoved?: true;
+}
+
+export function definitionChanges(before: GraphQLSchema, after: GraphQLSchema): readonly Change[] {
+  const [old, young] = [collectionsIn(before), collectionsIn(after)];
+  const successors = new Map(
+    young.map((is) => [is, old.find(({ plural }) => plural === is.plural) ?? old.find(({ type }) => type === is.type)]),
+  );
+  const removed = old.filter((was) => ![...successors.values()].includes(was));
+  return [
+    ...removed.map(
+      ({ plural }): Change => ({ effect: 'breaking', plural, what: 'is not defined any more', isRemoved: true }),
+    ),
+    ...[...successors].flatMap(([is, was]) => (was === undefined ? [added(is)] : changesOf(was, is))),
+  ];
+}
+
+const added = ({ plural }: ShownCollection): Change => ({ effect: 'additive', plural, what: 'is new' });
+
+function changesOf(was: ShownCollection, is: ShownCollection): readonly Change[] {
+  const { plural } = is;
+  const changes: Change[] = [];
+  if (was.plural !== plural) changes.push({ effect: 'breaking', plural, what: `was called ${was.plural}` });
+  if (was.type !== is.type)
+    changes.push({ effect: 'breaking', plural, what: `has the type ${is.type}, which was ${was.type}` });
+  const [gone, come] = [missingIn(is.fields, was.fields), missingIn(was.fields, is.fields)];
+  for (const [field, definition] of gone)
+    changes.push({ plural, field, ...removal(field, definition, come), isRemoved: true });
+  for (const field of come.keys()) changes.push({ effect: 'additive', plural, field, what: 'is new' });
+  for (const [field, now] of is.fields) {
+    const former = was.fields.get(field);
+    const change = former && difference(former, now);
+    if (change !== undefined) changes.push({ plural, field, ...change });
+  }
+  return changes;
+}
+
+type Fields = ReadonlyMap<string, ShownField>;
+
+/** The fields that others lack, without those within a map that they lack. */
+const missingIn = (others: Fields, fields: Fields): Fields =>
+  new Map([...fields].filter(([path]) => !others.has(path) && (others.has(above(path)) || !fields.has(above(path)))));
+
+const above = (path: string): string => path.slice(0, Math.max(path.lastIndexOf('.'), 0));
+
+type Difference = Pick<Change, 'effect' | 'what' | 'steps'>;
+
+/** @param come the new fields, of which one may be the removed one under another name */
+function removal(path: string, field: ShownField, come: Fields): Difference {
+  const name = path.slice(above(path).length).replace('.', '');
+  if (field.deprecated !== undefined && isFormerName(field.deprecated)) {
+    const what = `is the key under which documents store a renamed field: keep its option was: '${name}'`;
+    return { effect: 'breaking', what };
+  }
+  if (field.deprecated !== undefined) return { effect: 'additive', what: 'is removed, after it was deprecated' };
+  const heir = [...come].find(([other, { types }]) => above(other) === above(path) && sameTypes(field.types, types));
+  const renaming = heir && `If ${heir[0]} is its new name, give that field the option was: '${name}'. Otherwise:`;
+  return {
+    effect: 'twoSteps',
+    what: 'is removed',
+    steps: [
+      ...(renaming === undefined ? [] : [renaming]),
+      '1. Keep the field, mark it with the option deprecated, and deploy.',
+      '2. Remove it when no client uses it any more.',
+    ],
+  };
+}
+
+const sameTypes = (one: ShownField['types'], other: ShownField['types']): boolean =>
+  one.size === other.size && [...one].every(([ending, type]) => other.get(ending) === type);
+
+function difference(was: ShownField, is: ShownField): Difference | undefined {
+  const lost = was.values.filter((value) => !is.values.includes(value));
+  // A field may also get what it did not have, such as a filter.
+  if ([...was.types].some(([ending, type]) => is.types.get(ending) !== type)) {
+    return {
+      effect: 'twoSteps',
+      what: `was ${kindOf(was)}, and is ${kindOf(is)}`,
+      steps: [
+        '1. Keep the field as it was, mark it with the option deprecated, add one of the new kind, and deploy.',
+        '2. Remove the old one when no client uses it any more.',
+      ],
+    };
+  }
+  if (lost.length === 0) return undefined;
+  return {
+    effect: 'twoSteps',
+    what: `loses ${lost.join(', ')}`,
+    steps: [
+      '1. Let no client write such values any more, and give the documents that have them another one.',
+      '2. Remove the values from the definition.',
+    ],
+  };
+}
+
+function kindOf({ types }: ShownField): string {
+  const type = types.get('') ?? '';
+  if (type === 'JSON') return types.has('Filter') ? 'a map with any keys' : 'any JSON';
+  return types.has('Increment') && !types.has('Input') ? 'a counter' : type;
+}

@@ -1,0 +1,109 @@
+/** The defined collections as a GraphQL schema shows them: what its clients can rely on. */
+import {
+  type GraphQLField,
+  type GraphQLNamedType,
+  type GraphQLObjectType,
+  type GraphQLSchema,
+  getNamedType,
+  isEnumType,
+  isInputObjectType,
+  isObjectType,
+} from 'graphql';
+import { otherName } from '../../definitions/api-names.ts';
+import { derivedNames, genericRootFields, idField, nestedType, rootFields } from '../../definitions/names.ts';
+
+export interface ShownCollection {
+  /** The root field that reads many documents. */
+  readonly plural: string;
+  readonly type: string;
+  /** By keypath: `size.width`. */
+  readonly fields: ReadonlyMap<string, ShownField>;
+}
+
+export interface ShownField {
+  /** The field's type in each generated type that has the field, by the ending of that type's name: `Filter`. */
+  readonly types: ReadonlyMap<string, string>;
+  /** Those of an enumeration; empty for other fields. */
+  readonly values: readonly string[];
+  readonly deprecated: string | undefined;
+}
+
+/** The types that are generated from the fields of a collection, or of a map in it. */
+const endings = ['', 'Input', 'Increment', 'Filter', 'Order'];
+
+/** The queries, mutations and subscriptions of own code are shown like fields of a collection: `Mutation.checkout`. */
+export function collectionsIn(schema: GraphQLSchema): readonly ShownCollection[] {
+  const collections = definedIn(schema);
+  const derived = collections.flatMap((collection) => Object.values(derivedNames(collection, (name) => name)));
+  const generated = new Set([
+    ...genericRootFields.flatMap((name) => [name, otherName('builtIn', name)]),
+    ...derived.flatMap((name) => [name, otherName('derived', name)]),
+    ...collections.flatMap(rootFields).map(([name]) => name),
+  ]);
+  const roots = [schema.getQueryType(), schema.getMutationType(), schema.getSubscriptionType()];
+  const own = roots.flatMap((type): readonly ShownCollection[] => {
+    if (type == null) return [];
+    const fields = Object.values(type.getFields()).filter(({ name }) => !generated.has(name));
+    const shown = new Map(fields.map((field) => [field.name, shownField(schema, type, field)]));
+    return [{ plural: type.name, type: type.name, fields: shown }];
+  });
+  return [...collections, ...own];
+}
+
+function definedIn(schema: GraphQLSchema): readonly ShownCollection[] {
+  const roots = Object.values(schema.getQueryType()?.getFields() ?? {});
+  return roots.flatMap(({ name: plural, type }): readonly ShownCollection[] => {
+    const connection = getNamedType(type);
+    const nodes = isObjectType(connection) ? connection.getFields().nodes : undefined;
+    const document = nodes && getNamedType(nodes.type);
+    if (!isObjectType(document) || !isNode(document) || !isTyped(document)) return [];
+    return [{ plural, type: document.name, fields: new Map(fieldsOf(schema, document, '')) }];
+  });
+}
+
+const isNode = (type: GraphQLNamedType): boolean =>
+  isObjectType(type) && type.getInterfaces().some(({ name }) => ['Node', otherName('builtIn', 'Node')].includes(name));
+
+/** The type of a defined collection leads to the same document in the generic API. */
+const isTyped = (type: GraphQLObjectType): boolean => 'document' in type.getFields();
+
+function* fieldsOf(
+  schema: GraphQLSchema,
+  type: GraphQLObjectType,
+  above: string,
+): Generator<readonly [string, ShownField]> {
+  const fields = type.getFields();
+  const idsOfReferences = new Set(
+    Object.values(fields).flatMap((field) => (isNode(getNamedType(field.type)) ? [idField(field.name)] : [])),
+  );
+  for (const field of Object.values(fields)) {
+    const { name } = field;
+    const named = getNamedType(field.type);
+    const isConflicts = name === 'conflicts' && isObjectType(named) && 'retained' in named.getFields();
+    const isGeneral = above === '' && (['id', '_id', 'document'].includes(name) || isConflicts);
+    if (isGeneral || idsOfReferences.has(name)) continue;
+    yield [`${above}${name}`, shownField(schema, type, field)];
+    if (isObjectType(named) && named.name === nestedType(type.name, name) && !isNode(named))
+      yield* fieldsOf(schema, named, `${above}${name}.`);
+  }
+}
+
+function shownField(
+  schema: GraphQLSchema,
+  type: GraphQLObjectType,
+  { name, deprecationReason }: GraphQLField<unknown, unknown>,
+): ShownField {
+  const types = new Map<string, string>();
+  let values: readonly string[] = [];
+  for (const ending of endings) {
+    const generated = schema.getType(`${type.name}${ending}`);
+    const isGenerated = isObjectType(generated) || isInputObjectType(generated);
+    const found = isGenerated ? generated.getFields()[name]?.type : undefined;
+    if (found === undefined) continue;
+    // A map has a type of its own, whose name begins with that of the collection.
+    types.set(ending, String(found).replace(nestedType(type.name, name), 'map'));
+    const named = getNamedType(found);
+    if (isEnumType(named) && ending === '') values = named.getValues().map((value) => value.name);
+  }
+  return { types, values, deprecated: deprecationReason ?? undefined };
+}

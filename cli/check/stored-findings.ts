@@ -1,0 +1,83 @@
+/** Looks for values in the documents of a running server that new definitions would show in another way, or not at all. */
+import type { CollectionDefinition } from '../../definitions/definitions.ts';
+import { definedFields, fitsWhole } from '../../definitions/misfits.ts';
+import { memberAt } from '../../definitions/required.ts';
+import { objectFromJson } from '../../replica/values/json.ts';
+import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
+import { isValueObject, type ValueObject } from '../../replica/values/value.ts';
+import { parseExactly } from '../client/exact-json.ts';
+import { reportProgress } from '../client/progress.ts';
+import type { Server } from '../client/server.ts';
+import { exportCollection } from '../export/export-collection.ts';
+
+export interface Finding {
+  /** The plural root field of the collection. */
+  readonly plural: string;
+  /** The keypath; undefined if it is about whole documents. */
+  readonly field: string | undefined;
+  readonly documents: number;
+  /** What distinguishes these documents, to be put after "documents". */
+  readonly what: string;
+}
+
+interface Question {
+  readonly path: Path;
+  readonly what: string;
+  readonly holds: (document: ValueObject) => boolean;
+}
+
+/**
+ * Reads all documents of a collection once.
+ * @param removed the keypaths that are defined on the server, and will not be any more
+ * @throws {RefusedError} @throws {UnusableServerError}
+ */
+export async function findingsIn(
+  server: Server,
+  definition: CollectionDefinition,
+  removed: readonly Path[],
+  stopped: AbortSignal,
+): Promise<readonly Finding[]> {
+  const { name: collection, plural } = definition;
+  const counted = [...questionsAbout(definition), ...removed.map(isStored)].map((question) => ({
+    ...question,
+    documents: 0,
+  }));
+  using report = reportProgress(1);
+  const pages = exportCollection(server, collection, stopped, (read, total) =>
+    report.update(read.documents / Math.max(total, 1), read.documents),
+  );
+  for await (const lines of pages) {
+    for (const line of lines.split('\n')) {
+      if (line === '') continue;
+      const document = objectFromJson(parseExactly(line), 'document');
+      for (const each of counted) if (each.holds(document)) each.documents += 1;
+    }
+  }
+  return counted.flatMap(({ path, what, documents }) =>
+    documents === 0 ? [] : [{ plural, field: formatKeypath(path), documents, what }],
+  );
+}
+
+const questionsAbout = (definition: Pick<CollectionDefinition, 'fields' | 'required'>): readonly Question[] => [
+  ...definedFields(definition).map(
+    ({ path, field }): Question => ({
+      path,
+      what: 'with another kind of value, which clients see as null',
+      holds: (document) => !fitsWhole(field, memberAt(document, path) ?? null),
+    }),
+  ),
+  ...(definition.required ?? []).map(
+    (path): Question => ({
+      path,
+      what: 'without a value, although it is required',
+      holds: (document) =>
+        isValueObject(memberAt(document, path.slice(0, -1))) && (memberAt(document, path) ?? null) === null,
+    }),
+  ),
+];
+
+const isStored = (path: Path): Question => ({
+  path,
+  what: 'with a value, which stays stored',
+  holds: (document) => (memberAt(document, path) ?? null) !== null,
+});

@@ -1,0 +1,35 @@
+/** How a file spells its values, and what an import says if the file leaves that open. */
+import { printable } from '../../common/printable.ts';
+
+export const decimalMarks = ['point', 'comma'] as const;
+export type DecimalMark = (typeof decimalMarks)[number];
+
+export const dateOrders = ['dmy', 'mdy', 'ymd'] as const;
+export type DateOrder = (typeof dateOrders)[number];
+
+/** Each member is named after the flag that sets it. */
+export interface Notation {
+  readonly decimal?: DecimalMark | undefined;
+  readonly dates?: DateOrder | undefined;
+  /** For times that name no zone: `Europe/Berlin`, `+02:00`. */
+  readonly timeZone?: string | undefined;
+  /** What stands between the items of a list in one cell. */
+  readonly items?: string | undefined;
+  /** Hears of a reading that a user should check. Only the first message on a topic is printed. */
+  readonly warn?: ((topic: string, message: string) => void) | undefined;
+}
+
+/** Stands for a value that has several meanings. It is no Error, because a file may have one in each line. */
+export class Doubt {
+  /** The flag that settles it. */
+  readonly flag: string;
+  readonly message: string;
+  constructor(flag: string, message: string) {
+    this.flag = flag;
+    this.message = message;
+  }
+}
+
+/** Users' text in a message. */
+export const shown = (text: string): string =>
+  printable(JSON.stringify(text.length > 40 ? `${text.slice(0, 40)}…` : text));

@@ -1,0 +1,72 @@
+/**
+ * `tideline check`: says what a deployment of the definitions would change for the clients and the documents of a running server.
+ * docs/guide/collections.md, section "Before you deploy".
+ */
+import { Command } from 'commander';
+import { buildClientSchema, type GraphQLSchema, getIntrospectionQuery, type IntrospectionQuery } from 'graphql';
+import type { Definitions } from '../../definitions/definitions.ts';
+import { loadDefinitions } from '../../definitions/load.ts';
+import { ruleWarnings } from '../../definitions/rule-warnings.ts';
+import { parseKeypath } from '../../replica/values/keypath.ts';
+import { buildSchema } from '../../schema/schema.ts';
+import { definitionsFileIn } from '../../server/config/configuration.ts';
+import { type Change, definitionChanges } from '../check/definition-changes.ts';
+import { reportOf } from '../check/definition-report.ts';
+import { type Finding, findingsIn } from '../check/stored-findings.ts';
+import { adminSecretIn, interruptedExitCode, stopOnInterrupt, urlOption } from '../client/command-line.ts';
+import { isRecord, Server, UnusableServerError } from '../client/server.ts';
+import { countMatches } from '../client/write-many.ts';
+
+export const command = new Command('check')
+  .description(
+    'Compares your definitions with the schema and the documents of a running server, before you deploy them.',
+  )
+  .addOption(urlOption())
+  .action(async ({ url }: { readonly url: string }) => {
+    const stopped = stopOnInterrupt();
+    const onAway = (problem: string) => console.error(problem);
+    const server = new Server({ url, bearer: adminSecretIn(process.env), stopped, onAway });
+    try {
+      const definitions = await loadDefinitions(definitionsFileIn(process.env, process.cwd()));
+      for (const warning of ruleWarnings(definitions)) console.log(`Warning: ${warning}.\n`);
+      const changes = definitionChanges(await deployedSchema(server, url), buildSchema(definitions));
+      const findings = await allFindings(server, definitions, changes, stopped);
+      console.log(reportOf(changes, findings));
+      process.exitCode = changes.every(({ effect }) => effect === 'additive') ? 0 : 1;
+    } catch (error) {
+      if (!stopped.aborted) throw error;
+      process.exitCode = interruptedExitCode;
+    }
+  });
+
+async function deployedSchema(server: Server, url: string): Promise<GraphQLSchema> {
+  const data = await server.ask(getIntrospectionQuery({ descriptions: false, inputValueDeprecation: true }), {});
+  if (!isIntrospection(data)) throw new UnusableServerError(`${url} does not describe its schema`);
+  return buildClientSchema(data);
+}
+
+function isIntrospection(data: object): data is IntrospectionQuery {
+  return '__schema' in data && isRecord(data.__schema);
+}
+
+async function allFindings(
+  server: Server,
+  { collections }: Definitions,
+  changes: readonly Change[],
+  stopped: AbortSignal,
+): Promise<readonly Finding[]> {
+  const findings: Finding[] = [];
+  const removed = changes.filter(({ isRemoved }) => isRemoved);
+  for (const { plural, field } of removed) {
+    // Nearly always, a collection is called like its root field.
+    const documents = field === undefined ? await countMatches({ server, collection: plural, where: undefined }) : 0;
+    if (documents > 0) findings.push({ plural, field, documents, what: 'that stay stored' });
+  }
+  for (const definition of collections) {
+    const paths = removed.flatMap(({ plural, field }) =>
+      plural === definition.plural && field !== undefined ? [parseKeypath(field, 'field')] : [],
+    );
+    findings.push(...(await findingsIn(server, definition, paths, stopped)));
+  }
+  return findings;
+}

@@ -1,0 +1,86 @@
+/** `tideline export`: writes files that `tideline import` reads. docs/guide/import-export.md, section "Export". */
+import { createWriteStream } from 'node:fs';
+import { mkdir, readdir, rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { Command, Option } from 'commander';
+import { printable } from '../../common/printable.ts';
+import { bearerIn, interruptedExitCode, quoted, stopOnInterrupt, urlOption } from '../client/command-line.ts';
+import { definitionOf } from '../client/fields.ts';
+import { count, reportProgress } from '../client/progress.ts';
+import { Server } from '../client/server.ts';
+import { asCsv } from '../export/csv-export.ts';
+import { collectionsOf, type Exported, exportCollection } from '../export/export-collection.ts';
+import { fileNameOf } from '../export/file-names.ts';
+
+interface Options {
+  readonly url: string;
+  readonly output: string;
+  readonly format: 'ndjson' | 'csv';
+}
+
+/** What one run of the command works with. */
+interface Work extends Pick<Options, 'format'> {
+  readonly server: Server;
+  readonly stopped: AbortSignal;
+}
+
+export const command = new Command('export')
+  .description(
+    'Writes collections of a running server as JSON Lines or CSV, one file each. Attachments are referenced, not included.',
+  )
+  .argument('[collections...]', 'all collections by default')
+  .addOption(urlOption())
+  .option('--output <folder>', 'the folder for <collection>.<format>; - writes one collection to stdout', 'export')
+  .addOption(new Option('--format <format>', 'the kind of files').choices(['ndjson', 'csv']).default('ndjson'))
+  .action(async (named: readonly string[], { url, output, format }: Options) => {
+    const stopped = stopOnInterrupt();
+    const onAway = (problem: string) => console.error(problem);
+    const server = new Server({ url, bearer: bearerIn(process.env), stopped, onAway });
+    try {
+      const collections = named.length > 0 ? named : await collectionsOf(server);
+      if (output === '-') await toStandardOutput({ server, stopped, format }, collections);
+      else await toFolder({ server, stopped, format }, collections, output);
+    } catch (error) {
+      if (!stopped.aborted) throw error;
+      process.exitCode = interruptedExitCode;
+      console.error('interrupted: the export is incomplete');
+    }
+  });
+
+async function toStandardOutput(work: Work, [collection, ...others]: readonly string[]): Promise<void> {
+  if (collection === undefined || others.length > 0) throw new Error('stdout takes one collection: name one');
+  await write(work, collection, process.stdout);
+}
+
+async function toFolder(work: Work, collections: readonly string[], folder: string): Promise<void> {
+  await mkdir(folder, { recursive: true });
+  for (const collection of collections) {
+    const path = join(folder, fileNameOf(collection, work.format, await readdir(folder)));
+    const partial = `${path}.partial`;
+    try {
+      const { documents, attachments } = await write(work, collection, createWriteStream(partial));
+      await rename(partial, path);
+      const named = attachments === 0 ? '' : `; ${count(attachments)} attachments are referenced, not included`;
+      console.log(`${count(documents)} documents of ${printable(collection)} in ${quoted(path)}${named}`);
+    } finally {
+      await rm(partial, { force: true });
+    }
+  }
+}
+
+async function write(
+  { server, stopped, format }: Work,
+  collection: string,
+  target: NodeJS.WritableStream,
+): Promise<Exported> {
+  using report = reportProgress(1);
+  let last: Exported = { documents: 0, attachments: 0 };
+  const pages = exportCollection(server, collection, stopped, (exported, total) => {
+    last = exported;
+    report.update(total === 0 ? 1 : exported.documents / total, exported.documents);
+  });
+  const warn = (message: string) => report.say(`warning: ${message}`);
+  await pipeline(format === 'csv' ? asCsv(pages, await definitionOf(server, collection, warn)) : pages, target);
+  return last;
+}

@@ -1,0 +1,93 @@
+/** `tideline import`: docs/guide/import-export.md, section "Import". */
+import { Command, InvalidArgumentError, Option } from 'commander';
+import { limits } from '../../common/limits.ts';
+import { type Path, parseKeypath } from '../../replica/values/keypath.ts';
+import { bearerIn, quoted, stopOnInterrupt, urlOption, wholeNumber } from '../client/command-line.ts';
+import { dateOrders, decimalMarks } from '../client/notation.ts';
+import type { FileOptions } from '../client/reading.ts';
+import { isEncoding } from '../formats/decoding.ts';
+import { isTimeZone } from '../formats/spelled-times.ts';
+import { importFile } from '../import/import-file.ts';
+
+interface Options extends FileOptions {
+  readonly id?: string;
+  readonly url: string;
+  readonly batch: number;
+  readonly from: number;
+  readonly verbose?: true;
+  readonly keepCounters?: true;
+}
+
+const checked = (holds: (text: string) => boolean, need: string) => (text: string) => {
+  if (!holds(text)) throw new InvalidArgumentError(`It must be ${need}.`);
+  return text;
+};
+
+/** Characters that are hard to type in a shell. */
+const characterOf = (text: string): string => (/^(?:tab|\\t)$/.test(text) ? '\t' : text === 'newline' ? '\n' : text);
+const separator = (text: string) =>
+  checked((each) => /^[^"]+$/.test(each), 'a character, tab or newline')(characterOf(text));
+const keypath = (text: string): Path => (text === '.' ? [] : parseKeypath(text, '--list'));
+const line = wholeNumber(1, Number.MAX_SAFE_INTEGER);
+
+export const command = new Command('import')
+  .description('Upserts the documents of a file into a collection of a running server.')
+  .argument('<collection>')
+  .argument('<file>', 'JSON, JSON Lines, CSV or TSV, optionally gzipped; - reads standard input')
+  .option('--id <field>', "the field whose value becomes the document's _id")
+  .addOption(urlOption())
+  .option(
+    '--batch <documents>',
+    'documents per transaction',
+    wholeNumber(1, limits.transactionDocuments),
+    limits.importDocuments,
+  )
+  .option('--from <line>', 'the first line (or element) to import', line, 1)
+  .option('--to <line>', 'the last one', line)
+  .option('--keep-counters', 'documents that exist keep their counters; new ones get those of the file')
+  .option('--verbose', 'lists each rejected document, also if many have the same cause')
+  .optionsGroup('If the file leaves it open:')
+  .addOption(new Option('--format <format>', 'csv also stands for TSV').choices(['json', 'csv']))
+  .option('--encoding <name>', 'such as windows-1251', checked(isEncoding, 'an encoding such as utf-8 or windows-1252'))
+  .addOption(new Option('--decimal <mark>', 'whether 1.5 or 1,5 is one and a half').choices(decimalMarks))
+  .addOption(new Option('--dates <order>', 'the order of day, month and year in 01/02/2024').choices(dateOrders))
+  .option(
+    '--time-zone <zone>',
+    'the zone of times that name none',
+    checked(isTimeZone, 'UTC, a zone such as Europe/Berlin, or an offset such as +02:00'),
+  )
+  .option(
+    '--list <keypath>',
+    'JSON: where the documents are in the object that wraps them; . for its own members',
+    keypath,
+  )
+  .addOption(new Option('--single', 'JSON: the only object is a document, whatever it holds').conflicts('list'))
+  .option('--separator <character>', 'CSV: what stands between cells, such as ; or tab', separator)
+  .option('--header <line>', 'CSV: the line with the names of the columns', line)
+  .option('--columns <names>', 'CSV: the names of the columns, such as a,b,c, if no line has them', (text) =>
+    text.split(','),
+  )
+  .option('--items <character>', 'CSV: what stands between the items of a list in one cell', separator)
+  .addOption(
+    new Option('--escapes <kind>', 'CSV: how a cell holds a separator').choices(['quotes', 'backslash', 'none']),
+  )
+  .action(async (collection: string, path: string, { id, batch, ...options }: Options) => {
+    process.exitCode = await importFile({
+      ...options,
+      collection,
+      path,
+      bearer: bearerIn(process.env),
+      idField: id,
+      batchDocuments: batch,
+      stopped: stopOnInterrupt(),
+      commandFrom: (next) => commandFrom(process.argv.slice(2), options.url, next),
+    });
+  });
+
+/** The command as it was typed, with another `--from`, and with the address, which may have come from PORT. */
+function commandFrom(typed: readonly string[], url: string, next: number): string {
+  const isReplaced = (word: string, index: number) =>
+    /^--(?:from|url)(?:=|$)/.test(word) || /^--(?:from|url)$/.test(typed[index - 1] ?? '');
+  const kept = typed.filter((word, index) => !isReplaced(word, index));
+  return `npx tideline ${[...kept, '--url', url].map(quoted).join(' ')} --from ${next}`;
+}

@@ -1,0 +1,114 @@
+/** What a cell means, and how an export writes a text so that it means just that. */
+import { parse } from 'csv-parse/sync';
+import { JsonProblem, numberOf } from '../../client/exact-json.ts';
+import type { Field } from '../../client/fields.ts';
+import { Doubt, type Notation, shown } from '../../client/notation.ts';
+import { readJson } from '../json-values.ts';
+import { isPlainNumber, numberIn, numberReadings } from '../spelled-numbers.ts';
+import { isText, valueOfText } from '../spelled-values.ts';
+import { isBlank } from './csv-rows.ts';
+
+/** The kinds that a column without a definition can turn out to have. */
+export const guessed = { text: { kind: 'string' }, number: { kind: 'number' }, boolean: { kind: 'boolean' } } as const;
+
+export const nullCell = 'NULL';
+
+/** What programs write for a missing value counts only where it cannot be a value. */
+export function isNull(cell: string, field: Field | undefined): boolean {
+  if (cell === nullCell || cell === '\\N') return true;
+  const mayBeText = field === undefined || isText(field) || field.kind === 'enumeration';
+  return !mayBeText && /^\s*(?:null|\\N|#?N\/A|NA|NaN)\s*$/i.test(cell);
+}
+
+export const isTruthValue = (cell: string): boolean => /^\s*(?:true|false)\s*$/i.test(cell);
+
+/** The label of a row that sums up the others. */
+export const isTotal = (cell: string): boolean => /^\s*(?:(?:grand )?totals?|sum|summe|gesamt):?\s*$/i.test(cell);
+
+/** Spreadsheets run a cell that begins so: https://owasp.org/www-community/attacks/CSV_Injection */
+export const isFormula = (text: string): boolean => /^(?:\s*[-=+@＝＋－＠]|[\t\r\n])/.test(text);
+
+/** Whether a text would be taken for something else. Apostrophes before it do not count, so that a marked text is marked again. */
+function needsMark(marked: string, isDefined: boolean): boolean {
+  const text = marked.replace(/^'+/, '');
+  if (isBlank(text) || isFormula(text) || isNull(text, undefined)) return true;
+  if (isDefined && text === marked) return false;
+  return isTruthValue(text) || isTotal(text) || isPlainNumber(text.trim(), numberReadings(text.trim()));
+}
+
+/** As in spreadsheets, an apostrophe says that a text follows. @param isDefined whether a definition says so already */
+export const cellOfText = (text: string, isDefined: boolean): string =>
+  needsMark(text, isDefined) ? `'${text}` : text;
+
+/** `'t Hooft` keeps its apostrophe. `="007"` is how programs keep Excel from dropping zeros. */
+function textOfCell(cell: string): string {
+  if (cell.startsWith("'") && needsMark(cell.slice(1), false)) return cell.slice(1);
+  return /^="([^"]*)"$/.exec(cell)?.[1] ?? cell;
+}
+
+/**
+ * @returns a Doubt if the cell has several meanings; undefined if it has none for this field
+ * @throws {JsonProblem}
+ */
+export function valueOfCell(field: Field, cell: string, notation: Notation): unknown {
+  switch (field.kind) {
+    case 'number': {
+      const decimal = numberIn(cell.trim(), notation, false);
+      return typeof decimal !== 'string' ? decimal : /e/i.test(cell) ? Number(decimal) : numberOf(decimal);
+    }
+    case 'json':
+      return jsonOfCell(field, cell, notation) ?? textOfCell(cell);
+    case 'map':
+    case 'mapOf':
+      return jsonOfCell(field, cell, notation);
+    case 'list':
+      return /^\s*\[/.test(cell)
+        ? jsonOfCell(field, cell, notation)
+        : listOfCell(field.of ?? guessed.text, textOfCell(cell), notation);
+    case 'attachment':
+      return jsonOfCell(field, cell, notation) ?? { $attachment: cell.trim() };
+    default:
+      return valueOfText(field, textOfCell(cell), notation);
+  }
+}
+
+/** Undefined if the cell is not JSON. @throws {JsonProblem} */
+export function jsonOfCell(field: Field | undefined, cell: string, notation: Notation): unknown {
+  try {
+    return readJson(cell, field, { ...notation, decimal: 'point' });
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined;
+    if (error instanceof JsonProblem && error.flag !== undefined) return new Doubt(error.flag, error.message);
+    throw error;
+  }
+}
+
+function listOfCell(of: Field, text: string, notation: Notation): unknown {
+  const { items: separator } = notation;
+  const [, braced] = /^\{(.*)\}$/s.exec(text.trim()) ?? [];
+  const [mark] = /[,;|\n]/.exec(text) ?? [];
+  if (braced === undefined && separator === undefined && mark !== undefined) {
+    const flag = `--items ${mark === '\n' ? 'newline' : `'${mark}'`}`;
+    return new Doubt(
+      '--items',
+      `${shown(text)} may be one item or several: name what separates items, as with ${flag}`,
+    );
+  }
+  const texts =
+    braced === undefined
+      ? (separator === undefined ? [text] : text.split(separator))
+          .map((item) => item.trim())
+          .filter((item) => item !== '')
+      : postgresItems(braced);
+  const items = texts?.map((item) => valueOfText(of, item, notation));
+  return items?.includes(undefined) ? undefined : (items?.find((item) => item instanceof Doubt) ?? items);
+}
+
+/** PostgreSQL writes an array as `{a,"b c"}`. */
+function postgresItems(text: string): readonly string[] | undefined {
+  try {
+    return parse(text, { escape: '\\' }).flat();
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,52 @@
+/** What the name of a column means: a keypath, such as `address.city`, with `:json` at its end if its cells hold JSON. */
+import { BadUserInputError } from '../../../common/errors.ts';
+import { type Path, parseKeypath } from '../../../replica/values/keypath.ts';
+import { type Field, idDefinition, looseName, memberOf } from '../../client/fields.ts';
+
+export interface Heading {
+  readonly name: string;
+  /** With the keys that documents store. */
+  readonly path: Path;
+  readonly field: Field | undefined;
+  readonly isJson: boolean;
+}
+
+export const jsonEnding = ':json';
+
+export function headingOf(cell: string, definition: Field | undefined): Heading {
+  const name = cell.trim();
+  const isJson = name.endsWith(jsonEnding);
+  const text = isJson ? name.slice(0, -jsonEnding.length) : name;
+  if (text.toLowerCase() === '_id') return { name, path: ['_id'], field: idDefinition, isJson };
+  let field = definition;
+  const path = keysOf(text).map((written) => {
+    // Brackets give a key to the letter.
+    const key = text.includes('["') ? written : definedKey(field, written.normalize());
+    field = memberOf(field, key);
+    return key;
+  });
+  return { name, path, field, isJson };
+}
+
+/** A name such as `No.` or `Price incl. VAT` is one key. */
+function keysOf(text: string): Path {
+  if (!text.includes('["') && !/^[^\s.]+(?:\.[^\s.]+)+$/.test(text)) return [text];
+  try {
+    return parseKeypath(text, 'column');
+  } catch (error) {
+    if (error instanceof BadUserInputError) return [text];
+    throw error;
+  }
+}
+
+/** The field that a name means in any letter case, and with any spaces. `owner_id` means the reference `owner`. */
+function definedKey(map: Field | undefined, name: string): string {
+  if (map?.fields === undefined || Object.hasOwn(map.fields, name)) return name;
+  const fields = Object.entries(map.fields);
+  const wanted = looseName(name);
+  const found =
+    fields.find(([key, { renamed = key }]) => looseName(renamed) === wanted) ??
+    fields.find(([key]) => looseName(key) === wanted) ??
+    fields.find(([key, { kind, renamed = key }]) => kind === 'reference' && `${looseName(renamed)}id` === wanted);
+  return found?.[0] ?? name;
+}

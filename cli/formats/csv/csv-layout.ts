@@ -1,0 +1,161 @@
+/** Finds the separator and the header of a table in its first rows. */
+import { limits } from '../../../common/limits.ts';
+import { shown } from '../../client/notation.ts';
+import type { Reading } from '../../client/reading.ts';
+import { numberReadings } from '../spelled-numbers.ts';
+import { timeReadings } from '../spelled-times.ts';
+import { headingOf } from './csv-header.ts';
+import { type Dialect, firstRows, isBlank, isStrictly, type Row } from './csv-rows.ts';
+
+export interface Layout {
+  readonly dialect: Dialect;
+  /** The names of the columns, and the line behind which the values begin. */
+  readonly header: Row;
+  /** The usual number of cells in a row, with the empty ones at its end. */
+  readonly width: number;
+}
+
+interface Candidate extends Layout {
+  /** How many columns are defined fields. */
+  readonly known: number;
+  /** How many rows are above the header. */
+  readonly titles: number;
+  readonly below: readonly Row[];
+  /** How many of the rows below have as many cells as the header. */
+  readonly even: number;
+}
+
+/** Commas come last: they are also in numbers and in sentences. */
+const separators = ['\t', ';', '|', ','];
+
+/** The separator of a table with one column: ASCII's unit separator, which no text has. */
+export const noSeparator = '\x1f';
+
+/** @param head the beginning of the file @returns undefined if it has no row @throws {Error} no row looks like a header */
+export function layoutOf(head: string, reading: Reading): Layout | undefined {
+  const [declaration, declared] = /^"?sep=(.)"?[^\S\r\n]*[,;]*[\r\n]/i.exec(head) ?? [];
+  const given = reading.separator ?? declared;
+  const skipped = declaration === undefined ? 0 : 1;
+  const candidates = (given === undefined ? [...separators, noSeparator] : [given]).flatMap((separator) => {
+    const candidate = candidateOf(head, dialectOf(head, separator, reading), skipped, reading);
+    return candidate !== undefined && (given !== undefined || isPlausible(candidate)) ? [candidate] : [];
+  });
+  const [best] = candidates.sort(
+    (a, b) => b.known - a.known || rank(b) - rank(a) || b.header.cells.length - a.header.cells.length,
+  );
+  if (best === undefined) {
+    if (reading.header !== undefined) throw new Error(`--header: no row begins on line ${reading.header}`);
+    if (/[^\s,;]/.test(head.slice(declaration?.length)))
+      throw new Error('line 1: a quote is not closed: close it, or give --escapes none');
+    return undefined;
+  }
+  if (reading.header === undefined && reading.columns === undefined) checkHeader(best, reading);
+  return best;
+}
+
+/** The share of rows that fit. Any text is an even table of one column, so that reading counts only if no other is plausible. */
+const rank = ({ dialect, titles, below, even }: Candidate): number =>
+  dialect.separator === noSeparator ? 0 : (even + 1) / (titles + below.length + 1);
+
+/** In a single column, values may have a comma: `1,5` or `Doe, Jane`. They do not make the row above them a title. */
+function isPlausible({ dialect, header, titles, below, even }: Candidate): boolean {
+  if (dialect.separator === noSeparator) return true;
+  const looksLikeValues = header.cells.every(isValue) || (dialect.isPadded && header.width === 2);
+  return header.width > 1 && (titles === 0 || (even * 2 >= below.length && !looksLikeValues));
+}
+
+function dialectOf(head: string, separator: string, { escapes }: Reading): Dialect {
+  const dialect: Dialect = { separator, escapes: escapes ?? 'quotes', isPadded: false };
+  if (escapes !== undefined || !head.includes('\\"')) return dialect;
+  const lines = head.length < limits.importPeekBytes ? head : head.slice(0, head.lastIndexOf('\n'));
+  const escaped: Dialect = { ...dialect, escapes: 'backslash' };
+  return separator !== '\t' && !isStrictly(lines, dialect) && isStrictly(lines, escaped) ? escaped : dialect;
+}
+
+function candidateOf(head: string, dialect: Dialect, skipped: number, reading: Reading): Candidate | undefined {
+  const { columns, header: line, definition } = reading;
+  const all = firstRows(head, dialect).slice(skipped);
+  const rows = all.filter(({ cells }) => cells.length > 0);
+  const knownIn = ({ cells }: Row) => cells.filter((cell) => headingOf(cell, definition).field !== undefined).length;
+  const named = line === undefined ? undefined : rows.find((row) => row.line === line);
+  if (line !== undefined && named === undefined) return undefined;
+  const header =
+    columns === undefined
+      ? (named ?? headerIn(all, knownIn))
+      : { line: line ?? skipped, cells: columns, width: columns.length };
+  if (header === undefined) return undefined;
+  const below = rows.filter((row) => row.line > header.line);
+  const isEven = ({ width, cells }: Row) => width >= header.cells.length && cells.length <= header.cells.length;
+  const isPadded = hasSpaces(header);
+  const padded = isPadded && columns === undefined ? firstRows(head, { ...dialect, isPadded }) : [];
+  const widths = below.map(({ width }) => width).sort((a, b) => a - b);
+  return {
+    dialect: { ...dialect, isPadded },
+    header: padded.find((row) => row.line === header.line) ?? header,
+    width: Math.max(header.width, widths[Math.floor((widths.length - 1) / 2)] ?? 0),
+    known: knownIn(header),
+    titles: rows.filter((row) => row.line < header.line).length,
+    below,
+    even: below.filter(isEven).length,
+  };
+}
+
+/** Whether a space follows each separator. */
+const hasSpaces = ({ cells }: Row): boolean => cells.length > 1 && cells.slice(1).every((cell) => cell.startsWith(' '));
+
+const filledIn = ({ cells }: Row): number => cells.filter((cell) => !isBlank(cell)).length;
+
+/** The first row that is no title; if some rows name defined fields, one of these. */
+function headerIn(all: readonly Row[], knownIn: (row: Row) => number): Row | undefined {
+  const rows = all.filter(({ cells }) => cells.length > 0);
+  const first = rows.slice(0, limits.csvTitleRows);
+  // Nearly the fullest: a damaged row may be fuller than the header.
+  const counts = rows.map(filledIn).sort((a, b) => a - b);
+  const full = counts[Math.ceil((counts.length - 1) * 0.75)] ?? 0;
+  const isTitle = (row: Row) => {
+    const filled = filledIn(row);
+    // pandas and R leave the name of the first column out.
+    const lacksFirst = isBlank(row.cells[0] ?? '') && row.cells.length === full && filled === full - 1;
+    const standsApart = all[all.indexOf(row) + 1]?.cells.length === 0 || /^#|:$/.test(row.cells[0] ?? '');
+    // A sentence has spaces behind its commas, unlike the row that follows it.
+    const isSentence = hasSpaces(row) && !hasSpaces(rows[rows.indexOf(row) + 1] ?? row);
+    if (filled >= full) return isSentence && standsApart;
+    return !lacksFirst && (filled * 2 <= full || standsApart || isSentence);
+  };
+  const naming = first.filter((row) => knownIn(row) > 0);
+  return naming.find((row) => !isTitle(row)) ?? naming[0] ?? first.find((row) => !isTitle(row)) ?? rows[0];
+}
+
+/** Whether a cell is a number or a date. */
+export function isValue(cell: string): boolean {
+  const text = cell.trim();
+  const { point, comma } = numberReadings(text);
+  const { dmy, mdy } = timeReadings(text);
+  return (point ?? comma ?? dmy ?? mdy) !== undefined;
+}
+
+const isAddress = (cell: string): boolean => /^(?:[^\s@]+@[^\s@]+\.[a-z]+|https?:\/\/\S+)$/i.test(cell.trim());
+
+function checkHeader({ header: { line, cells }, known, titles }: Candidate, { definition, warn }: Reading): void {
+  // Columns may be named after years.
+  const value =
+    known > 0
+      ? undefined
+      : cells.find(
+          (cell, index) => isAddress(cell) || (isValue(cell) && (index === 0 || !/^\s*(?:19|20)\d\d\s*$/.test(cell))),
+        );
+  const remedy = `name the columns with --columns a,b,c if the file has no header, or give its line with --header ${line}`;
+  if (value !== undefined)
+    throw new Error(`line ${line}: ${shown(value)} looks like a value, not like the name of a column: ${remedy}`);
+  const fields = Object.keys(definition?.fields ?? {});
+  if (known === 0 && fields.length > 0) {
+    throw new Error(
+      `line ${line}: no column is named after a field of the collection (${fields.slice(0, 5).join(', ')}): ${remedy}`,
+    );
+  }
+  if (titles > 0)
+    warn?.(
+      'title',
+      `line ${line} is taken for the header, and the lines above it are left out: --header names another`,
+    );
+}

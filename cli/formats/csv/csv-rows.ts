@@ -1,0 +1,125 @@
+/** The rows of CSV text, with the lines on which they begin. csv-parse reads them. */
+import { CsvError, type Options, parse } from 'csv-parse';
+import { parse as parseAll } from 'csv-parse/sync';
+import { limits } from '../../../common/limits.ts';
+import type { FileOptions } from '../../client/reading.ts';
+
+export interface Dialect {
+  readonly separator: string;
+  /** `quotes`: RFC 4180. `backslash`: the text formats of PostgreSQL and MySQL. `none`: each character stands for itself. */
+  readonly escapes: NonNullable<FileOptions['escapes']>;
+  /** Whether spaces around cells only line them up. */
+  readonly isPadded: boolean;
+}
+
+export interface Row {
+  readonly line: number;
+  /** Without the empty ones at its end. */
+  readonly cells: readonly string[];
+  /** The number of all its cells. */
+  readonly width: number;
+}
+
+const optionsOf = (dialect: Dialect): Options => ({
+  delimiter: dialect.separator,
+  record_delimiter: ['\r\n', '\n', '\r'],
+  quote: dialect.escapes === 'none' || hasEscapes(dialect) ? null : '"',
+  escape: dialect.escapes === 'backslash' ? '\\' : '"',
+  relax_column_count: true,
+  max_record_size: limits.documentBytes,
+});
+
+/** Takes a quote within a cell, as in `5" disk`, for what it is. */
+const relaxed = (dialect: Dialect): Options => ({ ...optionsOf(dialect), relax_quotes: true, ltrim: dialect.isPadded });
+
+/** The rows of the beginning of a file, as far as they are complete. */
+export function firstRows(head: string, dialect: Dialect): readonly Row[] {
+  const records = parseAll(head, { ...relaxed(dialect), skip_records_with_error: true, to: limits.csvSampleRows });
+  let line = 1;
+  return records.map((record) => {
+    const row = rowOf(record, line, dialect);
+    line += 1 + breaksIn(record);
+    return row;
+  });
+}
+
+/** Whether no quote stands where the dialect has none. */
+export function isStrictly(text: string, dialect: Dialect): boolean {
+  try {
+    parseAll(text, { ...optionsOf(dialect), trim: dialect.isPadded });
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** @throws {Error} a quote is not closed, so that rows would vanish in a cell */
+export async function* rowsOf(texts: AsyncIterable<string>, dialect: Dialect): AsyncGenerator<Row> {
+  let line = 1;
+  let isConverted = false;
+  const unclosed = () =>
+    new Error(
+      `line ${line}: a cell begins with a quote that is not closed: close it, or give --escapes none if quotes are text`,
+    );
+  const rows: Row[] = [];
+  /** The cells of a row that continues on the next line. */
+  let unfinished: string[] = [];
+  // The rows are taken here, because a stream drops those that it holds when it fails.
+  const take = (entry: unknown): undefined => {
+    const { record: parts, raw }: { readonly record: string[]; readonly raw: string } = Object(entry);
+    const record = hasEscapes(dialect) ? joinEscaped(unfinished, parts) : parts;
+    unfinished = hasEscapes(dialect) && endsInEscape(record.at(-1) ?? '') && /[\r\n]$/.test(raw) ? record : [];
+    if (unfinished.length > 0) return;
+    const breaks = breaksIn(record);
+    if (breaks > 0 && record.some((cell) => /^".*[\r\n]/s.test(cell)) && !isStrictly(raw, dialect)) throw unclosed();
+    // A file whose line ends were converted has the same ends within its cells.
+    if (raw.endsWith('\r') || raw.endsWith('\n')) isConverted = !/[^\r]\n$/.test(raw);
+    rows.push(
+      rowOf(breaks > 0 && isConverted ? record.map((cell) => cell.replace(/\r\n?/g, '\n')) : record, line, dialect),
+    );
+    line += 1 + breaks;
+  };
+  const parser = parse({ ...relaxed(dialect), raw: true, on_record: take }).resume();
+  // Each failure also reaches the callback of the write that caused it.
+  parser.on('error', () => {});
+  const parsed = async (send: (done: (error?: Error | null) => void) => void) => {
+    const error = await new Promise<Error | null | undefined>(send);
+    if (error != null) throw error instanceof CsvError ? unclosed() : error;
+    return rows.splice(0);
+  };
+  for await (const text of texts) yield* await parsed((done) => parser.write(text, done));
+  yield* await parsed((done) => parser.end(done));
+  if (unfinished.length > 0) yield rowOf(unfinished, line, dialect);
+}
+
+/** In these tables a backslash escapes the next character, and quotes are text. */
+export const hasEscapes = ({ separator, escapes }: Dialect): boolean => escapes === 'backslash' && separator === '\t';
+
+export function endsInEscape(cell: string): boolean {
+  let start = cell.length;
+  while (cell[start - 1] === '\\') start -= 1;
+  return (cell.length - start) % 2 === 1;
+}
+
+/** MySQL puts its backslash before a real tab or line break, at which csv-parse ends the cell all the same. */
+function joinEscaped(cells: string[], parts: readonly string[]): string[] {
+  for (const [index, part] of parts.entries()) {
+    const former = cells.at(-1);
+    if (former === undefined || !endsInEscape(former)) cells.push(part);
+    else cells[cells.length - 1] = `${former}${index === 0 ? '\n' : '\t'}${part}`;
+  }
+  return cells;
+}
+
+function breaksIn(record: readonly string[]): number {
+  let breaks = 0;
+  for (const cell of record) breaks += cell.match(/\r\n?|\n/g)?.length ?? 0;
+  return breaks;
+}
+
+export const isBlank = (cell: string): boolean => !/\S/.test(cell);
+
+function rowOf(record: readonly string[], line: number, { isPadded }: Dialect): Row {
+  const cells = record.slice(0, record.findLastIndex((cell) => !isBlank(cell)) + 1);
+  return { line, cells: isPadded ? cells.map((cell) => cell.trim()) : cells, width: record.length };
+}

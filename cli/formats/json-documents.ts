@@ -1,0 +1,99 @@
+/** Reads the documents of JSON text: one per line, one after another, or in a list. Keeps one of them in memory. */
+import { limits } from '../../common/limits.ts';
+import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
+import { quoted } from '../client/command-line.ts';
+import { JsonProblem } from '../client/exact-json.ts';
+import { type Field, memberOf, storedKey } from '../client/fields.ts';
+import type { Document, Item, Reading } from '../client/reading.ts';
+import { isRecord } from '../client/server.ts';
+import { ListSplitter } from './json-list.ts';
+import { type Piece, SequenceSplitter } from './json-sequence.ts';
+import { readJson } from './json-values.ts';
+
+/** @param isList whether the text is one array, or `--list` names one @throws {Error} the file cannot be read further */
+export async function* jsonDocuments(
+  texts: AsyncIterable<string>,
+  isList: boolean,
+  reading: Reading,
+): AsyncGenerator<Item> {
+  const { list, single, from, to = Number.POSITIVE_INFINITY } = reading;
+  const splitter = isList ? new ListSplitter(list, limits.documentBytes) : new SequenceSplitter(limits.documentBytes);
+  let count = 0;
+  /** The first document waits for a second one if it looks like the wrapper of a list. */
+  let suspect: { readonly item: Item; readonly path: Path } | undefined;
+  const itemsOf = function* (pieces: Iterable<Piece>): Generator<Item> {
+    for (const piece of pieces) {
+      count += 1;
+      if (suspect !== undefined) yield suspect.item;
+      suspect = undefined;
+      const number = piece.element ?? piece.line;
+      if (number < from || number > to) continue;
+      const item = { number, content: contentOf(piece, reading) };
+      const mayWrap = count === 1 && !isList && single !== true;
+      const path = mayWrap && 'document' in item.content ? wrappedIn(item.content.document, reading) : undefined;
+      if (path === undefined) yield item;
+      else suspect = { item, path };
+    }
+  };
+  let followsReturn = false;
+  for await (const text of texts) {
+    const lines: string = followsReturn && text.startsWith('\n') ? text.slice(1) : text;
+    if (text !== '') followsReturn = text.endsWith('\r');
+    for (const item of itemsOf(splitter.write(lines.replace(/\r\n?/g, '\n')))) yield item;
+  }
+  yield* itemsOf(splitter.end());
+  if (suspect === undefined) return;
+  const flag = `--list ${quoted(formatKeypath(suspect.path) || '.')}`;
+  throw new Error(
+    `line ${suspect.item.number}: the file is one object that wraps others: import those with ${flag}, or the object itself with --single`,
+  );
+}
+
+function contentOf({ text, hasKey, element, line }: Piece, reading: Reading): Item['content'] {
+  const place = element === undefined ? '' : ` (line ${line})`;
+  if (typeof text !== 'string') return { problem: `${text.problem}${place}` };
+  const { definition } = reading;
+  try {
+    const document = hasKey ? memberIn(text, reading) : readJson(text, definition, reading);
+    return isRecord(document) ? { document } : { problem: 'a document must be a JSON object' };
+  } catch (error) {
+    if (error instanceof JsonProblem) return { problem: `${error.message}${place}`, flag: error.flag };
+    if (error instanceof SyntaxError) return { problem: `not valid JSON: ${error.message}${place}` };
+    throw error;
+  }
+}
+
+/** Its key becomes its `_id`. */
+function memberIn(text: string, reading: Reading): unknown {
+  const member = readJson(`{${text}}`, { kind: 'mapOf', of: reading.definition }, reading);
+  const [[_id, value] = []] = isRecord(member) ? Object.entries(member) : [];
+  return isRecord(value) ? { _id, ...value } : undefined;
+}
+
+/** Where an object that is not meant as a document has documents. An id or a defined field shows that it is meant as one. */
+function wrappedIn(object: Document, { definition, idField = '_id' }: Reading): Path | undefined {
+  if (Object.hasOwn(object, storedKey(definition, idField))) return undefined;
+  const others = Object.entries(object).filter(([key]) => !holdsObjects(memberOf(definition, key)));
+  return largestList(Object.fromEntries(others), [])?.path;
+}
+
+const holdsObjects = (field: Field | undefined): boolean => /^(?:list|map|mapOf|json)$/.test(field?.kind ?? '');
+
+/** As in `{"data": {"users": {"nodes": […]}}}`. */
+const deepestList = 3;
+
+function largestList(value: unknown, path: Path): { readonly path: Path; readonly size: number } | undefined {
+  if (Array.isArray(value)) return value.length > 0 && value.every(isRecord) ? { path, size: value.length } : undefined;
+  if (!isRecord(value)) return undefined;
+  const members = Object.values(value);
+  const [one, other] = members;
+  // Firebase has documents by their ids. They have fields in common, which the members of one document rarely have.
+  const areAlike =
+    isRecord(one) &&
+    isRecord(other) &&
+    Object.keys(one).some((key) => Object.hasOwn(other, key) && !isRecord(one[key]));
+  if (areAlike && members.every(isRecord)) return { path, size: members.length };
+  if (path.length === deepestList) return undefined;
+  const lists = Object.entries(value).flatMap(([key, member]) => largestList(member, [...path, key]) ?? []);
+  return lists.sort((a, b) => b.size - a.size)[0];
+}

@@ -1,0 +1,85 @@
+/** Reads JSON of a file as the fields of a definition want it. */
+import { decimalFrom } from '../../replica/values/decimal.ts';
+import { isJsonNumber, JsonProblem, numberOf, withNumbersMarked } from '../client/exact-json.ts';
+import { type Field, memberOf, storedKey } from '../client/fields.ts';
+import { Doubt, type Notation } from '../client/notation.ts';
+import { isRecord } from '../client/server.ts';
+import { fromExtendedJson } from './extended-json.ts';
+import { isNumeric, isText, valueOfText } from './spelled-values.ts';
+
+/**
+ * What does not fit its field stays as it is, for the server to refuse.
+ * @throws {JsonProblem} @throws {SyntaxError}
+ */
+export function readJson(text: string, field: Field | undefined, notation: Notation): unknown {
+  const marked = withNumbersMarked(text);
+  const value: unknown = JSON.parse(marked);
+  if (field === undefined && !marked.includes('"$')) return value;
+  return read(value, field, notation);
+}
+
+/** The server reads this spelling, which most files have, so it is not worth a second reading. */
+const usualInstant = /^\d{4}-\d\d-\d\dT[\d:.]+Z$/;
+
+/** Changes lists and objects in place. */
+function read(value: unknown, field: Field | undefined, notation: Notation): unknown {
+  if (typeof value === 'number') return field === undefined ? value : readNumber(String(value), field, value);
+  if (typeof value === 'string') {
+    if (field === undefined || isText(field) || (field.kind === 'dateTime' && usualInstant.test(value))) return value;
+    // In JSON, "1.234" has a decimal point.
+    const isPlain = isNumeric(field) && notation.decimal === undefined && !value.includes(',');
+    const spelled = valueOfText(field, value, isPlain ? { ...notation, decimal: 'point' } : notation);
+    if (spelled instanceof Doubt) throw new JsonProblem(spelled.message, spelled.flag);
+    return spelled ?? value;
+  }
+  if (Array.isArray(value))
+    return value.map((item) => read(item, field?.kind === 'list' ? field.of : undefined, notation));
+  if (!isRecord(value)) return value;
+  const keys = Object.keys(value);
+  const [first = ''] = keys;
+  if (keys.length === 1 && first.startsWith('$')) {
+    const content = value[first];
+    if (first === '$number' && typeof content === 'string' && isJsonNumber(content)) return readNumber(content, field);
+    const plain = fromExtendedJson(first, content);
+    if (first === '$numberDecimal' && field !== undefined && isNumeric(field)) return readNumber(String(plain), field);
+    if (plain !== undefined) return read(plain, field, notation);
+  }
+  // MongoDB's DBRef.
+  if (field?.kind === 'reference' && '$ref' in value && '$id' in value) return read(value.$id, field, notation);
+  if (field?.kind === 'dateTime') return firestoreInstant(value) ?? value;
+  for (const key of keys) readMember(value, key, field, notation);
+  return value;
+}
+
+/** A timestamp as Firestore's SDKs and export tools write it. */
+function firestoreInstant(object: Record<string, unknown>): string | undefined {
+  const stamp = object.__datatype__ === 'timestamp' && isRecord(object.value) ? object.value : object;
+  const [seconds, nanoseconds] = [stamp._seconds ?? stamp.seconds, stamp._nanoseconds ?? stamp.nanoseconds];
+  if (typeof seconds !== 'number' || typeof nanoseconds !== 'number') return undefined;
+  const date = new Date(seconds * 1000 + Math.floor(nanoseconds / 1e6));
+  return Number.isNaN(date.getTime()) ? undefined : date.toISOString();
+}
+
+function readMember(object: Record<string, unknown>, key: string, field: Field | undefined, notation: Notation): void {
+  const former = storedKey(field, key);
+  const stored = Object.hasOwn(object, former) ? key : former;
+  try {
+    object[stored] = read(object[key], memberOf(field, stored), notation);
+  } catch (error) {
+    throw error instanceof JsonProblem ? error.within(key) : error;
+  }
+  if (stored !== key) delete object[key];
+}
+
+/** @param double the number, if it has all the digits of the text */
+function readNumber(text: string, field: Field | undefined, double?: number): unknown {
+  if (field?.kind === 'decimal' || field?.kind === 'string') return text;
+  if (field?.kind === 'boolean' && (double === 0 || double === 1)) return double === 1;
+  if (field !== undefined && (isText(field) || field.kind.endsWith('int64'))) {
+    // With a fraction or an exponent, a large number went through a double.
+    const isExact = /^-?\d+$/.test(text) || Number.isSafeInteger(Number(text));
+    if (isExact) return decimalFrom(text)?.replace(/\.0+$/, '') ?? text;
+  }
+  if (double !== undefined) return double;
+  return field?.kind === 'float' && Number.isFinite(Number(text)) ? Number(text) : numberOf(text);
+}

@@ -1,0 +1,133 @@
+/** Days and times as spreadsheets write them: `28.02.2026`, `2/28/26 1:05 PM`, `28-Feb-2026`. */
+import { dayFrom, instantFrom, lacksZone } from '../../replica/values/times.ts';
+import { type DateOrder, Doubt, type Notation, shown } from '../client/notation.ts';
+
+/** What a text means in each order of its numbers, in the spelling of ISO 8601. */
+export type TimeReadings = Readonly<Partial<Record<DateOrder, string | undefined>>>;
+
+const longestText = 64;
+const clock =
+  /(?:T|,?\s+(?:at\s)?)(\d\d?):(\d\d)(:\d\d(?:[.,]\d+)?)?\s?(?:([ap])\.?m\.?)?\s?(?:(?:GMT|UTC)?([+-]\d\d(?::?\d\d)?)|(Z|UTC|GMT))?$/i;
+const weekday = /^(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*,?\s/i;
+const months = 'january february march april may june july august september october november december'.split(' ');
+/** Spreadsheets on Windows take 49 for 2049, and 50 for 1950. */
+const firstShortYear = 50;
+
+const isDate = (text: string): boolean => dayFrom(text) === text;
+
+const twoDigits = (number: number | string): string => String(number).padStart(2, '0');
+
+function dayOf(year: string, month: string, day: string): string | undefined {
+  const century = year.length === 2 ? (Number(year) < firstShortYear ? '20' : '19') : '';
+  const date = `${century}${year}-${twoDigits(month)}-${twoDigits(day)}`;
+  return isDate(date) ? date : undefined;
+}
+
+const inEveryOrder = (text: string | undefined): TimeReadings => ({ dmy: text, mdy: text, ymd: text });
+
+function dayReadings(text: string): TimeReadings {
+  const parts = /^(\d{4})(\d\d)(\d\d)$/.exec(text)?.slice(1) ?? text.replace(weekday, '').split(/[-/.,\s]+/);
+  const [a = '', b = '', c = ''] = parts.map((part) => part.replace(/(?<=\d)(?:st|nd|rd|th)$/, ''));
+  if (parts.length !== 3) return {};
+  const named = (part: string) =>
+    String(part.length < 3 ? 0 : months.findIndex((month) => month.startsWith(part.toLowerCase())) + 1);
+  if (/^\D/.test(a)) return inEveryOrder(dayOf(c, named(a), b));
+  const month = /^\D/.test(b) ? named(b) : b;
+  if (a.length === 4) return inEveryOrder(dayOf(a, month, c));
+  if (month !== b) return inEveryOrder(dayOf(c, month, a));
+  return { dmy: dayOf(c, b, a), mdy: dayOf(c, a, b), ymd: dayOf(a, b, c) };
+}
+
+export function timeReadings(text: string): TimeReadings {
+  if (text.length > longestText) return {};
+  if (isDate(text) || lacksZone(text) || instantFrom(text) !== undefined) return inEveryOrder(text);
+  const time = clock.exec(text);
+  const days = dayReadings(text.slice(0, time?.index));
+  if (time === null) return days;
+  const [, hour = '', minute, seconds = '', half, offset = '', utc] = time;
+  if (half !== undefined && Number(hour) > 12) return {};
+  const hours = half === undefined ? hour : (Number(hour) % 12) + (half.toLowerCase() === 'p' ? 12 : 0);
+  const at = (day: string | undefined) => day && `${day}T${twoDigits(hours)}:${minute}${seconds}${utc ? 'Z' : offset}`;
+  return { dmy: at(days.dmy), mdy: at(days.mdy), ymd: at(days.ymd) };
+}
+
+function isoIn(text: string, { dates, warn }: Notation): string | Doubt | undefined {
+  const readings = timeReadings(text);
+  const { dmy, mdy } = readings;
+  // No country writes the month first with dots.
+  if (dates === undefined && dmy !== undefined && mdy !== undefined && dmy !== mdy && !/^\d+\./.test(text)) {
+    const choices = `${dmy.slice(0, 10)} (--dates dmy) or ${mdy.slice(0, 10)} (--dates mdy)`;
+    return new Doubt('--dates', `${shown(text)} may be ${choices}: say which`);
+  }
+  const iso = dates === undefined ? (dmy ?? mdy) : readings[dates];
+  if (iso !== undefined && !text.includes(iso.slice(0, 4))) {
+    warn?.(
+      'years',
+      `${shown(text)} is read as ${iso.slice(0, 10)}: years of two digits count from 19${firstShortYear}`,
+    );
+  }
+  return iso;
+}
+
+/** Undefined if the text is no day. */
+export function dayIn(text: string, notation: Notation): string | Doubt | undefined {
+  const iso = isoIn(text, notation);
+  return typeof iso === 'string' ? dayFrom(iso) : iso;
+}
+
+/** A day alone stands for its beginning. Undefined if the text is no instant. */
+export function instantIn(text: string, notation: Notation): string | Doubt | undefined {
+  const instant = instantFrom(text);
+  if (instant !== undefined) return instant;
+  const iso = isoIn(text, notation);
+  if (typeof iso !== 'string') return iso;
+  const local = isDate(iso) ? `${iso}T00:00` : iso;
+  if (!lacksZone(local)) return instantFrom(local);
+  const { timeZone, warn } = notation;
+  if (timeZone === undefined) {
+    return new Doubt(
+      '--time-zone',
+      `${shown(text)} has no time zone: name it with --time-zone, such as UTC or Europe/Berlin`,
+    );
+  }
+  if (isOffset(timeZone)) return instantFrom(`${local}${timeZone}`);
+  const onClock = Date.parse(instantFrom(`${local}Z`) ?? '');
+  const [before, after] = [
+    offsetAt(onClock - dayMilliseconds, timeZone),
+    offsetAt(onClock + dayMilliseconds, timeZone),
+  ];
+  const fitting =
+    before === after ? [before] : [before, after].filter((offset) => offsetAt(onClock - offset, timeZone) === offset);
+  const read = new Date(onClock - (fitting[0] ?? before)).toISOString();
+  if (fitting.length !== 1)
+    warn?.('clocks', `the clocks of ${timeZone} skip or repeat ${shown(text)}: it is read as ${read}`);
+  return read;
+}
+
+const dayMilliseconds = 86_400_000;
+
+const isOffset = (zone: string): boolean => /^(?:Z|UTC|[+-](?:[01]\d|2[0-3])(?::?[0-5]\d)?)$/i.test(zone);
+
+/** A run has one zone, and a format takes long to make. */
+let format: { readonly timeZone: string; readonly offsets: Intl.DateTimeFormat } | undefined;
+
+/** How far the clocks of a zone are ahead of UTC, in milliseconds. @throws {RangeError} there is no such zone */
+function offsetAt(milliseconds: number, timeZone: string): number {
+  if (format?.timeZone !== timeZone) {
+    format = { timeZone, offsets: new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset' }) };
+  }
+  const [, sign, hours = 0, minutes = 0, seconds = 0] =
+    /GMT([+-])(\d\d):(\d\d)(?::(\d\d))?/.exec(format.offsets.format(milliseconds)) ?? [];
+  return (sign === '-' ? -1000 : 1000) * (Number(hours) * 3600 + Number(minutes) * 60 + Number(seconds));
+}
+
+/** Abbreviations such as IST and BST stand for several zones, so they do not count. */
+export function isTimeZone(name: string): boolean {
+  if (isOffset(name)) return true;
+  try {
+    offsetAt(0, name);
+    return name.includes('/') || /^gmt$/i.test(name);
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,45 @@
+/**
+ * Turns a text of a file into the API's spelling of a value of its field. Whether that value fits is for the server to say, which
+ * reads it like any other (definitions/kinds.ts).
+ */
+import { type Field, looseName } from '../client/fields.ts';
+import type { Notation } from '../client/notation.ts';
+import { numberIn } from './spelled-numbers.ts';
+import { dayIn, instantIn } from './spelled-times.ts';
+
+/** Those of spreadsheets in some languages, and of databases. */
+const truths = /^(?:true|t|yes|y|1|wahr|vrai|verdadero|verdadeiro|vero|waar)$/i;
+const falsehoods = /^(?:false|f|no|n|0|falsch|faux|falso|onwaar)$/i;
+
+export const isNumeric = ({ kind }: Field): boolean => /^(?:u?int(?:64)?|float|counter|decimal)$/.test(kind);
+export const isTime = ({ kind }: Field): boolean => kind === 'date' || kind === 'dateTime';
+export const isText = ({ kind }: Field): boolean => kind === 'string' || kind === 'id' || kind === 'reference';
+
+/** @returns a Doubt if the text has several meanings; undefined if it has none for this field */
+export function valueOfText(field: Field, text: string, notation: Notation): unknown {
+  if (isText(field)) return text;
+  const trimmed = text.trim();
+  if (isNumeric(field)) return numberOfText(field, trimmed, notation);
+  switch (field.kind) {
+    case 'boolean':
+      return truths.test(trimmed) || (falsehoods.test(trimmed) ? false : undefined);
+    case 'date':
+      return dayIn(trimmed, notation);
+    case 'dateTime':
+      return instantIn(trimmed, notation);
+    case 'enumeration': {
+      const alike = field.values?.filter((value) => looseName(value) === looseName(trimmed)) ?? [];
+      return alike.length === 1 ? alike[0] : trimmed;
+    }
+    default:
+      return undefined;
+  }
+}
+
+function numberOfText({ kind }: Field, text: string, notation: Notation): unknown {
+  const decimal = numberIn(text, notation, kind.includes('int'));
+  if (typeof decimal !== 'string' || kind === 'decimal') return decimal;
+  // A spreadsheet shows a long integer as 1.23457E+18, and saves what it shows.
+  if (kind.endsWith('int64')) return /e/i.test(text) ? undefined : decimal.replace(/\.0+$/, '');
+  return Number.isFinite(Number(decimal)) ? Number(decimal) : undefined;
+}

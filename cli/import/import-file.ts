@@ -1,0 +1,90 @@
+/**
+ * Imports one file into one collection, for `tideline import` and `npm run sample`: prints the outcome and returns an
+ * exit code.
+ */
+import { printable } from '../../common/printable.ts';
+import { interruptedExitCode } from '../client/command-line.ts';
+import { definitionOf } from '../client/fields.ts';
+import { count, perSecond, reportProgress } from '../client/progress.ts';
+import type { FileOptions } from '../client/reading.ts';
+import { messageOf, RefusedError, Server, UnusableServerError } from '../client/server.ts';
+import { openSource } from './document-source.ts';
+import { importDocuments, type Progress } from './import-documents.ts';
+import { readDocuments } from './read-documents.ts';
+import { type Rejection, Rejections } from './rejections.ts';
+
+export interface FileImport extends FileOptions {
+  readonly collection: string;
+  readonly path: string;
+  readonly url: string;
+  readonly bearer?: string | undefined;
+  readonly idField: string | undefined;
+  readonly batchDocuments: number;
+  /** The first line, or element of an array, to import. */
+  readonly from: number;
+  /** Whether to print each rejected document, also if many have the same cause. */
+  readonly verbose?: boolean | undefined;
+  /** Whether documents that exist keep the values of their defined counters. */
+  readonly keepCounters?: boolean | undefined;
+  readonly stopped: AbortSignal;
+  /** The command with which the user continues from an item after an interruption. */
+  readonly commandFrom: (next: number) => string;
+}
+
+/** @returns 0 if all are imported; 1 if any is not; 130 after an interruption */
+export async function importFile(work: FileImport): Promise<number> {
+  const { stopped, url, bearer, from, collection } = work;
+  const progress: Progress = { imported: 0, rejected: 0, withNewId: 0, repeated: 0, next: from };
+  const started = performance.now();
+  let failure: string | undefined;
+  let unit = 'line';
+  try {
+    await using source = await openSource(work.path);
+    using report = reportProgress(source.bytes);
+    const topics = new Set<string>();
+    const warn = (topic: string, message: string) => {
+      if (!topics.has(topic)) report.say(`warning: ${printable(message)}`);
+      topics.add(topic);
+    };
+    const server = new Server({ url, bearer, stopped, onAway: (problem) => report.say(problem) });
+    const definition = await definitionOf(server, collection, (message) => warn('fields', message));
+    const file = await readDocuments(source, { ...work, definition, warn });
+    ({ unit } = file);
+    using rejections = new Rejections(unit, work.verbose === true, (line) => report.say(line));
+    const onRejected = (rejection: Rejection) => rejections.add(rejection);
+    const onProgress = ({ imported }: Readonly<Progress>) => report.update(source.bytesRead(), imported);
+    const keptCounters = work.keepCounters ? definition : undefined;
+    if (work.keepCounters && !definition)
+      throw new Error(`--keep-counters: ${collection} has no definition of counters`);
+    await importDocuments({ ...work, ...file, keptCounters, server, warn, onRejected, onProgress }, progress);
+    if (progress.imported + progress.rejected === 0 && !stopped.aborted) warn('empty', 'the file has no documents');
+  } catch (error) {
+    if (!stopped.aborted) failure = messageOf(error);
+    // If the file cannot be read from its beginning, there is nothing to continue.
+    const isOfServer = error instanceof UnusableServerError || error instanceof RefusedError;
+    if (!stopped.aborted && !isOfServer && progress.next === from) progress.next = undefined;
+  }
+  return conclude(work, unit, progress, performance.now() - started, failure);
+}
+
+function conclude(
+  { collection, stopped, commandFrom }: FileImport,
+  unit: string,
+  { imported, rejected, withNewId, repeated, next }: Progress,
+  milliseconds: number,
+  failure: string | undefined,
+): number {
+  const rate = `${(milliseconds / 1000).toFixed(1)} s, ${count(perSecond(imported, milliseconds))}/s`;
+  console.log(`${count(imported)} documents imported into ${collection} (${rate}), ${count(rejected)} rejected`);
+  if (withNewId > 0) {
+    console.log(`${count(withNewId)} had no _id and got a generated one: with --id <field> an import can be repeated`);
+  }
+  if (repeated > 0) console.log(`${count(repeated)} had the _id of an earlier one, and went into the same document`);
+  if (failure !== undefined) console.error(failure);
+  if (failure !== undefined && next === undefined) return 1;
+  if (next !== undefined) {
+    console.error(`not finished: continue from ${unit} ${next} with\n  ${commandFrom(next)}`);
+    return stopped.aborted ? interruptedExitCode : 1;
+  }
+  return rejected > 0 ? 1 : 0;
+}

@@ -1,0 +1,68 @@
+#!/usr/bin/env node
+/**
+ * The command `tideline`. Each subcommand has a file of its own, which is loaded only if it runs: a server needs many packages, and
+ * `--help` none of them.
+ */
+import { createRequire } from 'node:module';
+import { Command } from 'commander';
+import { messageOf } from './client/server.ts';
+
+interface Loaded {
+  readonly command: Command;
+}
+
+/** In the order of the help. */
+const commands: Readonly<Record<string, readonly [summary: string, load: () => Promise<Loaded>]>> = {
+  serve: ['start a server for this folder; this is the default', () => import('./commands/serve.ts')],
+  dev: ['start it again whenever the definitions change', () => import('./commands/dev.ts')],
+  watch: ['show a collection as a table that follows every change', () => import('./commands/watch.ts')],
+  import: ['upsert the documents of a file', () => import('./commands/import.ts')],
+  export: ['write collections to files', () => import('./commands/export.ts')],
+  update: ['update or remove any number of documents', () => import('./commands/update.ts')],
+  backup: ['copy a site with its attachments while it runs', () => import('./commands/backup.ts')],
+  restore: ['restore a backup', () => import('./commands/restore.ts')],
+  check: ['compare new definitions with a running server', () => import('./commands/check.ts')],
+  'test-access': ['check your rules against a table of who may do what', () => import('./commands/test-access.ts')],
+  'print-schema': ['print the GraphQL schema', () => import('./commands/print-schema.ts')],
+  token: ['print a token for development', () => import('./commands/token.ts')],
+  doctor: ['look for faults, and say what to do about them', () => import('./commands/doctor.ts')],
+};
+
+const { version }: { readonly version: string } = createRequire(import.meta.url)('tideline/package.json');
+
+const program = new Command('tideline')
+  .description('A GraphQL server that keeps accepting writes while its database is away.')
+  .version(version, '-v, --version', 'print the version')
+  .helpOption('-h, --help', 'print this help, or that of a command')
+  .addHelpText(
+    'after',
+    `
+Without a command, tideline serves the folder in which it is started: the collections that collections.ts
+defines, if there is one, with the data in ./data. Settings are environment variables:
+
+  PORT=4001 npx tideline                             another port than 4000
+  REDIS_URL=redis://127.0.0.1:6379 npx tideline      one of several replicas
+  npx tideline import notes notes.ndjson             fill a collection
+  npx tideline watch notes                           see it change
+
+The guide is in node_modules/tideline/docs/guide; operations.md there lists all settings.`,
+  );
+
+const given = process.argv.slice(2);
+if (given.length === 0) given.push('serve');
+const chosen = given[0] === 'help' ? given[1] : given[0];
+for (const [name, [summary, load]] of Object.entries(commands)) {
+  program.addCommand((name === chosen ? (await load()).command : new Command(name)).summary(summary));
+}
+// The reader of a pipe, such as `head`, may have enough. A server goes on without its standard output.
+if (chosen !== 'serve') process.stdout.on('error', () => process.exit());
+// The timers of a replica do not keep a process alive, so a command that waits for one would end without a word.
+const alive = setInterval(() => {}, 60_000);
+try {
+  await program.parseAsync(given, { from: 'user' });
+} catch (error) {
+  process.exitCode = 1;
+  console.error(messageOf(error));
+} finally {
+  clearInterval(alive);
+}

@@ -1,0 +1,155 @@
+/**
+ * Examines what a server with these settings depends on: definitions and rules, the disk, and Redis. `tideline doctor` prints the
+ * findings. Changes nothing.
+ */
+import { statfs } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { limits } from '../../common/limits.ts';
+import { loadDefinitions } from '../../definitions/load.ts';
+import { ruleWarnings } from '../../definitions/rule-warnings.ts';
+import { describeAddress, parseRedisUrl } from '../../replica/redis/connection/address.ts';
+import { Connection } from '../../replica/redis/connection/connection.ts';
+import { serverFaults } from '../../replica/redis/connection/server-faults.ts';
+import { keysOf } from '../../replica/redis/keys.ts';
+import type { Configuration } from '../../server/config/configuration.ts';
+import { isOpen } from '../../server/identity/settings.ts';
+
+export interface Finding {
+  /** `fault`: data may be lost, or the server does not work as it should. `advice`: that may be meant. */
+  readonly kind: 'good' | 'advice' | 'fault';
+  /** One line, with the remedy if there is one. */
+  readonly text: string;
+}
+
+const clockToleranceSeconds = 1;
+const fullMemoryShare = 0.8;
+
+/** @returns "1 fault", "2 faults" */
+export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
+
+const good = (text: string): Finding => ({ kind: 'good', text });
+const advice = (text: string): Finding => ({ kind: 'advice', text });
+const fault = (text: string): Finding => ({ kind: 'fault', text });
+
+export async function* diagnose(configuration: Configuration): AsyncGenerator<Finding, void, undefined> {
+  yield* await diagnoseDefinitions(configuration);
+  yield* await diagnoseDisk(configuration);
+  if (configuration.redisUrl !== undefined) yield* await diagnoseRedis(configuration.redisUrl, configuration.namespace);
+}
+
+async function diagnoseDefinitions({ definitionsFile, identity }: Configuration): Promise<readonly Finding[]> {
+  if (definitionsFile === undefined) {
+    return [advice('There is no collections.ts: every collection works, but without types, checks and rules')];
+  }
+  const definitions = await loadDefinitions(definitionsFile);
+  const { collections } = definitions;
+  const found = [good(`${definitionsFile} defines ${counted(collections.length, 'collection')}`)];
+  found.push(...ruleWarnings(definitions).map((warning) => advice(`In ${warning}`)));
+  if (isOpen(identity)) {
+    found.push(advice('Nobody has to sign in, so rules do not apply: set JWT_SECRET, JWT_JWKS_URL or ADMIN_SECRET'));
+    return found;
+  }
+  const closed = collections.filter(({ access }) => access === undefined).map(({ name }) => name);
+  if (closed.length > 0) {
+    found.push(advice(`Only the admin may use ${closed.join(', ')}: give them rules with the option access`));
+  }
+  return found;
+}
+
+async function diagnoseDisk({ dataFolder }: Configuration): Promise<readonly Finding[]> {
+  if (dataFolder === undefined) {
+    return [advice('DATA_DIR is empty: while Redis is away, this replica refuses writes')];
+  }
+  // The server creates the folder at its first start.
+  const { bavail, bsize } = await statfs(dataFolder).catch(() => statfs(dirname(dataFolder)));
+  const free = `${((bavail * bsize) / 1e9).toFixed(1)} GB are free on the disk of ${dataFolder}`;
+  // The journal needs that much while Redis is away.
+  const isEnough = bavail * bsize > limits.journalBytes;
+  return [isEnough ? good(free) : fault(`Only ${free}: make room, or the server will refuse writes`)];
+}
+
+async function diagnoseRedis(url: string, namespace: string): Promise<readonly Finding[]> {
+  const address = parseRedisUrl(url);
+  const place = `Redis at ${describeAddress(address)}`;
+  let problem = 'no connection';
+  const connection = new Connection({
+    address,
+    key: keysOf(namespace, address.database).log,
+    name: 'tideline:doctor',
+    commandTimeoutMilliseconds: limits.readDeadlineMilliseconds,
+    failed: (text) => {
+      problem = text;
+    },
+  });
+  try {
+    await connection.tried;
+    const { redis } = connection;
+    if (redis.status !== 'ready') return [fault(`${place} cannot be used: ${problem}`)];
+    const info = await redis.info();
+    const [version] = /(?<=^redis_version:).*/m.exec(info) ?? [];
+    // A server needs no right to read settings, so its user may lack it.
+    const settings = await redis.config('GET', '*').catch(() => undefined);
+    return [
+      good(`${place} answers; it is version ${version}`),
+      ...serverFaults(info).map(fault),
+      ...judgeInfo(fieldsOf(info), Date.now()),
+      ...(settings === undefined
+        ? [advice('The user of REDIS_URL may not read the settings of Redis: compare them with docs/guide/redis.md')]
+        : judgeSettings(new Map(pairsOf(settings)))),
+    ];
+  } finally {
+    connection.close();
+  }
+}
+
+/** @param info the fields of Redis' INFO @param now milliseconds since 1970, by the clock of this machine */
+export function judgeInfo(info: ReadonlyMap<string, string>, now: number): readonly Finding[] {
+  const found: Finding[] = [];
+  const ahead = Math.round((Number(info.get('server_time_usec') ?? now * 1000) / 1000 - now) / 1000);
+  if (Math.abs(ahead) > clockToleranceSeconds) {
+    const difference = `${Math.abs(ahead)} s ${ahead > 0 ? 'behind' : 'ahead of'}`;
+    found.push(
+      fault(`The clock of this machine is ${difference} that of Redis: synchronise both, for example by chrony`),
+    );
+  }
+  const [used, maximum] = [Number(info.get('used_memory')), Number(info.get('maxmemory'))];
+  if (maximum > 0 && used > maximum * fullMemoryShare) {
+    found.push(
+      fault(
+        `Redis uses ${Math.round((used / maximum) * 100)} % of its maxmemory: raise it, or Redis will refuse writes`,
+      ),
+    );
+  }
+  for (const field of ['aof_last_write_status', 'aof_last_bgrewrite_status', 'rdb_last_bgsave_status']) {
+    if ((info.get(field) ?? 'ok') !== 'ok')
+      found.push(fault(`Redis could not write to its disk (${field}): look into its log`));
+  }
+  return found;
+}
+
+/** @param settings as Redis' CONFIG GET gives them */
+export function judgeSettings(settings: ReadonlyMap<string, string>): readonly Finding[] {
+  const [file, flush] = [settings.get('appendonly'), settings.get('appendfsync')];
+  if (file !== 'yes') {
+    return [fault('Redis keeps the log in memory only (appendonly no): a restart loses writes. Set appendonly to yes')];
+  }
+  if (settings.get('no-appendfsync-on-rewrite') === 'yes') {
+    return [fault('While Redis rewrites its file, a power loss loses writes: set no-appendfsync-on-rewrite to no')];
+  }
+  return flush === 'always'
+    ? [good('Redis has every write on its disk before it answers (appendfsync always)')]
+    : [
+        advice(
+          `A power loss may lose the last seconds of writes (appendfsync ${flush}): set it to always if that matters`,
+        ),
+      ];
+}
+
+const fieldsOf = (info: string): ReadonlyMap<string, string> =>
+  new Map([...info.matchAll(/^(\w+):(.*?)\r?$/gm)].map(([, name = '', value = '']) => [name, value]));
+
+/** @param reply names and values by turns, or an object, by the version of the protocol */
+function pairsOf(reply: unknown): readonly (readonly [string, string])[] {
+  const texts = Array.isArray(reply) ? reply.map(String) : Object.entries(Object(reply)).flat().map(String);
+  return texts.flatMap((name, index) => (index % 2 === 0 ? [[name, texts[index + 1] ?? ''] as const] : []));
+}

@@ -1,0 +1,60 @@
+/** Fills an empty folder completely, or not at all. */
+import { mkdir, readdir, rename, rm, rmdir } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { ConfigurationError } from '../../common/errors.ts';
+import { flush } from '../../uploads/blobs/folder.ts';
+
+/** Inside the folder, which may be the root of a volume: nothing can be renamed to there from outside. */
+const unfinishedFolder = 'unfinished';
+
+/** What a fresh volume has. */
+const volumeEntries: ReadonlySet<string> = new Set(['lost+found', '.snapshot', '.DS_Store']);
+
+/**
+ * @param folder an absolute path; the folder is created if necessary
+ * @param what names it in errors
+ * @param entries what `write` leaves in the folder that it is given, in the order in which they are moved to their place
+ * @throws {ConfigurationError} the folder is not empty
+ */
+export async function fillFolder<Result>(
+  folder: string,
+  what: string,
+  entries: readonly string[],
+  write: (unfinished: string) => Promise<Result>,
+): Promise<Result> {
+  const created = await mkdir(folder, { recursive: true });
+  await checkEmpty(folder, what, undefined);
+  const unfinished = join(folder, unfinishedFolder);
+  // Of two commands for one folder, the second fails here, and removes nothing.
+  await mkdir(unfinished);
+  const own = [unfinishedFolder];
+  try {
+    const result = await write(unfinished);
+    // A server may have been started on it meanwhile.
+    await checkEmpty(folder, what, unfinishedFolder);
+    for (const name of entries) {
+      await flush(join(unfinished, name));
+      await rename(join(unfinished, name), join(folder, name));
+      own.push(name);
+      await flush(folder);
+    }
+    await rmdir(unfinished);
+    return result;
+  } catch (error) {
+    for (const name of own.toReversed()) await rm(join(folder, name), { recursive: true, force: true });
+    if (created !== undefined) await removeEmpty(folder, created);
+    throw error;
+  }
+}
+
+async function checkEmpty(folder: string, what: string, own: string | undefined): Promise<void> {
+  const other = (await readdir(folder)).find((name) => name !== own && !volumeEntries.has(name));
+  if (other === undefined) return;
+  const problem = `the folder ${folder} is not empty (it has ${JSON.stringify(other)})`;
+  throw new ConfigurationError([`${what}: ${problem}: name a new one`]);
+}
+
+/** Removes a folder and its parents up to `outermost`, but none in which others have put something. */
+async function removeEmpty(folder: string, outermost: string): Promise<void> {
+  for (let path = folder; path.length >= outermost.length; path = dirname(path)) await rmdir(path).catch(() => {});
+}

@@ -1,0 +1,30 @@
+/** Looks into the Redis of a site without being one of its replicas. */
+import { LogUnavailableError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
+import type { Head } from '../../replica/crdt/version.ts';
+import { pause } from '../../replica/environment/timers.ts';
+import { openRedisSite } from '../../replica/redis/site.ts';
+import type { System } from '../../server/system.ts';
+
+/**
+ * The end of the site's log; undefined if Redis has no site. Tries again for a while, because the connection may not be open yet.
+ * @throws {LogUnavailableError}
+ */
+export async function siteHead(
+  url: string,
+  namespace: string,
+  { timers, logger }: Pick<System, 'timers' | 'logger'>,
+): Promise<Head | undefined> {
+  const site = openRedisSite({ url, namespace, logger });
+  try {
+    for (const until = timers.now() + limits.siteMilliseconds; ; await pause(timers, limits.backupLookMilliseconds)) {
+      try {
+        return await site.log.head();
+      } catch (error) {
+        if (!(error instanceof LogUnavailableError) || timers.now() >= until) throw error;
+      }
+    }
+  } finally {
+    await site.close();
+  }
+}

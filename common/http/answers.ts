@@ -1,0 +1,50 @@
+/** JSON responses, and errors in the form of GraphQL errors, of all routes but /graphql. */
+import type { ServerResponse } from 'node:http';
+import {
+  hiddenMessage,
+  RateLimitedError,
+  retryOf,
+  statusByCode,
+  TidelineError,
+  UnauthenticatedError,
+} from '../errors.ts';
+import type { Logger } from '../logger.ts';
+
+export function answerJson(response: ServerResponse, status: number, body: object): void {
+  const text = JSON.stringify(body);
+  response.writeHead(status, {
+    'Content-Type': 'application/json; charset=utf-8',
+    'Content-Length': Buffer.byteLength(text),
+    'X-Content-Type-Options': 'nosniff',
+  });
+  response.end(response.req.method === 'HEAD' ? undefined : text);
+}
+
+/** An error in the form of a GraphQL error, with the status of its code. */
+export const errorAnswer = (code: string, message: string, details: object = {}) => ({
+  status: statusByCode[code] ?? 500,
+  body: { errors: [{ message, extensions: { code, ...details, retry: retryOf(code) } }] },
+});
+
+export function answerError(response: ServerResponse, code: string, message: string, details: object = {}): void {
+  const { status, body } = errorAnswer(code, message, details);
+  answerJson(response, status, body);
+}
+
+/** Sends an error that was thrown. If it is not a TidelineError, it is logged, and its message is not sent. */
+export function answerThrown(response: ServerResponse, error: unknown, logger: Logger): void {
+  const isOurs = error instanceof TidelineError;
+  if (!isOurs) logger.error({ err: error }, 'a request failed unexpectedly');
+  if (response.headersSent || response.destroyed) {
+    response.destroy();
+    return;
+  }
+  response.setHeader('Cache-Control', 'no-store');
+  if (!isOurs) answerError(response, 'INTERNAL_SERVER_ERROR', hiddenMessage);
+  else {
+    if (statusByCode[error.code] === 503) response.setHeader('Retry-After', '1');
+    if (error instanceof RateLimitedError) response.setHeader('Retry-After', error.retryAfterSeconds);
+    if (error instanceof UnauthenticatedError) response.setHeader('WWW-Authenticate', 'Bearer');
+    answerError(response, error.code, error.message, error.details);
+  }
+}

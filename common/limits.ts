@@ -1,0 +1,558 @@
+/** Every limit, with the reason for its value. Units are bytes, milliseconds or counts, as the names say. */
+
+const kibibyte = 1024;
+const mebibyte = 1024 * kibibyte;
+
+export const limits = {
+  // Documents, replicas and requests
+
+  /** Part of the API: `_id`s are strings of 1 to 256 bytes. */
+  idBytes: 256,
+  /** Part of the API: collection names have 1 to 100 characters. */
+  collectionCharacters: 100,
+  /** Levels of maps, arrays and whole objects in a document. Recursion over them stays far from a stack overflow. */
+  documentDepth: 64,
+  /** One document as JSON. It travels whole in one delta, and is in memory several times over. */
+  documentBytes: 16 * mebibyte,
+  /**
+   * One document in memory, as replica/crdt/memory.ts estimates it. It suffices for 16 MB of text or GeoJSON, or
+   * 150,000 objects; 16 MB of empty objects would take a gigabyte, on each replica and at each start.
+   */
+  documentMemoryBytes: 64 * mebibyte,
+  /** One encoded transaction. Redis runs its append in one go, during which all other clients wait. */
+  transactionBytes: 32 * mebibyte,
+  /** Documents that one transaction writes to. To put them in place takes one turn, of some tens of milliseconds. */
+  transactionDocuments: 10_000,
+  /** P93, P97. The most documents that are committed or applied in one turn, which takes some ten milliseconds with a few indexes. */
+  appliedDocuments: 1_000,
+  /**
+   * P95. The most documents that a swap of the state lists as changes. They take one turn, of up to half a second, and some 40 MB; a
+   * swap without such a list ends the operations that are reading.
+   */
+  swappedDocuments: 20_000,
+  /** One transaction in memory, in its wire form: several documents of the maximum size. */
+  transactionMemoryBytes: 256 * mebibyte,
+  /**
+   * A document decoded from bytes may take this many times documentMemoryBytes. Replicas that are cut off may each
+   * extend a document up to its limit; the merged document has the sum, and must not be refused.
+   */
+  mergedMemoryFactor: 4,
+  /** Of the heap beyond fixedHeapBytes, a decoded document or transaction may take this share, if that is more. */
+  decodedHeapShare: 2 / 3,
+  /** M25. What one write may add to a document that is above a limit already: enough to change values, which adds stamps. */
+  oversizedGrowthBytes: 4 * kibibyte,
+  /** A transaction decoded from bytes: twice what a replica writes, as a later version may estimate differently. */
+  foreignTransactionMemoryBytes: 512 * mebibyte,
+  /**
+   * The void amounts that one counter cell keeps: a few a day, until the counter is reset. Beyond that, the oldest are
+   * merged. All replicas of a site need the same value.
+   */
+  voidsInCell: 32,
+  /** Idempotency keys: clients that were offline send again within a day. All replicas of a site need the same values. */
+  keyMilliseconds: 24 * 60 * 60 * 1_000,
+  /** Keys take 64 MiB at most, in blocks that are written to the disk while they fill up. */
+  keyBlockBytes: 16 * kibibyte,
+  keyBlocks: 4_096,
+  /** Ids and collection names that are recorded with a key: enough for the results of ten requests. */
+  recordedResultBytes: 256,
+  /** Writes that live events can name to their authors: those that a client may have missed while it connected again. */
+  recentWrites: 1_000,
+  /** Compiled rights in the cache: enough for all principals that are active at once, at some kibibytes each. */
+  rightsKept: 10_000,
+  /** Conditions in one filter, its depth, and the references that it follows in a row: it must not cost more than reading. */
+  filterNodes: 1_000,
+  filterDepth: 32,
+  referenceDepth: 2,
+  /**
+   * The result of one operation in memory, as it is estimated while it is made: a page of 10,000 documents of 25 kB. Requests that
+   * need more at once would take the memory of all others.
+   */
+  operationMemoryBytes: 256 * mebibyte,
+  /** What own code adds to the schema may wait for other services, but no longer than clients wait for an answer. */
+  ownCodeMilliseconds: 30_000,
+  /** `extensions.warnings` of one response: their number, and the documents and names that each looks at and lists. */
+  warnings: 10,
+  documentsPerWarning: 100,
+  namesPerWarning: 20,
+  /** Documents of a collection that a start compares with its definition: a tenth of a second. `tideline check` reads all. */
+  documentsCheckedAtStart: 10_000,
+  /** The maximum of `first` and `last`, and of what a query gathers: groups, documents behind a reference. */
+  pageSize: 10_000,
+  orderFields: 16,
+  /** Keys under which one live query is filed. A query with more is notified of every change of its collection. */
+  liveQueryKeys: 10_000,
+  /** One sort value in a cursor; of a longer one only a prefix is kept, as every edge of a page has a cursor. */
+  cursorValueCharacters: 256,
+  /**
+   * A cursor sent by a client: more than the largest can have, with all order fields at their limit and every character
+   * escaped.
+   */
+  cursorCharacters: 64 * kibibyte,
+  /** Characters of a keypath. */
+  keypathCharacters: 4 * kibibyte,
+
+  /** The JSON of a GraphQL request: one document of the maximum size, escaped, plus the query. */
+  requestBytes: 33 * mebibyte,
+  /**
+   * JSON values in a request, at all levels. An object takes some 64 bytes once it is parsed, and 192 as a part of a
+   * document, so a request of nothing but objects takes at most a quarter of a gigabyte. Ordinary data reaches the
+   * limit of bytes first, or nearly.
+   */
+  requestValues: 1_000_000,
+  /** Levels of JSON in a request: the deepest document and its surroundings, far from a stack overflow. */
+  requestDepth: 256,
+  /** Characters of a JSON text that is parsed without checking the two limits above: it is too short to do harm. */
+  smallJsonCharacters: 2 * kibibyte,
+  /** Operations in one request: what a web page asks for at once. */
+  batchedOperations: 10,
+  /** Commands in one request without GraphQL: each becomes a field of one mutation, which must stay within the next limits. */
+  commands: 500,
+  /** The characters, depth and tokens of one GraphQL document: more than anyone writes by hand. */
+  queryCharacters: 100 * kibibyte,
+  queryDepth: 24,
+  queryTokens: 20_000,
+  /** Nested brackets of any kind: the deepest document as a literal, far from a stack overflow in the parser. */
+  queryNesting: 256,
+  /** Characters of parsed queries in the cache; as syntax trees they take about a hundred times as much memory. */
+  cachedQueryCharacters: 512 * kibibyte,
+  /** Characters of the queries that clients store by their hashes, in total and each. An app has some tens of thousands. */
+  storedQueryCharacters: 8 * mebibyte,
+  storedQueryCharactersPerClient: 512 * kibibyte,
+  /** An operation with more fields, by fragments used in many places, gets no plan: a planned field takes a kilobyte. */
+  charactersPerPlannedField: 4,
+  /**
+   * All request bodies until they are answered, and large responses until they are read: fifteen of the largest
+   * requests, which take several times as much once parsed.
+   */
+  inFlightBytes: 512 * mebibyte,
+  /** Bodies up to this size are not counted: on all possible connections they take at most 192 MB. */
+  smallBodyBytes: 16 * kibibyte,
+  /** About the size above which responses are created and sent in pieces; a piece takes about a millisecond. */
+  largeAnswerBytes: 256 * kibibyte,
+  answerPieceCharacters: 64 * kibibyte,
+  /** A body must bring this much per window, or its sender is disconnected: the slowest mobile network is faster. */
+  slowestBodyBytesPerSecond: 2 * kibibyte,
+  bodyWindowMilliseconds: 10_000,
+  /**
+   * Verified tokens that are remembered, as verifying one takes as long as answering a request. With two generations of
+   * tokens of 1 kB, this is 20 MB.
+   */
+  verifiedTokens: 10_000,
+  /** A longer header is verified each time: few issuers write tokens beyond 4 kB. */
+  verifiedTokenCharacters: 8 * kibibyte,
+  /** A secret that signs tokens, or is one: as long as its SHA-256 (RFC 7518, section 3.2), so that nobody can guess it. */
+  secretBytes: 32,
+  /** A JWKS: a key takes less than 4 kB, with a certificate, and issuers have a handful. */
+  keySetBytes: 256 * kibibyte,
+  keySetMilliseconds: 5_000,
+  /** Keys that an issuer has withdrawn are refused after this time. */
+  keySetAgeMilliseconds: 5 * 60 * 1_000,
+  /** The shortest time between two reads of a JWKS: anybody can send tokens of unknown keys. */
+  keySetPauseMilliseconds: 10_000,
+  /** The interval at which the tokens of open connections are checked for their expiry. */
+  tokenLookMilliseconds: 500,
+  /** The interval at which the files of the certificate are read: programs renew them days before they expire. */
+  certificateLookMilliseconds: 10_000,
+  /** One line of the audit log: documents that it lists, and characters of a name that a client chose. */
+  auditedDocuments: 100,
+  auditedNameCharacters: 200,
+  /**
+   * The cost of one client's operations in a minute: 1,000 objects a second, which is far more than a user of an app
+   * needs, and takes about a hundredth of a processor, so that other clients do not notice.
+   */
+  clientCostPerMinute: 60_000,
+  /** The part of it that a client may use at once, as for an import: the rest becomes available evenly. */
+  clientCostBurst: 1 / 2,
+  /** A client that was refused in the last second waits this long for each of its open requests. */
+  slowdownMilliseconds: 250,
+  /** No request waits longer for it: clients and proxies must see the refusal before they time out. */
+  longestSlowdownMilliseconds: 5_000,
+  /** The requests that wait for it at once, of all clients: some megabytes. */
+  slowedRequests: 1_000,
+  /**
+   * The bytes that one client may upload in a day: several films, but too few to fill a disk before an operator
+   * notices.
+   */
+  clientUploadBytesPerDay: 10 * 1024 * mebibyte,
+  /** The part of all sockets, subscriptions and bytes in flight that one client may hold. */
+  clientShare: 1 / 4,
+
+  /** WebSockets in total, subscriptions per socket, and how long a socket may wait before connection_init. */
+  sockets: 10_000,
+  subscriptionsPerSocket: 1_000,
+  connectionInitMilliseconds: 5_000,
+  /** Unsent bytes of a connection at which the next response or event ends it: its client does not read. */
+  socketUnsentBytes: 64 * mebibyte,
+  /**
+   * The same for all connections together, including what is being sent; and as a share of the heap, to leave memory
+   * for the rest of the process.
+   */
+  socketsBufferedBytes: 512 * mebibyte,
+  socketsBufferedHeapShare: 1 / 4,
+  /** The memory that a queued message takes besides its bytes. */
+  frameOverheadBytes: 512,
+  /** Messages other than operations: a ping, a pong or a connection_init with a token needs no more. */
+  plainMessageCharacters: 64 * kibibyte,
+  /** Refused origins and hosts that are logged, once each: an attacker may send any number of them. */
+  loggedRefusals: 100,
+  /** Connections in total: the WebSockets, and plain requests beside them. */
+  connections: 12_000,
+  /** Headers are sent at once; a whole request may take as long as the largest upload at 3 Mbit/s. */
+  headersMilliseconds: 15_000,
+  requestMilliseconds: 3_600_000,
+  /**
+   * How long a connection may be idle. Proxies keep theirs for a minute: if the server closed them first, a proxy would send requests on
+   * connections that are just being closed, and answer 502.
+   */
+  idleConnectionMilliseconds: 75_000,
+  /** Subscriptions in total: about 2 kB of memory each, besides their sockets. */
+  subscriptions: 100_000,
+  /** The query and variables of one subscription together: they are kept as long as it is open. */
+  subscriptionCharacters: mebibyte,
+  /** Unsent bytes of a connection above which no more events are written to it: they are merged until it reads. */
+  connectionUnsentBytes: 64 * kibibyte,
+  /** Frames up to this size are copied for each reader; larger ones are shared, at the price of a second write. */
+  copiedFrameBytes: 4 * kibibyte,
+  /** How long a client may read nothing, besides the time that a slow line needs for the bytes already sent. */
+  unreadMilliseconds: 10_000,
+  slowestBytesPerSecond: 16 * kibibyte,
+  /** The interval at which the progress of each connection is checked: short enough for the limits above. */
+  lookMilliseconds: 3_000,
+  /** The operating system accepts more only after it has sent a good part of its buffer: this much on a slow line. */
+  takenAtOnceBytes: 256 * kibibyte,
+  /** The buffers of both operating systems for one connection: Linux has at most 4 MiB to send and 6 MiB to receive. */
+  systemBufferBytes: 10 * mebibyte,
+  /** Events that may wait on a connection behind one that is still being executed, before they are merged. */
+  queuedEvents: 1_024,
+  /** A cache of first events, for clients that subscribe to the same at once: after a restart there are many. */
+  sharedFirstBytes: 16 * mebibyte,
+  /** The memory of one of them besides its response: its key and objects. */
+  sharedFirstOverheadBytes: kibibyte,
+  /**
+   * The interval of pings on a WebSocket, which is closed if the client does not answer, and of comments on an event
+   * stream. It is short enough that proxies do not close idle connections.
+   */
+  signOfLifeMilliseconds: 12_000,
+  /** Unread events of a `transactions` subscription. They cannot be merged, so above this the stream ends. */
+  unreadTransactions: 10_000,
+
+  /** The maximum of one append. */
+  appendBytes: mebibyte,
+  /** The arguments of one request to Redis. Longer ones go in pieces: an operator or a host may allow as little as 1 MiB. */
+  redisRequestBytes: 960 * kibibyte,
+  /** Pieces whose sender has ended expire: after more than the largest transaction takes at the deadline of each piece. */
+  redisPieceMilliseconds: 5 * 60 * 1_000,
+  /** Sentinels that each connection listens to for a new master: deployments have three or five. */
+  watchedSentinels: 10,
+  /** An append without a reply by then counts as cut off, and writes go to the journal. */
+  appendDeadlineMilliseconds: 2_000,
+  /** Entries per read of the log. */
+  readEntries: 500,
+  /**
+   * A read of the log stops at this many bytes, after at least one entry: it bounds the memory while a replica catches
+   * up.
+   */
+  readBytes: 8 * mebibyte,
+  /** A read of the log: the largest entry over a slow network. */
+  readDeadlineMilliseconds: 10_000,
+  /** The interval of pings to Redis, and the silence after which a connection counts as lost. */
+  redisProbeMilliseconds: 250,
+  redisSilenceMilliseconds: 1_250,
+  /** The longest interval of reconnects to Redis: the delay with which a replica notices that Redis is back. */
+  redisRetryMilliseconds: 500,
+  /**
+   * How long a transaction waits until the log contains everything that it saw. If a part is missing for a minute, its
+   * replica is probably down. The log can do without that part, but the writes that wait behind the transaction cannot.
+   */
+  contextMilliseconds: 60_000,
+  /** Positions that one script trims from the log, as all clients wait for it. */
+  trimmedPositions: 10_000,
+  /**
+   * Commands for chunks of a snapshot in flight at once. Made in one turn, they block other work no longer than one
+   * chunk does.
+   */
+  chunkCommandsAtOnce: 64,
+  /** The listing of a snapshot grows by this many chunks, as their total number is known only at its end. */
+  chunksListedAtOnce: 100,
+  /** A heartbeat is a few hundred bytes; anything larger is not one. */
+  heartbeatBytes: 64 * kibibyte,
+  /** Entries buffered beyond a gap. More are dropped, as reading the log brings them. */
+  waitingEntries: 10_000,
+  heartbeatMilliseconds: 1_000,
+  /** A replica that misses this many heartbeats is considered gone. */
+  silentHeartbeats: 10,
+  /**
+   * P83. A replica that was heard within this many heartbeats, and did not say that it leaves, may come back. The site
+   * only gets the next format if all of these read it.
+   */
+  formatHeartbeats: 60,
+  /** Part of the API: the `replica` subscription sends at most one event per second. */
+  statusMilliseconds: 1_000,
+  /** How long a request waits for its token. */
+  tokenWaitMilliseconds: 5_000,
+  /** A read view that is open longer is ended with an error, as it keeps former states in memory. */
+  viewMilliseconds: 60_000,
+  /** The newest entries, kept in memory to append them again if the log goes back: a few minutes of a busy site. */
+  keptEntryBytes: 32 * mebibyte,
+  /** Chain hashes kept in memory to check tokens; older positions count as reached. */
+  knownMarks: 100_000,
+  /**
+   * The recent history of the log: documents written, and about the bytes of their former states. A reader that resumes
+   * within it gets the changes instead of the whole result.
+   */
+  recentHistory: { records: 100_000, bytes: 64 * mebibyte, collections: 100_000 },
+  /**
+   * Documents that a live query may find when it is opened, if it keeps all of them in memory: some 100 MB of small ones. A rule may
+   * find as many behind a reference, as a live query watches them (A14).
+   */
+  liveDocuments: 100_000,
+  /** Documents and lists that one live query shows behind references or through own code: it keeps them, some 250 MB of small ones. */
+  liveReads: 250_000,
+  /** A live aggregate in memory: it keeps its groups, and all numbers of which it has the least or the greatest, some four million. */
+  liveAggregateBytes: 64 * mebibyte,
+  /** Changes since the token of a reader that resumes, which are applied in one turn. After more, it gets the whole result. */
+  resumedChanges: 4_000,
+  /**
+   * Closed logs that are not ancestors, in a manifest. No dot refers to one, so old ones can be dropped; a replica that
+   * followed one of these no longer finds it.
+   */
+  closedLogsBeside: 100,
+  /**
+   * Gaps in the numbers of origins that the log has passed over, kept in the snapshot: a line each. One appears when a
+   * replica with a journal is away for long.
+   */
+  skippedNumbers: 1_000,
+  /** Entries of the log that the journal records: more would have to be written at once when a replica is cut off. */
+  journaledEntries: 10_000,
+  /** A snapshot is due when the log is this many times as large as the last one: Redis rewrites its own file so. */
+  snapshotGrowth: 1,
+  /** The minimum of log before a snapshot is written: it is read in less than a second. */
+  snapshotMinimumBytes: 8 * mebibyte,
+  /**
+   * The documents of one chunk, and their memory, so that no chunk blocks other work for more than a few milliseconds.
+   * The first checkpoint on a disk is written in batches of the same size.
+   */
+  chunkDocuments: 500,
+  chunkBytes: 512 * kibibyte,
+  /** The part of the heap for the program, the recent history, the newest entries, idempotency keys and the like. */
+  fixedHeapBytes: 256 * mebibyte,
+  /**
+   * The share of the rest for documents that did not change since they were written to the table: these need not be
+   * decoded again. The other half is for indexes, live queries, requests and garbage.
+   */
+  recentDocumentShare: 0.5,
+  /** The most for them in a heap of Node's own choice: some 200,000 small ones. Of what an operator adds, they get their share. */
+  recentDocumentBytes: 256 * mebibyte,
+  largestDefaultHeapBytes: 4_144 * mebibyte,
+  /**
+   * The share of V8's heap limit that may be in use after a garbage collection. Above it, writes are refused: with less to spare, V8
+   * spends most of its time on collections, and then ends the process.
+   */
+  fullHeapShare: 0.8,
+  /** What stays free of V8's heap at least, however small it is: a mutation that writes 50,000 values takes 30 MiB while it runs. */
+  freeHeapBytes: 48 * mebibyte,
+  /** What pages of indexes may take in memory, as a part of what documents may. */
+  recentIndexShare: 0.25,
+  /** How long large reads go on in one turn of the event loop: other requests wait so long at most, and hardly slow them down. */
+  turnMilliseconds: 5,
+  /** L70. Items of lists that all operations together have promised for later turns; each takes some two kilobytes. */
+  promisedItems: 25_000,
+  /** Document keys visited per turn of the event loop when all are walked through. */
+  keysPerTurn: 2_000,
+  /** What is encoded for the disk in one turn: some hundred small log entries or documents, or one large one. */
+  entryBytesPerTurn: 128 * kibibyte,
+  /** Chunks requested at once while a snapshot is loaded. */
+  chunksAtOnce: 8,
+  /** The chunks of an unfinished snapshot expire after an hour: the first still exist when the last is written. */
+  chunkKeepMilliseconds: 60 * 60 * 1_000,
+  /** The interval of writes of the checkpoint: at most this much of the log is read again when a replica starts. */
+  keepMilliseconds: 1_000,
+  /** After so many changed documents it is written sooner. More would save writes of indexes, but block other work for longer. */
+  checkpointDocuments: 4_000,
+  /** How long a replica with a checkpoint tries to reach Redis before it serves: longer than connecting takes. */
+  siteMilliseconds: 3_000,
+  /** A snapshot writer that is silent for longer has lost its lease. */
+  leaseMilliseconds: 10_000,
+  /** A log begun on an empty Redis is not trimmed for a day, so that replicas of the former site can come back. */
+  newLogKeepMilliseconds: 24 * 60 * 60 * 1_000,
+  /** The record that a document was removed is kept for 30 days, by the newest time in the log. */
+  removedMilliseconds: 30 * 24 * 60 * 60 * 1_000,
+  /** How often older records are deleted, by the same clock: each time, all of them are read. */
+  removedSweepMilliseconds: 24 * 60 * 60 * 1_000,
+  /** Documents that one page of `changes` tests against `where`: a fifth of a second, in turns. */
+  changesLookedAt: 20_000,
+  /** The maximum size of the journal; above it, writes are refused. */
+  journalBytes: 1024 * mebibyte,
+  /** Bytes of log that an embedded store keeps for `transactions(after:)`. */
+  embeddedLogBytes: 256 * mebibyte,
+  /** A remote clock that is further ahead than this does not advance the local one. */
+  clockDriftMilliseconds: 60_000,
+
+  /** GraphiQL's first retry when the server is away, doubled up to the second limit: about the time of a restart. */
+  pageRetryMilliseconds: 250,
+  pageLongestRetryMilliseconds: 4_000,
+
+  /** A signal this soon after the first is the same Ctrl-C, passed on by npm; a person who presses twice is slower. */
+  sameSignalMilliseconds: 500,
+  /** From SIGTERM to exit. */
+  shutdownMilliseconds: 5_000,
+  /** The part of it for running requests: longer than an append that ends in the journal. */
+  settleMilliseconds: 2_500,
+  /** The part of it for clients to read the last responses and to close. */
+  goodbyeMilliseconds: 500,
+
+  // Attachments
+
+  uploadBytes: 1024 * mebibyte,
+  uploadFiles: 16,
+  /** What a resumable upload counts at its start, so that nobody fills a disk with the names of uploads that have no bytes. */
+  resumableUploadBytes: 64 * kibibyte,
+  attachmentMetadataBytes: 16 * kibibyte,
+  /**
+   * The documents in which one request looks for attachments that its principal may use: a tenth of a second. If an
+   * attachment is in more documents, the principal can upload the file again.
+   */
+  documentsSearchedForAttachments: 50_000,
+  /**
+   * A signed URL of an attachment is valid for at least this time, and at most twice as long: a page loads its pictures
+   * sooner.
+   */
+  signedUrlMilliseconds: 10 * 60 * 1_000,
+  /** The age at which the key of signed URLs is replaced, and the interval at which a replica checks this. */
+  siteKeyMilliseconds: 24 * 60 * 60 * 1_000,
+  siteKeyLookMilliseconds: 60_000,
+  /**
+   * The memory through which a file is sent. With 256 KiB, each gigabyte takes twice as much processor time; with more than 2 MiB,
+   * about as much.
+   */
+  downloadPieceBytes: 2 * mebibyte,
+  /** What downloads share when there are many, and what each of them has at least. */
+  downloadMemoryBytes: 32 * mebibyte,
+  smallestDownloadPieceBytes: 128 * kibibyte,
+  /** The most that one call of sendfile sends: it occupies one of Node's four threads for files meanwhile. */
+  sendfileBytes: 16 * mebibyte,
+  /** The bytes of files that pass through the server between two collections of their buffers. One takes about a millisecond. */
+  uncollectedFileBytes: 2 * mebibyte,
+  /** A file up to this size is compared with its hash whenever it is opened, in a twentieth of a millisecond. */
+  alwaysCheckedFileBytes: 64 * kibibyte,
+  /** Larger files of which the server remembers that it has compared them: 3 MB of memory. */
+  checkedFiles: 10_000,
+  /** The memory through which a file is hashed. */
+  checkedPieceBytes: 512 * kibibyte,
+  /** Ranges in one request for an attachment; more are answered with the whole. Programs for PDF ask for a few at once. */
+  ranges: 32,
+  /** The longest side of a resized image in pixels: that of the largest screens. */
+  imageSide: 4_096,
+  /** Larger images are sent as they are. The largest photos of phones have 200 megapixels, and up to 60 MB. */
+  resizedImageBytes: 64 * mebibyte,
+  /** For a JPEG that is not progressive: it is decoded line by line, and in a smaller size from the start. */
+  resizedPhotoPixels: 250_000_000,
+  /** For other images, which may be decoded as a whole: 400 MB of memory. */
+  resizedImagePixels: 100_000_000,
+  /** Resized images in memory: some thousand thumbnails. */
+  cachedImageBytes: 32 * mebibyte,
+  /** What an entry of that cache counts at least, also one that says only that an image cannot be resized. */
+  cachedImageEntryBytes: kibibyte,
+  filenameBytes: 255,
+  contentTypeCharacters: 127,
+  /** Part of the API: `base64` returns up to 1 MiB. */
+  base64Bytes: mebibyte,
+
+  /** The bytes of one chunk of a transfer between replicas, and the chunks requested at once. */
+  transferChunkBytes: 256 * kibibyte,
+  transferWindow: 8,
+  /** How long ago the last write was when a fetch takes the whole window: each chunk under way delays the writes of others. */
+  quietMilliseconds: 1_000,
+  /** The pause between two chunks until then: all fetches of a replica together take at most 50 MB a second. */
+  transferPauseMilliseconds: 5,
+  transferRetryMilliseconds: 2_000,
+  transfersAtOnce: 4,
+  /** How long a replica waits for its peers to say whether they have an attachment's bytes. */
+  locateMilliseconds: 500,
+  /** Questions within this time are sent together: a list of attachments asks once. */
+  locateGatherMilliseconds: 5,
+  /**
+   * How long the answer that a peer has them is cached: a page shows many attachments, and soon asks again. With
+   * locateMilliseconds it is a second: so long may the state of an attachment be out of date.
+   */
+  locatedMilliseconds: 500,
+  /** Contents in one question between replicas. */
+  locateContents: 256,
+  /** Unanswered questions, one per locateMilliseconds, before a fetch concludes that no replica has the bytes. */
+  transferQuestions: 4,
+  /** The same once some bytes have arrived: Redis may be away for a while, and will be back. */
+  transferQuestionsOnceBegun: 60,
+  /** Retries in a row without progress: a replica that claims to have the bytes but sends none is given up. */
+  transferStalls: 10,
+  /** How often fetched bytes may have the wrong hash before the fetch gives up. */
+  transferAttempts: 3,
+  /** Fetches that may wait for their turn. */
+  transfersWaiting: 10_000,
+  /** Requests of other replicas that wait, and those served at once; more are dropped, and will be repeated. */
+  servedWaiting: 1_024,
+  servedAtOnce: 8,
+  /** The interval of progress events of a fetch: as often as a person sees a progress bar move. */
+  fetchProgressMilliseconds: 250,
+  /** A transfer that has not been resumed for a week is deleted when the process starts. */
+  partialKeepMilliseconds: 7 * 24 * 60 * 60 * 1_000,
+  /** A file is flushed in the background after so many bytes, so that its end waits for no more than these. */
+  partialFlushBytes: 32 * mebibyte,
+  /** A part of a blob that is sent to a bucket: the smallest that Amazon S3 takes. Two at once take 35 MB of memory. */
+  bucketPartBytes: 5 * mebibyte,
+  bucketPartsAtOnce: 2,
+  /** Connections to a bucket: each download holds one, as long as its client reads. */
+  bucketSockets: 2_000,
+  bucketConnectMilliseconds: 5_000,
+  /** A request to a bucket fails after this time without a byte. A client that reads a download too slowly is cut off sooner. */
+  bucketSilenceMilliseconds: 40_000,
+  /** A fault of a bucket or disk meets every request, so each kind of it is logged once in this time. */
+  faultLogMilliseconds: 60_000,
+  /** The interval at which a replica looks for unused attachments, and the delay of the first time after its start. */
+  unusedLookMilliseconds: 24 * 60 * 60 * 1_000,
+  unusedFirstLookMilliseconds: 10 * 60 * 1_000,
+  /** Attachments that are looked at in one turn. */
+  attachmentsPerTurn: 500,
+  /** U2. How long an attachment may be unused before it expires: long enough to undo the removal of a document. */
+  unusedMilliseconds: 7 * 24 * 60 * 60 * 1_000,
+  /**
+   * U4. How long an expired attachment, and bytes without an attachment, are kept: a replica that was cut off for a month may
+   * still bring documents that use them.
+   */
+  expiredKeepMilliseconds: 30 * 24 * 60 * 60 * 1_000,
+  /** How long a backup waits for a replica to have the newest writes on its disk. It takes a second, unless the site heals. */
+  backupWaitMilliseconds: 30_000,
+  backupLookMilliseconds: 50,
+  /** The lines that say what a backup lacks; the rest is counted. */
+  backupGapLines: 100,
+  /** How long the rest of a refused upload is read, so that the client gets to read the response. */
+  uploadDrainMilliseconds: 2_000,
+
+  // Commands that are clients of a server
+
+  /** Documents, and bytes of JSON, in one request of an import. Each is a transaction, small enough not to block others. */
+  importDocuments: 500,
+  importBytes: 4 * mebibyte,
+  /** The target size of a page of an export. The server retains the version of its documents meanwhile. */
+  exportPageBytes: 4 * mebibyte,
+  /** The beginning of a file in which an import looks for its format, and for the header of a table. */
+  importPeekBytes: 64 * kibibyte,
+  /** The ids that an import keeps to notice one that comes again: about 100 MB. */
+  importIdsKept: 1_000_000,
+  /** The attachments of a server among which an import looks for one that has another id in the file: about 50 MB. */
+  importAttachmentsKept: 20_000,
+  /** The rejected documents that an import prints, for one cause and in all: about a screen. */
+  rejectionsPerCause: 5,
+  rejectionsPrinted: 50,
+  /** The rows of a table that show its separator, and those of them that may be its header. */
+  csvSampleRows: 200,
+  csvTitleRows: 30,
+  /** The columns of a table, as in Excel. */
+  csvColumns: 16_384,
+  /** The keys up to which an exported object gets a column for each. One with more has data as keys. */
+  csvObjectColumns: 50,
+  /** The name of an exported file without its extension: file systems allow 255 bytes with all suffixes. */
+  exportNameBytes: 200,
+  /** How long a client waits for a response, and how long it retries without one: a server restarts in less. */
+  clientRequestMilliseconds: 30_000,
+  clientPatienceMilliseconds: 60_000,
+} as const;

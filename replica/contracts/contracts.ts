@@ -1,0 +1,7 @@
+/** What `tideline/replica/contracts` exports: the contract suites of the ports, for the tests of other adapters. They need vitest. */
+export { describeGossip, type GossipUnderTest } from './gossip.ts';
+export { describeHealing } from './healing.ts';
+export { describeJournal, type JournalUnderTest } from './journal.ts';
+export { describeLog, type LogUnderTest } from './log.ts';
+export { describeSnapshots, type SnapshotsUnderTest } from './snapshots.ts';
+export { describeLastingTables, describeTable, type TablesUnderTest } from './table.ts';

@@ -1,0 +1,138 @@
+/**
+ * The records of a prefix's indexes. Those that changed since the table was last written are in memory, and a bounded number
+ * of those that were read lately; all others are at rest in the table, as documents are (P85).
+ */
+import { decodeIndexRecord, type IndexRecord, isPage } from '../../codec/index-codec.ts';
+import { bytesOfPage } from '../../query/indexes/index-pages.ts';
+import type { DocumentTable } from '../../table/table.ts';
+
+/** A number and its record; undefined: it is not needed any more. */
+export type ChangedRecord = readonly [number: number, record: IndexRecord | undefined];
+
+/** Where an index reads and writes its records. */
+export interface Records {
+  /** To read from. @throws {MalformedBytesError} @throws {UnknownFormatError} the table's record does not decode */
+  get(number: number): IndexRecord | undefined;
+  /** Whether a record may be written to. */
+  isOwn(number: number): boolean;
+  set(number: number, record: IndexRecord | undefined): void;
+}
+
+export class IndexRecords implements Records {
+  readonly #table: DocumentTable;
+  /** Changed since they were last given to the table. Only these may be written to. */
+  #changed = new Map<number, IndexRecord | undefined>();
+  /** Given to the table, which may not show them yet. */
+  #given = new Map<number, IndexRecord | undefined>();
+  readonly #recent: RecentRecords;
+
+  /** @param recentBytes what records may take in memory that did not change */
+  constructor(table: DocumentTable, recentBytes: number) {
+    this.#table = table;
+    this.#recent = new RecentRecords(recentBytes);
+  }
+
+  get(number: number): IndexRecord | undefined {
+    const changed = this.#changed.get(number);
+    if (changed !== undefined || this.#changed.has(number)) return changed;
+    if (this.#given.has(number)) return this.#given.get(number);
+    const recent = this.#recent.get(number);
+    if (recent !== undefined) return recent;
+    const bytes = this.#table.indexRecord(number);
+    const record = bytes && decodeIndexRecord(bytes);
+    if (record !== undefined) this.#recent.set(number, record);
+    return record;
+  }
+
+  isOwn(number: number): boolean {
+    return this.#changed.has(number);
+  }
+
+  set(number: number, record: IndexRecord | undefined): void {
+    this.#changed.set(number, record);
+  }
+
+  /** Forgets changes of the records in [from, to). */
+  forget(from: number, to: number): void {
+    for (const records of [this.#changed, this.#given])
+      for (const number of records.keys()) if (number >= from && number < to) records.delete(number);
+  }
+
+  /** How many changed since they were last given to the table. */
+  get changedCount(): number {
+    return this.#changed.size;
+  }
+
+  /** As PrefixDocuments.give. */
+  give(limit: number): readonly ChangedRecord[] {
+    if (limit >= this.#changed.size) {
+      this.#given = this.#changed;
+      this.#changed = new Map();
+    } else
+      for (const [number, record] of this.#changed) {
+        if (this.#given.size === limit) break;
+        this.#given.set(number, record);
+        this.#changed.delete(number);
+      }
+    return [...this.#given];
+  }
+
+  written(): void {
+    for (const [number, record] of this.#given) this.#recent.set(number, record);
+    this.#given = new Map();
+  }
+
+  notWritten(): void {
+    for (const [number, record] of this.#given) if (!this.#changed.has(number)) this.#changed.set(number, record);
+    this.#given = new Map();
+  }
+}
+
+interface Recent {
+  readonly record: IndexRecord;
+  readonly memoryBytes: number;
+}
+
+/** As RecentDocuments: once the younger generation has half of the limit, the older one is forgotten. */
+class RecentRecords {
+  readonly #maximumBytes: number;
+  #younger = new Map<number, Recent>();
+  #older = new Map<number, Recent>();
+  #youngerBytes = 0;
+
+  constructor(maximumBytes: number) {
+    this.#maximumBytes = maximumBytes;
+  }
+
+  get(number: number): IndexRecord | undefined {
+    const young = this.#younger.get(number);
+    if (young !== undefined) return young.record;
+    const old = this.#older.get(number);
+    if (old !== undefined) this.#keep(number, old);
+    return old?.record;
+  }
+
+  set(number: number, record: IndexRecord | undefined): void {
+    if (record !== undefined) {
+      this.#keep(number, { record, memoryBytes: bytesOf(record) });
+      return;
+    }
+    this.#youngerBytes -= this.#younger.get(number)?.memoryBytes ?? 0;
+    this.#younger.delete(number);
+    this.#older.delete(number);
+  }
+
+  #keep(number: number, recent: Recent): void {
+    this.#youngerBytes += recent.memoryBytes - (this.#younger.get(number)?.memoryBytes ?? 0);
+    this.#younger.set(number, recent);
+    if (this.#youngerBytes <= this.#maximumBytes / 2) return;
+    this.#older = this.#younger;
+    this.#younger = new Map();
+    this.#youngerBytes = 0;
+  }
+}
+
+/** A record with its places in these maps. */
+const recordBytes = 500;
+
+const bytesOf = (record: IndexRecord): number => recordBytes + (isPage(record) ? bytesOfPage(record) : 0);

@@ -1,0 +1,167 @@
+/** Keeps the indexes of a prefix in its table: numbers them, deletes the records of dropped ones, and takes over drafts. */
+import { isUndecodable } from '../../../common/errors.ts';
+import { limits } from '../../../common/limits.ts';
+import { type IndexHeader, isPage } from '../../codec/index-codec.ts';
+import type { IndexedPath } from '../../query/indexes/sorted-index.ts';
+import type { DocumentTable } from '../../table/table.ts';
+import { IndexDraft } from './index-draft.ts';
+import { type ChangedRecord, IndexRecords } from './index-records.ts';
+import { recordsOfIndex, StoredIndex } from './stored-index.ts';
+
+export interface IndexStoreOptions {
+  /** What pages of indexes may take in memory: those that did not change, and about as much again that did. */
+  readonly recentBytes: number;
+  /** The most entries of a page. */
+  readonly pageEntries?: number | undefined;
+}
+
+/** About the memory of a page of short texts. */
+const pageBytes = 12 * 1024;
+
+export class IndexStore {
+  readonly #table: DocumentTable;
+  readonly #options: IndexStoreOptions;
+  readonly #records: IndexRecords;
+  /** Numbers of indexes whose records have to be deleted, and numbers that a new index may have. */
+  readonly #dropped: number[] = [];
+  readonly #free: number[] = [];
+  readonly #damaged: IndexedPath[] = [];
+  #nextNumber = 1;
+  /** See IndexDraft; undefined if no draft may fit. */
+  #version: object | undefined;
+
+  constructor(table: DocumentTable, options: IndexStoreOptions) {
+    this.#table = table;
+    this.#options = options;
+    this.#records = new IndexRecords(table, options.recentBytes);
+  }
+
+  /** The indexes that the table has. Read all of them before you begin another one. */
+  *load(): Generator<StoredIndex> {
+    for (;;) {
+      const [record] = this.#table.indexRecords(this.#nextNumber * recordsOfIndex, 1);
+      if (record === undefined) return;
+      const number = Math.floor(record / recordsOfIndex);
+      this.#nextNumber = number + 1;
+      const header = this.#headerOf(number);
+      if (header === undefined) this.#drop(number);
+      else yield new StoredIndex(this.#records, number, header, this.#options.pageEntries);
+    }
+  }
+
+  /** Begins an index without entries. */
+  begin(header: Omit<IndexHeader, 'nextPage'>): StoredIndex {
+    const number = this.#free.pop() ?? this.#nextNumber++;
+    return StoredIndex.begin(this.#records, number, header, this.#options.pageEntries);
+  }
+
+  /**
+   * Changes an index. Afterwards, `isDamaged` says whether it has to be begun again.
+   * @param draft takes the change in place of the index
+   */
+  change(index: StoredIndex, change: (index: StoredIndex) => void, draft?: IndexDraft): void {
+    if (draft === undefined) this.#version = undefined;
+    else if (draft.isFailed) return;
+    const changed = draft?.copyOf(index) ?? index;
+    try {
+      if (!index.isDamaged) change(changed);
+    } catch (error) {
+      if (!isUndecodable(error)) throw error;
+      if (draft) draft.isFailed = true;
+      else index.isDamaged = true;
+    }
+  }
+
+  drop({ number, collection, path, isDamaged }: StoredIndex): void {
+    if (isDamaged) this.#damaged.push({ collection, path });
+    this.#drop(number);
+  }
+
+  /** Takes note of the indexes that were dropped since the last call because they were damaged. */
+  takeDamaged(): readonly IndexedPath[] {
+    return this.#damaged.splice(0);
+  }
+
+  /**
+   * Begins a draft of the changes that a transaction makes. It fits until the indexes change otherwise.
+   * @param earlier the draft of the transaction before, unless that is applied
+   */
+  draft(earlier: IndexDraft | undefined): IndexDraft {
+    this.#version ??= {};
+    return new IndexDraft(this.#records, this.#version, earlier);
+  }
+
+  /** Takes over a draft. @returns false if it does not fit any more, and was not taken */
+  take(draft: IndexDraft): boolean {
+    if (this.#version !== draft.from || draft.isFailed) return false;
+    this.#version = draft.to;
+    for (const [number, record] of draft.records) this.#records.set(number, record);
+    for (const [index, changed] of draft.indexes) index.become(changed);
+    return true;
+  }
+
+  /** Whether records changed since they were last given to the table. */
+  get hasChanged(): boolean {
+    return this.changedCount > 0 || this.#dropped.length > 0;
+  }
+
+  /** How many records changed since they were last given to the table. */
+  get changedCount(): number {
+    return this.#records.changedCount;
+  }
+
+  /** How many of these are too many in memory. */
+  get excess(): number {
+    return Math.max(0, this.changedCount - Math.floor(this.#options.recentBytes / pageBytes));
+  }
+
+  /**
+   * Gives records to the table: all that changed, or so many of them. `written` or `notWritten` has to be called before this is
+   * called again.
+   */
+  give(limit = Number.POSITIVE_INFINITY): readonly ChangedRecord[] {
+    return [...this.#records.give(limit), ...this.#deletions()];
+  }
+
+  /** The table shows what was given. */
+  written(): void {
+    this.#records.written();
+  }
+
+  /** The table did not take what was given. */
+  notWritten(): void {
+    this.#records.notWritten();
+  }
+
+  /** Some records of dropped indexes that the table still has. */
+  #deletions(): readonly ChangedRecord[] {
+    const [number] = this.#dropped;
+    if (number === undefined) return [];
+    const end = (number + 1) * recordsOfIndex;
+    const records = this.#table.indexRecords(number * recordsOfIndex, limits.keysPerTurn).filter((one) => one < end);
+    if (records.length === 0) {
+      this.#dropped.shift();
+      this.#free.push(number);
+    }
+    return records.map((record) => [record, undefined]);
+  }
+
+  #headerOf(number: number): IndexHeader | undefined {
+    try {
+      const record = this.#records.get(number * recordsOfIndex);
+      return record === undefined || isPage(record) ? undefined : record;
+    } catch (error) {
+      // A newer version may have written it. An index can be built again.
+      if (!isUndecodable(error)) throw error;
+      return undefined;
+    }
+  }
+
+  #drop(number: number): void {
+    this.#version = undefined;
+    this.#records.forget(number * recordsOfIndex, (number + 1) * recordsOfIndex);
+    // Its other records may be deleted later: without a header they are nobody's.
+    this.#records.set(number * recordsOfIndex, undefined);
+    this.#dropped.push(number);
+  }
+}

@@ -1,0 +1,233 @@
+/**
+ * The indexes of a prefix: in each collection that on `_id`, and those on the keypaths that definitions ask for; and one of all
+ * documents by their attachments. They are at rest in the prefix's table, as of the same position as its documents.
+ * P91. An index that the table lacks, or that is damaged, is built in short turns. Nobody gets it before it is whole.
+ */
+import type { IndexProgress } from '../../codec/index-codec.ts';
+import type { DocumentState } from '../../crdt/document-node.ts';
+import type { DocumentKey, DocumentRecord } from '../../log/log.ts';
+import { idPath, isIdPath } from '../../query/filters/fields.ts';
+import { documentsIn, keyOfText } from '../../query/indexes/attachment-index.ts';
+import { type IndexedPath, KeptIndex, type SortedIndex } from '../../query/indexes/sorted-index.ts';
+import { type StoredDocument, storedDocument } from '../../query/stored-document.ts';
+import type { DocumentTable } from '../../table/table.ts';
+import type { Path } from '../../values/keypath.ts';
+import type { IndexDraft } from './index-draft.ts';
+import { IndexStore, type IndexStoreOptions } from './index-store.ts';
+import { anywhere, atStart, type StoredIndex } from './stored-index.ts';
+import { TouchIndexes } from './touch-indexes.ts';
+
+export interface IndexOptions extends IndexStoreOptions {
+  /** The keypaths that have an index, besides `_id`. */
+  readonly paths: readonly IndexedPath[];
+}
+
+export interface DocumentsInOrder {
+  /** The documents of all collections that come after a key, in the order of collections, then of ids. */
+  statesAfter(key: DocumentKey): Iterable<DocumentRecord>;
+}
+
+/** The indexes of a collection, by keypath as text. */
+type OfCollection = Map<string, StoredIndex>;
+
+/** The collection of the index by attachments: no collection has this name. */
+const everything = '';
+const textOf = (path: Path): string => JSON.stringify(path);
+const anywhereText = textOf(anywhere);
+const nothing = new KeptIndex();
+
+/** Documents that are taken into an index at a time: two milliseconds. */
+const documentsPerTurn = 200;
+
+export class PrefixIndexes {
+  readonly store: IndexStore;
+  readonly touches: TouchIndexes;
+  readonly #paths: readonly IndexedPath[];
+  readonly #byCollection = new Map<string, OfCollection>();
+  /** Collections with an index that is not whole. */
+  readonly #unfinished = new Set<string>();
+
+  constructor(table: DocumentTable, options: IndexOptions) {
+    this.#paths = options.paths;
+    this.store = new IndexStore(table, options);
+    this.touches = new TouchIndexes(this.store);
+    for (const index of this.store.load()) {
+      if (index.collection !== everything && index.path.length === 0) this.touches.load(index);
+      else this.#load(index);
+    }
+    const collections = new Set(table.collections());
+    for (const collection of this.#byCollection.keys()) {
+      // They may lack an index that definitions ask for.
+      if (collection !== everything && !collections.has(collection)) this.#end(collection);
+    }
+    this.#begin(everything, collections.size === 0 ? undefined : atStart);
+    for (const collection of collections) this.#begin(collection, atStart);
+  }
+
+  /** Undefined if there is no such index, or it is not whole. */
+  get(collection: string, path: Path): SortedIndex | undefined {
+    const indexes = this.#byCollection.get(collection);
+    if (indexes === undefined) return this.pathsOf(collection).some(isSame(path)) ? nothing : undefined;
+    const index = indexes.get(textOf(path));
+    if (index?.isDamaged) this.#renew(index);
+    return index === undefined || index.isDamaged || index.progress !== undefined ? undefined : index.entries;
+  }
+
+  /** The documents that contain an attachment; undefined if the index is not whole. */
+  documentsWith(attachment: string): Iterable<DocumentKey> | undefined {
+    const index = this.get(everything, anywhere);
+    return index && documentsIn(index, attachment);
+  }
+
+  /** The keypaths that have an index in a collection. */
+  pathsOf(collection: string): readonly Path[] {
+    if (collection === everything) return [anywhere];
+    const asked = this.#paths.filter((one) => one.collection === collection && !isIdPath(one.path));
+    return [idPath, ...asked.map(({ path }) => path)];
+  }
+
+  /** Updates the indexes: a document has another state now. @param draft takes the changes in place of the indexes */
+  change({ collection, id, state }: DocumentRecord, former: DocumentState | undefined, draft?: IndexDraft): void {
+    const before = storedDocument(collection, id, former);
+    const after = storedDocument(collection, id, state);
+    if (before === undefined && after === undefined) return;
+    const change = (index: StoredIndex) => index.change(before, after);
+    const byAttachment = this.#byCollection.get(everything)?.get(anywhereText);
+    if (byAttachment) this.#change(byAttachment, change, draft);
+    // Even a draft may begin them: readers see no difference between an empty index and none.
+    const indexes = this.#byCollection.get(collection) ?? this.#begin(collection, undefined);
+    // The index on `_id` has only the documents that exist.
+    if (indexes.size === 1 && before !== undefined && after !== undefined) return;
+    for (const index of indexes.values()) this.#change(index, change, draft);
+    if (after !== undefined) return;
+    if (draft) draft.shrunk.add(collection);
+    else this.#endIfEmpty(collection);
+  }
+
+  /** Takes over a draft. @returns false if it does not fit any more, and was not taken */
+  take(draft: IndexDraft): boolean {
+    if (!this.store.take(draft)) return false;
+    for (const collection of draft.shrunk) this.#endIfEmpty(collection);
+    return true;
+  }
+
+  /** Whether all indexes are whole, or cannot be built. */
+  get isBuilt(): boolean {
+    return this.#unfinished.size === 0;
+  }
+
+  /** The number of documents that some index still lacks. @param counts of documents, by collection */
+  lacking(counts: ReadonlyMap<string, number>): number {
+    if (this.isBuilt) return 0;
+    let all = 0;
+    let lacking = 0;
+    for (const [collection, documents] of counts) {
+      all += documents;
+      lacking += this.#lackingIn(collection, documents);
+    }
+    return Math.max(lacking, this.#lackingIn(everything, all));
+  }
+
+  /**
+   * Takes the next documents into indexes that are not whole.
+   * @throws {MalformedBytesError} @throws {UnknownFormatError} a document does not decode: its collection is left as it is
+   */
+  build(documents: DocumentsInOrder): void {
+    const [collection] = this.#unfinished;
+    if (collection === undefined) return;
+    const indexes = [...(this.#byCollection.get(collection)?.values() ?? [])];
+    const unfinished = indexes.find((index) => index.progress);
+    const progress = unfinished?.progress;
+    if (unfinished === undefined || progress === undefined) {
+      this.#unfinished.delete(collection);
+      return;
+    }
+    try {
+      const some = nextDocuments(documents, collection, unfinished, progress);
+      for (const index of indexes)
+        if (index.progress?.upTo === progress.upTo)
+          this.#change(index, () => index.take(some.documents, some.progress));
+    } catch (error) {
+      this.#unfinished.delete(collection);
+      throw error;
+    }
+  }
+
+  #lackingIn(collection: string, documents: number): number {
+    if (!this.#unfinished.has(collection)) return 0;
+    const indexes = this.#byCollection.get(collection)?.values() ?? [];
+    const taken = Array.from(indexes, ({ progress }) => progress?.documents ?? Number.POSITIVE_INFINITY);
+    return Math.max(0, documents - Math.min(...taken));
+  }
+
+  #load(index: StoredIndex): void {
+    const { collection, path, progress } = index;
+    const indexes: OfCollection = this.#byCollection.get(collection) ?? new Map();
+    if (indexes.has(textOf(path)) || !this.pathsOf(collection).some(isSame(path))) {
+      this.store.drop(index);
+      return;
+    }
+    this.#byCollection.set(collection, indexes.set(textOf(path), index));
+    if (progress !== undefined) this.#unfinished.add(collection);
+  }
+
+  /** Begins the indexes that a collection lacks. @param progress undefined: the collection is empty */
+  #begin(collection: string, progress: IndexProgress | undefined): OfCollection {
+    const indexes: OfCollection = this.#byCollection.get(collection) ?? new Map();
+    this.#byCollection.set(collection, indexes);
+    for (const path of this.pathsOf(collection)) {
+      if (indexes.has(textOf(path))) continue;
+      indexes.set(textOf(path), this.store.begin({ collection, path, progress }));
+      if (progress !== undefined) this.#unfinished.add(collection);
+    }
+    return indexes;
+  }
+
+  /** A client may use any number of collections, one after the other. */
+  #endIfEmpty(collection: string): void {
+    if (this.get(collection, idPath)?.length === 0) this.#end(collection);
+  }
+
+  /** Drops the indexes of a collection that has no documents any more. */
+  #end(collection: string): void {
+    for (const index of this.#byCollection.get(collection)?.values() ?? []) this.store.drop(index);
+    this.#byCollection.delete(collection);
+    this.#unfinished.delete(collection);
+  }
+
+  /** Begins the index again if it is damaged. */
+  #change(index: StoredIndex, change: (index: StoredIndex) => void, draft?: IndexDraft): void {
+    this.store.change(index, change, draft);
+    if (index.isDamaged) this.#renew(index);
+  }
+
+  /** Begins a damaged index again. */
+  #renew(index: StoredIndex): void {
+    this.store.drop(index);
+    this.#byCollection.get(index.collection)?.delete(textOf(index.path));
+    this.#begin(index.collection, atStart);
+  }
+}
+
+const isSame = (path: Path) => (other: Path) =>
+  path.length === other.length && path.every((key, at) => key === other[at]);
+
+/** Some documents that come after those that an index has, and how far it is with them. */
+function nextDocuments(
+  documents: DocumentsInOrder,
+  collection: string,
+  index: Pick<StoredIndex, 'placeOf'>,
+  { upTo: from, documents: taken }: IndexProgress,
+): { readonly documents: readonly StoredDocument[]; readonly progress: IndexProgress | undefined } {
+  const some: StoredDocument[] = [];
+  let visited = 0;
+  for (const record of documents.statesAfter(collection === everything ? keyOfText(from) : { collection, id: from })) {
+    if (collection !== everything && record.collection !== collection) break;
+    const document = storedDocument(record.collection, record.id, record.state);
+    if (document) some.push(document);
+    visited += 1;
+    if (visited === documentsPerTurn)
+      return { documents: some, progress: { upTo: index.placeOf(record), documents: taken + some.length } };
+  }
+  return { documents: some, progress: undefined };
+}

@@ -1,0 +1,37 @@
+/** What a transaction changes, known before it is applied. Most of the work on a large one is done in earlier turns. */
+import { showsSame } from '../../crdt/document.ts';
+import type { DocumentState } from '../../crdt/document-node.ts';
+import type { Position } from '../../crdt/version.ts';
+import type { DocumentRecord } from '../../log/log.ts';
+import type { DocumentChange } from '../../query/live/result-change.ts';
+import { storedDocument } from '../../query/stored-document.ts';
+import type { IndexDraft } from '../indexes/index-draft.ts';
+
+/** A document that a transaction changes. */
+export interface ChangedRecord extends DocumentRecord {
+  readonly before: DocumentState | undefined;
+  /** P28. The position of its removal, if it is a removed document afterwards. */
+  readonly removedAt: Position | undefined;
+  /** See retainedBytes. */
+  readonly bytes: number;
+}
+
+/** The effects of a transaction besides its documents. */
+export interface ChangesAhead {
+  readonly indexes: IndexDraft;
+  /** For readers who see the log's states. */
+  readonly changes: readonly DocumentChange[];
+}
+
+/** What readers of the log's states see of the changes. */
+export function shownChanges(records: readonly ChangedRecord[]): readonly DocumentChange[] {
+  const changes: DocumentChange[] = [];
+  for (const { collection, id, before, state } of records) {
+    const former = storedDocument(collection, id, before);
+    const after = storedDocument(collection, id, state);
+    if (former === undefined && after === undefined) continue;
+    if (former && after && showsSame(former.state, after.state)) continue;
+    changes.push({ collection, id, before: former, after, evicted: false });
+  }
+  return changes;
+}

@@ -1,0 +1,232 @@
+/**
+ * Transactions laid over states. The overlay copies the documents that they touch, and applies their operations to the
+ * copies on the first read. Pending transactions lie over journaled ones, and those over the prefix.
+ */
+
+import type { Delta, DocumentOperations } from '../../crdt/delta.ts';
+import { applyOperations, applyVoid } from '../../crdt/document.ts';
+import type { DocumentState } from '../../crdt/document-node.ts';
+import type { Ancestry, Origin, Writer } from '../../crdt/version.ts';
+import { DeltaWriter } from '../../crdt/writers.ts';
+import type { StagedTransaction } from '../../history/staged.ts';
+import { compareStrings } from '../../values/value.ts';
+import { DocumentMap } from './document-map.ts';
+
+/** Document states, including those of removed and hidden documents. */
+export interface States {
+  state(collection: string, id: string): DocumentState | undefined;
+  /** All documents of a collection, in arbitrary order, within one turn. */
+  states(collection: string): Iterable<readonly [string, DocumentState]>;
+  /** Some documents of a collection. Whoever walks through it in several turns reads one range after the other. @param after '': from the first on */
+  range(collection: string, after: string): StatesRange;
+  collections(): Iterable<string>;
+}
+
+/** All documents whose ids come after one, up to another: `last`, or the last one of the collection if that is undefined. */
+export interface StatesRange {
+  readonly states: readonly (readonly [id: string, state: DocumentState])[];
+  readonly last: string | undefined;
+}
+
+export const isWithin = (id: string, after: string, last: string | undefined): boolean =>
+  (after === '' || compareStrings(id, after) > 0) && (last === undefined || compareStrings(id, last) <= 0);
+
+/** What one transaction does to one document. */
+interface Laid {
+  readonly writer: Writer;
+  readonly touched: DocumentOperations;
+  readonly isVoid: boolean;
+}
+
+interface Layer {
+  readonly transactions: Laid[];
+  /** Computed on the first read; undefined again once the base changed. */
+  copy: { readonly state: DocumentState | undefined } | undefined;
+  /** The copy shows the right content, but lacks the log positions that some of its dots have now. */
+  isStale: boolean;
+}
+
+/** The number of deletions after which a small map is renewed, and the most layers of a small map. */
+const renewedAfter = 256;
+
+export class Overlay implements States {
+  #base: States;
+  #ancestry: Ancestry;
+  #layers = new DocumentMap<Layer>();
+  /** Deletions from `#layers` since the map was last renewed. */
+  #deleted = 0;
+  readonly #isVoid: (delta: Delta) => boolean;
+
+  /** @param isVoid M26. Whether another transaction with the same key counts */
+  constructor(base: States, ancestry: Ancestry, isVoid: (delta: Delta) => boolean = () => false) {
+    this.#base = base;
+    this.#ancestry = ancestry;
+    this.#isVoid = isVoid;
+  }
+
+  add(transaction: StagedTransaction): void {
+    const { delta } = transaction;
+    const writer = new DeltaWriter(delta, this.#ancestry, undefined);
+    const isVoid = this.#isVoid(delta);
+    for (const touched of delta.operations) {
+      const laid = { writer, touched, isVoid };
+      const layer = this.#layers.get(touched.collection, touched.id);
+      if (layer === undefined) {
+        this.#layers.set(touched.collection, touched.id, {
+          transactions: [laid],
+          copy: undefined,
+          isStale: false,
+        });
+        continue;
+      }
+      layer.transactions.push(laid);
+      if (layer.isStale) discard(layer);
+      else if (layer.copy) layer.copy = { state: applied(layer.copy.state, laid) };
+    }
+  }
+
+  /** Updates whether a transaction is void, if it is in this overlay. */
+  judge({ delta }: StagedTransaction): void {
+    for (const { collection, id } of delta.operations) {
+      const layer = this.#layers.get(collection, id);
+      layer?.transactions.forEach((laid, index) => {
+        if (laid.writer.origin !== delta.origin || laid.writer.number !== delta.number) return;
+        layer.transactions[index] = { ...laid, isVoid: this.#isVoid(delta) };
+        discard(layer);
+      });
+    }
+  }
+
+  get isEmpty(): boolean {
+    return this.#layers.size === 0;
+  }
+
+  /** The ids of a collection's documents that a transaction here touches. */
+  touched(collection: string): Iterable<string> {
+    return this.#layers.idsOf(collection);
+  }
+
+  /** Whether a transaction is the lowest one in each document that it touches. */
+  isLowest({ delta }: StagedTransaction): boolean {
+    return delta.operations.every(({ collection, id }) => {
+      const lowest = this.#layers.get(collection, id)?.transactions[0]?.writer;
+      return lowest?.origin === delta.origin && lowest.number === delta.number;
+    });
+  }
+
+  /** The lowest transaction became part of the base. Copies stay: their content does not change. */
+  sink({ delta }: StagedTransaction): void {
+    for (const { collection, id } of delta.operations) {
+      const layer = this.#layers.get(collection, id);
+      layer?.transactions.shift();
+      if (layer?.transactions.length === 0) this.#delete(collection, id);
+      this.markStale(collection, id);
+    }
+  }
+
+  /** Some dots in the base have a log position now. */
+  markStale(collection: string, id: string): void {
+    const layer = this.#layers.get(collection, id);
+    if (layer) layer.isStale = true;
+  }
+
+  remove(transaction: StagedTransaction): void {
+    const { origin, number, operations } = transaction.delta;
+    const isIt = ({ writer }: Laid) => writer.origin === origin && writer.number === number;
+    for (const { collection, id } of operations) {
+      const layer = this.#layers.get(collection, id);
+      if (!layer) continue;
+      const at = layer.transactions.findIndex(isIt);
+      if (at < 0) continue;
+      if (layer.transactions.length === 1) this.#delete(collection, id);
+      else layer.transactions.splice(at, 1);
+      discard(layer);
+    }
+  }
+
+  /** Replaces the base and all transactions. */
+  rebase(base: States, ancestry: Ancestry, transactions: Iterable<StagedTransaction>): void {
+    this.#base = base;
+    this.#ancestry = ancestry;
+    this.#layers.clear();
+    for (const transaction of transactions) this.add(transaction);
+  }
+
+  /** The documents that its transactions touch. */
+  *keys(): Generator<readonly [collection: string, id: string]> {
+    for (const [collection, id] of this.#layers) yield [collection, id];
+  }
+
+  /** The document has another state in the base now. */
+  invalidate(collection: string, id: string): void {
+    const layer = this.#layers.get(collection, id);
+    if (layer) discard(layer);
+  }
+
+  state(collection: string, id: string): DocumentState | undefined {
+    const layer = this.#layers.get(collection, id);
+    return layer ? this.#copyOf(layer, collection, id) : this.#base.state(collection, id);
+  }
+
+  /** A document's state without the transactions after these numbers. */
+  stateUpTo(numbers: ReadonlyMap<Origin, number>, collection: string, id: string): DocumentState | undefined {
+    const all = this.#layers.get(collection, id)?.transactions ?? [];
+    const earlier = all.filter(({ writer }) => writer.number <= (numbers.get(writer.origin) ?? 0));
+    if (earlier.length === all.length) return this.state(collection, id);
+    return earlier.reduce(applied, this.#base.state(collection, id));
+  }
+
+  *states(collection: string): Iterable<readonly [string, DocumentState]> {
+    for (const entry of this.#base.states(collection)) if (!this.#layers.has(collection, entry[0])) yield entry;
+    for (const [id, layer] of this.#layers.ofCollection(collection)) {
+      const state = this.#copyOf(layer, collection, id);
+      if (state) yield [id, state];
+    }
+  }
+
+  range(collection: string, after: string): StatesRange {
+    const beneath = this.#base.range(collection, after);
+    const { last } = beneath;
+    const states = beneath.states.filter(([id]) => !this.#layers.has(collection, id));
+    for (const [id, layer] of this.#layers.ofCollection(collection)) {
+      const state = isWithin(id, after, last) ? this.#copyOf(layer, collection, id) : undefined;
+      if (state) states.push([id, state]);
+    }
+    return { states, last };
+  }
+
+  *collections(): Iterable<string> {
+    const names = new Set(this.#base.collections());
+    yield* names;
+    for (const name of this.#layers.collections()) if (!names.has(name)) yield name;
+  }
+
+  /**
+   * Renews a small map after many deletions, because the old one would keep deleted layers alive: see
+   * replica/sync/outbox/pending.ts.
+   */
+  #delete(collection: string, id: string): void {
+    this.#layers.delete(collection, id);
+    this.#deleted += 1;
+    if (this.#deleted < renewedAfter) return;
+    this.#deleted = 0;
+    if (this.#layers.size <= renewedAfter) this.#layers = new DocumentMap(this.#layers);
+  }
+
+  #copyOf(layer: Layer, collection: string, id: string): DocumentState | undefined {
+    if (!layer.copy) {
+      let state = this.#base.state(collection, id);
+      for (const laid of layer.transactions) state = applied(state, laid);
+      layer.copy = { state };
+    }
+    return layer.copy.state;
+  }
+}
+
+const applied = (state: DocumentState | undefined, { writer, touched, isVoid }: Laid): DocumentState | undefined =>
+  (isVoid ? applyVoid : applyOperations)(state, touched.operations, writer);
+
+function discard(layer: Layer): void {
+  layer.copy = undefined;
+  layer.isStale = false;
+}

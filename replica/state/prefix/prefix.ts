@@ -1,0 +1,383 @@
+/** The state of a log up to a position. It is the same at every replica that has read the log up to there. */
+
+import { limits } from '../../../common/limits.ts';
+import type { Delta, DocumentOperations } from '../../crdt/delta.ts';
+import { applyOperations, applyVoid, documentExists, touchPosition } from '../../crdt/document.ts';
+import type { DocumentState } from '../../crdt/document-node.ts';
+import type { Ancestry, Head, Origin, Position, Writer } from '../../crdt/version.ts';
+import { DeltaWriter } from '../../crdt/writers.ts';
+import type { Steps } from '../../environment/turns.ts';
+import { ancestryOf, LogHistory } from '../../history/closed-logs.ts';
+import { type AppliedHistory, KeptEntries } from '../../history/kept-entries.ts';
+import { KnownMarks } from '../../history/known-marks.ts';
+import { deltasOf, type EntryPlace } from '../../log/entry.ts';
+import type { DocumentKey, DocumentRecord, LogEntry, RemovedDocument } from '../../log/log.ts';
+import type { ClosedLog, SkippedNumbers } from '../../log/snapshots.ts';
+import type { DocumentChange } from '../../query/live/result-change.ts';
+import type { IndexDraft } from '../indexes/index-draft.ts';
+import type { SomeTouches, Touched } from '../indexes/touch-indexes.ts';
+import { type ChangedRecord, type ChangesAhead, shownChanges } from './changes-ahead.ts';
+import { DocumentMap } from './document-map.ts';
+import { IdempotencyKeys } from './idempotency-keys.ts';
+import type { States, StatesRange } from './overlay.ts';
+import type { PrefixDocuments } from './prefix-documents.ts';
+import { RecentHistory } from './recent-history.ts';
+import { RemovedDocuments } from './removed-documents.ts';
+import { retainedBytes } from './retained-bytes.ts';
+
+/** The effect of one transaction of an entry on the prefix, computed but not yet applied. */
+export interface PreparedTransaction {
+  readonly delta: Delta;
+  readonly position: number;
+  /** One record for each document; of a void transaction, only for those that it changed. */
+  readonly after: readonly ChangedRecord[];
+  /** M26. Whether another transaction with its key came first. */
+  readonly isVoid: boolean;
+  /** Undefined if that is worked out when it is applied. */
+  readonly ahead: ChangesAhead | undefined;
+}
+
+/** A transaction that is being prepared, one document after the other. */
+interface BegunTransaction extends PreparedTransaction {
+  readonly after: ChangedRecord[];
+  readonly writer: Writer;
+}
+
+/** What the transactions of an entry leave to those after them. */
+interface EarlierInEntry {
+  readonly states: DocumentMap<ChangedRecord>;
+  readonly keys: Set<string>;
+}
+
+export interface PreparedEntry {
+  readonly entry: LogEntry;
+  readonly transactions: readonly PreparedTransaction[];
+}
+
+/**
+ * Numbers by origin that a transaction names and the log lacks. From now on the log counts as having everything up to
+ * them.
+ */
+export type Missing = readonly (readonly [Origin, number])[];
+
+const nothingMissing: Missing = [];
+
+/** Says which documents already contain the effects up to a position. */
+interface Contained {
+  covers(collection: string, id: string, position: Position): boolean;
+}
+
+/** Documents of a large entry that are prepared in one step: some milliseconds. */
+const preparedAtOnce = 64;
+
+/** Learns each change of the prefix in the turn in which it happens. */
+export interface PrefixWatcher {
+  /** @param isNew whether the prefix had no state of the document before */
+  put(record: DocumentRecord, isNew: boolean): void;
+  /** The last number of an origin is higher now. */
+  raised?(origin: Origin, number: number): void;
+}
+
+/** The entries that lead to a prefix's head, and the point where they begin, with the last number by origin there. */
+export interface EarlierEntries {
+  readonly head: Head;
+  readonly origins: ReadonlyMap<Origin, number>;
+  readonly entries: readonly LogEntry[];
+}
+
+export class Prefix implements States, Touched {
+  readonly documents: PrefixDocuments;
+  /** Logs that were closed before its own began, oldest first. */
+  readonly closedLogs: readonly ClosedLog[];
+  readonly ancestry: Ancestry;
+  readonly history: LogHistory;
+  /** The newest entries. This replica appends them again if the log goes back. */
+  readonly kept: KeptEntries;
+  readonly marks: KnownMarks;
+  /** The documents that changed lately, with their former states. */
+  readonly recent: RecentHistory;
+  readonly removed: RemovedDocuments;
+  readonly idempotencyKeys = new IdempotencyKeys();
+  /** Kept entries refer to it and may outlive the prefix, so it must not refer to documents. */
+  readonly #applied: AppliedHistory;
+  readonly #watchers = new Set<PrefixWatcher>();
+  /** Last number in the log, by origin. */
+  readonly origins: Map<Origin, number>;
+  #skipped: readonly SkippedNumbers[];
+  #head: Head;
+
+  constructor(
+    head: Head,
+    closedLogs: readonly ClosedLog[],
+    documents: PrefixDocuments,
+    origins: ReadonlyMap<Origin, number>,
+    skipped: readonly SkippedNumbers[] = [],
+    earlier: EarlierEntries = { head, origins, entries: [] },
+  ) {
+    this.documents = documents;
+    this.removed = new RemovedDocuments(documents);
+    this.#skipped = skipped;
+    this.#head = head;
+    this.recent = new RecentHistory(head.position, limits.recentHistory);
+    this.closedLogs = closedLogs;
+    this.ancestry = ancestryOf(head.log, closedLogs);
+    this.origins = new Map(origins);
+    const marks = new KnownMarks(limits.knownMarks, earlier.head, earlier.origins);
+    const history = new LogHistory(head.log, (position) => marks.at(position), closedLogs);
+    this.marks = marks;
+    this.history = history;
+    const next = (log: string, position: number): Head | undefined =>
+      log === head.log
+        ? { log, position: marks.base.position, mark: marks.base.mark }
+        : history.closedFrom(log, position);
+    this.#applied = { head: (log, position) => history.head(log, position) ?? next(log, position), marks };
+    this.kept = new KeptEntries(limits.keptEntryBytes, earlier.head, earlier.origins);
+    for (const entry of earlier.entries) {
+      marks.add(entry);
+      this.kept.add(entry, this.#applied);
+    }
+  }
+
+  get head(): Head {
+    return this.#head;
+  }
+
+  /** Whether this replica applied the entry at a place, as far as it still knows. */
+  knows(place: EntryPlace): boolean {
+    return place.log === this.#head.log && this.marks.has(place);
+  }
+
+  state(collection: string, id: string): DocumentState | undefined {
+    return this.documents.state(collection, id);
+  }
+
+  states(collection: string): Iterable<readonly [string, DocumentState]> {
+    return this.documents.states(collection);
+  }
+
+  range(collection: string, after: string): StatesRange {
+    return this.documents.range(collection, after);
+  }
+
+  collections(): Iterable<string> {
+    return this.documents.collections();
+  }
+
+  /**
+   * The keys of all documents, and of some of which nothing is left. An iteration over several turns may miss documents
+   * that are added meanwhile.
+   */
+  *keys(): Generator<readonly [collection: string, id: string]> {
+    for (const collection of this.documents.collections())
+      for (const id of this.documents.ids(collection)) yield [collection, id];
+  }
+
+  watch(watcher: PrefixWatcher): Disposable {
+    this.#watchers.add(watcher);
+    return { [Symbol.dispose]: () => this.#watchers.delete(watcher) };
+  }
+
+  /** Takes a document from a snapshot or a checkpoint. */
+  take({ collection, id, state }: DocumentRecord): void {
+    if (!state) return;
+    this.documents.put(collection, id, state);
+    this.removed.advanceTo(state.lastStamp.time);
+  }
+
+  /** Takes the removal of a document. Call it after `take` got all documents. */
+  takeRemoved(removed: RemovedDocument): void {
+    this.removed.advanceTo(removed.time);
+    const { collection, id } = removed;
+    const state = this.state(collection, id);
+    if (documentExists(state)) return;
+    this.documents.set(collection, id, state, removed);
+  }
+
+  touchesAfter(collection: string, after: string): SomeTouches {
+    const { ids, last } = this.documents.touchedIdsAfter(collection, after);
+    const places = ids.flatMap((id) => {
+      const position = this.#touchPosition(collection, id);
+      return position === undefined ? [] : [{ position, id }];
+    });
+    return { places, last };
+  }
+
+  /** L50. The position of a document's last touch; if no state is left, the position of its removal. */
+  #touchPosition(collection: string, id: string): Position | undefined {
+    const state = this.documents.peek(collection, id);
+    return state ? touchPosition(state, this.#head.log) : this.documents.removal(collection, id)?.position;
+  }
+
+  /** @param earlier what a transaction that is prepared, but not applied, makes of the document */
+  #changeIndexes(record: ChangedRecord, earlier?: ChangedRecord, draft?: IndexDraft): void {
+    const { indexes } = this.documents;
+    const { collection, id, before } = record;
+    indexes.change(record, before, draft);
+    if (!indexes.touches.has(collection)) return;
+    const positionOf = ({ state, removedAt }: ChangedRecord) =>
+      state ? touchPosition(state, this.#head.log) : removedAt;
+    const from = () => (earlier ? positionOf(earlier) : this.#touchPosition(collection, id));
+    indexes.touches.change({ collection, id, from, to: positionOf(record) }, draft);
+  }
+
+  /**
+   * @param entry continues the log at the head
+   * @param contained says which documents already contain the effects up to a position: those are left alone
+   * @param deltas the decoded body, if the caller has it
+   * @throws {MalformedBytesError} @throws {UnknownFormatError} a delta in it does not decode
+   */
+  prepare(entry: LogEntry, contained?: Contained, deltas: readonly Delta[] = deltasOf(entry)): PreparedEntry {
+    const earlier = { states: new DocumentMap<ChangedRecord>(), keys: new Set<string>() };
+    const transactions = deltas.map((delta, index) => {
+      const transaction = this.#begin(entry, delta, index, earlier, undefined);
+      for (const touched of delta.operations)
+        if (!contained?.covers(touched.collection, touched.id, transaction.position))
+          this.#prepareDocument(transaction, touched, earlier);
+      return transaction;
+    });
+    return { entry, transactions };
+  }
+
+  /**
+   * Like `prepare`, with the changes of indexes, so that a large entry is applied in little time. The steps, and the
+   * prepared entry, are good until the head moves.
+   */
+  *prepareInSteps(entry: LogEntry, deltas: readonly Delta[]): Steps<PreparedEntry> {
+    const { indexes } = this.documents;
+    const earlier = { states: new DocumentMap<ChangedRecord>(), keys: new Set<string>() };
+    const transactions: PreparedTransaction[] = [];
+    let left = preparedAtOnce;
+    for (const delta of deltas) {
+      const draft = indexes.store.draft(transactions.at(-1)?.ahead?.indexes);
+      const changes: DocumentChange[] = [];
+      const transaction = this.#begin(entry, delta, transactions.length, earlier, { indexes: draft, changes });
+      transactions.push(transaction);
+      for (const touched of delta.operations) {
+        const former = earlier.states.get(touched.collection, touched.id);
+        const record = this.#prepareDocument(transaction, touched, earlier);
+        if (record) {
+          this.#changeIndexes(record, former, draft);
+          changes.push(...shownChanges([record]));
+        }
+        left -= 1;
+        if (left > 0) continue;
+        yield;
+        left = preparedAtOnce;
+      }
+    }
+    return { entry, transactions };
+  }
+
+  #begin(
+    entry: LogEntry,
+    delta: Delta,
+    index: number,
+    { keys }: EarlierInEntry,
+    ahead: ChangesAhead | undefined,
+  ): BegunTransaction {
+    const position = entry.first + index;
+    const writer = new DeltaWriter(delta, this.ancestry, delta.placed ?? { log: entry.log, position });
+    return { delta, position, after: [], isVoid: this.#isVoid(delta, keys), ahead, writer };
+  }
+
+  /** @returns undefined if a void transaction leaves the document as it is */
+  #prepareDocument(
+    transaction: BegunTransaction,
+    touched: DocumentOperations,
+    { states }: EarlierInEntry,
+  ): ChangedRecord | undefined {
+    const { isVoid, writer, after } = transaction;
+    const { collection, id, operations } = touched;
+    const earlier = states.get(collection, id);
+    const before = earlier ? earlier.state : this.state(collection, id);
+    const state = (isVoid ? applyVoid : applyOperations)(before, operations, writer);
+    if (isVoid && state === before) return undefined;
+    const removedAt = documentExists(state) ? undefined : this.#removedAt(transaction, touched, before, earlier);
+    const record = { collection, id, before, state, removedAt, bytes: retainedBytes(before, state) };
+    states.set(collection, id, record);
+    after.push(record);
+    return record;
+  }
+
+  /**
+   * Applies one transaction to its documents.
+   * @returns the numbers that the log skipped
+   */
+  put(transaction: PreparedTransaction): Missing {
+    const { delta, position, after, isVoid, ahead } = transaction;
+    const missing = this.#raise(delta);
+    this.removed.advanceTo(delta.time);
+    if (delta.idempotency && !isVoid)
+      this.idempotencyKeys.add({ ...delta.idempotency, origin: delta.origin, number: delta.number }, delta.time);
+    const { indexes } = this.documents;
+    const areChanged = ahead !== undefined && indexes.take(ahead.indexes);
+    for (const record of after) {
+      const { collection, id, before, state, removedAt, bytes } = record;
+      if (!areChanged) this.#changeIndexes(record);
+      const removed =
+        removedAt === undefined ? undefined : { collection, id, position: removedAt, time: this.removed.newest };
+      this.documents.set(collection, id, state, removed);
+      if (!isVoid) this.recent.record(position, collection, id, before, bytes);
+      for (const watcher of this.#watchers) watcher.put(record, before === undefined);
+    }
+    this.#setNumber(delta.origin, delta.number);
+    return missing;
+  }
+
+  /** Each write to a removed document counts as its removal, because nothing else has its time. */
+  #removedAt(
+    { isVoid, position }: BegunTransaction,
+    { collection, id }: DocumentKey,
+    before: DocumentState | undefined,
+    earlier: ChangedRecord | undefined,
+  ): Position | undefined {
+    if (!isVoid && before !== undefined) return position;
+    const former = earlier ? earlier.removedAt : this.documents.removal(collection, id)?.position;
+    return isVoid || former === undefined ? former : position;
+  }
+
+  /** M26. @param earlier the keys in the entry before the transaction; takes its key */
+  #isVoid({ idempotency }: Delta, earlier: Set<string>): boolean {
+    if (idempotency === undefined) return false;
+    if (earlier.has(idempotency.key) || this.idempotencyKeys.has(idempotency)) return true;
+    earlier.add(idempotency.key);
+    return false;
+  }
+
+  /** P41. The newest numbers that the log skipped, oldest first. */
+  get skipped(): readonly SkippedNumbers[] {
+    return this.#skipped;
+  }
+
+  /** P41. Whether the log skipped a transaction. */
+  wentOnWithout(origin: Origin, number: number): boolean {
+    return this.#skipped.some((one) => one.origin === origin && number > one.after && number <= one.upTo);
+  }
+
+  /** P41. After this transaction, the log counts as having everything that its context names. */
+  #raise({ origin: own, context: { numberBefore, others } }: Delta): Missing {
+    if (others.size === 0 && numberBefore <= (this.origins.get(own) ?? 0)) return nothingMissing;
+    let missing: [Origin, number][] | undefined;
+    for (const [origin, number] of [[own, numberBefore] as const, ...others]) {
+      if (number <= (this.origins.get(origin) ?? 0)) continue;
+      missing ??= [];
+      missing.push([origin, number]);
+      const after = this.origins.get(origin) ?? 0;
+      this.#skipped = [...this.#skipped, { origin, after, upTo: number }].slice(-limits.skippedNumbers);
+      this.#setNumber(origin, number);
+    }
+    return missing ?? nothingMissing;
+  }
+
+  #setNumber(origin: Origin, number: number): void {
+    this.origins.set(origin, number);
+    for (const watcher of this.#watchers) watcher.raised?.(origin, number);
+  }
+
+  /** Moves the head, once all transactions of an entry are applied. */
+  advance(entry: LogEntry): void {
+    this.#head = { log: entry.log, position: entry.last, mark: entry.mark };
+    this.marks.add(entry);
+    this.kept.add(entry, this.#applied);
+  }
+}

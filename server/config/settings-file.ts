@@ -1,0 +1,47 @@
+/** Checks the files of `node --env-file`. Node skips what it cannot read without a word, and leaves no trace of some of it. */
+import { readFileSync, statSync } from 'node:fs';
+import { parseArgs, parseEnv } from 'node:util';
+import { ConfigurationError } from '../../common/errors.ts';
+import { variableNames } from './configuration.ts';
+import { endLines } from './near-misses.ts';
+
+const files = { type: 'string', multiple: true } as const;
+
+/** @param nodeArguments usually process.execArgv @throws {ConfigurationError} Node has lost a setting */
+export function checkSettingsFiles(nodeArguments: readonly string[]): void {
+  const options = { 'env-file': files, 'env-file-if-exists': files };
+  const { values } = parseArgs({ args: [...nodeArguments], options, strict: false });
+  const faults = [...(values['env-file'] ?? []), ...(values['env-file-if-exists'] ?? [])]
+    .map(String)
+    // A pipe can be read only once.
+    .filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile())
+    .flatMap((path) => lostSettings(readFileSync(path), path));
+  if (faults.length > 0) throw new ConfigurationError(faults);
+}
+
+/** The name and the rest of a line that sets a variable, in any of the usual notations. */
+const assignment = /^[^\w#;/]*(?:export\s+|set\s+|\$env:)?(\w+)["']?(\s*[=:].*|\s+\S+\s*)$/;
+
+function lostSettings(bytes: Buffer, path: string): readonly string[] {
+  const text = bytes.toString();
+  const read = new Map(Object.entries(parseEnv(text)));
+  // UTF-16 has a zero byte beside each character of ASCII.
+  const lines = text.replaceAll('\0', '').split(/\r\n?|\n/);
+  const ofOthers = [...read].flatMap(([name, value]) =>
+    variableNames.includes(name) ? [] : String(value).split('\n').slice(1),
+  );
+  return lines.flatMap((line, index) => {
+    const [, name = '', rest = ''] = assignment.exec(line) ?? [];
+    if (!variableNames.includes(name) || ofOthers.includes(line)) return [];
+    const place = `${name}: Node does not read line ${index + 1} of ${path}`;
+    if (!read.has(name)) return [`${place}: ${remedyFor(text)}`];
+    return read.get(name) === '' && rest.startsWith('=#') ? [`${place}: put quotes around a value with #`] : [];
+  });
+}
+
+function remedyFor(text: string): string {
+  if (text.includes('\0')) return 'save the file as UTF-8, not as UTF-16';
+  if (text.startsWith('\uFEFF')) return 'save the file without a byte order mark';
+  if (/\r(?!\n)/.test(text)) return endLines;
+  return 'write it as NAME=value; before it, close all quotes, and remove lines of spaces and other lines without =';
+}

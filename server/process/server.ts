@@ -1,0 +1,37 @@
+/** A server that listens on a port of its own. */
+import { loadDefinitions } from '../../definitions/load.ts';
+import type { Replica } from '../../replica/replica.ts';
+import { openParts } from '../../replica/store/closers.ts';
+import type { Configuration } from '../config/configuration.ts';
+import { isLoopback } from '../http/access.ts';
+import { openCertificate } from '../http/certificate.ts';
+import { createListener } from '../http/listener.ts';
+import type { System } from '../system.ts';
+import { openTideline } from '../tideline.ts';
+
+export interface Server {
+  /** The URL of the server, without a path. */
+  readonly url: string;
+  /** Whether only this machine can reach it. */
+  readonly isLoopback: boolean;
+  readonly replica: Replica;
+  /** Resolves once the replica serves; until then, only health and status requests are answered. */
+  readonly ready: Promise<void>;
+  /** Accepts no more requests, finishes the running ones, flushes, and releases everything. Idempotent. */
+  close(): Promise<void>;
+}
+
+/** @throws {TidelineError} if the start fails; nothing stays open. @throws {Error} Node's error if it cannot listen */
+export function serve(configuration: Configuration, system: System): Promise<Server> {
+  const { host, port, certificateFiles: files, definitionsFile } = configuration;
+  return openParts(async (closers) => {
+    const definitions = await loadDefinitions(definitionsFile);
+    const certificate = files && (await openCertificate({ files, logger: system.logger }));
+    closers.push(async () => certificate?.close());
+    const tideline = await openTideline(configuration, definitions, system);
+    const listener = createListener(tideline, certificate);
+    closers.push(() => listener.close(tideline.close));
+    const { replica, ready } = tideline;
+    return { url: await listener.listen(host, port), isLoopback: isLoopback(host), replica, ready };
+  });
+}

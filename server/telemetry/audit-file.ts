@@ -1,0 +1,20 @@
+/** The file of the audit log. Each line is written before the client gets its response. */
+import { pino } from 'pino';
+import { ConfigurationError } from '../../common/errors.ts';
+import type { Logger } from '../../common/logger.ts';
+
+export interface AuditFile {
+  write(line: string): void;
+  close(): void;
+}
+
+/** Appends to the file, so that logrotate can copy and truncate it. @throws {ConfigurationError} it cannot be opened */
+export function openAuditFile(path: string, logger: Logger): AuditFile {
+  try {
+    const destination = pino.destination({ dest: path, append: true, mkdir: true, sync: true });
+    destination.on('error', (err: unknown) => logger.error({ err }, 'the audit log cannot be written'));
+    return { write: (line) => void destination.write(line), close: () => destination.end() };
+  } catch (error) {
+    throw new ConfigurationError([`AUDIT_LOG: ${error instanceof Error ? error.message : String(error)}`]);
+  }
+}

@@ -1,0 +1,43 @@
+/**
+ * Watches V8's heap, so that the server refuses writes before V8 ends the process. Only after a full garbage collection does the
+ * size of the heap say what is in use; V8 collects all the more often the fuller it is.
+ */
+import { constants, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks';
+import { getHeapStatistics } from 'node:v8';
+import { limits } from '../../common/limits.ts';
+
+const mebibyte = 1024 * 1024;
+/** V8's limit includes the young generation, by default three times 16 MiB, where nothing stays. */
+const youngBytes = 48 * mebibyte;
+
+export class HeapWatch implements Disposable {
+  readonly #observer: PerformanceObserver;
+  readonly #limitBytes = getHeapStatistics().heap_size_limit - youngBytes;
+  #usedBytes = 0;
+
+  constructor() {
+    this.#observer = new PerformanceObserver((list) => {
+      if (list.getEntries().some(isFullCollection)) this.#usedBytes = getHeapStatistics().used_heap_size;
+    });
+    this.#observer.observe({ entryTypes: ['gc'] });
+  }
+
+  /** A line for people; undefined while there is room. */
+  get problem(): string | undefined {
+    const fullBytes = Math.min(limits.fullHeapShare * this.#limitBytes, this.#limitBytes - limits.freeHeapBytes);
+    // Much may have been released since the last full collection.
+    if (this.#usedBytes < fullBytes || getHeapStatistics().used_heap_size < fullBytes) return undefined;
+    const limit = Math.round(this.#limitBytes / mebibyte);
+    return `the memory of this server is nearly full: start it with NODE_OPTIONS=--max-old-space-size above ${limit}`;
+  }
+
+  [Symbol.dispose](): void {
+    this.#observer.disconnect();
+  }
+}
+
+function isFullCollection(entry: PerformanceEntry): boolean {
+  const { detail } = 'detail' in entry ? entry : {};
+  const kind = typeof detail === 'object' && detail !== null && 'kind' in detail ? detail.kind : undefined;
+  return kind === constants.NODE_PERFORMANCE_GC_MAJOR;
+}

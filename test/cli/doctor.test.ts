@@ -1,0 +1,60 @@
+/** `tideline doctor` beside real Redis servers. */
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { judgeInfo, judgeSettings } from '../../cli/site/diagnosis.ts';
+import { startChild } from '../servers/child.ts';
+import { startRedis } from '../servers/redis.ts';
+import { openServer } from '../servers/tideline.ts';
+import { root } from '../tidy/source-files.ts';
+
+/** Runs it as beside a server with this Redis. */
+async function runDoctor(redisUrl: string, url: string) {
+  const env = { ...process.env, REDIS_URL: redisUrl, NO_COLOR: '1' };
+  const args = [join(root, 'scripts/cli.js'), 'doctor', '--url', url];
+  const child = startChild(process.execPath, args, { cwd: root, env });
+  await new Promise((ended) => child.process.once('close', ended));
+  return { code: child.process.exitCode, output: child.lastWords };
+}
+
+it('Doctor finds nothing wrong with a healthy site', async () => {
+  await using redis = await startRedis();
+  await using server = await openServer({ REDIS_URL: redis.url, REPLICA_ID: 'left' });
+  const { code, output } = await runDoctor(redis.url, server.url);
+  expect(output).toMatch(/✓ Redis at .* answers; it is version \d/);
+  expect(output).toMatch(/✓ Replica left\.\w+ serves, with 0 others/);
+  expect(output).toMatch(/\nNo faults\n$/);
+  expect(code).toBe(0);
+});
+
+it('Doctor names each setting of Redis that may lose the log, and its remedy', async () => {
+  await using redis = await startRedis({
+    appendOnly: false,
+    settings: { maxmemory: '1gb', 'maxmemory-policy': 'allkeys-lru' },
+  });
+  const { code, output } = await runDoctor(redis.url, 'http://127.0.0.1:9');
+  expect(output).toMatch(/✗ .*set maxmemory-policy to noeviction, not allkeys-lru/);
+  expect(output).toMatch(/✗ .*Set appendonly to yes/);
+  expect(output).toMatch(/! No running server was examined/);
+  expect(output).toMatch(/\n2 faults\n$/);
+  expect(code).toBe(1);
+});
+
+it('Doctor judges clocks, memory, failed writes and slow flushes', () => {
+  const now = Date.UTC(2026, 0, 1);
+  const info = {
+    server_time_usec: String((now + 90_000) * 1000),
+    used_memory: '95',
+    maxmemory: '100',
+    aof_last_write_status: 'err',
+  };
+  expect(judgeInfo(new Map(Object.entries(info)), now).map(({ text }) => text)).toEqual([
+    expect.stringContaining('90 s behind that of Redis'),
+    expect.stringContaining('95 % of its maxmemory'),
+    expect.stringContaining('aof_last_write_status'),
+  ]);
+  const kindOf = (settings: Readonly<Record<string, string>>) =>
+    judgeSettings(new Map(Object.entries({ appendonly: 'yes', ...settings }))).map(({ kind }) => kind);
+  expect(kindOf({ appendfsync: 'always' })).toEqual(['good']);
+  expect(kindOf({ appendfsync: 'everysec' })).toEqual(['advice']);
+  expect(kindOf({ appendfsync: 'always', 'no-appendfsync-on-rewrite': 'yes' })).toEqual(['fault']);
+});

@@ -1,0 +1,227 @@
+/** Users' files into a server with definitions and rules. The commands run in this process. */
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
+import { jsonObject } from '../../cli/client/command-line.ts';
+import { definitionOf } from '../../cli/client/fields.ts';
+import { Server } from '../../cli/client/server.ts';
+import { unknownPathIn } from '../../cli/client/unknown-paths.ts';
+import { asCsv } from '../../cli/export/csv-export.ts';
+import { exportCollection } from '../../cli/export/export-collection.ts';
+import { type FileImport, importFile } from '../../cli/import/import-file.ts';
+import { idOf } from '../../uploads/records/attachments.ts';
+import { adminSecret, bearer, jwtSecret, tokenOf } from '../server/identity/tokens.ts';
+import { openServer, type TestServer } from '../servers/tideline.ts';
+import { collect } from './collect.ts';
+
+const definitions = `
+import { claim, collection, counter, dateTime, decimal, defineCollections, int64, map, reference, role, signedIn, string } from 'tideline';
+const member = signedIn({ shop: { is: { owner: { eq: claim('sub') } } } });
+const sale = { price: decimal(), number: int64(), at: dateTime(), shop: reference('shops'), title: string({ was: 'name' }) };
+export default defineCollections({
+  shops: collection('Shop', { owner: string() }, { access: { read: role('boss') } }),
+  sales: collection('Sale', { ...sale, margin: decimal({ read: role('boss') }) }, { access: { read: member, create: member, update: member } }),
+  orders: collection('Purchase', sale),
+  copies: collection('Copy', sale),
+  posts: collection('Post', { title: string(), votes: counter(), seen: map({ times: counter() }) }),
+});`;
+
+let server: TestServer;
+let folder: string;
+let ann: string;
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'tideline-files-'));
+  const COLLECTIONS = join(folder, 'collections.ts');
+  await writeFile(COLLECTIONS, definitions);
+  server = await openServer({ COLLECTIONS, JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret, INTROSPECTION: 'admin' });
+  ann = await tokenOf({ sub: 'ann' });
+  await importText('shops', '{"_id":1,"owner":"ann"}\n{"_id":2,"owner":"bob"}');
+});
+afterEach(() => vi.restoreAllMocks());
+afterAll(async () => {
+  await server[Symbol.asyncDispose]();
+  await rm(folder, { recursive: true });
+});
+
+const stopped = new AbortController().signal;
+const clientOf = (secret = adminSecret) =>
+  new Server({ url: `${server.url}/graphql`, bearer: secret, stopped, onAway: () => {} });
+
+async function importText(collection: string, text: string, options: Partial<FileImport> = {}) {
+  const path = join(folder, 'file');
+  await writeFile(path, text);
+  const said: string[] = [];
+  const hear = (line: unknown) => said.push(String(line).trimEnd()) > 0;
+  vi.spyOn(console, 'log').mockImplementation(() => {});
+  vi.spyOn(console, 'error').mockImplementation(hear);
+  vi.spyOn(process.stderr, 'write').mockImplementation(hear);
+  const usual = { url: `${server.url}/graphql`, bearer: adminSecret, idField: undefined, batchDocuments: 500, from: 1 };
+  const code = await importFile({ ...usual, collection, path, stopped, commandFrom: String, ...options });
+  // A slow machine reports progress.
+  return { code, said: said.filter((line) => !line.endsWith('/s')) };
+}
+
+const pagesOf = (collection: string) => exportCollection(clientOf(), collection, stopped, () => {});
+
+async function stored(collection: string): Promise<readonly unknown[]> {
+  const lines = (await collect(pagesOf(collection))).join('').split('\n').filter(Boolean);
+  return lines.map((line) => JSON.parse(line));
+}
+
+it("imports a member's spreadsheet by the server's definition, as far as the rules allow", async () => {
+  const table =
+    'Sales\r\n\r\nNumber;Title;Price;At;Shop ID\r\n1;007;1.234,50;01.03.2026 11:00;1\r\n2;b;2,00;;2\r\n3;c;3,10;;1\r\n';
+  expect(await importText('sales', table, { bearer: ann, idField: 'Number' })).toEqual({
+    code: 1,
+    said: [
+      expect.stringMatching(/^warning: line 3 is taken for the header/),
+      expect.stringMatching(/^line 4: At: .*--time-zone/),
+    ],
+  });
+  expect(await stored('sales')).toEqual([]);
+
+  const { code, said } = await importText('sales', table, {
+    bearer: ann,
+    idField: 'Number',
+    timeZone: 'Europe/Berlin',
+  });
+  expect([code, ...said.slice(1)]).toEqual([1, expect.stringMatching(/^rejected: line 5, _id 2: FORBIDDEN: /)]);
+  const { data } = await server.ask('{ sales { nodes { _id title price at shopId } } }', {}, bearer(ann));
+  expect(data).toEqual({
+    sales: {
+      nodes: [
+        { _id: '1', title: '007', price: '1234.50', at: '2026-03-01T10:00:00.000Z', shopId: '1' },
+        { _id: '3', title: 'c', price: '3.10', at: null, shopId: '1' },
+      ],
+    },
+  });
+});
+
+it('sends a row less than three times on average if the rules refuse one in a hundred', async () => {
+  const rows = Array.from({ length: 500 }, (_, index) => `r${index},${index % 100 === 50 ? 2 : 1}`);
+  const ask = vi.spyOn(Server.prototype, 'ask');
+
+  const { said } = await importText('sales', ['_id,shop', ...rows].join('\n'), { bearer: ann });
+
+  expect(said.map((line) => /_id (\w+): FORBIDDEN/.exec(line)?.[1])).toEqual(['r50', 'r150', 'r250', 'r350', 'r450']);
+  expect(ask.mock.calls.flatMap(([, { documents }]) => documents).length).toBeLessThan(3 * rows.length);
+  const { data } = await server.ask(
+    '{ sales(where: { at: { exists: false }, title: { exists: false } }) { totalCount } }',
+    {},
+    bearer(ann),
+  );
+  expect(data).toEqual({ sales: { totalCount: 495 } });
+});
+
+it('writes the other fields of a document whose counters have moved, if it is told to keep these', async () => {
+  await importText('posts', '_id,title,votes,seen.times\na,old,1,1');
+  const increment = 'mutation { updatePost(id: "a", increment: { votes: 1, seen: { times: 2 } }) { __typename } }';
+  await server.ask(increment, {}, bearer(adminSecret));
+  const table = '_id,title,votes,seen.times\na,new,1,1\nb,other,5,6';
+
+  expect((await importText('posts', table, { to: 2 })).said).toEqual([
+    expect.stringMatching(/votes: .*--keep-counters/),
+  ]);
+  expect(await importText('posts', table, { keepCounters: true })).toEqual({ code: 0, said: [] });
+  expect(await stored('posts')).toEqual([
+    { _id: 'a', title: 'new', votes: 2, seen: { times: 3 } },
+    { _id: 'b', title: 'other', votes: 5, seen: { times: 6 } },
+  ]);
+});
+
+it("refuses an update that takes the typed API's name of a field for a keypath, but not one that adds a field", async () => {
+  const work = {
+    server: clientOf(ann),
+    collection: 'sales',
+    where: undefined,
+    set: undefined,
+    batchDocuments: 1,
+    stopped,
+  };
+
+  expect(await unknownPathIn({ ...work, where: { not: { path: 'shopId', eq: '1' } } })).toMatch(/: write shop$/);
+  expect(await unknownPathIn({ ...work, set: { title: 'x' } })).toMatch(/: write name$/);
+  expect(await unknownPathIn({ ...work, where: { path: 'seen', ne: true }, set: { seen: true } })).toBeUndefined();
+});
+
+it('tells a user only the fields that the rules let them see', async () => {
+  const namesFor = async (collection: string, secret: string) =>
+    Object.keys((await definitionOf(clientOf(secret), collection, expect.unreachable))?.fields ?? {});
+  expect(await namesFor('sales', ann)).toEqual(['price', 'number', 'at', 'shop', 'name']);
+  expect(await namesFor('sales', adminSecret)).toContain('margin');
+  expect(await namesFor('shops', ann)).toEqual([]);
+  expect(await namesFor('orders', ann)).toEqual([]);
+  expect(await (await fetch(`${server.url}/api/v1/collections/sales/fields`)).json()).toEqual({ fields: null });
+});
+
+it('imports what SQL and MongoDB export, and reads its own CSV back', async () => {
+  const lines = [
+    '{"_id":1,"price":1234567890.1234567891,"shop":7,"title":"=1+1"}',
+    '{"_id":"2","number":"9007199254740993","at":"2026-03-01 10:00:00+00"}',
+    '{"_id":{"$oid":"65"},"price":{"$numberDecimal":"-1E+3"},"at":{"$date":{"$numberLong":"0"}},"more":{"a":[1]}}',
+  ];
+  expect(await importText('orders', lines.join('\n'))).toEqual({ code: 0, said: [] });
+  const documents = [
+    { _id: '1', price: '1234567890.1234567891', shop: '7', name: '=1+1' },
+    { _id: '2', number: { $int64: '9007199254740993' }, at: '2026-03-01T10:00:00.000Z' },
+    { _id: '65', price: '-1000', at: '1970-01-01T00:00:00.000Z', more: { a: [1] } },
+  ];
+  expect(await stored('orders')).toEqual(documents);
+
+  const csv = await collect(asCsv(pagesOf('orders'), await definitionOf(clientOf(), 'orders', expect.unreachable)));
+  expect(await importText('copies', csv.join(''))).toMatchObject({ code: 0 });
+  expect(await stored('copies')).toEqual(documents);
+
+  const where = jsonObject('{"path":"price","eq":1234567890.1234567891}');
+  const query = 'query ($where: Filter) { documents(collection: "copies", where: $where) { totalCount } }';
+  expect(await clientOf().ask(query, { where })).toEqual({ documents: { totalCount: 1 } });
+});
+
+it('prints one line for an open question, and a few for a common cause, unless it is asked for all', async () => {
+  const lines = Array.from(
+    { length: 20 },
+    (_, index) => `{"at":"2026-03-01 10:00"}\n{"_id":"\\u001b","price":"x${index}"}`,
+  );
+  const { code, said } = await importText('orders', lines.join('\n'));
+  expect(code).toBe(1);
+  expect(said.filter((line) => !line.startsWith('warning'))).toEqual([
+    expect.stringMatching(/^rejected: line 1: NOT_SENT: at: "2026-03-01 10:00" has no time zone: .*--time-zone/),
+    ...Array(5).fill(expect.stringMatching(/^rejected: line \d+, _id '\\u001b': BAD_USER_INPUT: price: /)),
+    '34 more are rejected: --verbose lists each',
+  ]);
+  const verbose = await importText('orders', lines.join('\n'), { verbose: true });
+  expect(verbose.said.filter((line) => line.startsWith('rejected'))).toHaveLength(40);
+});
+
+it('warns of an _id that comes twice', async () => {
+  expect(await importText('twice', '{"_id":"a","phone":"1"}\n{"_id":"b"}\n{"_id":"a"}')).toEqual({
+    code: 0,
+    said: ['warning: line 3 has the _id "a" of line 1: they become one document with the fields of both'],
+  });
+});
+
+it('finds the file of an attachment whose id in the export covers the type that a client claimed', async () => {
+  const bytes = Buffer.from('GIF89a\x01\0\x01\0\0\0\0;', 'latin1');
+  const form = new FormData();
+  form.set('metadata', '{"by":"ann"}');
+  form.set('file', new Blob([bytes], { type: 'image/jpeg' }), 'dot.jpg');
+  const upload = { method: 'POST', body: form, headers: { ...bearer(adminSecret), 'x-requested-with': 'test' } };
+  const { id, sha256 } = await (await fetch(`${server.url}/attachments`, upload)).json();
+  const former = idOf({
+    sha256,
+    size: bytes.length,
+    filename: 'dot.jpg',
+    contentType: 'image/jpeg',
+    metadata: { by: 'ann' },
+  });
+  const lost = `attachment_${'0'.repeat(64)}`;
+  expect(former).not.toBe(id);
+
+  const files = (...ids: readonly string[]) => ({ _id: 'a', files: ids.map(($attachment) => ({ $attachment })) });
+  expect(await importText('albums', JSON.stringify(files(former, id, lost)))).toEqual({
+    code: 0,
+    said: [expect.stringContaining(`the server lacks ${lost}`)],
+  });
+  expect(await stored('albums')).toEqual([files(id, id, lost)]);
+});

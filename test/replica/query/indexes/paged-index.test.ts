@@ -1,0 +1,189 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { decodeIndexRecord, encodeIndexRecord, type IndexPage, isPage } from '../../../../replica/codec/index-codec.ts';
+import { emptyPage } from '../../../../replica/query/indexes/index-pages.ts';
+import { PagedIndex, type Pages, rootPage } from '../../../../replica/query/indexes/paged-index.ts';
+import { compareEntries, type IndexEntry } from '../../../../replica/query/indexes/sorted-index.ts';
+import { assertProperty } from '../properties.ts';
+import { values } from '../store.ts';
+import { expectEntries } from './entries.ts';
+
+/** Pages as bytes: what is changed in a page is lost unless the index owns it. */
+class EncodedPages implements Pages {
+  readonly bytes = new Map<number, Uint8Array>();
+  #owned: readonly [number, IndexPage][] = [];
+
+  constructor(isById: boolean) {
+    this.set(rootPage, emptyPage(isById));
+  }
+
+  get(page: number): IndexPage {
+    this.settle();
+    const record = decodeIndexRecord(this.bytes.get(page) ?? expect.unreachable(`page ${page} is gone`));
+    return isPage(record) ? record : expect.unreachable();
+  }
+
+  own(page: number): IndexPage {
+    const known = this.#owned.find(([number]) => number === page);
+    if (known) return known[1];
+    const content = this.get(page);
+    this.#owned = [...this.#owned, [page, content]];
+    return content;
+  }
+
+  set(page: number, content: IndexPage | undefined): void {
+    this.#owned = this.#owned.filter(([number]) => number !== page);
+    if (content) this.#owned = [...this.#owned, [page, content]];
+    else this.bytes.delete(page);
+  }
+
+  add(content: IndexPage): number {
+    const number = Math.max(...this.bytes.keys(), ...this.#owned.map(([page]) => page)) + 1;
+    this.set(number, content);
+    return number;
+  }
+
+  malformed(problem: string): Error {
+    return new Error(problem);
+  }
+
+  /** Writes what the index owns. */
+  settle(): void {
+    for (const [number, content] of this.#owned) this.bytes.set(number, encodeIndexRecord(content));
+  }
+}
+
+/** Pages as objects. It counts how many a disk would have to write. */
+class CountedPages implements Pages {
+  readonly contents = new Map([[rootPage, emptyPage(false)]]);
+  readonly changed = new Set<number>();
+  #last = rootPage;
+
+  get(page: number): IndexPage {
+    return this.contents.get(page) ?? expect.unreachable(`page ${page} is gone`);
+  }
+
+  own(page: number): IndexPage {
+    this.changed.add(page);
+    return this.get(page);
+  }
+
+  set(page: number, content: IndexPage | undefined): void {
+    this.changed.add(page);
+    if (content) this.contents.set(page, content);
+    else this.contents.delete(page);
+  }
+
+  add(content: IndexPage): number {
+    this.#last += 1;
+    this.set(this.#last, content);
+    return this.#last;
+  }
+
+  malformed(problem: string): Error {
+    return new Error(problem);
+  }
+}
+
+const scattered = (at: number): IndexEntry => ({ id: `${at}`, key: (at * 7_919) % 100_003 });
+
+function* pagesBelow(pages: Pages, page: number): Generator<number> {
+  yield page;
+  for (const child of pages.get(page).below?.pages ?? []) yield* pagesBelow(pages, child);
+}
+
+const ids = fc.constantFrom(...'abcdefghijklmnopqrstuvwxyz', '\uffee', '\u{1f600}');
+const keys = fc.option(values, { nil: undefined });
+const toggles = fc.array(fc.tuple(ids, keys), { maxLength: 120, size: 'max' });
+
+describe('an index in pages', () => {
+  it('L19: equals a sorted array after every change, whatever the size of its pages', () => {
+    assertProperty(
+      fc.property(
+        fc.integer({ min: 2, max: 6 }),
+        fc.boolean(),
+        toggles,
+        values,
+        ids,
+        (widest, isById, changes, key, id) => {
+          const pages = new EncodedPages(isById);
+          const index = new PagedIndex(pages, widest);
+          const expected = new Map<string, IndexEntry>();
+          for (const [changed, value] of changes) {
+            const there = expected.get(changed);
+            if (there) {
+              index.delete(there);
+              expected.delete(changed);
+            } else {
+              const entry = { id: changed, key: isById ? changed : value };
+              index.add(entry);
+              expected.set(changed, entry);
+            }
+          }
+          expectEntries(index, [...expected.values()].sort(compareEntries), key, id);
+          pages.settle();
+          expect([...pages.bytes.keys()].sort()).toEqual([...pagesBelow(pages, rootPage)].sort());
+        },
+      ),
+      { numRuns: 500 },
+    );
+  });
+
+  it('P94: has the changes that wait in its branches, while it grows deep and shrinks to nothing', () => {
+    const runs = fc.array(fc.tuple(fc.nat(400), fc.nat(150), fc.constantFrom(1, 7), fc.boolean()), { maxLength: 20 });
+    assertProperty(
+      fc.property(fc.integer({ min: 2, max: 9 }), runs, (width, all) => {
+        const pages = new CountedPages();
+        const index = new PagedIndex(pages, width);
+        const present = new Set<number>();
+        const entryOf = (key: number) => ({ key, id: `${key}` });
+        for (const [from, length, stride, isAdded] of all) {
+          for (let step = 0; step < length; step += 1) {
+            const key = (from + step * stride) % 401;
+            if (present.has(key) === isAdded) continue;
+            index[isAdded ? 'add' : 'delete'](entryOf(key));
+            present[isAdded ? 'add' : 'delete'](key);
+            const place = index.countWhile((other) => Number(other) < key);
+            expect(index.keyAt(place) === key).toBe(isAdded);
+          }
+          expect([...index.ids(0, index.length)].map(Number)).toEqual([...present].sort((a, b) => a - b));
+        }
+        for (const key of present) index.delete(entryOf(key));
+        expect([...pages.contents.values()]).toEqual([emptyPage(false)]);
+      }),
+      { numRuns: 200 },
+    );
+  });
+
+  it('P94: writes far fewer pages than it gets changes, although these are all over it', () => {
+    const pages = new CountedPages();
+    const index = new PagedIndex(pages);
+    for (let at = 0; at < 200_000; at += 1) index.add(scattered(at));
+    pages.changed.clear();
+    for (let at = 200_000; at < 201_000; at += 1) index.add(scattered(at));
+    expect(pages.changed.size).toBeLessThan(200);
+  });
+
+  it.each([
+    ['deleted that it lacks', (index: PagedIndex) => index.delete(scattered(5_000))],
+    ['added that it has', (index: PagedIndex) => index.add(scattered(5))],
+  ])('fails where it is read after an entry was %s', (_, change) => {
+    const index = new PagedIndex(new CountedPages());
+    for (let at = 0; at < 1_000; at += 1) index.add(scattered(at));
+    change(index);
+    expect(() => [...index.ids(0, index.length)]).toThrow('other entries than the documents');
+  });
+
+  it('splits pages that large keys make too large', () => {
+    const pages = new EncodedPages(false);
+    const index = new PagedIndex(pages);
+    const entries = Array.from({ length: 40 }, (_, at) => ({ id: `${at}`, key: `${at % 7}`.padEnd(20_000, 'x') }));
+    for (const entry of entries) index.add(entry);
+    expectEntries(index, entries.toSorted(compareEntries), '3', '');
+    pages.settle();
+    for (const bytes of pages.bytes.values()) expect(bytes.length).toBeLessThan(150_000);
+
+    for (const entry of entries) index.delete(entry);
+    expect([index.length, pages.bytes.size]).toEqual([0, 1]);
+  });
+});

@@ -1,0 +1,115 @@
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { encodeDocument } from '../../../../replica/codec/document-codec.ts';
+import { applyOperations, documentValue } from '../../../../replica/crdt/document.ts';
+import type { DocumentState } from '../../../../replica/crdt/document-node.ts';
+import { atOnce } from '../../../../replica/environment/turns.ts';
+import type { DocumentRecord } from '../../../../replica/log/log.ts';
+import { PrefixDocuments } from '../../../../replica/state/prefix/prefix-documents.ts';
+import { memoryTables } from '../../../../replica/table/memory.ts';
+
+function stateOf(value: number): DocumentState | undefined {
+  const writer = { origin: 'a.x', number: 1, time: 1_000, log: 'log', position: 1, covers: () => true };
+  const assigned = { kind: 'assign', path: ['value'], value, isDefault: false, floors: [] } as const;
+  return applyOperations(undefined, [assigned], writer);
+}
+
+const id = fc.constantFrom('a', 'b', 'c', 'd', 'e', 'f', 'g', 'h');
+const step = fc.oneof(
+  { weight: 4, arbitrary: fc.record({ kind: fc.constant('put' as const), id, value: fc.option(fc.nat(999)) }) },
+  { weight: 3, arbitrary: fc.record({ kind: fc.constant('read' as const), id }) },
+  { weight: 2, arbitrary: fc.record({ kind: fc.constant('scan' as const) }) },
+  { weight: 2, arbitrary: fc.record({ kind: fc.constant('give' as const), limit: fc.integer({ min: 1, max: 9 }) }) },
+  { weight: 2, arbitrary: fc.record({ kind: fc.constant('settle' as const), isWritten: fc.boolean() }) },
+);
+
+const shownIn = (state: DocumentState | undefined) => state && documentValue(state).value;
+const valuesIn = (states: Iterable<readonly [string, DocumentState]>) =>
+  Array.from(states, ([key, state]) => [key, shownIn(state)]).sort();
+
+/** Writes what was given to the table, as far as it is taken. */
+async function settle(documents: PrefixDocuments, given: readonly DocumentRecord[], isWritten: boolean): Promise<void> {
+  if (!isWritten) return documents.notWritten();
+  const written = given.map((record) => ({
+    ...record,
+    state: record.state && encodeDocument(record.state),
+    removed: undefined,
+  }));
+  await documents.table.write({ documents: written, origins: new Map(), runs: [], whole: undefined });
+  atOnce(documents.written());
+}
+
+describe('P85: the documents of a prefix', () => {
+  it('are what was put last, wherever they are, with memory for none, for some and for all', async () => {
+    const bytes = fc.constantFrom(0, 700, 1_500, 1_000_000);
+    await fc.assert(
+      fc.asyncProperty(bytes, fc.array(step, { maxLength: 60, size: 'max' }), async (recentBytes, steps) => {
+        const documents = new PrefixDocuments(memoryTables.begin(), { recentDocumentBytes: recentBytes });
+        const expected = new Map<string, number>();
+        let given: readonly DocumentRecord[] | undefined;
+        for (const one of steps) {
+          if (one.kind === 'put') {
+            documents.put('cars', one.id, one.value === null ? undefined : stateOf(one.value));
+            if (one.value === null) expected.delete(one.id);
+            else expected.set(one.id, one.value);
+          } else if (one.kind === 'read') {
+            expect(shownIn(documents.state('cars', one.id))).toBe(expected.get(one.id));
+          } else if (one.kind === 'scan') {
+            expect(valuesIn(documents.states('cars'))).toEqual([...expected].sort());
+          } else if (one.kind === 'give') {
+            given ??= documents.give(one.limit);
+          } else if (given) {
+            await settle(documents, given, one.isWritten);
+            given = undefined;
+          }
+        }
+        expect(valuesIn(documents.states('cars'))).toEqual([...expected].sort());
+        const inOrder = Array.from(documents.statesAfter({ collection: 'cars', id: 'b' }), (record) => record.id);
+        expect(inOrder).toEqual([...expected.keys()].sort().filter((key) => key > 'b'));
+      }),
+    );
+  });
+
+  it('of a collection that fits into memory are read from the table once', async () => {
+    const table = memoryTables.begin();
+    const documents = new PrefixDocuments(table, { recentDocumentBytes: 1_000_000 });
+    const state = encodeDocument(stateOf(7) ?? expect.unreachable());
+    const records = ['a', 'b'].map((key) => ({ collection: 'cars', id: key, state, removed: undefined }));
+    await table.write({ documents: records, origins: new Map(), runs: [], whole: undefined });
+    expect([...documents.states('cars')]).toHaveLength(2);
+    table.get = table.states = () => expect.unreachable();
+
+    expect([...documents.states('cars')]).toHaveLength(2);
+    expect(shownIn(documents.state('cars', 'a'))).toBe(7);
+  });
+
+  it('take no more of the heap than they may', async () => {
+    setFlagsFromString('--expose-gc');
+    const collectGarbage: () => void = runInNewContext('gc');
+    const heapUsed = () => {
+      collectGarbage();
+      return process.memoryUsage().heapUsed;
+    };
+    const table = memoryTables.begin();
+    const recentBytes = 8_000_000;
+    const documents = new PrefixDocuments(table, { recentDocumentBytes: recentBytes });
+    const records = Array.from({ length: 60_000 }, (_, number) => {
+      const state = encodeDocument(stateOf(number) ?? expect.unreachable());
+      return { collection: 'cars', id: `car ${number}`, state, removed: undefined };
+    });
+    await table.write({ documents: records, origins: new Map(), runs: [], whole: undefined });
+
+    const before = heapUsed();
+    let count = 0;
+    for (const _ of documents.states('cars')) count += 1;
+    const taken = heapUsed() - before;
+
+    expect(count).toBe(records.length);
+    // The documents must be in use for as long as they are measured.
+    expect(shownIn(documents.state('cars', 'car 7'))).toBe(7);
+    expect(taken).toBeGreaterThan(recentBytes / 4);
+    expect(taken).toBeLessThan(recentBytes);
+  });
+});

@@ -1,0 +1,41 @@
+/** Lists for the admin, with one line of JSON for each attachment: GET /attachments, and GET /attachments/unused. */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import type { Principal } from '../../access/principal.ts';
+import { unusedCollection, unusedMark } from '../../access/unused.ts';
+import { ForbiddenError } from '../../common/errors.ts';
+import type { Replica } from '../../replica/replica.ts';
+import { attachmentRecord, attachmentsCollection } from '../records/attachments.ts';
+import { recordPages } from '../records/record-pages.ts';
+import { removalTime } from '../unused.ts';
+import type { AttachmentsHandlerOptions } from './handler-options.ts';
+
+/** @param isUnused whether to list only unused attachments @throws {ForbiddenError} the principal is not the admin */
+export async function answerList(
+  { replica, rightsOf }: AttachmentsHandlerOptions,
+  request: IncomingMessage,
+  response: ServerResponse,
+  principal: Principal,
+  isUnused: boolean,
+): Promise<void> {
+  if (!rightsOf(principal).isUnlimited) throw new ForbiddenError('only the admin may list attachments');
+  response.writeHead(200, { 'Content-Type': 'application/x-ndjson; charset=utf-8', 'Cache-Control': 'no-store' });
+  if (request.method === 'HEAD') response.end();
+  else await pipeline(Readable.from(lines(replica, isUnused ? unusedCollection : attachmentsCollection)), response);
+}
+
+async function* lines(replica: Pick<Replica, 'read'>, collection: string): AsyncGenerator<string, void, undefined> {
+  for await (const { ids, view } of recordPages(replica, collection)) {
+    for (const id of ids) {
+      const document = view.get(attachmentsCollection, id);
+      const record = document && attachmentRecord(document);
+      if (record === undefined) continue;
+      const { filename = null, contentType, size, sha256 } = record;
+      const mark = unusedMark(view, id);
+      const removedAfter = mark === undefined ? null : new Date(removalTime(mark)).toISOString();
+      const hasExpired = mark?.hasExpired ?? false;
+      yield `${JSON.stringify({ id, filename, contentType, size, sha256, hasExpired, removedAfter })}\n`;
+    }
+  }
+}

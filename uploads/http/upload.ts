@@ -1,0 +1,106 @@
+/** Uploads over plain HTTP: POST /attachments, and what all uploads have in common. */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { checkUploader } from '../../access/attachments.ts';
+import { GuardedTransaction } from '../../access/guarded-writer.ts';
+import type { Principal } from '../../access/principal.ts';
+import { BadUserInputError, OutcomeUnknownError } from '../../common/errors.ts';
+import { answerJson } from '../../common/http/answers.ts';
+import { withoutByteOrderMark } from '../../common/http/byte-order-mark.ts';
+import { limits } from '../../common/limits.ts';
+import type { Replica } from '../../replica/replica.ts';
+import { type Json, jsonFromValue, valueFromJson } from '../../replica/values/json.ts';
+import { checkIntegers, jsonProblem } from '../../replica/values/json-text.ts';
+import { type Attachment, addUpload, type UploadedFile } from '../records/attachments.ts';
+import type { UploadSession } from '../upload-session.ts';
+import { readForm } from './form.ts';
+import { type AttachmentsHandlerOptions, tokenHeader } from './handler-options.ts';
+
+export async function answerUpload(
+  options: AttachmentsHandlerOptions,
+  request: IncomingMessage,
+  response: ServerResponse,
+  principal: Principal,
+): Promise<void> {
+  const { attachment, token } = await upload(options, request, response, principal);
+  options.uploaded(request, principal, attachment.id);
+  const url = options.attachments.url(attachment, principal);
+  response.setHeader('Location', url);
+  answerAttachment(response, 201, attachment, url, token);
+}
+
+export function answerAttachment(
+  response: ServerResponse,
+  status: number,
+  attachment: Attachment,
+  url: string,
+  token: string,
+): void {
+  response.setHeader(tokenHeader, token);
+  answerJson(response, status, { ...attachment, filename: attachment.filename ?? null, url });
+}
+
+async function upload(
+  options: AttachmentsHandlerOptions,
+  request: IncomingMessage,
+  response: ServerResponse,
+  principal: Principal,
+): Promise<{ attachment: Attachment; token: string }> {
+  checkUploader(options.rightsOf(principal), principal.subject);
+  await using uploads = options.beginUploads(request, principal);
+  // Four times the limit, as whitespace does not count. A form this small always fits into memory.
+  const formLimits = { files: 1, fields: 1, fieldBytes: 4 * limits.attachmentMetadataBytes };
+  const { files, fieldsByName } = await readForm(request, response, uploads, formLimits, () => true);
+  const [first] = files;
+  if (first?.field !== 'file')
+    throw new BadUserInputError('file', 'the form needs one file, with a filename, in this field');
+  for (const name of fieldsByName.keys()) {
+    if (name !== 'metadata') throw new BadUserInputError(name, 'is not a field of this form: it has file and metadata');
+  }
+  const metadata = metadataOf(fieldsByName.get('metadata'));
+  await waitForToken(options.replica, request);
+  return await recordUpload(options, principal, uploads, first.file, metadata);
+}
+
+/** Records an uploaded file as an attachment, in a transaction of its own. @param uploads has the file */
+export async function recordUpload(
+  { replica, rightsOf }: Pick<AttachmentsHandlerOptions, 'replica' | 'rightsOf'>,
+  principal: Principal,
+  uploads: UploadSession,
+  file: UploadedFile,
+  metadata: Json,
+): Promise<{ attachment: Attachment; token: string }> {
+  const transaction = replica.begin();
+  try {
+    const guarded = new GuardedTransaction(transaction, rightsOf(principal), principal.subject);
+    const attachment = addUpload(guarded, file, metadata);
+    const { token } = await replica.commit(transaction);
+    return { attachment, token };
+  } catch (error) {
+    if (!(error instanceof OutcomeUnknownError)) uploads.undo();
+    throw error;
+  } finally {
+    transaction.close();
+  }
+}
+
+/** Reads the metadata of an attachment, which a client gave as a text. @throws {BadUserInputError} */
+export function metadataOf(text: string | undefined): Json {
+  if (text === undefined) return {};
+  try {
+    const json = withoutByteOrderMark(text);
+    const problem = jsonProblem(json);
+    if (problem !== undefined) throw new BadUserInputError('metadata', problem);
+    const metadata: unknown = JSON.parse(json);
+    checkIntegers(json, 'metadata');
+    return jsonFromValue(valueFromJson(metadata, 'metadata'));
+  } catch (error) {
+    if (error instanceof SyntaxError) throw new BadUserInputError('metadata', 'is not valid JSON', { cause: error });
+    throw error;
+  }
+}
+
+/** Waits until the replica has what the request's causality token names. */
+export async function waitForToken(replica: Pick<Replica, 'waitFor'>, request: IncomingMessage): Promise<void> {
+  const token = request.headers['causality-token'];
+  if (typeof token === 'string') await replica.waitFor(token, limits.tokenWaitMilliseconds);
+}

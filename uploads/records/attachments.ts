@@ -1,0 +1,208 @@
+/**
+ * Attachments: records in the system collection `__attachments`, and the port to their bytes for resolvers and HTTP.
+ */
+import { createHash } from 'node:crypto';
+import type { FileHandle } from 'node:fs/promises';
+import type { Readable } from 'node:stream';
+import type { AttachmentAccess } from '../../access/attachments.ts';
+import type { GuardedReader } from '../../access/guarded-reader.ts';
+import type { GuardedTransaction } from '../../access/guarded-writer.ts';
+import type { Principal } from '../../access/principal.ts';
+import { BadUserInputError, PayloadTooLargeError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
+import { documentValue } from '../../replica/crdt/document.ts';
+import type { DocumentKey } from '../../replica/query/indexes/document-reader.ts';
+import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import { canonicalJson } from '../../replica/values/canonical-json.ts';
+import { type Json, jsonFromValue, valueFromJson } from '../../replica/values/json.ts';
+import type { Value, ValueObject } from '../../replica/values/value.ts';
+import { type ByteRange, isSha256 } from '../blobs/blobs.ts';
+import type { ImageBox } from './image-box.ts';
+import { isContentType, isFilename } from './names.ts';
+
+export const attachmentsCollection = '__attachments';
+
+/** The HTTP path for uploads; the URL of each attachment is below it. */
+export const attachmentsPath = '/attachments';
+
+/** The HTTP path for uploads that can be resumed; the URL of each upload is below it. */
+export const resumablePath = `${attachmentsPath}/uploads`;
+
+const idPattern = /^attachment_[0-9a-f]{64}$/;
+
+/** An attachment's record in the system collection. The id is a hash of content, filename, type and metadata. */
+export interface AttachmentRecord {
+  readonly id: string;
+  readonly size: number;
+  readonly sha256: string;
+  readonly filename: string | undefined;
+  readonly contentType: string;
+  readonly metadata: Json;
+}
+
+/** An attachment, and how the principal of an operation may use it. */
+export interface Attachment extends AttachmentRecord, AttachmentAccess {}
+
+/**
+ * A file of a multipart request whose bytes are already in the blob store. The GraphQL scalar `File` accepts only
+ * instances of this class, so JSON cannot forge one.
+ */
+export class UploadedFile {
+  readonly sha256: string;
+  readonly size: number;
+  readonly filename: string | undefined;
+  readonly contentType: string;
+  /**
+   * True once a transaction that is committed, or may be, made an attachment of the file. Other files are deleted when
+   * their request ends.
+   */
+  isUsed = false;
+  constructor(sha256: string, size: number, filename: string | undefined, contentType: string) {
+    this.sha256 = sha256;
+    this.size = size;
+    this.filename = filename;
+    this.contentType = contentType;
+  }
+}
+
+export type AttachmentState = 'NONE' | 'LOCAL' | 'REMOTE' | 'SYNCED';
+
+export interface FetchEvent {
+  readonly status: 'PROGRESS' | 'COMPLETED' | 'UNAVAILABLE';
+  readonly downloaded: number;
+  readonly total: number;
+  readonly attachment: Attachment;
+}
+
+/** Whether a text has the form of an attachment id; the attachment need not exist. */
+export function isAttachmentId(id: string): boolean {
+  return idPattern.test(id);
+}
+
+/**
+ * An attachment by its id; undefined if this replica does not know it, or if the principal may not use it.
+ * @param through the document that must contain it; undefined for any
+ */
+export function findAttachment(reader: GuardedReader, id: string, through?: DocumentKey): Attachment | undefined {
+  const access = reader.accessTo(id, through);
+  return access && attachmentIn(reader, id, access.through);
+}
+
+/** An attachment that a document names. @param document which the principal sees */
+export function attachmentIn(
+  reader: GuardedReader,
+  id: string,
+  document: DocumentKey | undefined,
+): Attachment | undefined {
+  const stored = reader.system(attachmentsCollection, id);
+  const record = stored && attachmentRecord(stored);
+  return record && { ...record, through: document };
+}
+
+/** The record may come from any replica, so it is checked: undefined if it is malformed, or does not hash to its id. */
+export function attachmentRecord(document: StoredDocument): AttachmentRecord | undefined {
+  const { id } = document;
+  const { sha256, size, filename, contentType, metadata: metadataText } = documentValue(document.state);
+  if (typeof sha256 !== 'string' || !isSha256(sha256)) return undefined;
+  if (typeof size !== 'number' || !Number.isSafeInteger(size) || size < 0) return undefined;
+  if (!isAbsentOrFilename(filename)) return undefined;
+  if (typeof contentType !== 'string' || !isContentType(contentType)) return undefined;
+  const metadata = typeof metadataText === 'string' ? parsedMetadata(metadataText) : undefined;
+  if (metadata === undefined || metadata === null) return undefined;
+  const content = { size, sha256, filename, contentType, metadata };
+  return idOf(content) === id ? { id, ...content } : undefined;
+}
+
+/**
+ * Makes an attachment of an uploaded file: its record, and the fields to upsert in `attachmentsCollection`.
+ * @param metadata null counts as {}
+ * @throws {BadUserInputError} the metadata is not valid for the scalar JSON
+ * @throws {PayloadTooLargeError} the metadata is larger than limits.attachmentMetadataBytes
+ */
+export function attachmentOf(file: UploadedFile, metadata: Json): { record: AttachmentRecord; fields: ValueObject } {
+  const canonical = jsonFromValue(valueFromJson(metadata ?? {}, 'metadata'));
+  const metadataText = canonicalJson(canonical);
+  const metadataBytes = Buffer.byteLength(metadataText);
+  if (metadataBytes > limits.attachmentMetadataBytes) {
+    throw new PayloadTooLargeError('metadata', metadataBytes, limits.attachmentMetadataBytes);
+  }
+  file.isUsed = true;
+  const { size, sha256, filename, contentType } = file;
+  const content = { size, sha256, filename, contentType, metadata: canonical };
+  const fields: Record<string, Value> = { size, sha256, contentType, metadata: metadataText };
+  if (filename !== undefined) fields.filename = filename;
+  return { record: { id: idOf(content), ...content }, fields };
+}
+
+/** Records an attachment, and that the principal uploaded it. @throws {UnauthenticatedError} nobody is signed in */
+export function addUpload(transaction: GuardedTransaction, file: UploadedFile, metadata: Json): Attachment {
+  const { record, fields } = attachmentOf(file, metadata);
+  transaction.request((writer) => {
+    writer.addUpload(attachmentsCollection, record.id, fields);
+    return [record.id];
+  });
+  return { ...record, through: undefined };
+}
+
+/** Hashes each part after its length, so that no two attachments hash the same text. */
+export function idOf(content: Omit<AttachmentRecord, 'id'>): string {
+  const hash = createHash('sha256');
+  const parts = [
+    'tideline attachment 1',
+    content.sha256,
+    String(content.size),
+    content.filename ?? '',
+    content.contentType,
+    canonicalJson(content.metadata),
+  ];
+  for (const part of parts) hash.update(`${Buffer.byteLength(part)}:${part}`);
+  return `attachment_${hash.digest('hex')}`;
+}
+
+function parsedMetadata(text: string): Json | undefined {
+  if (Buffer.byteLength(text) > limits.attachmentMetadataBytes) return undefined;
+  try {
+    return jsonFromValue(valueFromJson(JSON.parse(text), 'metadata'));
+  } catch (error) {
+    if (error instanceof SyntaxError || error instanceof BadUserInputError) return undefined;
+    throw error;
+  }
+}
+
+function isAbsentOrFilename(value: Value | undefined): value is string | undefined {
+  return value === undefined || (typeof value === 'string' && isFilename(value));
+}
+
+/** The port to the bytes of attachments on this replica. */
+export interface Attachments {
+  /**
+   * The download URL: absolute if the server has a public URL, otherwise a path. On a server with rules it is signed
+   * for the principal, and valid for some minutes.
+   * @param box makes it the URL of a smaller image, if the attachment is an image
+   * @throws {StoreUnavailableError} it cannot be signed yet
+   */
+  url(attachment: Attachment, principal: Principal, box?: ImageBox): string;
+  state(record: AttachmentRecord): Promise<AttachmentState>;
+  /** The bytes in base64; undefined if they are not here, or larger than limits.base64Bytes. */
+  base64(record: AttachmentRecord): Promise<string | undefined>;
+  /** Whether this replica has the bytes, or another one that answers. */
+  isAvailable(record: AttachmentRecord): Promise<boolean>;
+  /**
+   * Opens the bytes. If only other replicas have them, fetches them, and sends them on while they come.
+   * @param range inclusive at both ends, within the size
+   * @throws {AttachmentUnavailableError} no replica that answers has the bytes, or they are damaged
+   */
+  open(record: AttachmentRecord, range?: ByteRange): Promise<Readable>;
+  /** Opens the bytes as a file, which the caller closes. Undefined if they are in no file of this replica: then `open` may have them. */
+  openFile(record: AttachmentRecord): Promise<FileHandle | undefined>;
+  /** Starts or joins a fetch, which continues even if no one watches; returns its progress. */
+  fetch(attachment: Attachment): Promise<FetchEvent>;
+  /**
+   * Starts or joins a fetch. Calls `notify` with its progress now and from then on, and once with COMPLETED or
+   * UNAVAILABLE.
+   */
+  watchFetch(attachment: Attachment, notify: (event: FetchEvent) => void): Disposable;
+  /** Deletes the local bytes, including those of an unfinished fetch; not those that replicas share. */
+  evict(record: AttachmentRecord): Promise<void>;
+  close(): Promise<void>;
+}
