@@ -1,4 +1,4 @@
-/** The checkout of docs/guide/own-code.md, at two replicas of one site. */
+/** The checkout of docs/guide/custom-resolvers.md, at two replicas of one site. */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -21,7 +21,7 @@ beforeAll(async () => {
   auditLog = join(folder, 'audit.log');
   COLLECTIONS = join(folder, 'collections.ts');
   const manifest = join(folder, 'documents.json');
-  await writeFile(COLLECTIONS, blockOf('docs/guide/own-code.md', 'ts', 'collections').text);
+  await writeFile(COLLECTIONS, blockOf('docs/guide/custom-resolvers.md', 'ts', 'collections').text);
   await writeFile(manifest, JSON.stringify({ buy }));
   redis = await startRedis();
   const settings = { REDIS_URL: redis.url, COLLECTIONS };
