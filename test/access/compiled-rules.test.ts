@@ -12,6 +12,7 @@ import { valueAt } from '../../replica/crdt/document.ts';
 import type { UpdateOperation } from '../../replica/crdt/writes.ts';
 import { atOnce } from '../../replica/environment/turns.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import { scaled } from '../seed.ts';
 import { type Fields, isObject, type Keys, NaiveRights, truthOf, valueIn, withValue } from './naive-rules.ts';
 import { access, condition, fields, operations, principal, restrictions, things, upserted } from './random-rules.ts';
 
@@ -56,7 +57,7 @@ const applied = (document: Fields, operation: UpdateOperation): Fields => {
   return changed(document, path, kind === 'remove' ? undefined : Number(valueIn(document, path) ?? 0) + 1);
 };
 
-const runs = { numRuns: 500 };
+const runs = { numRuns: scaled(500) };
 
 const setting = fc.record({ restricted: restrictions, rules: access, who: principal, document: fields });
 

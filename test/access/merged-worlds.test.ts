@@ -21,9 +21,8 @@ import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { Value, ValueObject } from '../../replica/values/value.ts';
 import { Site, SiteReplica, settleAll } from '../replica/query/site.ts';
 import { replicaOf } from '../resolvers/state-replica.ts';
+import { scaled } from '../seed.ts';
 import { person } from './rights.ts';
-
-const { ACCESS_RUNS = '60', ACCESS_SEED = '1' } = process.env;
 
 const own = { owner: { eq: claim('sub') } };
 const member = path('members', claim('sub')).eq(true);
@@ -210,13 +209,17 @@ class World {
   }
 }
 
-it('R1, R2, R3: a reader cannot tell apart two sites whose replicas merge writes that the reader may not see', () => {
-  const definitions = fc.constantFrom(...conditions.map(definitionsBy));
-  const histories = fc.array(step, { minLength: 10, maxLength: 30, size: 'max' });
-  const property = fc.property(definitions, fc.constantFrom('bob', 'eve'), histories, (rules, reader, history) => {
-    const [one, other] = [new World(rules, reader, 'red'), new World(rules, reader, 'green')];
-    for (const next of [...beginning, ...history, { do: 'settle' } as const])
-      expect(one.play(next)).toEqual(other.play(next));
-  });
-  fc.assert(property, { numRuns: Number(ACCESS_RUNS), seed: Number(ACCESS_SEED) });
-}, 3_600_000);
+it(
+  'R1, R2, R3: a reader cannot tell apart two sites whose replicas merge writes that the reader may not see',
+  () => {
+    const definitions = fc.constantFrom(...conditions.map(definitionsBy));
+    const histories = fc.array(step, { minLength: 10, maxLength: 30, size: 'max' });
+    const property = fc.property(definitions, fc.constantFrom('bob', 'eve'), histories, (rules, reader, history) => {
+      const [one, other] = [new World(rules, reader, 'red'), new World(rules, reader, 'green')];
+      for (const next of [...beginning, ...history, { do: 'settle' } as const])
+        expect(one.play(next)).toEqual(other.play(next));
+    });
+    fc.assert(property, { numRuns: scaled(60) });
+  },
+  scaled(300_000),
+);

@@ -4,11 +4,10 @@
  */
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, it } from 'vitest';
+import { scaled } from '../seed.ts';
 import { randomReaders } from './random-readers.ts';
 import { changes, fields, ids, looseIds, type Request, reads, subscriptions, writes } from './requests.ts';
 import { type Fields, Worlds } from './worlds.ts';
-
-const { ACCESS_RUNS = '200', ACCESS_SEED = '1' } = process.env;
 
 /** `put`, `remove` and `count` are writes of others. */
 type Step =
@@ -94,7 +93,9 @@ beforeAll(async () => {
 afterAll(() => worlds[Symbol.asyncDispose]());
 
 describe('a reader', () => {
-  it('cannot tell apart two sites that differ in what the reader may not see', { timeout: 3_600_000 }, async () => {
+  it('cannot tell apart two sites that differ in what the reader may not see', {
+    timeout: scaled(300_000),
+  }, async () => {
     const steps = fc.array(step, { minLength: 4, maxLength: 24, size: 'max' });
     const property = fc.asyncProperty(randomReaders, firstWrites, steps, async (reader, writes, history) => {
       try {
@@ -105,9 +106,6 @@ describe('a reader', () => {
         throw error;
       }
     });
-    await fc.assert(property, {
-      numRuns: Number(ACCESS_RUNS),
-      seed: Number(ACCESS_SEED),
-    });
+    await fc.assert(property, { numRuns: scaled(200) });
   });
 });

@@ -8,6 +8,7 @@ import { ForbiddenError } from '../../common/errors.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import { anyone, claim, collection, reference, string } from '../../definitions/language.ts';
 import { atOnce } from '../../replica/environment/turns.ts';
+import { scaled } from '../seed.ts';
 import { person } from './rights.ts';
 
 type Tree =
@@ -88,6 +89,6 @@ it('A14: a rule allows the same documents one by one as in a list, to read and t
         removed: ids.filter((id) => isAllowed(() => remove(id))),
       }).toEqual({ oneByOne: allowed, listed: allowed, removed: allowed });
     }),
-    { numRuns: 2_000 },
+    { numRuns: scaled(2_000) },
   );
 });

@@ -1,9 +1,10 @@
 import { expect, it } from 'vitest';
+import { seed } from '../seed.ts';
 import { runChaos } from './chaos.ts';
 
 it('keeps every answered write, every counter and every live query through half a minute of faults', async () => {
   const schedule: string[] = [];
-  const report = await runChaos({ seed: 1, minutes: 0.4, print: (line) => schedule.push(line) });
+  const report = await runChaos({ seed, minutes: 0.4, print: (line) => schedule.push(line) });
   expect(report.problems, schedule.join('\n')).toEqual([]);
   expect(report.lost.size).toBe(0);
   expect(report.faults.size).toBeGreaterThan(0);

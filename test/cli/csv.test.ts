@@ -315,7 +315,7 @@ describe('an export', () => {
       expect(formulas).toEqual([]);
       expect(await documentsIn(csv, { definition })).toEqual(documents);
     });
-    await fc.assert(property, { seed: 34, numRuns: Number(process.env.CSV_RUNS ?? 100) });
+    await fc.assert(property);
   });
 
   it('keeps an object with many keys in one column, and refuses more columns than a table has', async () => {

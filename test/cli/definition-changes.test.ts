@@ -23,6 +23,7 @@ import {
   string,
 } from '../../definitions/language.ts';
 import { buildSchema } from '../../schema/schema.ts';
+import { scaled } from '../seed.ts';
 
 type Fields = Readonly<Record<string, FieldDefinition>>;
 type Sources = Readonly<Record<string, CollectionSource>>;
@@ -153,6 +154,6 @@ it('calls a change additive only if graphql-js finds nothing that breaks clients
       if (isAdditive && !isAnnounced) expect(findBreakingChanges(before, after)).toEqual([]);
       if (!isAdditive) expect(findBreakingChanges(before, after)).not.toEqual([]);
     }),
-    { numRuns: 30 },
+    { numRuns: scaled(30) },
   );
 });

@@ -4,6 +4,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseExactly, stringifyExactly } from '../../cli/client/exact-json.ts';
 import { limits } from '../../common/limits.ts';
+import { scaled } from '../seed.ts';
 import { documentsIn, mapOf, read } from './read-content.ts';
 
 it('reads NDJSON by line, and skips blank lines', async () => {
@@ -125,7 +126,7 @@ it('returns the same documents in each form and encoding, however they are cut i
       expect(await documentsIn(bytes, { ...options, chunkBytes })).toEqual(wanted);
     }
   });
-  await fc.assert(property, { seed: 34, numRuns: 60 });
+  await fc.assert(property, { numRuns: scaled(60) });
 });
 
 it('reads pretty documents of a file of any size, also behind one on a single line', async () => {

@@ -4,11 +4,10 @@ import { buildClientSchema, type GraphQLSchema, getIntrospectionQuery, type Intr
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { limits } from '../../common/limits.ts';
+import { scaled } from '../seed.ts';
 import { type Choose, chooseBy } from '../server/plans/any-schema.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
 import { type AnyRequest, anyJson, anyRequest } from './any-request.ts';
-
-const runs = Number(process.env.FUZZ_RUNS ?? 150);
 
 let server: EmbeddedServer;
 let schema: GraphQLSchema;
@@ -151,13 +150,13 @@ const faults = (answers: readonly string[]) =>
 
 const anyChoices = fc.array(fc.nat(9_999), { size: 'max', maxLength: 600 });
 
-function check(ask: (choose: Choose) => Promise<unknown>, times: number) {
+function check(ask: (choose: Choose) => Promise<unknown>) {
   return fc.assert(
     fc.asyncProperty(anyChoices, async (numbers) => {
       await ask(chooseBy(numbers));
     }),
     // A counterexample that is not the shortest is worth more than a time-out of the test.
-    { numRuns: times, interruptAfterTimeLimit: 50_000, markInterruptAsFailure: true },
+    { numRuns: scaled(150), interruptAfterTimeLimit: scaled(50_000), markInterruptAsFailure: true },
   );
 }
 
@@ -170,27 +169,23 @@ describe('random operations with random values', () => {
     ['GET', get('application/json')],
     ['server-sent events', post('text/event-stream')],
     ['server-sent events by GET', get('text/event-stream')],
-  ])(
-    'are answered or refused by %s',
-    async (_, door) => {
-      await check(async (choose) => {
-        const request = anyRequest(choose, schema);
-        expect([faults(await door(request)), request]).toEqual([[], request]);
-      }, runs);
-    },
-    60_000,
-  );
+  ])('are answered or refused by %s', async (_, door) => {
+    await check(async (choose) => {
+      const request = anyRequest(choose, schema);
+      expect([faults(await door(request)), request]).toEqual([[], request]);
+    });
+  });
 
   it('are answered or refused by WebSocket', async () => {
     const door = new WebSocketDoor();
     await check(async (choose) => {
       const request = anyRequest(choose, schema);
       expect([faults(await door.ask(request)), request]).toEqual([[], request]);
-    }, runs);
+    });
     // Includes answers that came after the next operation.
     expect(faults(door.received)).toEqual([]);
     door.close();
-  }, 60_000);
+  });
 });
 
 describe('random messages over a WebSocket', () => {
@@ -216,10 +211,10 @@ describe('random messages over a WebSocket', () => {
       const text = JSON.stringify(choose(20) === 0 ? anyJson(choose) : message);
       const sent = choose(20) === 0 ? text.slice(0, choose(text.length)) : text;
       expect([faults(await door.send(sent)), sent]).toEqual([[], sent]);
-    }, runs);
+    });
     expect(faults(door.received)).toEqual([]);
     door.close();
-  }, 60_000);
+  });
 
   it.each([
     ['a ping that is nested too deeply', `{"type":"ping","payload":${nested(8_000)}}`, 4400],

@@ -98,7 +98,7 @@ class Copy implements Disposable {
         stdio: 'ignore',
         timeout: longestMilliseconds,
         killSignal: 'SIGKILL',
-        env: { ...process.env, MERGE_RUNS: '100' },
+        env: { ...process.env, TEST_TIMES: '1.25' },
       }).on('exit', resolve);
     });
     if (code === 0) return undefined;

@@ -1,9 +1,10 @@
 /** Random bytes in each key and on each channel of a site. Running replicas drop or repair them, never fail, and never apply them. */
-import { randomBytes, randomInt } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
+import { seed } from '../seed.ts';
 import { startRedis } from '../servers/redis.ts';
 import { there } from '../servers/there.ts';
 import { eventually } from '../servers/wait.ts';
+import { Random } from '../simulation/random.ts';
 import { type Damage, damagesBesideLog, damagesOfLog, damagesThatDecode } from './damages.ts';
 import { type OpenReplica, openOnRedis, readAll, temporaryFolder, upsert } from './replicas.ts';
 
@@ -13,11 +14,12 @@ const timing = { snapshotMinimumBytes: 1, newLogKeepMilliseconds: 0, leaseMillis
 /** No snapshot within a test, and a start that waits only briefly for its site. */
 const early = { siteMilliseconds: 500 };
 
+const random = new Random(seed);
 const kinds: Readonly<Record<string, () => Buffer>> = {
   'no bytes': () => Buffer.alloc(0),
   // The zero byte occurs in no field of ours. Without it, the bytes might be a valid value of another log.
-  'a few bytes': () => Buffer.concat([Buffer.alloc(1), randomBytes(randomInt(0, 40))]),
-  'many bytes': () => Buffer.concat([Buffer.alloc(1), randomBytes(5_000)]),
+  'a few bytes': () => Buffer.concat([Buffer.alloc(1), random.bytes(random.below(40))]),
+  'many bytes': () => Buffer.concat([Buffer.alloc(1), random.bytes(5_000)]),
 };
 
 describe('bad bytes in a site', { timeout: 60_000 }, () => {

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { limits } from '../../common/limits.ts';
 import { Turns } from '../../replica/environment/turns.ts';
 import { OperationTurns, PacedList } from '../../resolvers/operation-turns.ts';
+import { scaled } from '../seed.ts';
 
 /** Operations that complete a list each, as graphql-js does. A turn has time for a thousand items. */
 function lists() {
@@ -46,7 +47,7 @@ describe('L70: long lists', () => {
         // The last few items of a list are completed just after it has left.
         expect(promised.most).toBeLessThanOrEqual(limits.promisedItems + 100);
       }),
-      { numRuns: 5 },
+      { numRuns: scaled(5) },
     );
   });
 

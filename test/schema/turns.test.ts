@@ -4,6 +4,7 @@ import { getIntrospectionQuery, graphqlSync } from 'graphql';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { applyEvent, type LiveEvent } from '../../examples/live-list.ts';
 import { buildSchema } from '../../schema/schema.ts';
+import { scaled } from '../seed.ts';
 import { type Api, idsAt, openApi, sample } from './api.ts';
 
 const count = 3_000;
@@ -80,7 +81,7 @@ describe('large requests', () => {
         expect(errors).toBeUndefined();
         expect(JSON.stringify(data)).toBe(JSON.stringify(expected));
       }),
-      { numRuns: 10 },
+      { numRuns: scaled(10) },
     );
   });
 
@@ -112,7 +113,7 @@ describe('large requests', () => {
         expect(shown.map(({ _id }) => _id).join('')).toBe(idsAt(fresh, 'documents.nodes'));
         await write(2 * count + 1, -3, true);
       }),
-      { numRuns: 20 },
+      { numRuns: scaled(20) },
     );
   });
 });

@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { StoreUnavailableError } from '../../common/errors.ts';
+import { seed as firstSeed, scaled } from '../seed.ts';
 import { there } from '../servers/there.ts';
 import { kinds, runSchedule } from './schedule.ts';
 import { evicting, simulate, upserting } from './site.ts';
@@ -160,17 +161,17 @@ describe('an evicted document', () => {
 });
 
 describe('random schedules', () => {
-  it.each(Array.from({ length: 10 }, (_, index) => [1 + 20 * index, 20 * (index + 1)]))(
-    'lose nothing, count nothing twice and converge: seeds %i to %i',
-    async (first, last) => {
-      for (let seed = first; seed <= last; seed += 1) {
-        const { problem } = await runSchedule(seed, false);
-        if (problem === undefined) continue;
-        const { kind, trace } = await runSchedule(seed, true);
-        throw new Error(`${kind}: ${problem}\nnpm run simulate -- --seed ${seed}\n${trace.slice(-40).join('\n')}`);
-      }
-    },
-  );
+  const perTest = scaled(20);
+  it.each(
+    Array.from({ length: 10 }, (_, index) => [firstSeed + perTest * index, firstSeed + perTest * (index + 1) - 1]),
+  )('lose nothing, count nothing twice and converge: seeds %i to %i', async (first, last) => {
+    for (let seed = first; seed <= last; seed += 1) {
+      const { problem } = await runSchedule(seed, false);
+      if (problem === undefined) continue;
+      const { kind, trace } = await runSchedule(seed, true);
+      throw new Error(`${kind}: ${problem}\nnpm run simulate -- --seed ${seed}\n${trace.slice(-40).join('\n')}`);
+    }
+  });
 
   it('P50: do not wait for the token of a repeated write, if it names other writes that were lost with a master', async () => {
     expect((await runSchedule(62_758, false)).problem).toBeUndefined();

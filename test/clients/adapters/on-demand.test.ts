@@ -18,6 +18,7 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { Connection, tidelineCollectionOptions } from '../../../clients/tanstack-db/tanstack-db.ts';
+import { scaled } from '../../seed.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
 import { eventually } from '../../servers/wait.ts';
 import type { Row } from './page.ts';
@@ -124,13 +125,7 @@ it('shows the rows of each query, also after writes of others', async () => {
       await asks.cleanup();
     },
   );
-  const { QUERY_RUNS = '30', QUERY_SEED = '1' } = process.env;
-  await fc.assert(property, {
-    numRuns: Number(QUERY_RUNS),
-    seed: Number(QUERY_SEED),
-    examples: [emptyLast],
-    endOnFailure: true,
-  });
+  await fc.assert(property, { numRuns: scaled(30), examples: [emptyLast], endOnFailure: true });
 }, 1_200_000);
 
 it('loads no more than a query asks for', async () => {

@@ -20,6 +20,7 @@ import {
   type TypedDocument,
   writeOptions,
 } from '../../../clients/react-query/react-query.ts';
+import { scaled } from '../../seed.ts';
 import { startProxy } from '../../servers/proxy.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
 
@@ -111,7 +112,7 @@ describe('in a browser', () => {
         expect(messages.filter((message) => message.includes('"initial":true'))).toEqual([]);
         leave();
       }),
-      { numRuns: 20 },
+      { numRuns: scaled(20) },
     );
     client.clear();
   });

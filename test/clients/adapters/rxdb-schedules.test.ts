@@ -5,6 +5,7 @@
  */
 import { inspect, isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { seed as firstSeed, scaled } from '../../seed.ts';
 import { freePort } from '../../servers/free-port.ts';
 import { type RedisServer, startRedis } from '../../servers/redis.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
@@ -14,8 +15,7 @@ import { type Account, addMember, asAdmin, closedSite, type Member, notesOf, ups
 import { announceOnline } from './network.ts';
 import { connectBrowsers, type Note, TestBrowser } from './rxdb-browser.ts';
 
-const runs = Number(process.env.RXDB_RUNS ?? 40);
-const firstSeed = Number(process.env.RXDB_SEED ?? 1);
+const runs = scaled(40);
 const schedulesPerRestart = 10;
 
 let redis: RedisServer;
@@ -209,7 +209,7 @@ it(`ends with equal copies and exact counters in ${runs} random schedules`, {
       b = await restarted;
     }
     await new Schedule(seed, await addMember(a, 'ann'), await addMember(a, 'bob')).run().catch((cause) => {
-      throw new Error(`RXDB_SEED=${seed} RXDB_RUNS=1 shows it again`, { cause });
+      throw new Error(`the schedule fails that is the first of TEST_SEED=${seed}`, { cause });
     });
   }
 });

@@ -2,7 +2,6 @@
  * Random schedules of two devices with `tideline/tanstack-db`: writes, pages that go offline and are loaded again, answers that get lost,
  * replicas that restart, tokens that expire or are missing, another user who signs in, writes that are refused. No page shows a user the
  * other's rows. At the end, each page has what the server has, and each increment of each user counted once.
- * `TANSTACK_RUNS=1000` runs more of them, `TANSTACK_SEED` repeats those of a failure.
  */
 import { createHash } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -11,6 +10,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { scaled } from '../../seed.ts';
 import { freePort } from '../../servers/free-port.ts';
 import { type RedisServer, startRedis } from '../../servers/redis.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
@@ -19,8 +19,7 @@ import { type Account, addMember, closedSite, type Member, notesOf, upsert } fro
 import { announceOnline } from './network.ts';
 import { byId, Device, Page, type Row } from './page.ts';
 
-const runs = Number(process.env.TANSTACK_RUNS ?? 40);
-const seed = Number(process.env.TANSTACK_SEED ?? 1);
+const runs = scaled(40);
 
 let redis: RedisServer;
 let folder: string;
@@ -195,5 +194,5 @@ async function run(steps: readonly (typeof step extends fc.Arbitrary<infer Step>
 
 it(`ends with the same rows everywhere, in ${runs} schedules`, { timeout: 60_000 + 10_000 * runs }, async () => {
   const property = fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 40, size: 'max' }), run);
-  await fc.assert(property, { numRuns: runs, seed, endOnFailure: true });
+  await fc.assert(property, { numRuns: runs, endOnFailure: true });
 });

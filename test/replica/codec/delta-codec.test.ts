@@ -13,6 +13,7 @@ import {
 import type { Delta, WireOperation } from '../../../replica/crdt/delta.ts';
 import { noOthers } from '../../../replica/crdt/version.ts';
 import { levelsOf, type Value } from '../../../replica/values/value.ts';
+import { scaled } from '../../seed.ts';
 import { damaged, damages, outcomeOf } from '../crdt/damage.ts';
 import { batches, deltas } from '../crdt/wire.ts';
 
@@ -89,7 +90,7 @@ describe('deltas', () => {
         expect(decodeDelta(bytes)).toEqual(delta);
         expect(encodeDelta(decodeDelta(bytes))).toEqual(bytes);
       }),
-      { numRuns: 300 },
+      { numRuns: scaled(300) },
     );
   });
 
@@ -140,7 +141,7 @@ describe('deltas', () => {
         }
         expect(() => decodeDelta(Buffer.concat([bytes, Buffer.from([0])]))).toThrow(MalformedBytesError);
       }),
-      { numRuns: 20 },
+      { numRuns: scaled(20) },
     );
   });
 
@@ -208,7 +209,7 @@ describe('deltas in an entry', () => {
         const body = Buffer.concat([shared, ...frames.slice(first, first + run.length)]);
         expect(decodeBatch(factsOf('log', run), body)).toEqual(run);
       }),
-      { numRuns: 300 },
+      { numRuns: scaled(300) },
     );
   });
 
@@ -294,7 +295,7 @@ describe('any bytes', () => {
           outcomeOf(() => decodeBatch(facts, input));
         }
       }),
-      { numRuns: 2_000 },
+      { numRuns: scaled(2_000) },
     );
   });
 
@@ -316,7 +317,7 @@ describe('any bytes', () => {
           expect(decoded).toEqual(some.value);
         }
       }),
-      { numRuns: 2_000 },
+      { numRuns: scaled(2_000) },
     );
   });
 

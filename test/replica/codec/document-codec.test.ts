@@ -10,6 +10,7 @@ import { applyOperations, touchPosition } from '../../../replica/crdt/document.t
 import type { DocumentState } from '../../../replica/crdt/document-node.ts';
 import { memoryOf } from '../../../replica/values/memory-costs.ts';
 import type { Value, ValueObject } from '../../../replica/values/value.ts';
+import { scaled } from '../../seed.ts';
 import { damaged, damages, outcomeOf } from '../crdt/damage.ts';
 import { factsOfState } from '../crdt/facts.ts';
 import { states } from '../crdt/wire.ts';
@@ -49,7 +50,7 @@ describe('documents', () => {
         expect(factsOf(decodeDocument(bytes))).toEqual(factsOf(state));
         expect(encodeDocument(decodeDocument(bytes))).toEqual(bytes);
       }),
-      { numRuns: 500 },
+      { numRuns: scaled(500) },
     );
   });
 
@@ -121,7 +122,7 @@ describe('documents', () => {
           expect(() => decodeDocument(bytes.subarray(0, length))).toThrow(MalformedBytesError);
         }
       }),
-      { numRuns: 30 },
+      { numRuns: scaled(30) },
     );
   });
 });
@@ -137,7 +138,7 @@ describe('chunks', () => {
         expect(decodeChunk(settled).map(factsOfRecord)).toEqual(written.map(factsOfRecord));
         expect(encodeChunk(decodeChunk(settled))).toEqual(settled);
       }),
-      { numRuns: 300 },
+      { numRuns: scaled(300) },
     );
   });
 
@@ -216,7 +217,7 @@ describe('arbitrary bytes', () => {
         outcomeOf(() => decodeDocument(Uint8Array.of(2, ...bytes)));
         outcomeOf(() => decodeChunk(Uint8Array.of(1, ...bytes)));
       }),
-      { numRuns: 2_000 },
+      { numRuns: scaled(2_000) },
     );
   });
 
@@ -233,7 +234,7 @@ describe('arbitrary bytes', () => {
         if ('value' in some)
           expect(decodeChunk(encodeChunk(some.value)).map(factsOfRecord)).toEqual(some.value.map(factsOfRecord));
       }),
-      { numRuns: 2_000 },
+      { numRuns: scaled(2_000) },
     );
   });
 

@@ -5,6 +5,7 @@ import { ByteReader } from '../../../replica/codec/byte-reader.ts';
 import { ByteWriter } from '../../../replica/codec/byte-writer.ts';
 import { StringTable } from '../../../replica/codec/strings.ts';
 import { mostBytes, readRareText, readText, writeText } from '../../../replica/codec/text.ts';
+import { scaled } from '../../seed.ts';
 
 /** Short and long texts, with characters of one to four bytes. */
 const texts = fc.oneof(
@@ -23,7 +24,7 @@ describe('texts', () => {
         expect(readText(into, at, written, at)).toBe(text);
         expect(readRareText(into, at, written, at)).toBe(text);
       }),
-      { numRuns: 1000 },
+      { numRuns: scaled(1000) },
     );
   });
 
@@ -45,7 +46,7 @@ describe('texts', () => {
           expect(attempt(() => readRareText(bytes, 0, bytes.length, 0))).toBe(expected);
         },
       ),
-      { numRuns: 1000 },
+      { numRuns: scaled(1000) },
     );
   });
 
@@ -101,7 +102,7 @@ describe('a writer', () => {
       expect(new ByteReader(bytes, 'an integer', 1, 'FIRST_USE').varint()).toBe(value);
     };
     for (const value of edges) check(value);
-    fc.assert(fc.property(fc.maxSafeNat(), check), { numRuns: 500 });
+    fc.assert(fc.property(fc.maxSafeNat(), check), { numRuns: scaled(500) });
   });
 
   it('returns bytes that no later write changes, whatever their length', () => {
@@ -140,7 +141,7 @@ describe('a writer', () => {
           for (const [bytes, expected] of taken) expect(Buffer.from(bytes)).toEqual(expected);
         },
       ),
-      { numRuns: 60 },
+      { numRuns: scaled(60) },
     );
   });
 

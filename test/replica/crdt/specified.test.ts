@@ -9,6 +9,7 @@ import type { Delta, Floor, Idempotency, Totals, WireOperation } from '../../../
 import type { DocumentNode, DocumentState } from '../../../replica/crdt/document-node.ts';
 import type { Stamp as StampOfTree } from '../../../replica/crdt/stamp.ts';
 import { AttachmentToken, isValueObject, type Value } from '../../../replica/values/value.ts';
+import { scaled } from '../../seed.ts';
 import { Specified, type Stamp } from './specified.ts';
 import { batches, deltas, states } from './wire.ts';
 
@@ -112,7 +113,7 @@ it('a reader that was written from docs/internals/codec.md alone decodes deltas'
       expect(reader.deltaAlone()).toEqual({ format: isKeyed(delta) ? 3 : 2, ...plainDelta(delta) });
       expect(reader.isAtEnd).toBe(true);
     }),
-    { numRuns: 300 },
+    { numRuns: scaled(300) },
   );
 });
 
@@ -127,7 +128,7 @@ it('it decodes the bodies of log entries', () => {
       expect(reader.body(head)).toEqual({ format, deltas: batch.map(plainDelta) });
       expect(reader.isAtEnd).toBe(true);
     }),
-    { numRuns: 300 },
+    { numRuns: scaled(300) },
   );
 });
 
@@ -138,7 +139,7 @@ it('it decodes documents', () => {
       expect(reader.documentAlone()).toEqual({ format: hasVoids(state.root) ? 4 : 3, ...plainState(state) });
       expect(reader.isAtEnd).toBe(true);
     }),
-    { numRuns: 300 },
+    { numRuns: scaled(300) },
   );
 });
 
@@ -153,6 +154,6 @@ it('it decodes chunks', () => {
       expect(reader.chunk()).toEqual({ format, records: expected });
       expect(reader.isAtEnd).toBe(true);
     }),
-    { numRuns: 100 },
+    { numRuns: scaled(100) },
   );
 });

@@ -148,11 +148,9 @@ export interface Happenings {
   readonly goesBack: boolean;
   /** Whether some transactions have an idempotency key. */
   readonly hasKeys: boolean;
-  /** The path that an earlier run printed. */
-  readonly replayPath: string | undefined;
 }
 
-export const histories = ({ request, hasBridges, goesBack, hasKeys, replayPath }: Happenings) =>
+export const histories = ({ request, hasBridges, goesBack, hasKeys }: Happenings) =>
   fc.commands(
     [
       ...times(12, writes(request, hasKeys)),
@@ -164,7 +162,7 @@ export const histories = ({ request, hasBridges, goesBack, hasKeys, replayPath }
       ...(hasBridges ? times(8, bridges) : []),
       ...(goesBack ? [heals] : []),
     ],
-    { maxCommands: 60, size: 'max', ...(replayPath === undefined ? {} : { replayPath }) },
+    { maxCommands: 60, size: 'max' },
   );
 
 /** Acts, and checks that the view stays the same: a pending transaction that comes back through the log changes nothing. */

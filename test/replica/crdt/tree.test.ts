@@ -7,6 +7,7 @@ import { Shape } from '../../../replica/crdt/shape.ts';
 import { makeStamp, type Stamp } from '../../../replica/crdt/stamp.ts';
 import { RegisterNode } from '../../../replica/crdt/tree.ts';
 import type { Value } from '../../../replica/values/value.ts';
+import { scaled } from '../../seed.ts';
 
 const stampAt = (number: number): Stamp => makeStamp(undefined, 0, 'ann.a1b2c3d4', number, number, number === 0);
 const stamps = [0, 1, 2].map(stampAt);
@@ -121,7 +122,7 @@ describe('a map in memory', () => {
           for (const [copied, then] of [...former, [map, model] as const]) expectSame(copied, then);
         },
       ),
-      { numRuns: 300 },
+      { numRuns: scaled(300) },
     );
   });
 

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { limits } from '../../../common/limits.ts';
 import { decodeDocument, encodeDocument } from '../../../replica/codec/document-codec.ts';
 import { conflictsOf, documentValue, updatedAt } from '../../../replica/crdt/document.ts';
+import { scaled } from '../../seed.ts';
 import { there } from '../../servers/there.ts';
 import { nothing, type Sight } from './people.ts';
 import { World, type Write } from './sites.ts';
@@ -146,6 +147,6 @@ describe('a transaction that the log went on without', () => {
       const stored = log.state && decodeDocument(encodeDocument(log.state));
       expect((stored && documentValue(stored).likes) ?? 0).toBe(left.reduce((sum, { by }) => sum + by, 0));
     });
-    fc.assert(property, { numRuns: 2_000 });
+    fc.assert(property, { numRuns: scaled(2_000) });
   });
 });

@@ -4,6 +4,7 @@ import type { Context, Head } from '../../../replica/crdt/version.ts';
 import { SeenHistories } from '../../../replica/history/contexts.ts';
 import { markAtStart, markOf } from '../../../replica/log/entry.ts';
 import type { KnownEntry } from '../../../replica/log/journal.ts';
+import { scaled } from '../../seed.ts';
 
 /** The writers of positions 1, 2, 3, …, with an entry for each position. */
 type Writers = readonly ('a' | 'b' | 'c')[];
@@ -72,7 +73,7 @@ it('P42: a context that is cut for a diverged history covers the same transactio
         expect([...seen, ...there].every((entry) => covers(entry) || !hasSeen(entry))).toBe(true);
       }
     }),
-    { numRuns: 2_000 },
+    { numRuns: scaled(2_000) },
   );
 });
 

@@ -6,9 +6,9 @@ import type { OrderField } from '../../../replica/query/filters/order.ts';
 import { changeBetween } from '../../../replica/query/live/change-between.ts';
 import type { DocumentList } from '../../../replica/query/live/document-list.ts';
 import type { DocumentChange, ResultChange } from '../../../replica/query/live/result-change.ts';
+import { scaled } from '../../seed.ts';
 import { LiveResult } from '../../simulation/live-result.ts';
 import { openedLiveQuery } from './at-once.ts';
-import { assertProperty } from './properties.ts';
 import { filters, ids, orders } from './queries.ts';
 import { documentFields, idsOf, Store, type Write } from './store.ts';
 
@@ -54,7 +54,7 @@ const size = (change: ResultChange | undefined) =>
 
 describe('a reader that resumes', () => {
   it('L36: receives the change from its result to the present one, from any position', () => {
-    assertProperty(
+    fc.assert(
       fc.property(definitions, histories, (definition, history) => {
         const store = new Store([['a'], ['b']]);
         const query = openedLiveQuery(definition, store, 0);
@@ -75,7 +75,7 @@ describe('a reader that resumes', () => {
           expect(size(change)).toBe(size(changeBetween(documents, query.result, () => 'LEFT_RESULT')));
         }
       }),
-      { numRuns: 500 },
+      { numRuns: scaled(500) },
     );
   });
 
@@ -94,7 +94,7 @@ describe('a reader that resumes', () => {
 
 describe('changeBetween', () => {
   it('L3: leads from any result to any later one in one change', () => {
-    assertProperty(
+    fc.assert(
       fc.property(definitions, histories, (definition, history) => {
         const store = new Store([['a'], ['b']]);
         const query = openedLiveQuery(definition, store, 0);
@@ -112,13 +112,13 @@ describe('changeBetween', () => {
           expect(change === undefined || !isEmpty(change)).toBe(true);
         }
       }),
-      { numRuns: 500 },
+      { numRuns: scaled(500) },
     );
   });
 
   it('L3, L36: does so for lists of many nodes, too', () => {
     const turn = fc.array(fc.tuple(fc.nat({ max: 399 }), fc.nat({ max: 9 })), { minLength: 1, maxLength: 20 });
-    assertProperty(
+    fc.assert(
       fc.property(fc.array(turn, { maxLength: 6 }), fc.boolean(), (turns, isCut) => {
         const store = new Store();
         store.turn(Array.from({ length: 400 }, (_, n) => ({ kind: 'upsert', id: `d${n}`, fields: { n: n % 10 } })));
@@ -147,12 +147,12 @@ describe('changeBetween', () => {
           }
         }
       }),
-      { numRuns: 50 },
+      { numRuns: scaled(50) },
     );
   });
 
   it('L3: is as small as the change of a single turn', () => {
-    assertProperty(
+    fc.assert(
       fc.property(definitions, histories, (definition, history) => {
         const store = new Store([['a'], ['b']]);
         const query = openedLiveQuery(definition, store, 0);
@@ -161,7 +161,7 @@ describe('changeBetween', () => {
           if (change) expect(size(changeBetween(change.before, change.after, () => 'REMOVED'))).toBe(size(change));
         }
       }),
-      { numRuns: 300 },
+      { numRuns: scaled(300) },
     );
   });
 });

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { DocumentNotFoundError } from '../../../common/errors.ts';
 import type { Filter } from '../../../replica/query/filters/filter.ts';
 import type { DocumentWriter } from '../../../replica/transaction.ts';
+import { scaled } from '../../seed.ts';
 import { startProxy } from '../../servers/proxy.ts';
 import { startRedis } from '../../servers/redis.ts';
 import { eventually } from '../../servers/wait.ts';
@@ -145,7 +146,7 @@ describe('changes', () => {
           for (const replica of site.replicas) await replica.close();
         }
       }),
-      { numRuns: 60 },
+      { numRuns: scaled(60) },
     );
   }, 120_000);
 
@@ -234,7 +235,7 @@ describe('changes', () => {
         await checkCopies(site, copies);
       }
     });
-    await fc.assert(property, { numRuns: 1, endOnFailure: true });
+    await fc.assert(property, { numRuns: scaled(1), endOnFailure: true });
   }, 120_000);
 
   it('L52, L57: send a journaled write that undoes another, and the removal of a journaled document', async () => {
@@ -268,7 +269,7 @@ describe('changes', () => {
           runs += 1;
           await play(site, `cars${runs}`, steps);
         }),
-        { numRuns: 20, endOnFailure: true },
+        { numRuns: scaled(20), endOnFailure: true },
       );
     } finally {
       for (const replica of site.replicas) await replica.close();

@@ -6,8 +6,8 @@ import type { DocumentReader } from '../../../replica/query/indexes/document-rea
 import { CurrentReader, Views } from '../../../replica/state/views.ts';
 import { PrivateView } from '../../../replica/transactions/private-view.ts';
 import { objectFromJson } from '../../../replica/values/json.ts';
+import { scaled } from '../../seed.ts';
 import { entriesOf, expectEntries } from '../query/indexes/entries.ts';
-import { assertProperty } from '../query/properties.ts';
 import { Store } from '../query/store.ts';
 
 const path = ['n'];
@@ -59,7 +59,7 @@ describe('L20: the index and the count of a view', () => {
   });
 
   it('show its version and its own writes, however often documents change between two reads', () => {
-    assertProperty(
+    fc.assert(
       fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
         const { write, begin } = setUp();
         const present = new Map<string, number>();
@@ -84,7 +84,7 @@ describe('L20: the index and the count of a view', () => {
         }
         for (const { view, shown } of opened) expectIndexAndCount(view, shown);
       }),
-      { numRuns: 300 },
+      { numRuns: scaled(300) },
     );
   });
 

@@ -4,6 +4,7 @@ import { limits } from '../../../common/limits.ts';
 import type { Head } from '../../../replica/crdt/version.ts';
 import { makeEntry } from '../../../replica/log/entry.ts';
 import type { LogEntry } from '../../../replica/log/log.ts';
+import { scaled } from '../../seed.ts';
 import { Inside, logId, TestSite, write } from './inside.ts';
 
 const other = 'b.bbbbbbbb';
@@ -116,7 +117,7 @@ describe('a follower that receives entries', () => {
         await inside.follower.catchUp().catch(() => inside.follower.catchUp());
         expect([inside.state.head, inside.applier.applied]).toEqual([site.head, count]);
       }),
-      { numRuns: 30 },
+      { numRuns: scaled(30) },
     );
   });
 });

@@ -6,6 +6,7 @@ import { limits } from '../../../common/limits.ts';
 import { documentValue } from '../../../replica/crdt/document.ts';
 import type { LogEntry } from '../../../replica/log/log.ts';
 import { readTail } from '../../../replica/sync/snapshots/load.ts';
+import { scaled } from '../../seed.ts';
 import { prefixAt } from '../prefixes.ts';
 import { Inside, TestSite, write } from './inside.ts';
 
@@ -131,7 +132,7 @@ describe('P93: an entry that is too large for one turn', () => {
         expect([inside.state.head, inside.found]).toEqual([site.head, []]);
         expect(contentsOf(inside)).toEqual(contentsOf(expected));
       }),
-      { numRuns: 100 },
+      { numRuns: scaled(100) },
     );
   });
 });

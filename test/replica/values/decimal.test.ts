@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decimalKey, isDecimal } from '../../../replica/values/decimal.ts';
 import { compareStrings } from '../../../replica/values/value.ts';
+import { scaled } from '../../seed.ts';
 
 describe('a decimal', () => {
   it.each(['0', '-0', '12.50', '-0.001', '123456789012345678901234567890.5'])('is a number such as %s', (text) => {
@@ -22,7 +23,7 @@ describe('a decimal', () => {
         // Doubles hold numbers with so few digits apart.
         expect(Math.sign(compareStrings(decimalKey(a), decimalKey(b)))).toBe(Math.sign(Number(a) - Number(b)) + 0);
       }),
-      { numRuns: 2_000 },
+      { numRuns: scaled(2_000) },
     );
   });
 });

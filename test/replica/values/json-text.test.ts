@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { BadUserInputError } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
 import { checkIntegers, jsonProblem, keepsDigits } from '../../../replica/values/json-text.ts';
+import { scaled } from '../../seed.ts';
 
 function refusedArgument(text: string, argument = '', within: readonly string[] = []): string | undefined {
   try {
@@ -103,7 +104,7 @@ describe('JSON before it is parsed', () => {
         expect(jsonProblem(text(0))).toBeUndefined();
         expect(jsonProblem(text(1))).toBeDefined();
       }),
-      { numRuns: 10 },
+      { numRuns: scaled(10) },
     );
   });
 

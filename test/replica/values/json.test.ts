@@ -4,6 +4,7 @@ import { BadUserInputError } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
 import { jsonFromValue, objectFromJson, valueFromJson } from '../../../replica/values/json.ts';
 import { AttachmentToken, isValueObject, type Value } from '../../../replica/values/value.ts';
+import { scaled } from '../../seed.ts';
 import { values } from '../crdt/arbitraries.ts';
 
 const refusal = (json: unknown): string => {
@@ -36,7 +37,7 @@ describe('values from JSON', () => {
         expect(valueFromJson(json, 'document')).toEqual(withoutNegativeZero(value));
         expect(valueFromJson(jsonFromValue(value), 'document')).toEqual(value);
       }),
-      { numRuns: 500 },
+      { numRuns: scaled(500) },
     );
   });
 

@@ -10,6 +10,7 @@ import {
   sortValues,
   type Value,
 } from '../../../replica/values/value.ts';
+import { scaled } from '../../seed.ts';
 import { values } from '../crdt/arbitraries.ts';
 
 const object = (members: Record<string, Value>): Value => Object.assign(Object.create(null), members);
@@ -76,7 +77,7 @@ describe('values', () => {
         expect(compareValues(first, second) <= 0 && compareValues(first, third) <= 0).toBe(true);
         expect(compareValues(second, third) <= 0).toBe(true);
       }),
-      { numRuns: 500 },
+      { numRuns: scaled(500) },
     );
   });
 
@@ -88,7 +89,7 @@ describe('values', () => {
         for (const [at, value] of [...many].sort(compareValues).entries())
           expect(compareValues(sorted[at], value)).toBe(0);
       }),
-      { numRuns: 500 },
+      { numRuns: scaled(500) },
     );
   });
 
@@ -109,7 +110,7 @@ describe('values', () => {
       fc.property(text, text, (a, b) => {
         expect(Math.sign(compareStrings(a, b))).toBe(Buffer.compare(bytes(a), bytes(b)));
       }),
-      { numRuns: 500 },
+      { numRuns: scaled(500) },
     );
   });
 

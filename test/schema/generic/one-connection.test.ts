@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { anonymous } from '../../../access/principal.ts';
 import { decodeToken } from '../../../replica/token.ts';
 import { Subscription } from '../../../server/subscriptions/subscription.ts';
+import { scaled } from '../../seed.ts';
 import { TestReader } from '../../server/subscriptions/test-reader.ts';
 import { type Api, openApi, textAt } from '../api.ts';
 
@@ -128,7 +129,7 @@ describe('subscriptions on one connection', () => {
         }
         for (const { subscription } of open.values()) subscription.leave();
       }),
-      { numRuns: 40 },
+      { numRuns: scaled(40) },
     );
   });
 });

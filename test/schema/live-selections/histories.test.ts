@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { operator } from '../../access/rights.ts';
+import { scaled } from '../../seed.ts';
 import type { Api } from '../api.ts';
 import {
   ann,
@@ -16,9 +17,6 @@ import {
   type Write,
   write,
 } from './site.ts';
-
-/** As in test/replica/query/histories.ts; these histories take longer, so there are fewer. */
-const { LIVE_RUNS = '100', LIVE_SEED = '1' } = process.env;
 
 interface Shape {
   readonly type: string;
@@ -233,7 +231,7 @@ async function run(history: History): Promise<void> {
 describe('a subscription with any selection', () => {
   it(
     'L64, L72, L73, L75: equals a fresh query, for the admin and for a member, at slow clients and at those that resume',
-    () => fc.assert(fc.asyncProperty(histories, run), { seed: Number(LIVE_SEED), numRuns: Number(LIVE_RUNS) }),
-    1_000 * Number(LIVE_RUNS),
+    () => fc.assert(fc.asyncProperty(histories, run)),
+    scaled(100_000),
   );
 });

@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import { boolean, collection, float, int, reference, string } from '../../../definitions/language.ts';
+import { scaled } from '../../seed.ts';
 import { type Api, openApi, type Subscription, textAt } from '../api.ts';
 
 const definitions = checkDefinitions({
@@ -145,7 +146,7 @@ describe('a live query that follows references', () => {
           // An event also comes if a document in the result changed.
           while (textOf(event) !== expected) event = await watched.next();
         }),
-        { numRuns: 60 },
+        { numRuns: scaled(60) },
       );
       await watched[Symbol.asyncDispose]();
     },

@@ -7,6 +7,7 @@ import { rightsByRules } from '../../../access/rules.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import { claim, signedIn } from '../../../definitions/language.ts';
 import { objectFromJson } from '../../../replica/values/json.ts';
+import { scaled } from '../../seed.ts';
 import { type Api, type Asking, openApi } from '../api.ts';
 import { type Spelling, type Spelt, spelt, speltKinds } from './spellings.ts';
 
@@ -185,9 +186,6 @@ it.each(kinds)(
       const removed = await admin.run(remove, { kind, where: filtersOf(kind, removal, operand.spelling)[0]?.[0] });
       expect(removed).toEqual({ removeMany: { ids: idsOf(removal, operand.meaning).map(String) } });
     });
-    await fc.assert(property, {
-      seed: Number(process.env.VALUES_SEED ?? 1),
-      numRuns: Number(process.env.VALUES_RUNS ?? 6),
-    });
+    await fc.assert(property, { numRuns: scaled(6) });
   },
 );

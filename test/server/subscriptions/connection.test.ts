@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { limits } from '../../../common/limits.ts';
 import type { Result } from '../../../server/operation/result.ts';
 import type { Subscription } from '../../../server/subscriptions/subscription.ts';
+import { scaled } from '../../seed.ts';
 import { opened, received } from './counter.ts';
 import { TestReader } from './test-reader.ts';
 
@@ -126,7 +127,7 @@ describe('a connection', () => {
         while (take());
         for (const id of subscriptions.keys()) expect(shown.get(id)).toBe(counter.value);
       }),
-      { numRuns: 500 },
+      { numRuns: scaled(500) },
     );
   });
 

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { jsonPieces, roughBytes, roughBytesInTurns } from '../../../server/traffic/json-pieces.ts';
+import { scaled } from '../../seed.ts';
 
 const values = fc.anything({
   key: fc.string({ unit: 'binary' }),
@@ -23,7 +24,7 @@ describe('JSON that is written in pieces', () => {
       fc.property(values, fc.integer({ min: 1, max: 200 }), (value, size) => {
         expect([...jsonPieces({ value, list: [value] }, size)].join('')).toBe(JSON.stringify({ value, list: [value] }));
       }),
-      { numRuns: 2_000 },
+      { numRuns: scaled(2_000) },
     );
   });
 

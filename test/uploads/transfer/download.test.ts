@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { limits } from '../../../common/limits.ts';
 import type { Progress } from '../../../uploads/transfer/download.ts';
+import { scaled } from '../../seed.ts';
 import { sha256 } from '../blobs/contract.ts';
 import { MemoryBlobs } from '../blobs/memory.ts';
 import { patterned } from '../fixtures.ts';
@@ -350,7 +351,7 @@ describe('a fetch', () => {
           expect(await hashAt(a, sha256(bytes))).toBe(sha256(bytes));
         },
       ),
-      { numRuns: 40 },
+      { numRuns: scaled(40) },
     );
   });
 });

@@ -2,6 +2,7 @@
 import { buffer } from 'node:stream/consumers';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { scaled } from '../../seed.ts';
 import { there } from '../../servers/there.ts';
 import { sha256 } from '../blobs/contract.ts';
 import { patterned } from '../fixtures.ts';
@@ -79,6 +80,6 @@ it('T5, T6, T7: every content that a replica has can be fetched everywhere in th
         }
       },
     ),
-    { numRuns: 60 },
+    { numRuns: scaled(60) },
   );
 });

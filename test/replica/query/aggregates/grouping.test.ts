@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { Grouping, type GroupingDefinition } from '../../../../replica/query/aggregates/grouping.ts';
 import type { StoredDocument } from '../../../../replica/query/stored-document.ts';
 import { writtenDocument } from '../../../resolvers/written-document.ts';
+import { scaled } from '../../../seed.ts';
 
 const kinds = ['sum', 'avg', 'min', 'max', 'countValues'] as const;
 const definition: GroupingDefinition = {
@@ -42,7 +43,7 @@ describe('groups', () => {
         for (const document of leave) grouping.remove(document);
         expect(grouping.groups()).toEqual(expected);
       }),
-      { numRuns: 500 },
+      { numRuns: scaled(500) },
     );
   });
 

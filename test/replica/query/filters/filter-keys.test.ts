@@ -18,7 +18,7 @@ import {
   unionOf,
 } from '../../../../replica/query/filters/key-set.ts';
 import { compareValues } from '../../../../replica/values/value.ts';
-import { assertProperty } from '../properties.ts';
+import { scaled } from '../../../seed.ts';
 import { filters, holds, ids } from '../queries.ts';
 import { documentFields, Store, things, values } from '../store.ts';
 
@@ -45,7 +45,7 @@ const sets: fc.Arbitrary<KeySet> = fc.letrec<{ set: KeySet }>((tie) => ({
 
 describe('sets of keys', () => {
   it('L17: have the union, intersection and complement of their keys, as separate intervals in order', () => {
-    assertProperty(
+    fc.assert(
       fc.property(sets, sets, keys, (a, b, key) => {
         const [inA, inB] = [contains(a, key), contains(b, key)];
         expect(contains(unionOf([a, b]), key)).toBe(inA || inB);
@@ -59,24 +59,24 @@ describe('sets of keys', () => {
           });
         }
       }),
-      { numRuns: 3_000 },
+      { numRuns: scaled(3_000) },
     );
   });
 
   it('L17: can hold exactly the strings with a prefix, even if it ends within a surrogate pair', () => {
-    assertProperty(
+    fc.assert(
       fc.property(texts, texts, (beginning, text) => {
         expect(contains(keysStarting(beginning), text)).toBe(text.startsWith(beginning));
         expect(contains(keysStarting(beginning), beginning + text)).toBe(true);
         expect(contains(keysStarting(beginning), null)).toBe(false);
         expect(contains(keysStarting(beginning), [text])).toBe(false);
       }),
-      { numRuns: 3_000 },
+      { numRuns: scaled(3_000) },
     );
   });
 
   it('L17: recognise single keys, and identify them in a map as the order of values does', () => {
-    assertProperty(
+    fc.assert(
       fc.property(keys, keys, (a, b) => {
         const [sole] = onlyKey(a);
         expect(sole && soleKeyOf(sole)).toEqual({ key: a });
@@ -84,7 +84,7 @@ describe('sets of keys', () => {
         if (first === undefined || second === undefined) return;
         expect(new Set([first, second]).size).toBe(compareValues(a, b) === 0 ? 1 : 2);
       }),
-      { numRuns: 3_000 },
+      { numRuns: scaled(3_000) },
     );
   });
 });
@@ -93,7 +93,7 @@ describe('keysOfFilter', () => {
   const written = fc.tuple(documentFields, fc.constantFrom(...ids));
 
   it('L17: finds covers that lose no match, and exact keys that only matches have', () => {
-    assertProperty(
+    fc.assert(
       fc.property(written, filters, fc.array(fc.integer({ min: 1, max: 5 })), ([fields, id], filter, costs) => {
         let asked = 0;
         const found = keysOfFilter(filter, () => costs[asked++] ?? Number.POSITIVE_INFINITY);
@@ -111,7 +111,7 @@ describe('keysOfFilter', () => {
           if (exactly !== undefined) expect(held(exactly)).toBe(isMatch);
         }
       }),
-      { numRuns: 3_000 },
+      { numRuns: scaled(3_000) },
     );
   });
 

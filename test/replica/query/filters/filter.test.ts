@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { compileFilter, type Filter } from '../../../../replica/query/filters/filter.ts';
 import { AttachmentToken } from '../../../../replica/values/value.ts';
-import { assertProperty } from '../properties.ts';
+import { scaled } from '../../../seed.ts';
 import { filters, holds, ids } from '../queries.ts';
 import { documentFields, idsOf, Store, storeOf, things } from '../store.ts';
 
@@ -68,13 +68,13 @@ describe('compileFilter', () => {
   });
 
   it('L6, L7: agrees with the contract, for documents and filters of every type', () => {
-    assertProperty(
+    fc.assert(
       fc.property(documentFields, fc.constantFrom(...ids), filters, (fields, id, filter) => {
         const store = new Store();
         store.turn([{ kind: 'upsert', id, fields }]);
         for (const document of things(store)) expect(compileFilter(filter)(document)).toBe(holds(filter, document));
       }),
-      { numRuns: 1_000 },
+      { numRuns: scaled(1_000) },
     );
   });
 });

@@ -4,7 +4,7 @@ import { atOnce } from '../../../../replica/environment/turns.ts';
 import { compilePrecedes, type OrderField, sortDocuments } from '../../../../replica/query/filters/order.ts';
 import type { StoredDocument } from '../../../../replica/query/stored-document.ts';
 import { AttachmentToken } from '../../../../replica/values/value.ts';
-import { assertProperty } from '../properties.ts';
+import { scaled } from '../../../seed.ts';
 import { freshly, ids, orders } from '../queries.ts';
 import { documentFields, idsOf, storeOf, things } from '../store.ts';
 
@@ -45,7 +45,7 @@ describe('orders', () => {
   });
 
   it('L8: are total, and the same in every way to compare documents', () => {
-    assertProperty(
+    fc.assert(
       fc.property(fc.dictionary(fc.constantFrom(...ids), documentFields), orders, (documents, order) => {
         const all = things(storeOf(documents));
         const sorted = sortedBy(all, order);
@@ -55,7 +55,7 @@ describe('orders', () => {
           for (const [other, b] of sorted.entries()) expect(precedes(b)(a)).toBe(index < other);
         }
       }),
-      { numRuns: 300 },
+      { numRuns: scaled(300) },
     );
   });
 });

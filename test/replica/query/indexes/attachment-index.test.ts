@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { namedAttachments } from '../../../../replica/crdt/attachments.ts';
 import { applyOperations, documentValue } from '../../../../replica/crdt/document.ts';
 import { AttachmentToken, attachmentsIn } from '../../../../replica/values/value.ts';
-import { assertProperty } from '../properties.ts';
+import { scaled } from '../../../seed.ts';
 import { ids } from '../queries.ts';
 import { documentFields, idsOf, Store, storeOf, things, type Write } from '../store.ts';
 
@@ -14,7 +14,7 @@ const writes: fc.Arbitrary<Write> = fc.oneof(
 const histories = fc.array(fc.array(writes, { minLength: 1, maxLength: 5 }), { maxLength: 6 });
 
 it('has exactly the documents that contain an attachment, after every change', () => {
-  assertProperty(
+  fc.assert(
     fc.property(histories, (history) => {
       const store = new Store();
       for (const written of history) {
@@ -28,7 +28,7 @@ it('has exactly the documents that contain an attachment, after every change', (
         }
       }
     }),
-    { numRuns: 300 },
+    { numRuns: scaled(300) },
   );
 });
 

@@ -4,7 +4,7 @@ import { decodeIndexRecord, encodeIndexRecord, type IndexPage, isPage } from '..
 import { emptyPage } from '../../../../replica/query/indexes/index-pages.ts';
 import { PagedIndex, type Pages, rootPage } from '../../../../replica/query/indexes/paged-index.ts';
 import { compareEntries, type IndexEntry } from '../../../../replica/query/indexes/sorted-index.ts';
-import { assertProperty } from '../properties.ts';
+import { scaled } from '../../../seed.ts';
 import { values } from '../store.ts';
 import { expectEntries } from './entries.ts';
 
@@ -98,7 +98,7 @@ const toggles = fc.array(fc.tuple(ids, keys), { maxLength: 120, size: 'max' });
 
 describe('an index in pages', () => {
   it('L19: equals a sorted array after every change, whatever the size of its pages', () => {
-    assertProperty(
+    fc.assert(
       fc.property(
         fc.integer({ min: 2, max: 6 }),
         fc.boolean(),
@@ -125,13 +125,13 @@ describe('an index in pages', () => {
           expect([...pages.bytes.keys()].sort()).toEqual([...pagesBelow(pages, rootPage)].sort());
         },
       ),
-      { numRuns: 500 },
+      { numRuns: scaled(500) },
     );
   });
 
   it('P94: has the changes that wait in its branches, while it grows deep and shrinks to nothing', () => {
     const runs = fc.array(fc.tuple(fc.nat(400), fc.nat(150), fc.constantFrom(1, 7), fc.boolean()), { maxLength: 20 });
-    assertProperty(
+    fc.assert(
       fc.property(fc.integer({ min: 2, max: 9 }), runs, (width, all) => {
         const pages = new CountedPages();
         const index = new PagedIndex(pages, width);
@@ -151,7 +151,7 @@ describe('an index in pages', () => {
         for (const key of present) index.delete(entryOf(key));
         expect([...pages.contents.values()]).toEqual([emptyPage(false)]);
       }),
-      { numRuns: 200 },
+      { numRuns: scaled(200) },
     );
   });
 

@@ -8,9 +8,9 @@ import { cursorOf } from '../../../../replica/query/pages/page.ts';
 import type { StoredDocument } from '../../../../replica/query/stored-document.ts';
 import type { Path } from '../../../../replica/values/keypath.ts';
 import type { Value } from '../../../../replica/values/value.ts';
+import { scaled } from '../../../seed.ts';
 import { there } from '../../../servers/there.ts';
 import { matchesOf, pageOf, sortedMatchesOf } from '../at-once.ts';
-import { assertProperty } from '../properties.ts';
 import { filters, freshly, ids, orders } from '../queries.ts';
 import { documentFields, idsOf, Store, storeOf, things, values, type Write, withoutIndexes } from '../store.ts';
 
@@ -109,7 +109,7 @@ function expectSameAsScan(
 
 describe('the results of queries with indexes', () => {
   it('L21: equal those of a full scan, for all types, filters, orders and pages', () => {
-    assertProperty(
+    fc.assert(
       fc.property(
         fc.array(fc.array(writes, { minLength: 1, maxLength: 8 }), { maxLength: 5 }),
         option(filters),
@@ -123,13 +123,13 @@ describe('the results of queries with indexes', () => {
           expectSameAsScan(store, filter, order, cut, (id) => (isGone ? [{ kind: 'remove', id }] : []));
         },
       ),
-      { numRuns: 3_000 },
+      { numRuns: scaled(3_000) },
     );
   });
 
   it('L21: equal those of a full scan if a cursor has only prefixes of large values, even of changed values', () => {
     const fields = fc.record({ a: fc.oneof(largeValues, values), c: fc.record({ x: fc.oneof(largeValues, values) }) });
-    assertProperty(
+    fc.assert(
       fc.property(
         fc.dictionary(fc.constantFrom(...ids), fields),
         option(filters),
@@ -143,13 +143,13 @@ describe('the results of queries with indexes', () => {
           );
         },
       ),
-      { numRuns: 1_000 },
+      { numRuns: scaled(1_000) },
     );
   });
 
   it('L21: equal those of a full scan if there are more documents than fit into a node of an index', () => {
     const most = 300;
-    assertProperty(
+    fc.assert(
       fc.property(
         // Repeats a few different documents, so that fast-check shrinks a failure quickly.
         fc.array(documentFields, { minLength: 1, maxLength: 12 }),
@@ -170,7 +170,7 @@ describe('the results of queries with indexes', () => {
           expectSameAsScan(store, filter, order, { ...cut, ...counts }, () => []);
         },
       ),
-      { numRuns: 100 },
+      { numRuns: scaled(100) },
     );
   });
 
@@ -188,16 +188,16 @@ describe('the results of queries with indexes', () => {
         ],
       }),
     );
-    assertProperty(
+    fc.assert(
       fc.property(ranges, likelyOrders, cutsOf(count), (filter, order, cut) =>
         expectSameAsScan(store, filter, order, cut, () => []),
       ),
-      { numRuns: 2_000 },
+      { numRuns: scaled(2_000) },
     );
   });
 
   it('L21: are complete if they are read page by page, in either direction', () => {
-    assertProperty(
+    fc.assert(
       fc.property(
         fc.array(writes, { minLength: 5, maxLength: 40 }),
         option(filters),
@@ -229,7 +229,7 @@ describe('the results of queries with indexes', () => {
           expect(backward).toEqual(wanted);
         },
       ),
-      { numRuns: 300 },
+      { numRuns: scaled(300) },
     );
   });
 

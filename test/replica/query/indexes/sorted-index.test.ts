@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, it } from 'vitest';
 import { fieldReader } from '../../../../replica/query/filters/fields.ts';
 import { IndexOverlay } from '../../../../replica/query/indexes/index-overlay.ts';
-import { assertProperty } from '../properties.ts';
+import { scaled } from '../../../seed.ts';
 import { ids } from '../queries.ts';
 import { documentFields, paths, Store, things, values, type Write } from '../store.ts';
 import { entriesOf, expectEntries } from './entries.ts';
@@ -16,7 +16,7 @@ const indexedPaths = fc.oneof(paths, fc.constant(['_id']));
 
 describe('a sorted index', () => {
   it('L19: has every visible document, sorted by key and then by id, after every change', () => {
-    assertProperty(
+    fc.assert(
       fc.property(indexedPaths, histories, values, fc.constantFrom(...ids), (path, history, key, id) => {
         const store = new Store([path]);
         for (const turn of history) {
@@ -25,13 +25,13 @@ describe('a sorted index', () => {
           if (index !== undefined) expectEntries(index, entriesOf(things(store), path), key, id);
         }
       }),
-      { numRuns: 300 },
+      { numRuns: scaled(300) },
     );
   });
 
   it('L20: with an overlay, equals the index of a reader who sees some documents differently, also in several layers', () => {
     const seen = fc.dictionary(fc.constantFrom(...ids), fc.option(documentFields, { nil: undefined }));
-    assertProperty(
+    fc.assert(
       fc.property(
         indexedPaths,
         histories,
@@ -61,7 +61,7 @@ describe('a sorted index', () => {
           }
         },
       ),
-      { numRuns: 500 },
+      { numRuns: scaled(500) },
     );
   });
 });

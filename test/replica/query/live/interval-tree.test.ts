@@ -11,7 +11,7 @@ import {
   unionOf,
 } from '../../../../replica/query/filters/key-set.ts';
 import { IntervalTree } from '../../../../replica/query/live/interval-tree.ts';
-import { assertProperty } from '../properties.ts';
+import { scaled } from '../../../seed.ts';
 import { values } from '../store.ts';
 
 const intervals: fc.Arbitrary<Interval> = fc
@@ -37,7 +37,7 @@ describe('IntervalTree', () => {
     const steps = fc.array(fc.record({ interval: intervals, member: fc.nat(3), comes: fc.boolean() }), {
       maxLength: 60,
     });
-    assertProperty(
+    fc.assert(
       fc.property(steps, fc.array(values, { maxLength: 8 }), (history, keys) => {
         const tree = new IntervalTree<number>();
         const held: { readonly interval: Interval; readonly member: number }[] = [];
@@ -57,7 +57,7 @@ describe('IntervalTree', () => {
           expect(found(tree, key)).toEqual(wanted.sort((a, b) => a - b));
         }
       }),
-      { numRuns: 1_000 },
+      { numRuns: scaled(1_000) },
     );
   });
 

@@ -10,8 +10,8 @@ import {
   type LiveAggregateDefinition,
 } from '../../../../replica/query/live/live-aggregate.ts';
 import { MissedChanges } from '../../../../replica/query/live/missed-changes.ts';
+import { scaled } from '../../../seed.ts';
 import { asClientOfGroups, groupings, groupsOf, spelt } from '../groups.ts';
-import { assertProperty } from '../properties.ts';
 import { freshly } from '../queries.ts';
 import { type Store, storeOf, things, type Write } from '../store.ts';
 import { histories } from './histories.ts';
@@ -33,7 +33,7 @@ const shownBy = (aggregate: LiveAggregate) => spelt(groupsIn(aggregate.result));
 
 describe('LiveAggregate', () => {
   it('L62: equals a fresh evaluation after every turn, sums to the bit, and lists the groups that differ', () => {
-    assertProperty(
+    fc.assert(
       fc.property(histories, groupings, ({ documents, filter, turns, indexed }, grouping) => {
         const store = storeOf(documents, indexed);
         const definition = define({ filter, grouping });
@@ -51,7 +51,7 @@ describe('LiveAggregate', () => {
           client = wanted;
         }
       }),
-      { numRuns: 600 },
+      { numRuns: scaled(600) },
     );
   });
 
@@ -64,7 +64,7 @@ describe('LiveAggregate', () => {
   });
 
   it('L36: knows its groups before changes that were applied', () => {
-    assertProperty(
+    fc.assert(
       fc.property(histories, groupings, fc.nat(8), ({ documents, filter, turns }, grouping, missed) => {
         const store = storeOf(documents);
         const definition = define({ filter, grouping });
@@ -83,7 +83,7 @@ describe('LiveAggregate', () => {
         expect([...asClientOfGroups(before, change)].sort()).toEqual([...shownBy(aggregate)].sort());
         expect(shownBy(aggregate)).toEqual(fresh(store, definition));
       }),
-      { numRuns: 300 },
+      { numRuns: scaled(300) },
     );
   });
 

@@ -8,9 +8,9 @@ import { LiveQueries } from '../../../../replica/query/live/live-queries.ts';
 import type { LiveQueryDefinition, ResultChange } from '../../../../replica/query/live/result-change.ts';
 import type { LiveReader } from '../../../../replica/query/live/shared-results.ts';
 import { AttachmentToken, type Value } from '../../../../replica/values/value.ts';
+import { scaled } from '../../../seed.ts';
 import { openedLiveQuery } from '../at-once.ts';
 import { expectSame } from '../clients.ts';
-import { assertProperty } from '../properties.ts';
 import { filters, freshly, ids } from '../queries.ts';
 import { documentFields, idsOf, Store, storeOf, things, type Write, withoutIndexes } from '../store.ts';
 
@@ -212,7 +212,7 @@ describe('LiveQueries', () => {
       fields: documentFields,
     });
     const turns = fc.array(fc.array(upserts, { minLength: 1, maxLength: 4 }), { maxLength: 6 });
-    assertProperty(
+    fc.assert(
       fc.property(fc.array(filters, { minLength: 1, maxLength: 4 }), turns, (asked, history) => {
         const store = new Store();
         const live = new LiveQueries(store);
@@ -225,7 +225,7 @@ describe('LiveQueries', () => {
           }
         }
       }),
-      { numRuns: 300 },
+      { numRuns: scaled(300) },
     );
   });
 });

@@ -3,9 +3,9 @@ import { describe, expect, it } from 'vitest';
 import type { OrderField } from '../../../../replica/query/filters/order.ts';
 import type { LiveQuery, LiveQueryDefinition, ResultChange } from '../../../../replica/query/live/result-change.ts';
 import type { StoredDocument } from '../../../../replica/query/stored-document.ts';
+import { scaled } from '../../../seed.ts';
 import { openedLiveQuery } from '../at-once.ts';
 import { asClient, expectLeast, expectSame } from '../clients.ts';
-import { assertProperty } from '../properties.ts';
 import { freshly } from '../queries.ts';
 import { idsOf, Store, storeOf, things, type Write } from '../store.ts';
 import { histories } from './histories.ts';
@@ -35,7 +35,7 @@ const nothing = { inserted: [], updated: [], removed: [], moved: [] };
 
 describe('LiveQuery', () => {
   it('L1, L2, L4: equals a fresh query after every turn, and its changes are minimal', () => {
-    assertProperty(
+    fc.assert(
       fc.property(histories, ({ documents, filter, order, first, turns, indexed, slack }) => {
         const store = storeOf(documents, indexed);
         const query = open(store, { filter, order, first }, slack);
@@ -60,7 +60,7 @@ describe('LiveQuery', () => {
           expectLeast(change, before, wanted);
         }
       }),
-      { numRuns: 600 },
+      { numRuns: scaled(600) },
     );
   });
 
@@ -84,7 +84,7 @@ describe('LiveQuery', () => {
   });
 
   it('L59: counts all matches, whether it has them or an index', () => {
-    assertProperty(
+    fc.assert(
       fc.property(histories, ({ documents, filter, order, first, turns, indexed, slack }) => {
         const store = storeOf(documents, indexed);
         const query = open(store, { filter, order, first, isCounted: true }, slack);
@@ -97,12 +97,12 @@ describe('LiveQuery', () => {
         const before = freshly(things(storeOf(documents)), filter, order);
         if (turns.length === 1) expect(query.since(changes.flat()).before.total).toBe(before.length);
       }),
-      { numRuns: 300 },
+      { numRuns: scaled(300) },
     );
   });
 
   it('L5: gives the reason for each removal: removed, evicted here, or no longer in the result', () => {
-    assertProperty(
+    fc.assert(
       fc.property(histories, ({ documents, filter, order, first, turns, indexed, slack }) => {
         const store = storeOf(documents, indexed);
         const query = open(store, { filter, order, first }, slack);
@@ -115,7 +115,7 @@ describe('LiveQuery', () => {
           }
         }
       }),
-      { numRuns: 300 },
+      { numRuns: scaled(300) },
     );
   });
 

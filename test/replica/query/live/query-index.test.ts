@@ -4,7 +4,7 @@ import { limits } from '../../../../common/limits.ts';
 import { compileFilter, type Filter } from '../../../../replica/query/filters/filter.ts';
 import { QueryIndex } from '../../../../replica/query/live/query-index.ts';
 import type { DocumentChange } from '../../../../replica/query/live/result-change.ts';
-import { assertProperty } from '../properties.ts';
+import { scaled } from '../../../seed.ts';
 import { filters, ids } from '../queries.ts';
 import { documentFields, Store, type Write } from '../store.ts';
 
@@ -60,7 +60,7 @@ describe('QueryIndex', () => {
 
   it('L12: passes a change to all queries whose filters hold before or after it, until they are deleted', () => {
     const asked = fc.array(fc.record({ filter: filters, isDeleted: fc.boolean() }), { maxLength: 12 });
-    assertProperty(
+    fc.assert(
       fc.property(asked, fc.array(upserts, { maxLength: 6 }), upserts, (queries, earlier, write) => {
         const store = new Store();
         store.turn(earlier);
@@ -79,7 +79,7 @@ describe('QueryIndex', () => {
           else expect(shown).toEqual(expect.arrayContaining(changes.filter(holdsFor)));
         }
       }),
-      { numRuns: 1_000 },
+      { numRuns: scaled(1_000) },
     );
   });
 

@@ -4,8 +4,8 @@ import { DocumentList } from '../../../../replica/query/live/document-list.ts';
 import { walkSideBySide } from '../../../../replica/query/live/side-by-side.ts';
 import type { StoredDocument } from '../../../../replica/query/stored-document.ts';
 import { Branch, type ListNode } from '../../../../replica/query/structures/counted-list.ts';
+import { scaled } from '../../../seed.ts';
 import { openedLiveQuery } from '../at-once.ts';
-import { assertProperty } from '../properties.ts';
 import { Store, storeOf, things, type Write } from '../store.ts';
 
 type Node = ListNode<StoredDocument, undefined>;
@@ -46,7 +46,7 @@ describe('successive results', () => {
   it('L15: are compared correctly to the end, even if neither was made from the other', () => {
     const all = things(storeOf(Object.fromEntries(Array.from({ length: 300 }, (_, n) => [`d${n}`, {}]))));
     const some = fc.uniqueArray(fc.nat(299), { maxLength: 200 }).map((picked) => picked.sort((a, b) => a - b));
-    assertProperty(
+    fc.assert(
       fc.property(some, some, (oldOnes, newOnes) => {
         const pick = (picked: readonly number[]) => picked.flatMap((index) => all[index] ?? []);
         const [before, after] = [pick(oldOnes), pick(newOnes)];
@@ -71,7 +71,7 @@ describe('successive results', () => {
         expect(rebuilt).toEqual(after);
         expect(left).toEqual(before.filter((document) => !inBoth.has(document)));
       }),
-      { numRuns: 200 },
+      { numRuns: scaled(200) },
     );
   });
 });

@@ -8,8 +8,8 @@ import { groupsIn } from '../../../../replica/query/live/live-aggregate.ts';
 import { LiveQueries } from '../../../../replica/query/live/live-queries.ts';
 import type { LiveQueryDefinition } from '../../../../replica/query/live/result-change.ts';
 import type { Value } from '../../../../replica/values/value.ts';
+import { scaled } from '../../../seed.ts';
 import { groupings, groupsOf, spelt } from '../groups.ts';
-import { assertProperty } from '../properties.ts';
 import { freshly, ids } from '../queries.ts';
 import { idsOf, Store, storeOf, things, values } from '../store.ts';
 import { histories } from './histories.ts';
@@ -36,7 +36,7 @@ const changingLists = fc.record({
 
 describe('L71: a query that differs from an open one only in its lists', () => {
   it('has the result of a fresh query, and both go on apart from each other', () => {
-    assertProperty(
+    fc.assert(
       fc.property(histories, changingLists, groupings, (history, { outline, versions }, grouping) => {
         const { order, first, filter: rest = { kind: 'or', filters: [] } } = history;
         const store = storeOf(history.documents, history.indexed);
@@ -63,7 +63,7 @@ describe('L71: a query that differs from an open one only in its lists', () => {
           for (const check of checks) check();
         }
       }),
-      { numRuns: 1_000 },
+      { numRuns: scaled(1_000) },
     );
   });
 

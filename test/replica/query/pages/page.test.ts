@@ -5,8 +5,8 @@ import { limits } from '../../../../common/limits.ts';
 import type { OrderField } from '../../../../replica/query/filters/order.ts';
 import { cursorOf } from '../../../../replica/query/pages/page.ts';
 import type { PageRequest } from '../../../../replica/query/pages/page-request.ts';
+import { scaled } from '../../../seed.ts';
 import { pageOf } from '../at-once.ts';
-import { assertProperty } from '../properties.ts';
 import { filters, freshly, ids, orders } from '../queries.ts';
 import { documentFields, idsOf, type Store, storeOf, things } from '../store.ts';
 
@@ -88,7 +88,7 @@ describe('readPage', () => {
   it('L9: returns the page that Relay specifies, for every filter, order and pair of cursors', () => {
     const count = fc.option(fc.integer({ min: 0, max: 8 }), { nil: undefined });
     const place = fc.option(fc.nat(20), { nil: undefined });
-    assertProperty(
+    fc.assert(
       fc.property(
         fc.dictionary(fc.constantFrom(...ids), documentFields),
         fc.option(filters, { nil: undefined }),
@@ -111,7 +111,7 @@ describe('readPage', () => {
           expect({ nodes: idsOf(nodes), ...rest }).toEqual({ ...expected, totalCount: sorted.length });
         },
       ),
-      { numRuns: 1_000 },
+      { numRuns: scaled(1_000) },
     );
   });
 
@@ -139,7 +139,7 @@ describe('cursors', () => {
   });
 
   it('L10: keep their place when their document changes, for values of every type', () => {
-    assertProperty(
+    fc.assert(
       fc.property(
         fc.dictionary(fc.constantFrom(...ids), documentFields, { minKeys: 1 }),
         orders,
@@ -156,7 +156,7 @@ describe('cursors', () => {
           expect(idsOf(page(store, { order, before: cursor }).documents)).toEqual(idsOf(sorted.slice(0, at)));
         },
       ),
-      { numRuns: 500 },
+      { numRuns: scaled(500) },
     );
   });
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Branch, CountedList, itemsBetween, type ListNode } from '../../../../replica/query/structures/counted-list.ts';
-import { assertProperty } from '../properties.ts';
+import { scaled } from '../../../seed.ts';
 
 /** Checks the invariants in the head of counted-list.ts: the depth of all leaves, the widths and the counts. */
 function checked(node: ListNode<number, string>, isRoot = true): number {
@@ -34,7 +34,7 @@ const steps: fc.Arbitrary<readonly Step[]> = fc.array(
 
 describe('CountedList', () => {
   it('L16: behaves like an array, and its frozen copies never change', () => {
-    assertProperty(
+    fc.assert(
       fc.property(fc.nat(400), fc.boolean(), steps, (size, keyed, history) => {
         const model = Array.from({ length: size }, (_, index) => index * 2);
         const list = new CountedList<number, string>(model, keyed ? model.map(keyOf) : undefined);
@@ -74,17 +74,17 @@ describe('CountedList', () => {
         ]);
         if (keyed && model[middle] !== undefined) expect(list.keyAt(middle)).toBe(keyOf(model[middle]));
       }),
-      { numRuns: 200 },
+      { numRuns: scaled(200) },
     );
   });
 
   it('L16: finds the first item for which a test fails', () => {
-    assertProperty(
+    fc.assert(
       fc.property(fc.nat(6_000), fc.nat(6_100), (size, bound) => {
         const list = new CountedList(Array.from({ length: size }, (_, index) => index));
         expect(list.countWhile((item) => item < bound)).toBe(Math.min(size, bound));
       }),
-      { numRuns: 200 },
+      { numRuns: scaled(200) },
     );
   });
 

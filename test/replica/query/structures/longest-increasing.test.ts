@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { longestIncreasing } from '../../../../replica/query/structures/longest-increasing.ts';
-import { assertProperty } from '../properties.ts';
+import { scaled } from '../../../seed.ts';
 
 interface Member {
   readonly value: number;
@@ -29,7 +29,7 @@ const members = fc.uniqueArray(fc.record({ value: fc.nat(60), preferred: fc.bool
 
 describe('longestIncreasing', () => {
   it('L4: keeps a longest increasing subsequence, and of these one with the most preferred members', () => {
-    assertProperty(
+    fc.assert(
       fc.property(members, (all) => {
         const kept = longestIncreasing(
           Int32Array.from(all.map(({ value }) => value)),
@@ -40,7 +40,7 @@ describe('longestIncreasing', () => {
         expect(values).toEqual([...values].sort((a, b) => a - b));
         expect([run.length, run.filter(({ preferred }) => preferred).length]).toEqual(best(all));
       }),
-      { numRuns: 1_000 },
+      { numRuns: scaled(1_000) },
     );
   });
 });

@@ -10,6 +10,7 @@ import { memoryTables } from '../../../../replica/table/memory.ts';
 import type { DocumentTable, TableChange } from '../../../../replica/table/table.ts';
 import type { Path } from '../../../../replica/values/keypath.ts';
 import { AttachmentToken } from '../../../../replica/values/value.ts';
+import { scaled } from '../../../seed.ts';
 import { giveAll, settle } from '../../prefixes.ts';
 import { expectEntries } from '../../query/indexes/entries.ts';
 
@@ -255,6 +256,9 @@ const emptied: Parameters<typeof play> = [
 describe('P91: the indexes of a prefix', () => {
   it('have what the documents have, or are not there, whatever happens to disk and process', () => {
     const steps = fc.array(step, { maxLength: 60, size: 'max' });
-    fc.assert(fc.property(fc.constantFrom(0, 20_000, 1_000_000), steps, play), { numRuns: 300, examples: [emptied] });
+    fc.assert(fc.property(fc.constantFrom(0, 20_000, 1_000_000), steps, play), {
+      numRuns: scaled(300),
+      examples: [emptied],
+    });
   });
 });

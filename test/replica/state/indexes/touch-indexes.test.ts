@@ -11,6 +11,7 @@ import { makeEntry, markAtStart } from '../../../../replica/log/entry.ts';
 import { readableFormats } from '../../../../replica/log/formats.ts';
 import { Prefix } from '../../../../replica/state/prefix/prefix.ts';
 import { PrefixDocuments } from '../../../../replica/state/prefix/prefix-documents.ts';
+import { scaled } from '../../../seed.ts';
 import { there } from '../../../servers/there.ts';
 import { prefixAt, writeAll } from '../../prefixes.ts';
 
@@ -110,7 +111,7 @@ describe('the touch order', () => {
   it.each([
     ['L50: is by position, then by id, from any place on', 1, 300],
     ['L60: is the same if documents are written while it is built', 2_200, 20],
-  ])('%s', (_, count, numRuns) => {
+  ])('%s', (_, count, cases) => {
     const property = fc.property(steps, fc.nat(20), (all, position) => {
       const cars = filled(count);
       for (const [kind, transactions] of all) {
@@ -129,7 +130,7 @@ describe('the touch order', () => {
       const [first] = expected;
       if (first) expect(cars.after(first.position, first.id)).toEqual(expected.slice(1));
     });
-    fc.assert(property, { numRuns });
+    fc.assert(property, { numRuns: scaled(cases) });
   });
 
   it('L54: is at rest: after a start, it is read without a look at any document', () => {

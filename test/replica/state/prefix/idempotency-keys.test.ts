@@ -4,6 +4,7 @@ import { MalformedBytesError, UnknownFormatError } from '../../../../common/erro
 import { limits } from '../../../../common/limits.ts';
 import { decodeKeyBlock, type KeyedTransaction } from '../../../../replica/codec/idempotency-codec.ts';
 import { IdempotencyKeys } from '../../../../replica/state/prefix/idempotency-keys.ts';
+import { scaled } from '../../../seed.ts';
 import { damaged, damages, outcomeOf } from '../../crdt/damage.ts';
 
 const day = limits.keyMilliseconds;
@@ -87,7 +88,7 @@ describe('idempotency keys', () => {
         expect(other.blocksFrom(0)).toEqual(one.blocksFrom(0));
         for (let each = 0; each < number; each += 7) expect(other.has(keyed(each))).toBe(one.has(keyed(each)));
       }),
-      { numRuns: 15 },
+      { numRuns: scaled(15) },
     );
   });
 

@@ -15,6 +15,7 @@ import { describe, expect, it } from 'vitest';
 import type { MaybePromise } from '../../../../replica/environment/turns.ts';
 import type { Variables } from '../../../../server/operation/plans/input.ts';
 import { NotPlannedError, Plan } from '../../../../server/operation/plans/plan.ts';
+import { scaled } from '../../../seed.ts';
 import { anyOperation, anySchema, anyValue, anyVariables, chooseBy, chooseFrom } from '../../plans/any-schema.ts';
 
 /** Random operations may leave fragments and variables unused. */
@@ -73,7 +74,7 @@ describe('a plan', () => {
           } else compare(planned, executed);
         }
       }),
-      { numRuns: 300 },
+      { numRuns: scaled(300) },
     );
     await Promise.all(waiting);
     // Enough plans succeeded to make the comparison worth something.

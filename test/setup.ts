@@ -1,0 +1,12 @@
+/** Vitest runs this before each test file. */
+import fc from 'fast-check';
+import { beforeEach } from 'vitest';
+import { scaled, seed, times } from './seed.ts';
+
+fc.configureGlobal({ seed, numRuns: scaled(100) });
+
+beforeEach(({ task, onTestFailed }) => {
+  onTestFailed(() =>
+    console.error(`Repeat it: TEST_SEED=${seed} TEST_TIMES=${times} npx vitest run ${task.file.name}`),
+  );
+});
