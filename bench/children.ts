@@ -4,17 +4,11 @@
  */
 import { type ChildProcess, fork, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { rmSync, symlinkSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, resolve } from 'node:path';
 
 const root = resolve(import.meta.dirname, '..');
-
-const { scripts }: { readonly scripts: { readonly start: string } } = JSON.parse(
-  readFileSync(join(root, 'package.json'), 'utf8'),
-);
-/** The flags of Node that `npm start` sets. */
-export const startFlags: readonly string[] = scripts.start.split(' ').filter((word) => word.startsWith('--'));
 
 /** A folder with the compiled code. Disposing deletes it. */
 export class Compiled implements Disposable {

@@ -1,25 +1,4 @@
-/** The results of a benchmark, and their files: a table, a chart, and rows for programs. */
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { type Chart, drawChart } from './chart.ts';
-
-/** One measured number. */
-export interface Row {
-  readonly work: string;
-  readonly subject: string;
-  readonly value: number;
-  readonly unit: string;
-}
-
-const folder = join(import.meta.dirname, 'results');
-
-/** Writes bench/results/`name`.md, .svg and .json. */
-export function writeResults(name: string, text: string, chart: Chart, rows: readonly Row[]): void {
-  mkdirSync(folder, { recursive: true });
-  writeFileSync(join(folder, `${name}.md`), text);
-  writeFileSync(join(folder, `${name}.svg`), drawChart(chart));
-  writeFileSync(join(folder, `${name}.json`), `[\n${rows.map((row) => `  ${JSON.stringify(row)}`).join(',\n')}\n]\n`);
-}
+/** The numbers of a benchmark. */
 
 /** The median: for an even count, the mean of the two values in the middle. NaN for an empty list. */
 export function median(values: readonly number[]): number {

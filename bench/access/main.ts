@@ -1,14 +1,13 @@
 /**
  * `npm run bench:access` measures what access control costs.
  * Options: `--rounds R` (of each comparison of two servers), `--subscribers N`, `--seconds S` (of a turn beside a busy client, and
- * without one), `--only rules|neighbours` (prints, and writes no files).
+ * without one), `--only rules|neighbours` (prints, and leaves the guide alone).
  */
-import { cpus, loadavg } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import type { Panel } from '../chart.ts';
 import { Compiled } from '../children.ts';
-import { formatNumber, median, type Row, writeResults } from '../results.ts';
+import { publish } from '../publish.ts';
+import { formatNumber, median } from '../results.ts';
 import { markdownTable } from '../table.ts';
 import { measureNeighbours, neighbourRounds } from './neighbours.ts';
 import { measureRules, pairsOfServers } from './rules.ts';
@@ -26,29 +25,13 @@ const subscribers = Number(options.subscribers);
 const seconds = Number(options.seconds);
 const isAsked = (part: string): boolean => options.only === undefined || options.only === part;
 const definitions = join(import.meta.dirname, 'collections.ts');
-const [loadBefore = 0] = loadavg();
 
-const rows: Row[] = [];
-const panels: Panel[] = [];
 const text: string[] = [];
-
-/** Adds rows, and a panel with a bar for each. */
-function report(work: string, unit: string, values: Readonly<Record<string, number>>): void {
-  const bars = Object.entries(values).map(([subject, value]) => ({ subject, value, label: formatNumber(value) }));
-  for (const { subject, value } of bars) rows.push({ work, subject, value, unit });
-  panels.push({ title: `${work} (${unit})`, bars });
-}
 
 using compiled = new Compiled();
 
 if (isAsked('rules')) {
   const { comparisons, identifying } = await measureRules(compiled, definitions, rounds, subscribers);
-  for (const { work, withRule, without, ratio } of comparisons) {
-    report(`processor time of the server for ${work}`, 'microseconds', { 'with the rule': withRule, without });
-    rows.push({ work: `processor time of the server for ${work}`, subject: 'ratio', value: ratio, unit: 'times' });
-  }
-  const work = 'processor time in which the server identifies the user of a known token';
-  rows.push({ work, subject: 'tideline', value: identifying, unit: 'microseconds' });
   text.push(
     '## With a rule, and without',
     '',
@@ -72,8 +55,6 @@ if (isAsked('neighbours')) {
   const { alone, beside, ratios, refused, asked } = await measureNeighbours(compiled, definitions, seconds);
   const work = 'p95 of a page of 20 documents';
   const change = 100 * (median(ratios) - 1);
-  report(work, 'milliseconds', { alone: alone.p95, 'beside a busy client': beside.p95 });
-  rows.push({ work, subject: 'change', value: change, unit: '%' });
   text.push(
     '## Beside a client that asks for too much',
     '',
@@ -91,24 +72,13 @@ if (isAsked('neighbours')) {
   );
 }
 
-const page = [
-  '# What access control costs',
-  '',
+publish('What access control costs', [
   ...text,
-  '## How it was done',
+  '## Method',
   '',
   `The two servers of a comparison take turns in ${rounds} rounds, and ${pairsOfServers} pairs of servers follow each other; with subscribers, one pair does.`,
   'Times and ratios are medians; a ratio is of two times of one round. Each subscriber has a socket and a `sub` of its own.',
   `In each of ${neighbourRounds} rounds, clients are measured for ${seconds} seconds alone, and for as long beside the busy one.`,
   'The server has one processor, and has answered both kinds of requests before; all clients share another processor,',
   'on which the busy client has the lowest priority.',
-  '',
-  `The load average was ${formatNumber(loadBefore)} before the start, on ${cpus().length} processors. If it is well above 0, other programs were`,
-  'running: compare only numbers within one table.',
-  '',
-  `Node ${process.version}, ${cpus()[0]?.model.trim() ?? 'an unknown processor'}. Made by \`npm run bench:access\`.`,
-  '',
-].join('\n');
-console.log(page);
-if (options.only === undefined)
-  writeResults('access', page, { title: 'What access control costs (shorter is better)', panels, columns: 1 }, rows);
+]);

@@ -3,7 +3,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import { limits } from '../../common/limits.ts';
 import type { Compiled } from '../children.ts';
-import { startFlags } from '../children.ts';
 import { median } from '../results.ts';
 import { Child } from '../site/child.ts';
 import { runOn, runWhenIdle } from '../site/processors.ts';
@@ -45,7 +44,7 @@ const busyConnections = Math.ceil(busyPerSecond * (1 + limits.longestSlowdownMil
  * @param seconds of each turn; in less than a minute, the burst that a client may use once a minute weighs too much
  */
 export async function measureNeighbours(compiled: Compiled, definitions: string, seconds: number): Promise<Neighbours> {
-  await using server = new Child(compiled.start('bench/access/server', [definitions], startFlags));
+  await using server = new Child(compiled.start('bench/access/server', [definitions]));
   await using quiet = new Child(compiled.start('bench/access/client', []));
   await using busy = new Child(compiled.start('bench/access/client', []));
   const port = await server.askNumber('port');

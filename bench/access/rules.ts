@@ -1,5 +1,5 @@
 /** Compares the processor time of operations under the rule `owner = sub` with that of the same ones on an open server. */
-import { type Compiled, startFlags } from '../children.ts';
+import type { Compiled } from '../children.ts';
 import { formatNumber, median } from '../results.ts';
 import { Child } from '../site/child.ts';
 import type { Sending, Subscribing } from './users.ts';
@@ -65,9 +65,7 @@ class Side implements AsyncDisposable {
   constructor(compiled: Compiled, definitions: string, isOpen: boolean) {
     this.#isOpen = isOpen;
     const environment = isOpen ? { JWT_SECRET: '', ACCESS: 'open' } : { CLIENT_COST_PER_MINUTE: '1000000000' };
-    this.#server = new Child(
-      compiled.start('bench/access/server', [definitions, JSON.stringify(environment)], startFlags),
-    );
+    this.#server = new Child(compiled.start('bench/access/server', [definitions, JSON.stringify(environment)]));
     this.#users = new Child(compiled.start('bench/access/users', []));
   }
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { limits } from '../../common/limits.ts';
 import { startBucket } from '../../test/servers/bucket.ts';
-import { type Compiled, startFlags } from '../children.ts';
+import type { Compiled } from '../children.ts';
 import { Child } from '../site/child.ts';
 import type { Site } from '../site/site.ts';
 import type { Download, Upload } from './client.ts';
@@ -137,7 +137,7 @@ export class Files implements AsyncDisposable {
   async throughBucket(rounds: number, record: Record): Promise<IdleMemory> {
     await using bucket = await startBucket();
     await using server = new Child(
-      this.#compiled.start('bench/attachments/servers/bucket', [], startFlags, bucket.environment),
+      this.#compiled.start('bench/attachments/servers/bucket', [], [], bucket.environment),
     );
     const port = await server.askNumber('port');
     const atStart = peakMegabytes([server.processId]);

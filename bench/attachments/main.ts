@@ -1,18 +1,18 @@
 /**
  * `npm run bench:attachments` measures large files beside servers that do a part of the same.
  * Options: `--megabytes M` (of each file), `--rounds R`, `--seconds S` (of each measurement of the propagation),
- * `--only downloads|uploads|transfers|bucket|propagation` (prints, and writes no files).
+ * `--only downloads|uploads|transfers|bucket|propagation` (prints, and leaves the guide alone).
  */
 import { mkdtempSync, rmSync } from 'node:fs';
-import { cpus, loadavg, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import type { Panel } from '../chart.ts';
 import { Compiled } from '../children.ts';
-import { formatNumber, median, type Row, writeResults } from '../results.ts';
+import { publish } from '../publish.ts';
+import { formatNumber, median } from '../results.ts';
 import { type Delays, Site } from '../site/site.ts';
 import { markdownTable } from '../table.ts';
-import { barsOf } from './bars.ts';
+import { barsOf, type Row } from './bars.ts';
 import type { Cost } from './costs.ts';
 import { Files, type IdleMemory, type Work, works } from './files.ts';
 import { measurePropagation, type Situation, writesPerSecond } from './propagation.ts';
@@ -29,7 +29,6 @@ const bytes = Number(options.megabytes) * 1e6;
 const rounds = Number(options.rounds);
 const seconds = Number(options.seconds);
 const isAsked = (part: string): boolean => options.only === undefined || options.only === part;
-const [loadBefore = 0] = loadavg();
 
 /** The numbers of a cost, and how people read them. */
 const numbers: readonly (readonly [keyof Cost, string, string])[] = [
@@ -41,7 +40,6 @@ const numbers: readonly (readonly [keyof Cost, string, string])[] = [
 const costs = new Map<Work, Map<string, Cost[]>>();
 const delays = new Map<Situation, Delays[]>();
 const rows: Row[] = [];
-const panels: Panel[] = [];
 const text: string[] = [];
 
 function record(work: Work, subject: string, cost: Cost): void {
@@ -50,19 +48,16 @@ function record(work: Work, subject: string, cost: Cost): void {
   console.error(`${subject}: ${work}: ${numbers.map(([name]) => `${name} ${formatNumber(cost[name])}`).join(', ')}`);
 }
 
-function report(work: string, unit: string, values: readonly (readonly [subject: string, value: number])[]): void {
-  for (const [subject, value] of values) rows.push({ work, subject, value, unit });
-  const bars = values.map(([subject, value]) => ({ subject, value, label: formatNumber(value) }));
-  panels.push({ title: `${work} (${unit})`, bars });
+function report(work: string, values: readonly (readonly [subject: string, value: number])[]): void {
+  for (const [subject, value] of values) rows.push({ work, subject, value });
 }
 
 function reportCosts(work: Work, ofWork: ReadonlyMap<string, readonly Cost[]>): void {
   const middle = (subject: string, name: keyof Cost) => median((ofWork.get(subject) ?? []).map((cost) => cost[name]));
   const subjects = [...ofWork.keys()];
-  for (const [name, title, unit] of numbers)
+  for (const [name, title] of numbers)
     report(
       `${work}: ${title}`,
-      unit,
       subjects.map((subject) => [subject, middle(subject, name)]),
     );
   text.push(
@@ -74,10 +69,6 @@ function reportCosts(work: Work, ofWork: ReadonlyMap<string, readonly Cost[]>): 
 }
 
 function reportIdle({ atStart, settled }: IdleMemory): void {
-  report('with a bucket: memory without any file', 'megabytes', [
-    ['at the start', atStart],
-    ['a minute later', settled],
-  ]);
   text.push(
     `The server with the bucket needs ${formatNumber(atStart)} MB at its start. A minute later it has ${formatNumber(settled)} MB, and gets its first file.\n`,
   );
@@ -92,8 +83,8 @@ function reportDelays(): void {
   const middle = (part: 'p50' | 'p99') =>
     Array.from(delays, ([situation, all]) => [situation, median(all.map((each) => each[part]))] as const);
   const [p50, p99] = [middle('p50'), middle('p99')];
-  report('propagation of a write, p50', 'milliseconds', p50);
-  report('propagation of a write, p99', 'milliseconds', p99);
+  report('propagation of a write, p50', p50);
+  report('propagation of a write, p99', p99);
   text.push(
     markdownTable([
       ['propagation of a write (milliseconds)', ...p50.map(([situation]) => situation)],
@@ -127,9 +118,7 @@ try {
   rmSync(folder, { recursive: true, force: true });
 }
 
-const page = [
-  '# Large files compared with other servers',
-  '',
+publish('Large files beside other servers', [
   `Each file has ${formatNumber(bytes / 1e6)} MB. The other servers do less: \`nginx\` sends the same file, with the settings that Debian gives it. \`multer\` is`,
   'its own disk storage, which hashes the file besides. `@tus/server` has its own store for files, and does not hash them. The Redis stream',
   'has chunks as large as those between replicas, which nobody reads from a disk, verifies or stores. A second receiver of this stream hashes the',
@@ -137,20 +126,10 @@ const page = [
   '',
   ...text,
   barsOf(rows),
-  '## How it was done',
+  '## Method',
   '',
   `Each number is the median of ${rounds} rounds, in which the subjects take turns. The processor time is that of all threads of the servers'`,
   "processes, without Redis and the client; for files between replicas, that of both ends. A write's propagation is measured from one replica to a",
   `subscriber of another, with ${writesPerSecond} writes per second for ${seconds} seconds. Meanwhile, the second replica fetches a file from the first one, again and`,
-  `again. The load average was ${formatNumber(loadBefore)} before the start: if it is well above 0, other programs were running.`,
-  '',
-  `Node ${process.version}, ${cpus().length} processors, ${cpus()[0]?.model.trim() ?? 'an unknown processor'}. Made by \`npm run bench:attachments\`.`,
-  '',
-].join('\n');
-
-console.log(page);
-if (options.only === undefined) {
-  const title =
-    'Large files compared with other servers: throughput (longer is better), then costs (shorter is better)';
-  writeResults('attachments', page, { title, panels, columns: 3 }, rows);
-}
+  'again.',
+]);

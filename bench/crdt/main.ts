@@ -1,13 +1,12 @@
 /**
  * `npm run bench:crdt` compares the merge core with other CRDT libraries at the same work.
  * Options: `--documents N`, `--seconds S` (the most that one kind of work of one subject may take), `--runs R`,
- * `--only NAME` (prints, and writes no files).
+ * `--only NAME` (prints, and leaves the guide alone).
  */
-import { cpus } from 'node:os';
 import { parseArgs } from 'node:util';
-import type { Panel } from '../chart.ts';
 import { Compiled } from '../children.ts';
-import { formatNumber, median, type Row, writeResults } from '../results.ts';
+import { publish } from '../publish.ts';
+import { formatNumber, median } from '../results.ts';
 import { markdownTable } from '../table.ts';
 import { subjects } from './subjects.ts';
 
@@ -91,9 +90,7 @@ const countLine = (title: string, read: (numbers: Numbers) => number): readonly 
   ...names.map((name) => formatNumber(medianOf(name, read))),
 ];
 
-const text = [
-  '# The merge core compared with CRDT libraries',
-  '',
+publish('The merge core beside CRDT libraries', [
   `A replica creates ${formatNumber(Number(options.documents))} documents with six fields, and then updates two fields of each, in scattered order. Each`,
   'write is a transaction of its own, and returns the delta for other replicas. Another replica loads the fresh documents and applies',
   'the updates; both must end with equal documents.',
@@ -114,7 +111,7 @@ const text = [
     countLine('documents', ({ documents }) => documents),
     countLine('updates', ({ updates }) => updates),
   ]),
-  '## How it was done',
+  '## Method',
   '',
   ...subjects.map(({ name, note }) => `- ${name}: ${note}.`),
   '',
@@ -122,28 +119,4 @@ const text = [
   'full garbage collection, on and off the heap of V8, including WebAssembly. A dash: the library has no separate step for this.',
   '',
   `Each number is the median of ${options.runs} runs, each in a process of its own, after a warm-up on small stores.`,
-  `Node ${process.version}, ${cpus()[0]?.model.trim() ?? 'an unknown processor'}. Made by \`npm run bench:crdt\`.`,
-  '',
-].join('\n');
-
-console.log(text);
-
-if (options.only === undefined) {
-  const works = [...speeds, ...sizes];
-  const panels = works.map(
-    (work): Panel => ({
-      title: `${work.title} (${work.unit})`,
-      bars: names
-        .map((subject) => ({ subject, value: valueOfWork(subject, work) }))
-        .filter(({ value }) => Number.isFinite(value))
-        .map(({ subject, value }) => ({ subject, value, label: formatNumber(value) })),
-    }),
-  );
-  const rows = works.flatMap(({ key, unit }) =>
-    names
-      .map((subject): Row => ({ work: key, subject, value: medianOf(subject, ({ values }) => values[key]), unit }))
-      .filter(({ value }) => Number.isFinite(value)),
-  );
-  const title = 'The merge core compared: speeds first (longer is better), then sizes (shorter is better)';
-  writeResults('crdt', text, { title, panels, columns: 3 }, rows);
-}
+]);

@@ -1,15 +1,14 @@
 /**
  * `npm run bench:live` compares live queries with other ways to notify many subscribers of one write.
- * Options: `--rounds R`, `--documents N` (that lists are read from), `--only fan-out|filters|memory|lists|counts` (prints, and writes no
- * files).
+ * Options: `--rounds R`, `--documents N` (that lists are read from), `--only fan-out|filters|memory|lists|counts` (prints, and leaves the
+ * guide alone).
  */
-import { cpus } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { startRedis } from '../../test/servers/redis.ts';
-import type { Panel } from '../chart.ts';
-import { Compiled, startFlags } from '../children.ts';
-import { formatNumber, median, type Row, writeResults } from '../results.ts';
+import { Compiled } from '../children.ts';
+import { publish } from '../publish.ts';
+import { formatNumber, median } from '../results.ts';
 import { Child } from '../site/child.ts';
 import { markdownTable } from '../table.ts';
 import { measureCounts } from './counts.ts';
@@ -38,8 +37,6 @@ const idleSubscriptions = 10_000;
 const definitions = join(import.meta.dirname, 'collections.ts');
 
 const measured = new Map<string, number[]>();
-const rows: Row[] = [];
-const panels: Panel[] = [];
 const text: string[] = [];
 
 const keyOf = (subject: string, work: string) => `${work} | ${subject}`;
@@ -49,7 +46,7 @@ function record(subject: string, work: string, value: number): void {
   console.error(`${subject}: ${work}: ${formatNumber(value)}`);
 }
 
-/** Reports results as a table, with a line for each subject and a column for each task, and as bars. */
+/** Reports results as a table, with a line for each subject and a column for each task. */
 function report(
   title: string,
   unit: string,
@@ -59,24 +56,13 @@ function report(
   const middleOf = (subject: string, work: string) => median(measured.get(keyOf(subject, work)) ?? []);
   const line = (subject: string) => [subject, ...works.map(([work]) => formatNumber(middleOf(subject, work)))];
   text.push(`### ${title} (${unit})`, '', markdownTable([['', ...works.map(([, key]) => key)], ...names.map(line)]));
-  for (const [work, key] of works) {
-    const bars = names.map((subject) => ({ subject, value: middleOf(subject, work) }));
-    for (const { subject, value } of bars) rows.push({ work: `${title}, ${key}`, subject, value, unit });
-    if (bars.length > 1)
-      panels.push({
-        title: `${title}, ${key} (${unit})`,
-        bars: bars.map((bar) => ({ ...bar, label: formatNumber(bar.value) })),
-      });
-  }
 }
 
 using compiled = new Compiled();
 
 /** Starts a server and its subscribers, each in a process of its own. */
 async function open(subject: Subject, redisUrl: string) {
-  const server = new Child(
-    compiled.start(`bench/live/servers/${subject}`, [redisUrl, definitions], subject === 'tideline' ? startFlags : []),
-  );
+  const server = new Child(compiled.start(`bench/live/servers/${subject}`, [redisUrl, definitions]));
   const others = new Child(compiled.start('bench/live/subscribers', []));
   const port = await server.askNumber('port');
   return {
@@ -201,31 +187,17 @@ if (isAsked('counts')) {
   report('groups in an event', 'groups', all.slice(1), [['groups', 'groups']]);
 }
 
-const page = [
-  '# Live queries compared with other servers',
-  '',
+publish('Live queries beside other servers', [
   'A client writes one field of a document over HTTP, and every subscriber receives an event of the same length. `raw` is a `ws`',
   'server that sends the same bytes as Tideline and does nothing else. `graphql-ws` uses the in-memory pub/sub of GraphQL Yoga.',
   '`apollo` is Apollo Server with graphql-redis-subscriptions and graphql-ws, through a Redis. Only Tideline stores each write, and',
   'flushes it to its disk before it answers, and only Tideline computes how a result changed.',
   '',
   ...text,
-  '## How it was done',
+  '## Method',
   '',
   'Server and subscribers are separate processes. Each write waits until all subscribers have received the event of the previous one.',
   'Processor times include the mutation. Delays are from the request of the write to each event, with subscribers and server on one',
-  `machine with ${cpus().length} processors. Each number is the median of ${rounds} ${rounds === 1 ? 'round' : 'rounds'}, in which the subjects take turns; memory and lists`,
+  `machine. Each number is the median of ${rounds} ${rounds === 1 ? 'round' : 'rounds'}, in which the subjects take turns; memory and lists`,
   'were measured once.',
-  '',
-  `Node ${process.version}, ${cpus()[0]?.model.trim() ?? 'an unknown processor'}. Made by \`npm run bench:live\`.`,
-  '',
-].join('\n');
-
-console.log(page);
-if (options.only === undefined)
-  writeResults(
-    'live',
-    page,
-    { title: 'Live queries compared with other servers: shorter is better', panels, columns: 3 },
-    rows,
-  );
+]);

@@ -2,11 +2,10 @@
  * `npm run bench:plans` measures the processor time of a mutation with plans (server/operation/plans) and without.
  * Options: `--seconds S` (of each measurement), `--turns T` (measurements of each server at each number of writers).
  */
-import { cpus, loadavg } from 'node:os';
 import { parseArgs } from 'node:util';
-import type { Panel } from '../chart.ts';
 import { Compiled } from '../children.ts';
-import { formatNumber, median, type Row, writeResults } from '../results.ts';
+import { publish } from '../publish.ts';
+import { formatNumber, median } from '../results.ts';
 import { Site } from '../site/site.ts';
 import { markdownTable } from '../table.ts';
 
@@ -23,7 +22,6 @@ const warmUpSeconds = 0.2;
 
 const title = 'Processor time of the server for each mutation';
 const unit = 'microseconds';
-const [loadBefore = 0] = loadavg();
 
 using compiled = new Compiled();
 await using planned = await Site.open(compiled, 'tideline', 1);
@@ -50,46 +48,30 @@ async function measure(writers: number): Promise<ReadonlyMap<string, readonly nu
   return measured;
 }
 
-const rows: Row[] = [];
-const panels: Panel[] = [];
 const table = [['writers', ...sites.map(({ name }) => name), 'saved by plans (%)']];
 for (const { site } of sites) await site.measureRate(64, firstWarmUpSeconds, 0.1);
 for (const writers of writerCounts) {
   if (writers === 1) for (const { site } of sites) await site.measureRate(writers, firstWarmUpSeconds, 0.1);
   const measured = await measure(writers);
-  const work = `${title}, ${writers} ${writers === 1 ? 'writer' : 'writers'}`;
-  const bars = sites.map(({ name }) => ({ subject: name, value: median(measured.get(name) ?? []) }));
-  for (const bar of bars) rows.push({ work, ...bar, unit });
-  panels.push({ title: `${work} (${unit})`, bars: bars.map((bar) => ({ ...bar, label: formatNumber(bar.value) })) });
+  const times = sites.map(({ name }) => median(measured.get(name) ?? []));
   // Compare within each turn, because its two measurements are close in time.
   const without = measured.get('without plans') ?? [];
   const saved = (measured.get('with plans') ?? []).map(
     (value, turn) => 100 * (1 - value / (without[turn] ?? Number.NaN)),
   );
-  rows.push({ work, subject: 'saved by plans', value: median(saved), unit: '%' });
-  table.push([`${writers}`, ...bars.map(({ value }) => formatNumber(value)), formatNumber(median(saved))]);
+  table.push([`${writers}`, ...times.map(formatNumber), formatNumber(median(saved))]);
 }
 
-const page = [
-  '# What plans save',
-  '',
-  'A mutation sets one field of one of a thousand small documents, as in [site.md](site.md). Two servers run the same code. One makes',
+publish('What plans save', [
+  'A mutation sets one field of one of a thousand small documents, as above. Two servers run the same code. One makes',
   'a plan of each repeated operation (`server/operation/plans`). The other recognises no repetition, so graphql-js executes each',
   'operation.',
   '',
   `## ${title} (${unit})`,
   '',
   markdownTable(table),
-  '## How it was done',
+  '## Method',
   '',
   `Each server has its own Redis, and was under full load for ${firstWarmUpSeconds} seconds before its first measurement. The two took turns:`,
   `${turns} measurements of ${seconds} ${seconds === 1 ? 'second' : 'seconds'} each. The times are medians, and so are the savings, which are computed for each turn.`,
-  '',
-  `The load average was ${formatNumber(loadBefore)} before the start, on ${cpus().length} processors. If it is well above 0, other programs were running:`,
-  'compare only numbers within one table.',
-  '',
-  `Node ${process.version}, ${cpus()[0]?.model.trim() ?? 'an unknown processor'}. Made by \`npm run bench:plans\`.`,
-  '',
-].join('\n');
-console.log(page);
-writeResults('plans', page, { title: 'What plans save (shorter is better)', panels, columns: 1 }, rows);
+]);

@@ -3,11 +3,12 @@
  * Options: `--documents N` (at least 20,000), `--rounds N`.
  */
 import { cp, mkdtemp, rm } from 'node:fs/promises';
-import { cpus, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Compiled } from '../children.ts';
-import { formatNumber, median, type Row, writeResults } from '../results.ts';
+import { publish } from '../publish.ts';
+import { formatNumber, median } from '../results.ts';
 import { measureImport, openStore, untilIdle } from '../scale/measure.ts';
 import type { Child } from '../site/child.ts';
 import { markdownTable } from '../table.ts';
@@ -69,11 +70,9 @@ const results = Object.keys(largeRequests).map((name) => {
 });
 const yesOrNo = (isMet: boolean) => (isMet ? 'yes' : 'no');
 
-const page = [
-  '# Large requests',
-  '',
-  `An embedded server has ${formatNumber(documents)} documents, those of [scale.md](scale.md). While a request blocks its event loop, it answers nobody else.`,
-  `We want no block of more than ${wanted.longest} ms in any round, and at most ${wanted.rare} ms at p99.9. All times are in milliseconds.`,
+publish('Large requests', [
+  `An embedded server has ${formatNumber(documents)} documents, those of [the comparison with SQLite](#many-documents-beside-sqlite). While a request blocks its event loop, it answers nobody else.`,
+  `The aim is no block of more than ${wanted.longest} ms in any round, and at most ${wanted.rare} ms at p99.9. All times are in milliseconds.`,
   '',
   markdownTable([
     ['', 'until the answer', 'p99.9', 'met', 'longest block, by round', 'met'],
@@ -86,34 +85,9 @@ const page = [
       yesOrNo(Math.max(...byRound) <= wanted.longest),
     ]),
   ]),
-  '## How it was done',
+  '## Method',
   '',
   'Each round starts a server on a copy of the same folder, and sends each request once, in this order. So V8 has optimised nothing for it yet, and the',
   'first request also pays for the first use of graphql-js. A block includes the collection of garbage. The delay of the event loop is sampled each',
   'millisecond until the server is idle again; with fewer than a thousand samples, p99.9 is the longest block. The first two columns are medians.',
-  '',
-  `Node ${process.version}, ${cpus()[0]?.model.trim() ?? 'an unknown processor'}. Made by \`npm run bench:requests\`.`,
-  '',
-].join('\n');
-console.log(page);
-
-const title = 'longest block of the event loop';
-const rows = results.map(
-  ({ name, longest }): Row => ({
-    work: `${title}: ${name}`,
-    subject: 'tideline',
-    value: longest,
-    unit: 'milliseconds',
-  }),
-);
-const bars = results.map(({ name, longest }) => ({
-  subject: name.replaceAll('`', ''),
-  value: longest,
-  label: formatNumber(longest),
-}));
-writeResults(
-  'requests',
-  page,
-  { title: 'Large requests', panels: [{ title: `${title} (milliseconds)`, bars }], columns: 1 },
-  rows,
-);
+]);

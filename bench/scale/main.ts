@@ -1,12 +1,11 @@
 /**
  * `npm run bench:scale` measures how an embedded server bears many documents, beside SQLite.
- * Options: `--documents N,M` (such as 10000,1000000,10000000), `--only tideline|sqlite` (prints, and writes no files).
+ * Options: `--documents N,M` (such as 10000,1000000,10000000), `--only tideline|sqlite` (prints, and leaves the guide alone).
  */
-import { cpus, loadavg } from 'node:os';
 import { parseArgs } from 'node:util';
-import type { Panel } from '../chart.ts';
 import { Compiled } from '../children.ts';
-import { formatNumber, type Row, writeResults } from '../results.ts';
+import { publish } from '../publish.ts';
+import { formatNumber } from '../results.ts';
 import { markdownTable } from '../table.ts';
 import { measureScale, type Scale, type Subject } from './measure.ts';
 
@@ -90,7 +89,6 @@ interface Column {
   readonly scale: Scale;
 }
 
-const [loadBefore = 0] = loadavg();
 const columns: Column[] = [];
 using compiled = new Compiled();
 for (const documents of counts)
@@ -102,16 +100,6 @@ for (const documents of counts)
     console.error(`${subject}, ${key}: ${numbers.join(', ')}`);
   }
 
-const rows: Row[] = [];
-const panels: Panel[] = [];
-for (const { name, work, unit } of measures) {
-  const bars = columns
-    .map(({ subject, key, scale }) => ({ subject: `${subject}, ${key}`, value: scale[name] }))
-    .filter(({ value }) => Number.isFinite(value));
-  for (const bar of bars) rows.push({ work, ...bar, unit });
-  panels.push({ title: `${work} (${unit})`, bars: bars.map((bar) => ({ ...bar, label: formatNumber(bar.value) })) });
-}
-
 /** The bars for Tideline, and whether each was met with the most documents. */
 function barLines(): readonly (readonly string[])[] {
   const ours = columns.filter(({ subject }) => subject === 'tideline');
@@ -122,9 +110,7 @@ function barLines(): readonly (readonly string[])[] {
   );
 }
 
-const page = [
-  '# Many documents',
-  '',
+publish('Many documents beside SQLite', [
   'An embedded server has documents of seven small fields, two of which have an index. SQLite has the same documents as JSON, with the same',
   'two indexes. Both flush each transaction to the disk before they answer.',
   '',
@@ -135,21 +121,13 @@ const page = [
       ...columns.map(({ scale }) => formatNumber(scale[name])),
     ]),
   ]),
-  `What we want of Tideline, and what it does with ${columns.at(-1)?.key}:`,
+  `The aims, and the results with ${columns.at(-1)?.key}:`,
   '',
   markdownTable([['', 'wanted', 'measured', 'met'], ...barLines()], 'TEXT'),
-  '## How it was done',
+  '## Method',
   '',
   '`npx tideline import` fills Tideline over HTTP, in transactions of 500 documents; SQLite reads the same file in its own process, in as large',
   'transactions. Each then starts again on its files, which the system still has in memory. Pages are read over HTTP from both; SQLite has a',
   'plain `node:http` server. Mutations set one field of one document, among a hundredth of all. Processor times are medians, taken once',
   'the server has compared the checksums of its documents, which it does in the background after a start.',
-  '',
-  `The load average was ${formatNumber(loadBefore)} before the start, on ${cpus().length} processors. If it is well above 0, other programs were`,
-  'running: compare only numbers within one table. A dash stands for a value that was not measured.',
-  '',
-  `Node ${process.version}, ${cpus()[0]?.model.trim() ?? 'an unknown processor'}. Made by \`npm run bench:scale\`.`,
-  '',
-].join('\n');
-console.log(page);
-if (options.only === undefined) writeResults('scale', page, { title: 'Many documents', panels, columns: 1 }, rows);
+]);

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Sending } from '../access/users.ts';
-import { type Compiled, startFlags } from '../children.ts';
+import type { Compiled } from '../children.ts';
 import { collection } from '../crdt/workload.ts';
 import { median } from '../results.ts';
 import { Child } from '../site/child.ts';
@@ -55,7 +55,7 @@ const definitions = join(import.meta.dirname, 'collections.ts');
 
 /** Starts the process of a store on a folder. */
 export const openStore = (compiled: Compiled, subject: Subject, folder: string): Child =>
-  new Child(compiled.start(`bench/scale/${subject}`, [folder, definitions], [...startFlags, '--expose-gc']));
+  new Child(compiled.start(`bench/scale/${subject}`, [folder, definitions], ['--expose-gc']));
 
 export async function measureScale(compiled: Compiled, subject: Subject, documents: number): Promise<Scale> {
   const folder = await mkdtemp(join(tmpdir(), 'tideline-bench-'));

@@ -1,13 +1,12 @@
 /**
  * `npm run bench:site` measures a mutation's way through a site, and compares it with other servers, as far as they do the same.
  * Options: `--seconds S` (of each measurement), `--rounds R`, `--documents N,M` (to start with), `--only rates|replicas|delays|start`
- * (prints, and writes no files).
+ * (prints, and leaves the guide alone).
  */
-import { cpus, loadavg } from 'node:os';
 import { parseArgs } from 'node:util';
-import type { Panel } from '../chart.ts';
 import { Compiled } from '../children.ts';
-import { formatNumber, median, type Row, writeResults } from '../results.ts';
+import { publish } from '../publish.ts';
+import { formatNumber, median } from '../results.ts';
 import { markdownTable } from '../table.ts';
 import { type Delays, type Rate, Site, type Subject } from './site.ts';
 import { measureStart, type Start } from './start.ts';
@@ -35,8 +34,6 @@ const snapshotPatienceSeconds = 60;
 
 type Measured = { readonly subject: string; readonly key: string } & Readonly<Record<string, number | string>>;
 const measured: Measured[] = [];
-const rows: Row[] = [];
-const panels: Panel[] = [];
 const text: string[] = [];
 
 const valuesOf = (subject: string, key: string, name: string): readonly number[] =>
@@ -49,28 +46,14 @@ function record(subject: string, key: string, values: Readonly<Rate | Delays | S
   console.error(`${subject} ${key}: ${numbers.join(', ')}`);
 }
 
-/** Reports results as a table, with a line for each subject and a column for each key, as rows, and as bars. */
+/** Reports results as a table, with a line for each subject and a column for each key. */
 function report(title: string, names: readonly string[], keys: readonly string[], name: string, unit: string): void {
   const line = (subject: string) => [subject, ...keys.map((key) => formatNumber(middleOf(subject, key, name)))];
   text.push(`### ${title} (${unit})`, '', markdownTable([['', ...keys], ...names.map(line)]));
-  for (const key of keys) {
-    const bars = names
-      .map((subject) => ({ subject, value: middleOf(subject, key, name) }))
-      .filter(({ value }) => Number.isFinite(value));
-    for (const { subject, value } of bars) rows.push({ work: `${title}, ${key}`, subject, value, unit });
-    if (bars.length > 1)
-      panels.push({
-        title: `${title}, ${key} (${unit})`,
-        bars: bars.map((bar) => ({ ...bar, label: formatNumber(bar.value) })),
-      });
-  }
 }
 
 const writersKey = (writers: number) => `${writers} ${writers === 1 ? 'writer' : 'writers'}`;
 const replicasName = (replicas: number) => `${replicas} ${replicas === 1 ? 'replica' : 'replicas'}`;
-
-/** The load before the start. On a busy machine, only comparisons within one run mean anything. */
-const [loadBefore = 0] = loadavg();
 
 using compiled = new Compiled();
 
@@ -105,7 +88,7 @@ if (isAsked('replicas')) {
     for (const writers of writerCounts)
       record(replicasName(replicas), writersKey(writers), await site.measureRate(writers, warmUpSeconds, seconds));
   }
-  text.push('## Several replicas on one machine with two processors', '');
+  text.push('## Several replicas on one machine', '');
   const names = counts.map(replicasName);
   const keys = writerCounts.map(writersKey);
   report('answered mutations of a site', names, keys, 'perSecond', 'per second');
@@ -159,9 +142,7 @@ if (isAsked('start')) {
   );
 }
 
-const page = [
-  '# A site compared with other servers',
-  '',
+publish('Mutations beside other servers', [
   'A mutation sets one field of one of a thousand small documents. The other servers do less: `bare` is a `node:http` server that',
   'runs one HSET and one PUBLISH per request with ioredis, and sends published messages to raw WebSockets. The resolvers of',
   '`mercurius` (with its just-in-time compiler), `apollo` (Apollo Server with graphql-redis-subscriptions and graphql-ws) and `yoga`',
@@ -169,23 +150,10 @@ const page = [
   'writes, keeps a log, and sends a subscriber the events that it missed.',
   '',
   ...text,
-  '## How it was done',
+  '## Method',
   '',
-  `Servers, load and Redis are separate processes on ${cpus().length} processors. Each writer waits for its answer before it writes again. The`,
+  `Servers, load and Redis are separate processes. Each writer waits for its answer before it writes again. The`,
   `processor time is that of all threads of the servers' processes. Each number is the median of ${rounds} rounds of ${seconds} seconds, in`,
   `which the subjects take turns; the numbers of several replicas and of starts were measured once. Before its first measurement, each`,
   `server was under full load for ${firstWarmUpSeconds} seconds, and a single server then as long under the load of one writer. ${isSeparate ? 'A single server had a processor of its own, apart from load and Redis.' : ''}`,
-  '',
-  `The load average was ${formatNumber(loadBefore)} before the start. If it is well above 0, other programs were running: compare only numbers`,
-  'within one table. A dash stands for a value that was not measured.',
-  '',
-  `Node ${process.version}, ${cpus()[0]?.model.trim() ?? 'an unknown processor'}. Made by \`npm run bench:site\`.`,
-  '',
-].join('\n');
-
-console.log(page);
-if (options.only === undefined) {
-  const title =
-    'A site compared with other servers: mutations per second (longer is better), then their cost (shorter is better)';
-  writeResults('site', page, { title, panels, columns: 3 }, rows);
-}
+]);

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type RedisServer, startRedis } from '../../test/servers/redis.ts';
-import { type Compiled, startFlags } from '../children.ts';
+import type { Compiled } from '../children.ts';
 import { Child } from './child.ts';
 import type { Load } from './load.ts';
 import { runOn } from './processors.ts';
@@ -54,9 +54,7 @@ export class Site implements AsyncDisposable {
   async startServer(timing: object = {}): Promise<Child> {
     const name = `replica-${this.servers.length}`;
     const args = [this.redis.url, name, definitions, JSON.stringify(timing)];
-    const server = new Child(
-      this.#compiled.start(`bench/site/servers/${this.subject}`, args, isOurs(this.subject) ? startFlags : []),
-    );
+    const server = new Child(this.#compiled.start(`bench/site/servers/${this.subject}`, args));
     this.servers.push(server);
     await server.ask('port');
     return server;

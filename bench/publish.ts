@@ -1,0 +1,51 @@
+/** Writes the results of a benchmark into docs/guide/performance.md, the one place of current figures. */
+import { execFileSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { cpus, loadavg, totalmem } from 'node:os';
+import { basename, dirname, join } from 'node:path';
+
+const page = join(import.meta.dirname, '../docs/guide/performance.md');
+const [, script = '', ...options] = process.argv;
+
+// Taken when the benchmark starts: it raises the load itself, and the checkout may change while it runs.
+const [load = 0] = loadavg();
+const git = (...args: readonly string[]) => execFileSync('git', args, { encoding: 'utf8' }).trim();
+const commit = git('rev-parse', '--short', 'HEAD');
+const isChanged = git('status', '--porcelain', '--', ':/', ':!/docs') !== '';
+
+/**
+ * Prints the results, and replaces the section with this title, unless `--only` chose a part of the benchmark.
+ * @param lines Markdown, whose headings begin at `##`
+ */
+export function publish(title: string, lines: readonly string[]): void {
+  const command = ['npm run', `bench:${basename(dirname(script))}`, ...(options.length > 0 ? ['--', ...options] : [])];
+  const hardware = `${cpus().length} cores of ${cpus()[0]?.model.trim()}, ${Math.round(totalmem() / 2 ** 30)} GiB`;
+  const source =
+    `Measured by \`${command.join(' ')}\` at commit ${commit}${isChanged ? ' with uncommitted changes' : ''}, ` +
+    `on ${hardware}, Node ${process.version}. The load average was ${load.toFixed(1)} at the start.`;
+  const blocks = [
+    source,
+    ...lines
+      .join('\n')
+      .replaceAll(/^#/gm, '##')
+      .trim()
+      .split(/\n{2,}/),
+  ];
+  const section = `## ${title}\n\n${blocks.map(wrapped).join('\n\n')}\n`;
+  console.log(section);
+  if (options.some((option) => option.startsWith('--only'))) return;
+
+  const sections = readFileSync(page, 'utf8').split(/\n(?=## )/);
+  const index = sections.findIndex((text) => text.startsWith(`## ${title}\n`));
+  sections[index === -1 ? sections.length : index] = section;
+  writeFileSync(page, sections.join('\n'));
+}
+
+/** Wraps a paragraph at 120 columns. Tables, lists and headings stay as they are. */
+function wrapped(block: string): string {
+  if (/^[|#-]/.test(block)) return block;
+  return block
+    .replaceAll(/\s+/g, ' ')
+    .replaceAll(/(.{1,120})(?: |$)/g, '$1\n')
+    .trim();
+}
