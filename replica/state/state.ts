@@ -11,7 +11,6 @@ import { atOnce, type Steps } from '../environment/turns.ts';
 import type { StagedTransaction } from '../history/staged.ts';
 import type { Eviction, KnownHistory } from '../log/journal.ts';
 import type { DocumentKey } from '../log/log.ts';
-import { OverlaidIndexes } from '../query/indexes/overlaid-indexes.ts';
 import type { DocumentChange } from '../query/live/result-change.ts';
 import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
 import { type CopyProgress, encodeToken, tokenMarkDigits } from '../token.ts';
@@ -25,7 +24,8 @@ import type { Missing, Prefix, PreparedTransaction } from './prefix/prefix.ts';
 import { RecentWrites } from './recent-writes.ts';
 import type { LogPlace, NextState, Shown, StateWatcher } from './roles.ts';
 import { ShownIndexes } from './shown-indexes.ts';
-import { keysOf, StagedKeys, touchedBy } from './staged-keys.ts';
+import { keysOf, touchedBy } from './staged-keys.ts';
+import { Staging } from './staging.ts';
 import { CurrentReader, type Hides, Views } from './views.ts';
 
 export interface StateOptions {
@@ -36,14 +36,10 @@ export interface StateOptions {
 
 export class ReplicaState implements LogPlace, Shown {
   readonly durable: CurrentReader;
-  readonly staging: CurrentReader;
   readonly durableViews: Views;
-  readonly stagingViews: Views;
+  readonly staging: Staging;
   #prefix: Prefix;
   readonly #journaled: Overlay;
-  readonly #pending: Overlay;
-  /** The keys of journaled and pending transactions. */
-  readonly stagedKeys = new StagedKeys();
   readonly writes = new RecentWrites();
   readonly #evictions: Evictions;
   readonly #watchers: StateWatcher[] = [];
@@ -54,41 +50,30 @@ export class ReplicaState implements LogPlace, Shown {
   readonly #journaledNumbers = new JournaledNumbers();
   #counts: DocumentCounts;
   readonly #indexes: ShownIndexes;
-  readonly #stagingIndexes: OverlaidIndexes;
   /** The number of queries so far, by how they found their documents. */
   readonly queries = { index: 0, scan: 0 };
-  /** Rises whenever staging changes. */
-  stagingVersion = 0;
 
-  constructor(options: StateOptions) {
-    this.#prefix = options.prefix;
-    this.#shownAt = options.prefix.head;
+  constructor({ prefix, now, viewMilliseconds }: StateOptions) {
+    this.#prefix = prefix;
+    this.#shownAt = prefix.head;
+    const { ancestry } = prefix;
     const isVoid = (delta: Delta) =>
       delta.idempotency !== undefined &&
-      (this.prefix.idempotencyKeys.has(delta.idempotency) || !this.stagedKeys.isFirst(delta));
-    this.#journaled = new Overlay(this.#prefix, this.#prefix.ancestry, isVoid);
-    this.#pending = new Overlay(this.#journaled, this.#prefix.ancestry, isVoid);
-    this.#evictions = new Evictions(() => [this.#prefix, this.#journaled, this.#pending], this.#journaledNumbers);
+      (this.prefix.idempotencyKeys.has(delta.idempotency) || !this.staging.keys.isFirst(delta));
+    const journaled = new Overlay(prefix, ancestry, isVoid);
+    this.#journaled = journaled;
+    this.#evictions = new Evictions(() => [this.#prefix, journaled, this.staging.pending], this.#journaledNumbers);
     const hides: Hides = (collection, id, state) => this.#evictions.hides(collection, id, state);
-    const noteQuery = (how: 'index' | 'scan') => {
-      this.queries[how] += 1;
-    };
-    const documentsWith = (attachment: string) => this.#indexes.documentsWith(attachment);
-    this.durable = new CurrentReader(this.#journaled, hides, {
+    this.durable = new CurrentReader(journaled, hides, {
       count: (collection) => this.#counts.of(collection),
       index: (collection, path) => this.#indexes.get(collection, path),
-      documentsWith,
-      noteQuery,
+      documentsWith: (attachment) => this.#indexes.documentsWith(attachment),
+      noteQuery: (how) => {
+        this.queries[how] += 1;
+      },
     });
-    this.staging = new CurrentReader(this.#pending, hides, {
-      count: (collection) => this.#stagingIndexes.count(collection),
-      index: (collection, path) => this.#stagingIndexes.index(collection, path),
-      documentsWith,
-      noteQuery,
-    });
-    this.#stagingIndexes = new OverlaidIndexes(this.durable, this.staging, (name) => this.#pending.touched(name));
-    this.durableViews = new Views(this.durable, options.now, options.viewMilliseconds);
-    this.stagingViews = new Views(this.staging, options.now, options.viewMilliseconds);
+    this.durableViews = new Views(this.durable, now, viewMilliseconds);
+    this.staging = new Staging({ journaled, durable: this.durable, ancestry, isVoid, hides, now, viewMilliseconds });
     this.#indexes = new ShownIndexes(this);
     this.#counts = new DocumentCounts(this.durable, this.#journaled.collections());
   }
@@ -183,51 +168,32 @@ export class ReplicaState implements LogPlace, Shown {
     return this.#evictions.hides(collection, id, state) ? 'EVICTED' : 'LEFT_RESULT';
   }
 
-  stage(transaction: StagedTransaction): void {
-    this.stagingViews.keep(transaction.delta.operations);
-    this.stagedKeys.add(transaction);
-    this.#pending.add(transaction);
-    this.#stagingIndexes.clear();
-    this.stagingVersion += 1;
-  }
-
-  /** Removes a refused transaction, which readers never saw. */
   unstage(transaction: StagedTransaction): void {
-    this.stagingViews.keep(transaction.delta.operations);
-    this.stagedKeys.delete(transaction);
-    this.#pending.remove(transaction);
-    this.#stagingIndexes.clear();
-    this.stagingVersion += 1;
+    this.staging.remove(transaction);
   }
 
   /** Removes a transaction that came too late for the log, whether it is durable or pending. */
   drop(transaction: StagedTransaction): void {
     if (!this.holdsJournaled(transaction.origin, transaction.number)) {
-      this.unstage(transaction);
+      this.staging.remove(transaction);
       return;
     }
     const { operations } = transaction.delta;
-    this.stagingViews.keep(operations);
-    this.#change(operations, this.prefix.head, () => {
-      this.#journaledNumbers.delete(transaction.origin, transaction.number);
-      this.stagedKeys.delete(transaction);
-      this.#journaled.remove(transaction);
-      for (const { collection, id } of operations) this.#pending.invalidate(collection, id);
-    });
-    this.stagingVersion += 1;
+    this.staging.willChange(operations);
+    this.#change(operations, this.prefix.head, () => this.#forget(transaction));
   }
 
   /** Shows a transaction that the journal holds. @param isStaged whether it was pending */
   journal(transaction: StagedTransaction, isStaged: boolean): void {
+    const { operations } = transaction.delta;
     this.writes.add(transaction.delta);
-    this.#change(transaction.delta.operations, this.prefix.head, () => {
-      if (isStaged) this.#pending.remove(transaction);
-      else this.stagedKeys.add(transaction);
+    if (!isStaged) this.staging.willChange(operations);
+    this.#change(operations, this.prefix.head, () => {
+      if (isStaged) this.staging.pending.remove(transaction);
+      else this.staging.keys.add(transaction);
       this.#journaled.add(transaction);
-      for (const { collection, id } of transaction.delta.operations) this.#pending.invalidate(collection, id);
       this.#journaledNumbers.add(transaction.origin, transaction.number);
     });
-    if (!isStaged) this.stagingVersion += 1;
   }
 
   /**
@@ -236,89 +202,109 @@ export class ReplicaState implements LogPlace, Shown {
    * @returns the numbers that the log skipped, as Prefix.put does
    */
   apply(transaction: PreparedTransaction, at: Head, own: StagedTransaction | undefined): Missing {
-    const twins = this.stagedKeys.besides(transaction.delta);
-    if (!own || !this.holdsJournaled(own.origin, own.number)) this.writes.add(transaction.delta);
+    const twins = this.staging.keys.besides(transaction.delta);
+    const wasJournaled = own !== undefined && this.holdsJournaled(own.origin, own.number);
+    if (!wasJournaled) this.writes.add(transaction.delta);
     const isAsStaged = own !== undefined && !transaction.isVoid && twins.length === 0;
-    const missing =
-      isAsStaged && this.holdsJournaled(own.origin, own.number) && this.#journaled.isLowest(own)
-        ? this.#sink(transaction, own, at)
-        : this.#put(transaction, at, own, isAsStaged ? undefined : touchedBy(transaction, own, twins), twins);
+    const touched = isAsStaged ? transaction.after : touchedBy(transaction, own, twins);
+    if (!isAsStaged) this.staging.willChange(touched);
+    let missing: Missing;
+    if (isAsStaged && wasJournaled && this.#journaled.isLowest(own)) missing = this.#sink(transaction, at, own);
+    else if (touched === transaction.after && this.#journaled.isEmpty && !this.#evictions.concerns(touched))
+      missing = this.#putShown(transaction, at, own);
+    else missing = this.#put(transaction, at, own, touched, twins);
     for (const watcher of this.#watchers) watcher.applied?.(transaction, at);
     return missing;
   }
 
-  /**
-   * @param unstaged the documents that may change in staging; undefined if staging already shows the transaction
-   * @param twins M26. Staged transactions with the same key, which are void from now on
-   */
+  /** @param twins M26. Staged transactions with the same key, which are void from now on */
   #put(
     transaction: PreparedTransaction,
     at: Head,
     own: StagedTransaction | undefined,
-    unstaged: readonly DocumentKey[] | undefined,
+    touched: readonly DocumentKey[],
     twins: readonly StagedTransaction[],
   ): Missing {
     let missing: Missing = [];
-    const touched = unstaged ?? transaction.after;
-    if (unstaged) this.stagingViews.keep(unstaged);
-    const showsLog = this.#journaled.isEmpty && !this.#evictions.concerns(touched);
-    if (touched === transaction.after && showsLog) missing = this.#putShown(transaction, at, own);
-    else
-      this.#change(touched, at, () => {
-        missing = this.prefix.put(transaction);
-        if (own) this.#comeBack(own);
-        for (const overlay of [this.#journaled, this.#pending]) {
-          for (const { collection, id } of touched) overlay.invalidate(collection, id);
-          for (const twin of twins) overlay.judge(twin);
-        }
-      });
-    if (unstaged) this.stagingVersion += 1;
+    this.#change(touched, at, () => {
+      missing = this.prefix.put(transaction);
+      if (own) this.#forget(own);
+      for (const { collection, id } of touched) this.#journaled.invalidate(collection, id);
+      for (const twin of twins) {
+        this.#journaled.judge(twin);
+        this.staging.pending.judge(twin);
+      }
+    });
     return missing;
   }
 
-  /** Like `#change`, while readers see the log's states: what changes is known already. */
+  /** Like `#put`, while readers see the log's states: what changes is known already. */
   #putShown(transaction: PreparedTransaction, at: Head, own: StagedTransaction | undefined): Missing {
     const { after, ahead } = transaction;
     this.durableViews.keep(after);
     const missing = this.prefix.put(transaction);
-    if (own) this.#comeBack(own);
-    for (const { collection, id } of after) this.#pending.invalidate(collection, id);
+    if (own) this.#forget(own);
+    this.staging.beneathChanged(after);
     const changes = ahead?.changes ?? shownChanges(after);
     for (const { collection, before, after } of changes) this.#counts.change(collection, before, after);
     this.#notify(changes, at);
     return missing;
   }
 
-  /** P31. Replaces the prefix, and the transactions over it. @param changed at least all documents that differ between the two prefixes */
+  /** Like `#put`, for a journaled transaction that moves into the prefix as it is: readers see no change. */
+  #sink(transaction: PreparedTransaction, at: Head, own: StagedTransaction): Missing {
+    const missing = this.prefix.put(transaction);
+    this.#journaledNumbers.delete(own.origin, own.number);
+    this.staging.keys.delete(own);
+    this.#journaled.sink(own);
+    this.staging.beneathSank(transaction.after);
+    for (const { collection, id } of transaction.after) {
+      this.#indexes.settle(collection, id, this.durable.get(collection, id));
+      this.#endEviction(collection, id);
+    }
+    this.#notify([], at);
+    return missing;
+  }
+
+  /** Takes a transaction of this replica out of the layer that holds it. */
+  #forget(own: StagedTransaction): void {
+    this.staging.keys.delete(own);
+    if (this.#journaledNumbers.delete(own.origin, own.number)) this.#journaled.remove(own);
+    else this.staging.pending.remove(own);
+  }
+
+  /**
+   * P31. Replaces the prefix, and the transactions over it.
+   * @param changed at least all documents that differ between the two prefixes
+   */
   swap(next: NextState, changed: Iterable<readonly [collection: string, id: string]>): void {
-    const keys = keysOf([changed, this.#journaled.keys(), this.#pending.keys()], next.journaled);
-    this.stagingViews.keep(keys);
+    const keys = keysOf([changed, this.#journaled.keys(), this.staging.pending.keys()], next.journaled);
+    this.staging.willChange(keys);
     this.#change(keys, next.prefix.head, () => this.#rebase(next));
-    this.stagingVersion += 1;
   }
 
   /** P95. Like `swap`, if too many documents differ to list them. */
   replace(next: NextState): void {
-    for (const views of [this.durableViews, this.stagingViews]) views.abandonAll();
+    this.durableViews.abandonAll();
+    this.staging.views.abandonAll();
     const { prefix } = next;
     const { durable } = this;
     // These are all documents that readers may see otherwise than the prefix has them.
-    const keys = keysOf([this.#evictions.keys(), this.#journaled.keys(), this.#pending.keys()], next.journaled);
+    const keys = keysOf([this.#evictions.keys(), this.#journaled.keys(), this.staging.pending.keys()], next.journaled);
+    this.staging.willChange(keys);
     this.#changesBy(keys, () => this.#rebase(next));
     this.#counts = new DocumentCounts(durable, this.#journaled.collections());
     [this.#shownAt, this.#token] = [prefix.head, undefined];
     const changes = changesOverLog({ prefix, durable, journaled: this.#journaled }, keys);
     for (const watcher of this.#watchers) watcher.replaced?.(changes);
     this.#notify([], prefix.head);
-    this.stagingVersion += 1;
   }
 
-  #rebase({ prefix, journaled, pending }: NextState): void {
+  #rebase(next: NextState): void {
+    const { prefix, journaled } = next;
     this.#prefix = prefix;
-    this.stagedKeys.clear();
-    for (const transaction of [...journaled, ...pending]) this.stagedKeys.add(transaction);
+    this.staging.rebase(next);
     this.#journaled.rebase(prefix, prefix.ancestry, journaled);
-    this.#pending.rebase(this.#journaled, prefix.ancestry, pending);
     this.#journaledNumbers.clear();
     for (const transaction of journaled) this.#journaledNumbers.add(transaction.origin, transaction.number);
   }
@@ -329,35 +315,16 @@ export class ReplicaState implements LogPlace, Shown {
     else this.#evictions.expect(mark);
   }
 
-  /** Hides documents in one change, each as long as its marked write is its last one. Later steps only spare queries work. */
+  /**
+   * Hides documents in one change, each as long as its marked write is its last one. Later steps only spare queries
+   * work.
+   */
   *evict(marks: readonly Eviction[], documentsAtOnce: number): Steps<void> {
     const valid = marks.filter((mark) => this.#evictions.isCurrent(mark));
     if (valid.length === 0) return;
-    this.stagingViews.keep(valid);
+    this.staging.willChange(valid);
     this.#change(valid, this.prefix.head, () => this.#evictions.add(valid), true);
-    this.stagingVersion += 1;
     yield* this.#indexes.refresh(valid, documentsAtOnce);
-  }
-
-  /** A journaled transaction came back: it moves from the overlay into the prefix, and readers see no change. */
-  #sink(transaction: PreparedTransaction, own: StagedTransaction, at: Head): Missing {
-    const missing = this.prefix.put(transaction);
-    this.#journaledNumbers.delete(own.origin, own.number);
-    this.stagedKeys.delete(own);
-    this.#journaled.sink(own);
-    for (const { collection, id } of transaction.after) {
-      this.#pending.markStale(collection, id);
-      this.#indexes.settle(collection, id, this.durable.get(collection, id));
-      this.#endEviction(collection, id);
-    }
-    this.#notify([], at);
-    return missing;
-  }
-
-  #comeBack(own: StagedTransaction): void {
-    this.stagedKeys.delete(own);
-    if (this.#journaledNumbers.delete(own.origin, own.number)) this.#journaled.remove(own);
-    else this.#pending.remove(own);
   }
 
   #change(keys: readonly DocumentKey[], at: Head, make: () => void, evicted = false): void {
@@ -368,6 +335,7 @@ export class ReplicaState implements LogPlace, Shown {
     this.durableViews.keep(keys);
     const before = keys.map(({ collection, id }) => this.durable.get(collection, id));
     make();
+    this.staging.beneathChanged(keys);
     const changes: DocumentChange[] = [];
     keys.forEach(({ collection, id }, index) => {
       const former = before[index];
@@ -387,7 +355,6 @@ export class ReplicaState implements LogPlace, Shown {
   #notify(changes: readonly DocumentChange[], at: Head): void {
     this.#shownAt = at;
     this.#token = undefined;
-    this.#stagingIndexes.clear();
     for (const watcher of this.#watchers) watcher.changed?.(changes);
   }
 

@@ -120,7 +120,7 @@ export class IdempotentRequests implements StateWatcher {
     const { state } = this.#options;
     const counted = state.prefix.idempotencyKeys.find(key);
     if (counted) return counted;
-    const [first] = state.stagedKeys.get(key);
+    const [first] = state.staging.keys.get(key);
     const { idempotency } = first?.delta ?? {};
     if (first === undefined || idempotency === undefined) return undefined;
     const { origin, number } = first;
@@ -129,7 +129,7 @@ export class IdempotentRequests implements StateWatcher {
 
   /** Whether a transaction with the key may still enter the log, although its client has no answer. */
   #isOpen(key: string): boolean {
-    return this.#options.state.stagedKeys.get(key).length > 0 || this.#options.hidden.hidesKey(key);
+    return this.#options.state.staging.keys.get(key).length > 0 || this.#options.hidden.hidesKey(key);
   }
 
   async #outcome(key: string): Promise<void> {

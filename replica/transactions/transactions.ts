@@ -95,11 +95,11 @@ export class Transactions {
   begin(claim?: Claim): Transaction {
     const { state, clock, origin, random } = this.#options;
     let ids = 0;
-    const base = state.stagingViews.open(state.token);
+    const base = state.staging.views.open(state.token);
     const view = new PrivateView(base, { origin, number: this.#nextNumber(), time: clock.tick() });
     return new RequestTransaction(
       view,
-      state.stagingVersion,
+      state.staging.version,
       () => (claim ? repeatableDocumentId(claim.key, claim.fingerprint, ids++) : newDocumentId(random)),
       () => base.close(),
       claim,
@@ -168,7 +168,7 @@ export class Transactions {
     const { head, origins } = state.prefix;
     const numberBefore = queue.numbers.get(origin) ?? origins.get(origin) ?? 0;
     const context = { log: head.log, position: head.position, numberBefore, others: othersOf(origin, queue.numbers) };
-    const base = transaction.stagingVersion === state.stagingVersion ? undefined : state.stagingViews.open('');
+    const base = transaction.stagingVersion === state.staging.version ? undefined : state.staging.views.open('');
     let prepared: Prepared | undefined;
     try {
       const { view, results, again } = base ? yield* this.#runAgain(transaction, base, check) : firstRunOf(transaction);
@@ -212,7 +212,7 @@ export class Transactions {
   #handOn({ view, again, staged }: Prepared): Promise<Committed> {
     const { queue, state, idempotent } = this.#options;
     const evictions = view.evictions();
-    if (staged) state.stage(staged);
+    if (staged) state.staging.add(staged);
     const answered = staged ? queue.push(staged) : queue.settled();
     const write = staged && staged.delta.operations.length > 0 ? nameOf(staged) : undefined;
     const done = (token = state.token): Committed => {

@@ -111,9 +111,9 @@ class LiveReplica {
         break;
       }
       case 'view': {
-        const { durable, staging, durableViews, stagingViews } = this.#state;
-        const documents = [...(step.isStaging ? staging : durable).all('things')];
-        const view = (step.isStaging ? stagingViews : durableViews).open('');
+        const { durable, staging, durableViews } = this.#state;
+        const documents = [...(step.isStaging ? staging.reader : durable).all('things')];
+        const view = (step.isStaging ? staging.views : durableViews).open('');
         if (this.#views.length < 3) this.#views.push({ view, documents });
         else view.close();
         break;
@@ -198,7 +198,7 @@ class LiveReplica {
   #checkReaders(): void {
     const { durable, staging } = this.#state;
     const views = this.#views.map(({ view }) => view);
-    if (this.#question) for (const reader of [durable, staging, ...views]) checkAnswers(reader, this.#question);
+    if (this.#question) for (const reader of [durable, staging.reader, ...views]) checkAnswers(reader, this.#question);
     for (const { view, documents } of this.#views) expectSame(byId(view.all('things')), byId(documents));
   }
 }

@@ -99,7 +99,7 @@ export class SiteReplica {
   write(requests: (view: PrivateView) => void): void {
     this.#number += 1;
     this.#site.time += 1;
-    const base = this.state.stagingViews.open('');
+    const base = this.state.staging.views.open('');
     const name = { origin: this.#origin, number: this.#number, time: this.#site.time * 1024 };
     const view = new PrivateView(base, name);
     try {
@@ -121,7 +121,7 @@ export class SiteReplica {
       const bytes = new Uint8Array();
       const transaction = { origin: this.#origin, number, numberBefore, bytes, context: head, delta };
       const unsent = { transaction, isJournaled: false, isSent: false };
-      this.state.stage(transaction);
+      this.state.staging.add(transaction);
       this.#unsent.push(unsent);
       if (this.#isCutOff) this.#journal(unsent);
     }

@@ -260,7 +260,7 @@ export class Inside implements LogObserver {
 
   /** Stages a write and pushes it. Resolves to `shown`, or to the code of the error. */
   push(transaction: StagedTransaction): Promise<string> {
-    this.state.stage(transaction);
+    this.state.staging.add(transaction);
     return this.outbox.push(transaction).then(
       () => 'shown',
       (error: unknown) => (error instanceof Error && 'code' in error ? String(error.code) : String(error)),
@@ -269,16 +269,16 @@ export class Inside implements LogObserver {
 
   /** The `n` of a document as readers see it. */
   n(id = 'vw'): unknown {
-    return this.#read('durable', id);
+    return this.#read(this.state.durable, id);
   }
 
   /** The `n` of a document as the next transaction would see it. */
   staged(id = 'vw'): unknown {
-    return this.#read('staging', id);
+    return this.#read(this.state.staging.reader, id);
   }
 
-  #read(where: 'durable' | 'staging', id: string): unknown {
-    const document = this.state[where].get('cars', id);
+  #read(reader: ReplicaState['durable'], id: string): unknown {
+    const document = reader.get('cars', id);
     return document && Object(documentValue(document.state)).n;
   }
 }

@@ -148,7 +148,7 @@ function contentsOf({ state }: Inside) {
     });
   return {
     values: valuesOf(durable),
-    staged: valuesOf(staging),
+    staged: valuesOf(staging.reader),
     ids: [...(index?.ids(0, index.length) ?? [])],
     of: state.counts,
   };

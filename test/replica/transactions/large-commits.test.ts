@@ -39,7 +39,7 @@ describe('P97: a transaction that is too large for one turn', () => {
     expect([queue.pushed, ids.map((id) => inside.staged(id))]).toEqual([[], [undefined, undefined, undefined]]);
     finish();
     expect((await committed).write).toBe(`${me}:1`);
-    expect([ids.map((id) => inside.staged(id)), inside.state.stagingViews.size]).toEqual([[1, 1, 1], 0]);
+    expect([ids.map((id) => inside.staged(id)), inside.state.staging.views.size]).toEqual([[1, 1, 1], 0]);
   });
 
   it('is encoded like any other, while others are encoded between its turns', async () => {
@@ -91,7 +91,7 @@ describe('P97: a transaction that is too large for one turn', () => {
     queue.withdrawnCount += 1;
     finish();
     (await committed).again?.close();
-    expect([inside.staged('vw'), queue.pushed[0]?.numberBefore, inside.state.stagingViews.size]).toEqual([1, 0, 0]);
+    expect([inside.staged('vw'), queue.pushed[0]?.numberBefore, inside.state.staging.views.size]).toEqual([1, 0, 0]);
   });
 
   it('runs again if the state is swapped meanwhile', async () => {
@@ -104,7 +104,7 @@ describe('P97: a transaction that is too large for one turn', () => {
     finish();
     (await committed).again?.close();
     const context = queue.pushed.at(-1)?.delta.context;
-    expect([inside.staged('vw'), context?.position, inside.state.stagingViews.size]).toEqual([1, 1, 0]);
+    expect([inside.staged('vw'), context?.position, inside.state.staging.views.size]).toEqual([1, 1, 0]);
   });
 
   it('writes nothing if the replica stops meanwhile', async () => {
@@ -115,7 +115,7 @@ describe('P97: a transaction that is too large for one turn', () => {
     queue.isOpen = false;
     finish();
     await expect(committed).rejects.toMatchObject({ code: 'STORE_UNAVAILABLE' });
-    expect([queue.pushed.length, inside.state.stagingViews.size]).toEqual([1, 0]);
+    expect([queue.pushed.length, inside.state.staging.views.size]).toEqual([1, 0]);
   });
 });
 

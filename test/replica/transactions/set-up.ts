@@ -72,7 +72,7 @@ export function setUp({ lastNumber = 0, documentsAtOnce = 1_000 } = {}) {
   /** Stages another write of this replica. */
   const stage = (n: number, id = 'vw') => {
     const staged = write(me, n, { id });
-    inside.state.stage(staged);
+    inside.state.staging.add(staged);
     queue.pushed.push(staged);
     queue.lastNumber = n;
     queue.numbers.set(me, n);

@@ -133,7 +133,7 @@ describe('a commit', () => {
         const selected = again ? again.request((): readonly string[] => []) : step.value;
         again?.close();
 
-        const expected = Array.from(inside.state.staging.all('cars'))
+        const expected = Array.from(inside.state.staging.reader.all('cars'))
           .filter(({ state }) => Number(documentValue(state).n) > 2)
           .map(({ id }) => id);
         expect(selected).toEqual(expected.sort());
