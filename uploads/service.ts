@@ -2,7 +2,7 @@
 import type { FileHandle } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import type { Principal } from '../access/principal.ts';
-import { AttachmentUnavailableError } from '../common/errors.ts';
+import { AttachmentUnavailableError, StoreUnavailableError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
 import type { Channel } from '../replica/gossip/channel.ts';
 import type { ByteRange, Presentation } from './blobs/blobs.ts';
@@ -26,66 +26,72 @@ import type { TransferCounters, TransferOptions } from './transfer/ports.ts';
 import { Transfer } from './transfer/transfer.ts';
 import { UploadSession } from './upload-session.ts';
 
-export interface AttachmentsOptions extends Omit<TransferOptions, 'channel'> {
+export interface AttachmentsOptions extends Omit<TransferOptions, 'id' | 'channel'> {
+  /** The replica's id, by which others request bytes. It is known once the replica is ready. */
+  readonly id: () => string;
   /** Undefined if there are no other replicas. */
-  readonly channel: Channel | undefined;
+  readonly channel: ((id: string) => Channel) | undefined;
   /** The URL by which clients reach this server; undefined if it is not known. */
   readonly publicUrl: URL | undefined;
   /** Undefined if everybody may read every attachment. */
-  readonly signedUrls: SignedUrls | undefined;
+  readonly openSignedUrls: (() => Promise<SignedUrls>) | undefined;
   /** The maximum size of each uploaded file. */
   readonly maximumUploadBytes: number;
 }
 
-export interface AttachmentService extends Attachments {
-  /** Undefined without a channel. */
-  readonly counters: Readonly<TransferCounters> | undefined;
+/** The parts that need a replica that is ready. */
+interface Started {
+  readonly transfer: Transfer | undefined;
   readonly signedUrls: SignedUrls | undefined;
-  readonly resumable: ResumableUploads;
-  /** The URL of an upload that can be resumed, in the form of `url`. */
-  uploadUrl(id: string): string;
-  /** @see BlobStore.directUrl */
-  directUrl(record: AttachmentRecord, presentation: Presentation): Promise<string | undefined>;
-  /** Deletes bytes unless a request relies on them. @param keptBefore see BlobStore */
-  deleteBlob(sha256: string, keptBefore: number): Promise<boolean>;
-  /** Opens a session for the files of one request. @param charge see UploadSession */
-  beginUploads(charge: (bytes: number) => void): UploadSession;
 }
 
-/** Resolves once the service answers other replicas. Redis need not be reachable yet. */
-export async function openAttachments(options: AttachmentsOptions): Promise<AttachmentService> {
-  const { channel } = options;
-  if (channel === undefined) return new LocalAttachments(options, undefined);
-  const transfer = new Transfer({ ...options, channel });
-  await transfer.open();
-  return new LocalAttachments(options, transfer);
-}
-
-class LocalAttachments implements AttachmentService {
-  readonly resumable: ResumableUploads;
+/** Until `start` resolves, whatever uploads, signs or asks other replicas throws StoreUnavailableError. */
+export class AttachmentService implements Attachments {
   readonly #options: AttachmentsOptions;
-  readonly #transfer: Transfer | undefined;
+  readonly #resumable: ResumableUploads;
   readonly #holds: Holds;
   readonly #diskFaults: FaultLog;
   readonly #uploads = new Set<UploadSession>();
+  #started: Started | undefined;
 
-  constructor(options: AttachmentsOptions, transfer: Transfer | undefined) {
+  constructor(options: AttachmentsOptions) {
     this.#options = options;
-    this.#transfer = transfer;
     this.#holds = new Holds(options.blobs);
     this.#diskFaults = new FaultLog(options.logger, 'an upload cannot be written to the disk');
-    this.resumable = new ResumableUploads(options.blobs);
+    this.#resumable = new ResumableUploads(options.blobs);
   }
 
+  /** Call it once the replica is ready. Resolves once the service answers other replicas; Redis may still be away. */
+  async start(): Promise<void> {
+    const { channel, openSignedUrls } = this.#options;
+    const id = this.#options.id();
+    const signedUrls = await openSignedUrls?.();
+    const transfer = channel && new Transfer({ ...this.#options, id, channel: channel(id) });
+    await transfer?.open();
+    this.#started = { transfer, signedUrls };
+  }
+
+  get isReady(): boolean {
+    return this.#started !== undefined;
+  }
+
+  /** Undefined without a channel, and before the start. */
   get counters(): Readonly<TransferCounters> | undefined {
-    return this.#transfer?.counters;
+    return this.#started?.transfer?.counters;
   }
 
   get signedUrls(): SignedUrls | undefined {
-    return this.#options.signedUrls;
+    return this.#ready('read').signedUrls;
   }
 
+  get resumable(): ResumableUploads {
+    this.#ready('write');
+    return this.#resumable;
+  }
+
+  /** Opens a session for the files of one request. @param charge see UploadSession */
   beginUploads(charge: (bytes: number) => void): UploadSession {
+    this.#ready('write');
     const { blobs, maximumUploadBytes } = this.#options;
     const session = new UploadSession(blobs, this.#holds, maximumUploadBytes, charge, (error) =>
       this.#diskFaults.add(error),
@@ -96,7 +102,7 @@ class LocalAttachments implements AttachmentService {
   }
 
   url(attachment: Attachment, principal: Principal, box?: ImageBox): string {
-    const { signedUrls } = this.#options;
+    const { signedUrls } = this;
     const parameters = [
       ...(box === undefined ? [] : [parametersOf(box)]),
       ...(signedUrls === undefined ? [] : [`${signatureParameter}=${signedUrls.sign(attachment, principal)}`]),
@@ -105,15 +111,13 @@ class LocalAttachments implements AttachmentService {
     return parameters.length === 0 ? plain : `${plain}?${parameters.join('&')}`;
   }
 
+  /** The URL of an upload that can be resumed, in the form of `url`. */
   uploadUrl(id: string): string {
     return this.#urlOf(`${resumablePath}/${id}`);
   }
 
   async state({ sha256 }: AttachmentRecord): Promise<AttachmentState> {
-    const [isHere, isElsewhere] = await Promise.all([
-      this.#isHere(sha256),
-      this.#transfer?.isElsewhere(sha256) ?? false,
-    ]);
+    const [isElsewhere, isHere] = await Promise.all([this.#transfer?.isElsewhere(sha256), this.#isHere(sha256)]);
     if (isHere) return isElsewhere ? 'SYNCED' : 'LOCAL';
     return isElsewhere ? 'REMOTE' : 'NONE';
   }
@@ -145,6 +149,7 @@ class LocalAttachments implements AttachmentService {
     return this.#options.blobs.openFile(sha256);
   }
 
+  /** @see BlobStore.directUrl */
   async directUrl({ sha256 }: AttachmentRecord, presentation: Presentation): Promise<string | undefined> {
     return await this.#options.blobs.directUrl?.(sha256, presentation);
   }
@@ -161,12 +166,13 @@ class LocalAttachments implements AttachmentService {
   }
 
   watchFetch(record: Attachment, notify: (event: FetchEvent) => void): Disposable {
+    const transfer = this.#transfer;
     let watch: Disposable | undefined;
     let isOver = false;
     const begin = async () => {
       const isHere = await this.#isHere(record.sha256);
       if (isOver) return;
-      const download = isHere ? undefined : this.#transfer?.download(record.sha256, record.size);
+      const download = isHere ? undefined : transfer?.download(record.sha256, record.size);
       if (download !== undefined) {
         watch = download.watch(({ status, downloaded }) => notify(eventOf(record, status, downloaded)));
       } else if (isHere) notify(eventOf(record, 'COMPLETED', record.size));
@@ -189,6 +195,7 @@ class LocalAttachments implements AttachmentService {
     if (!this.#options.blobs.isShared) await this.#holds.delete(sha256);
   }
 
+  /** Deletes bytes unless a request relies on them. @param keptBefore see BlobStore */
   deleteBlob(sha256: string, keptBefore: number): Promise<boolean> {
     return this.#holds.delete(sha256, keptBefore);
   }
@@ -196,8 +203,17 @@ class LocalAttachments implements AttachmentService {
   async close(): Promise<void> {
     // Their requests have ended; wait until their files are deleted.
     await Promise.all(Array.from(this.#uploads, ({ ended }) => ended));
-    this.#options.signedUrls?.[Symbol.dispose]();
-    await this.#transfer?.close();
+    this.#started?.signedUrls?.[Symbol.dispose]();
+    await this.#started?.transfer?.close();
+  }
+
+  get #transfer(): Transfer | undefined {
+    return this.#ready('read').transfer;
+  }
+
+  #ready(asked: 'read' | 'write'): Started {
+    if (this.#started === undefined) throw new StoreUnavailableError('this replica has not caught up yet', {}, asked);
+    return this.#started;
   }
 
   #urlOf(path: string): string {

@@ -17,7 +17,7 @@ import type { Result } from '../../server/operation/result.ts';
 import { Subscription as OpenSubscription } from '../../server/subscriptions/subscription.ts';
 import { openFolderBlobs } from '../../uploads/blobs/folder.ts';
 import type { UploadedFile } from '../../uploads/records/attachments.ts';
-import { openAttachments } from '../../uploads/service.ts';
+import { AttachmentService } from '../../uploads/service.ts';
 import { type Given, type OpenReplica, openEmbedded, quiet, temporaryFolder, timers } from '../replica/replicas.ts';
 import { type TestAnswer, TestReader } from '../server/subscriptions/test-reader.ts';
 
@@ -88,8 +88,8 @@ export async function openApi(
   const folder = await temporaryFolder(parentFolder);
   const opened = await openEmbedded(folder.path, 'a', definitions.indexes, given);
   const { replica } = opened;
-  const attachments = await openAttachments({
-    id: replica.id,
+  const attachments = new AttachmentService({
+    id: () => replica.id,
     blobs: await openFolderBlobs(join(folder.path, 'blobs'), Date.now()),
     peers: () => [],
     siteFormat: () => 2,
@@ -99,9 +99,10 @@ export async function openApi(
     logger: quiet,
     channel: undefined,
     publicUrl: undefined,
-    signedUrls: undefined,
+    openSignedUrls: undefined,
     maximumUploadBytes: 1024 * 1024,
   });
+  await attachments.start();
   const uploads: AsyncDisposable[] = [];
   const execution = new Execution({
     schema: buildSchema(definitions),

@@ -15,7 +15,7 @@ import { AttachmentToken } from '../../replica/values/value.ts';
 import { Collector } from '../../uploads/collector.ts';
 import { recordUpload } from '../../uploads/http/upload.ts';
 import { type Attachment, findAttachment } from '../../uploads/records/attachments.ts';
-import { type AttachmentService, openAttachments } from '../../uploads/service.ts';
+import { AttachmentService } from '../../uploads/service.ts';
 import { silentLogger } from '../servers/silent-logger.ts';
 import { there } from '../servers/there.ts';
 import { sha256 } from '../uploads/blobs/contract.ts';
@@ -141,9 +141,9 @@ class Site {
     const { replica, process } = running;
     const { timers } = process;
     const blobs = whileAlive(disk, process);
-    const attachments = await openAttachments({
-      id: replica.id,
-      channel: this.#channelOf(place, running),
+    const attachments = new AttachmentService({
+      id: () => replica.id,
+      channel: () => this.#channelOf(place, running),
       blobs,
       peers: () => replica.status.peers.map(({ id }) => id),
       siteFormat: () => replica.status.format,
@@ -152,9 +152,10 @@ class Site {
       random: (bytes) => this.world.random.bytes(bytes),
       logger: silentLogger,
       publicUrl: undefined,
-      signedUrls: undefined,
+      openSignedUrls: undefined,
       maximumUploadBytes: Number.MAX_SAFE_INTEGER,
     });
+    await attachments.start();
     const collector = new Collector({ replica, blobs, attachments, timers, logger: silentLogger });
     place.serving = { running, attachments, collector };
   }

@@ -7,7 +7,7 @@ import { allRights } from '../../access/rights.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { BlobStore } from '../../uploads/blobs/blobs.ts';
 import { attachmentsHandler } from '../../uploads/http/routes.ts';
-import { openAttachments } from '../../uploads/service.ts';
+import { AttachmentService } from '../../uploads/service.ts';
 import { openEmbedded, quiet, temporaryFolder, timers } from '../replica/replicas.ts';
 import { sha256 } from './blobs/contract.ts';
 import { fileOf, patterned, serve, temporaryBlobs } from './fixtures.ts';
@@ -61,9 +61,9 @@ async function start() {
   };
 }
 
-function serviceOf(replica: Replica, blobs: BlobStore) {
-  return openAttachments({
-    id: replica.id,
+async function serviceOf(replica: Replica, blobs: BlobStore) {
+  const attachments = new AttachmentService({
+    id: () => replica.id,
     channel: undefined,
     blobs,
     peers: () => [],
@@ -73,9 +73,11 @@ function serviceOf(replica: Replica, blobs: BlobStore) {
     random: randomBytes,
     logger: quiet,
     publicUrl: undefined,
-    signedUrls: undefined,
+    openSignedUrls: undefined,
     maximumUploadBytes: 10_000_000,
   });
+  await attachments.start();
+  return attachments;
 }
 
 const bytes = fileOf('image/png', 100_000);

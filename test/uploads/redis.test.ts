@@ -7,7 +7,7 @@ import { limits } from '../../common/limits.ts';
 import { openRedisSite } from '../../replica/redis/site.ts';
 import type { BlobStore } from '../../uploads/blobs/blobs.ts';
 import { type Attachment, attachmentOf, type FetchEvent, UploadedFile } from '../../uploads/records/attachments.ts';
-import { type AttachmentService, openAttachments } from '../../uploads/service.ts';
+import { AttachmentService } from '../../uploads/service.ts';
 import { quiet, timers } from '../replica/replicas.ts';
 import { type RedisServer, startRedis } from '../servers/redis.ts';
 import { keepBlob, sha256 } from './blobs/contract.ts';
@@ -29,9 +29,9 @@ async function start(redis: RedisServer, id: string, peers: readonly string[], b
     await channel.send(id, Buffer.of());
     expect(isHeard).toBe(true);
   });
-  const attachments = await openAttachments({
-    id,
-    channel,
+  const attachments = new AttachmentService({
+    id: () => id,
+    channel: () => channel,
     blobs,
     peers: () => peers,
     siteFormat: () => 2,
@@ -40,9 +40,10 @@ async function start(redis: RedisServer, id: string, peers: readonly string[], b
     random: randomBytes,
     logger: quiet,
     publicUrl: undefined,
-    signedUrls: undefined,
+    openSignedUrls: undefined,
     maximumUploadBytes: content.length,
   });
+  await attachments.start();
   const close = async () => {
     await attachments.close();
     await site.close();

@@ -1,0 +1,98 @@
+/** Wires what answers requests: the execution of operations, and the transports in front of it. */
+import type { IncomingMessage } from 'node:http';
+import type { GraphQLSchema } from 'graphql';
+import type { Principal } from '../access/principal.ts';
+import { everyRight, rightsByRules } from '../access/rules.ts';
+import { limits } from '../common/limits.ts';
+import { Turns } from '../replica/environment/turns.ts';
+import type { Collector } from '../uploads/collector.ts';
+import { attachmentsHandler } from '../uploads/http/routes.ts';
+import type { AttachmentService } from '../uploads/service.ts';
+import type { AttachmentParts } from './attachments.ts';
+import { clientBudgets } from './budgets.ts';
+import type { Configuration } from './config/configuration.ts';
+import { Execution } from './execution/execution.ts';
+import { Spending } from './execution/spending.ts';
+import { type AccessPolicy, clientAddress, isDevelopment, isLoopback } from './http/access.ts';
+import { HttpHandler } from './http/http.ts';
+import type { AuditLog } from './operation/audit-log.ts';
+import type { PersistedDocuments } from './operation/persisted-documents.ts';
+import { restHandler } from './rest/rest.ts';
+import { createMetrics } from './telemetry/metrics.ts';
+import { ByteBudget } from './traffic/byte-budget.ts';
+import { clientOf } from './traffic/clients.ts';
+
+export interface ApiParts extends AttachmentParts {
+  readonly schema: GraphQLSchema;
+  readonly documents: PersistedDocuments;
+  readonly audit: AuditLog | undefined;
+  readonly attachments: AttachmentService;
+  readonly collector: Collector;
+}
+
+export function createApi(parts: ApiParts): HttpHandler {
+  const { configuration, definitions, system, schema, documents, identity, audit, attachments } = parts;
+  const { replica, usage } = parts.store;
+  const { elapsed, processorTime, logger } = system;
+  const { isSchemaPublic, maximumUploadBytes, trustedDocumentsOnly: isTrustedOnly } = configuration;
+  const policy = policyOf(configuration);
+  const metrics = createMetrics(replica, () => attachments.counters, parts.collector.counters);
+  const { costs, uploads } = clientBudgets(configuration, usage, elapsed, metrics.limited);
+  const budget = system.budget ?? new ByteBudget(limits.inFlightBytes);
+  const openRights = everyRight(definitions);
+  const rightsOf = identity.isOpen ? () => openRights : rightsByRules(definitions);
+  const addressOf = (request: IncomingMessage) => clientAddress(request, policy);
+  const beginUploads = (request: IncomingMessage, principal: Principal) => {
+    const client = clientOf(principal, addressOf(request));
+    return attachments.beginUploads((bytes) => uploads.spend(client, bytes));
+  };
+  const execution = new Execution({
+    schema,
+    documents,
+    replica,
+    definitions,
+    attachments,
+    logger,
+    observer: metrics,
+    audit,
+    spending: new Spending({ budget: costs, elapsed, processorTime }),
+    isSchemaPublic,
+    rightsOf,
+    elapsed,
+    turns: new Turns({ elapsed, next: setImmediate, milliseconds: limits.turnMilliseconds }),
+    warns: isDevelopment(policy),
+  });
+  return new HttpHandler({
+    policy,
+    schema,
+    definitions,
+    replica,
+    execution,
+    identity,
+    isSchemaPublic,
+    metrics,
+    audit,
+    logger,
+    elapsed,
+    maximumSockets: system.maximumSockets ?? limits.sockets,
+    maximumUploadBytes,
+    budget,
+    costs,
+    pace: system.pace,
+    attachmentsHandler: attachmentsHandler({
+      replica,
+      attachments,
+      rightsOf,
+      beginUploads,
+      logger,
+      uploaded: (request, principal, outcome) => audit?.upload({ principal, address: addressOf(request) }, outcome),
+    }),
+    restHandler: restHandler({ execution, definitions, isSchemaPublic, isTrustedOnly, logger, budget, costs }),
+    beginUploads,
+    isReady: () => attachments.isReady,
+  });
+}
+
+function policyOf({ host, corsOrigins, publicUrl, trustedHops, certificateFiles }: Configuration): AccessPolicy {
+  return { corsOrigins, publicUrl, trustedHops, hasTls: certificateFiles !== undefined, loopback: isLoopback(host) };
+}
