@@ -38,9 +38,13 @@ function clientWith(headers = {}) {
   return connection.client;
 }
 
+const operationsOf = (documentAST) =>
+  (documentAST?.definitions ?? []).filter(({ kind }) => kind === 'OperationDefinition');
+const isNamed = (operationName) => ({ name }) => name?.value === operationName;
+
 function isSubscription(documentAST, operationName) {
-  const operations = (documentAST?.definitions ?? []).filter(({ kind }) => kind === 'OperationDefinition');
-  const chosen = operations.find(({ name }) => name?.value === operationName) ?? operations[0];
+  const operations = operationsOf(documentAST);
+  const chosen = operations.find(isNamed(operationName)) ?? operations[0];
   return chosen?.operation === 'subscription';
 }
 
@@ -70,7 +74,7 @@ function formOf(request, documentAST) {
   return form;
 }
 
-async function post(request, { headers, documentAST } = {}) {
+async function post(request, headers, documentAST) {
   const form = formOf(request, documentAST);
   const response = await fetch(endpoint, {
     method: 'POST',
@@ -90,17 +94,36 @@ async function post(request, { headers, documentAST } = {}) {
   }
 }
 
-const fetcher = ({ query, operationName, variables }, options) => {
-  const request = { query, operationName: operationName ?? undefined, variables };
-  return isSubscription(options?.documentAST, operationName)
-    ? clientWith(options?.headers).iterate(request)
-    : post(request, options);
-};
+// GraphiQL parses its editor 100 ms after a change. Until then it passes the name and tree of the former text.
+const awaitingParse = [];
+function onEditQuery(query, documentAST) {
+  for (const resolve of awaitingParse.splice(0)) resolve(documentAST);
+  // The handler that this one replaces does so, too: the address can be shared.
+  const address = new URL(location.href);
+  address.searchParams.set('query', query);
+  history.replaceState({}, '', address);
+}
+
+async function treeOf(query, passed) {
+  if (passed === undefined || passed.loc.source.body === query) return passed;
+  const parsed = await new Promise((resolve) => awaitingParse.push(resolve));
+  return parsed?.loc.source.body === query ? parsed : passed;
+}
+
+async function fetcher({ query, operationName, variables }, { headers, documentAST: passed } = {}) {
+  const documentAST = await treeOf(query, passed);
+  const isGone = documentAST !== passed && !operationsOf(documentAST).some(isNamed(operationName));
+  const request = { query, operationName: isGone ? undefined : operationName ?? undefined, variables };
+  return isSubscription(documentAST, operationName)
+    ? clientWith(headers).iterate(request)
+    : post(request, headers, documentAST);
+}
 
 YogaGraphiQL.renderYogaGraphiQL(document.querySelector('#root'), {
   title: 'Tideline',
   logo: settings.icon,
   fetcher,
+  onEditQuery,
   defaultTabs: settings.tabs.map(({ query, variables }) => ({
     query: query.replaceAll('{origin}', location.origin),
     variables,

@@ -11,9 +11,6 @@ import { type Browser, openBrowser } from './browser.ts';
 /** If set, the test saves screenshots in this folder. */
 const pictures = process.env.TEST_PICTURES;
 
-/** The page has 9 MB, and other tests run at the same time. */
-const within = { timeout: 15_000 };
-
 describe('GraphiQL in a browser', () => {
   let server: EmbeddedServer;
   let browser: Browser;
@@ -59,7 +56,9 @@ describe('GraphiQL in a browser', () => {
       if (message.type() === 'error') complaints.push(message.text());
     });
     await page.goto(`${url}/graphql`);
-    await page.getByRole('tab').first().waitFor();
+    // The button ignores clicks until both editors exist.
+    await page.locator('.graphiql-query-editor .view-lines').waitFor();
+    await page.getByLabel('Result Window').locator('.view-lines').waitFor();
     return { page, hosts, complaints };
   }
   /** Clicks once with the mouse on the visible place of a tab, as a person does. */
@@ -70,33 +69,36 @@ describe('GraphiQL in a browser', () => {
     await page.mouse.move(box.x + box.width / 2, box.y + box.height / 2);
     await page.mouse.down();
     await page.mouse.up();
-    await expect.poll(() => tab.getAttribute('aria-selected'), within).toBe('true');
+    await expect.poll(() => tab.getAttribute('aria-selected')).toBe('true');
     const editor = page.locator('.graphiql-query-editor .view-lines');
-    await expect
-      .poll(() => editor.textContent(), within)
-      .toMatch(new RegExp(`(query|subscription|mutation)\\s${name}`));
+    await expect.poll(() => editor.textContent()).toMatch(new RegExp(`(query|subscription|mutation)\\s${name}`));
   }
   const answer = async (page: Page) => {
     const text = await page.getByLabel('Result Window').textContent();
     return (text ?? '').replaceAll('\u00a0', ' ');
   };
-  /** Executes the chosen operation until the answer appears: GraphiQL takes a while to notice the choice of another operation. */
   async function run(page: Page, expected: string): Promise<void> {
-    const button = page.getByRole('button', { name: 'Execute query (Ctrl-Enter)' });
-    await button.click();
-    const shown = async () => {
-      const text = await answer(page);
-      if (text.includes('Cannot infer operation')) await button.click();
-      return text;
-    };
-    await expect.poll(shown, within).toContain(expected);
+    await page.getByRole('button', { name: 'Execute query (Ctrl-Enter)' }).click();
+    await expect.poll(() => answer(page)).toContain(expected);
+  }
+  /** Chooses a tab and executes it in one task, so that GraphiQL cannot parse its text in between. */
+  async function runAtOnce(page: Page, name: string, expected: string): Promise<void> {
+    await page.getByRole('button', { name: 'Execute query (Ctrl-Enter)' }).waitFor();
+    await page.evaluate(`{
+      [...document.querySelectorAll('.graphiql-tab-button')].find((tab) => tab.textContent === '${name}').click();
+      document.querySelector('.graphiql-execute-button').click();
+    }`);
+    await expect.poll(() => answer(page)).toContain(expected);
   }
   const picture = async (page: Page, name: string) => {
     if (pictures !== undefined) await page.screenshot({ path: `${pictures}/${name}.png` });
   };
 
-  it('loads nothing from other hosts, and runs the example on the sample data', async () => {
+  it('has its own name and icon, loads nothing from other hosts, and runs the example on the sample data', async () => {
     const { page, hosts, complaints } = await open();
+    expect(await page.title()).toBe('Tideline');
+    expect(await page.locator('.graphiql-logo').textContent()).toBe('Tideline');
+    expect(await page.locator('.graphiql-logo svg rect').count()).toBe(1);
     await choose(page, 'Countries');
     await run(page, '"Norway"');
     const shown = await answer(page);
@@ -108,18 +110,12 @@ describe('GraphiQL in a browser', () => {
     await page.close();
   });
 
-  it('switches to each tab at the first click of a new visitor', async () => {
+  it('switches to each tab at the first click of a new visitor, and uploads the file of an example', async () => {
     await using visitor = await openBrowser();
     const { page, complaints } = await open(visitor);
     for (const name of ['Watch', 'Visit', 'ThisReplica', 'Regions', 'Files', 'Countries']) await choose(page, name);
     await picture(page, 'tabs');
-    expect(complaints).toEqual([]);
-    await page.close();
-  });
 
-  it('uploads the file of an example', async () => {
-    await using visitor = await openBrowser();
-    const { page, complaints } = await open(visitor);
     await choose(page, 'Files');
     await run(page, '"contentType": "image/svg+xml"');
     // The editor breaks long lines.
@@ -130,24 +126,15 @@ describe('GraphiQL in a browser', () => {
     await page.close();
   });
 
-  it('opens on a query of the collections of a new app, whose next tab writes', async () => {
+  it('opens on a query of the collections of a new app, whose next tabs write and watch, even if run at once', async () => {
     await using app = await openServer({ COLLECTIONS: join(root, 'create-tideline/template/collections.ts') });
     const { page, complaints } = await open(browser, app.url);
     await run(page, '"totalCount": 0');
-    await choose(page, 'Add');
-    await run(page, '"text": "Hello"');
-    await choose(page, 'Watch');
-    await run(page, '"totalCount": 1');
+    await runAtOnce(page, 'Add', '"text": "Hello"');
+    await runAtOnce(page, 'Watch', '"totalCount": 1');
+    expect(new URL(page.url()).searchParams.get('query')).toContain('subscription Watch');
     await picture(page, 'new-app');
     expect(complaints).toEqual([]);
-    await page.close();
-  });
-
-  it('has a name and an icon of its own', async () => {
-    const { page } = await open();
-    expect(await page.title()).toBe('Tideline');
-    expect(await page.locator('.graphiql-logo').textContent()).toBe('Tideline');
-    expect(await page.locator('.graphiql-logo svg rect').count()).toBe(1);
     await page.close();
   });
 
@@ -164,7 +151,7 @@ describe('GraphiQL in a browser', () => {
       await second.run(
         'mutation { upsert(collection: "countries", document: { _id: "FRO", region: "Europe" }) { document { _id } } }',
       );
-      await expect.poll(() => answer(page), { timeout: 30_000 }).toContain('"FRO"');
+      await expect.poll(() => answer(page)).toContain('"FRO"');
       await page.close();
     }
     await rm(dataFolder, { recursive: true });
@@ -216,7 +203,7 @@ describe('GraphiQL in a browser', () => {
     await choose(first, 'Visit');
     // Playwright evaluates the text each time, because the page's security policy forbids polling by code inside it.
     const saved = () => first.evaluate("localStorage.getItem('graphiql:tabState')");
-    await expect.poll(saved, within).not.toBeNull();
+    await expect.poll(saved).not.toBeNull();
     await first.close();
     const { page } = await open();
     expect(await page.getByRole('tab').count()).toBe(6);
@@ -231,7 +218,7 @@ describe('GraphiQL in a browser', () => {
     await server.run(
       'mutation { update(collection: "countries", id: "NOR", operations: [{ increment: { path: "visits", by: 41 } }]) { document { _id } } }',
     );
-    await expect.poll(() => answer(page), within).toContain('"visits": 42');
+    await expect.poll(() => answer(page)).toContain('"visits": 42');
     const shown = await answer(page);
     expect(shown).toContain('"initial": false');
     expect(shown.indexOf('"Norway"')).toBeLessThan(shown.indexOf('"Iceland"'));
