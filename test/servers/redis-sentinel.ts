@@ -13,7 +13,7 @@ export interface SentinelSite extends AsyncDisposable {
   readonly master: RedisServer;
   readonly replica: RedisServer;
   readonly url: string;
-  /** The port of the master according to the sentinels. */
+  /** The port of the master according to the first sentinel, which may hear of a failover after the others. */
   masterPort(): Promise<number>;
   /** Fails over while the master is well, as an operator would. */
   failOver(): Promise<void>;

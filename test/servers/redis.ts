@@ -57,6 +57,8 @@ export async function startRedis(options: RedisServerOptions = {}): Promise<Redi
     appendonly: appendOnly ? 'yes' : 'no',
     // Redis' default may delay a write by two seconds while the disk is busy: a kill -9 then loses acknowledged writes.
     appendfsync: 'always',
+    // By default a master waits five seconds for more replicas before it sends its data.
+    'repl-diskless-sync-delay': '0',
     ...settings,
   };
   const args = Object.entries(all).flatMap(([setting, value]) => [`--${setting}`, value]);

@@ -14,3 +14,16 @@ export async function eventually(
     await sleep(10);
   }
 }
+
+const tickMilliseconds = 50;
+
+/**
+ * How long something takes by the timers of this process: a stall of the machine counts as one tick, however long it
+ * is. So a test can bound what the product's own timers decide, on a busy machine too.
+ */
+export async function timerMilliseconds(until: Promise<unknown>): Promise<number> {
+  let ticks = 0;
+  const timer = setInterval(() => (ticks += 1), tickMilliseconds);
+  await until.finally(() => clearInterval(timer));
+  return ticks * tickMilliseconds;
+}

@@ -1,45 +1,43 @@
 /** The site on a real Redis Cluster of three masters: it follows the slot of its keys. */
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, it, vi } from 'vitest';
 import { listen } from '../../../replica/contracts/gossip.ts';
-import { openRedisSite, type RedisSite } from '../../../replica/redis/site.ts';
-import { type RedisCluster, startRedisCluster } from '../../servers/redis-cluster.ts';
+import { startRedisCluster } from '../../servers/redis-cluster.ts';
 import { eventually } from '../../servers/wait.ts';
-import { appendAtLast, connected, hearing, positionsAtLast, quiet, replicated } from './sites.ts';
+import {
+  appendAtLast,
+  connected,
+  connectedSite,
+  hearing,
+  positionsAtLast,
+  recordingLogger,
+  replicated,
+  siteAt,
+} from './sites.ts';
 
 const key = '{test}:log';
 
-async function openCluster(options: Parameters<typeof startRedisCluster>[0] = {}): Promise<RedisCluster> {
-  const cluster = await startRedisCluster(options);
-  onTestFinished(() => cluster[Symbol.asyncDispose]());
-  return cluster;
-}
-
-async function openSite(url: string): Promise<RedisSite> {
-  const site = openRedisSite({ url, namespace: 'test', logger: quiet });
-  onTestFinished(() => site.close());
-  await connected(site.log);
-  return site;
-}
-
-describe('a cluster', { timeout: 60_000 }, () => {
-  it('P60: is found from any node, and the node that owns the slot receives the appends', async () => {
-    const cluster = await openCluster();
+// Most of their time is spent in waiting for the nodes to agree.
+describe.concurrent('a cluster', () => {
+  it('P60: is found from any node, and the node that owns the slot receives the appends', async ({ expect }) => {
+    await using cluster = await startRedisCluster();
     const owner = await cluster.ownerOf(key);
 
     for (const { port } of cluster.masters) {
-      const { log } = await openSite(`redis+cluster://127.0.0.1:${port}`);
+      await using site = await connectedSite(`redis+cluster://127.0.0.1:${port}`);
+      const { log } = site;
       await log.create('log');
       expect(await log.head()).toMatchObject({ log: 'log', position: 0 });
     }
 
     expect(await owner.client.keys('*')).toEqual([key]);
-    const away = await openSite(`redis+cluster://127.0.0.1:1,127.0.0.1:${cluster.masters[0]?.port}`);
+    await using away = await connectedSite(`redis+cluster://127.0.0.1:1,127.0.0.1:${cluster.masters[0]?.port}`);
     expect(await away.log.head()).toMatchObject({ log: 'log' });
   });
 
-  it('P61, P62: is followed when the slot moves, with the log and the channels', async () => {
-    const cluster = await openCluster();
-    const [one, other] = [await openSite(cluster.url), await openSite(cluster.url)];
+  it('P61, P62: is followed when the slot moves, with the log and the channels', async ({ expect }) => {
+    await using cluster = await startRedisCluster();
+    await using one = await connectedSite(cluster.url);
+    await using other = await connectedSite(cluster.url);
     const { heard } = await listen(other.gossip);
     const messages: string[] = [];
     await other.channel('b.1').subscribe((bytes) => messages.push(`${Buffer.from(bytes)}`));
@@ -67,9 +65,9 @@ describe('a cluster', { timeout: 60_000 }, () => {
     expect(await before.client.keys('*')).toEqual([]);
   });
 
-  it('P62: delivers messages on sharded channels, which only the owner of the slot carries', async () => {
-    const cluster = await openCluster();
-    const site = await openSite(cluster.url);
+  it('P62: delivers messages on sharded channels, which only the owner of the slot carries', async ({ expect }) => {
+    await using cluster = await startRedisCluster();
+    await using site = await connectedSite(cluster.url);
     const owner = await cluster.ownerOf(key);
     const { heard } = await listen(site.gossip);
 
@@ -83,14 +81,14 @@ describe('a cluster', { timeout: 60_000 }, () => {
     await expect.poll(() => heard).toEqual(['a.x 1-1']);
   });
 
-  it('P62: delivers messages on plain channels if the server reports no others, like Redis 6.2', async () => {
-    const warned = vi.spyOn(console, 'warn').mockImplementation(() => undefined);
-    onTestFinished(() => warned.mockRestore());
-    const cluster = await openCluster();
+  it('P62: delivers messages on plain channels if the server reports no others, like Redis 6.2', async ({ expect }) => {
+    using _warned = vi.spyOn(console, 'warn').mockImplementation(() => undefined);
+    await using cluster = await startRedisCluster();
     for (const { client } of cluster.masters)
       await client.acl('SETUSER', 'old', 'on', '>pass', '~*', '&*', '+@all', '-info');
     const url = cluster.url.replace('://', '://old:pass@');
-    const [one, other] = [await openSite(url), await openSite(url)];
+    await using one = await connectedSite(url);
+    await using other = await connectedSite(url);
     const { heard } = await listen(other.gossip);
     const head = await one.log.create('log');
 
@@ -104,11 +102,11 @@ describe('a cluster', { timeout: 60_000 }, () => {
     expect(shards.flat()).toEqual([]);
   });
 
-  it.each(['kill', 'pause'] as const)(
+  it.for(['kill', 'pause'] as const)(
     'P11, P60: continues at the replica that takes over when the owner is lost (%s)',
-    async (fault) => {
-      const cluster = await openCluster({ replicas: true });
-      const site = await openSite(cluster.url);
+    async (fault, { expect }) => {
+      await using cluster = await startRedisCluster({ replicas: true });
+      await using site = await connectedSite(cluster.url);
       const { heard } = await listen(site.gossip);
       const owner = await cluster.ownerOf(key);
       const head = await site.log.create('log');
@@ -131,23 +129,16 @@ describe('a cluster', { timeout: 60_000 }, () => {
     },
   );
 
-  it('P60: reports the problem if no node answers, or none owns the slot', async () => {
-    const cluster = await openCluster();
+  it('P60: reports the problem if no node answers, or none owns the slot', async ({ expect }) => {
+    await using cluster = await startRedisCluster();
     const owner = await cluster.ownerOf(key);
     const slot = Number(await owner.client.cluster('KEYSLOT', key));
     for (const { client } of cluster.masters) await client.cluster('DELSLOTS', slot).catch(() => undefined);
-    await eventually('all know that it is nobody’s', async () => {
-      const owners = await Promise.all(cluster.masters.map(({ client }) => client.cluster('NODES')));
-      return owners.every((text) => String(text).includes('connected'));
-    });
-    const said: string[] = [];
-    const say = (fields: object) => void said.push(JSON.stringify(fields));
-    for (const url of [cluster.url, 'redis+cluster://127.0.0.1:1']) {
-      const site = openRedisSite({ url, namespace: 'test', logger: { info: say, warn: say, error: say } });
-      onTestFinished(() => site.close());
-    }
+    const { logger, said } = recordingLogger();
+    await using _ownerless = siteAt(cluster.url, logger);
+    await using _away = siteAt('redis+cluster://127.0.0.1:1', logger);
 
-    await expect.poll(() => said.join(), { timeout: 5_000 }).toContain('no node owns the slot');
-    await expect.poll(() => said.join()).toContain('ECONNREFUSED');
+    await expect.poll(said).toContain('no node owns the slot');
+    await expect.poll(said).toContain('ECONNREFUSED');
   });
 });

@@ -15,6 +15,7 @@ import { openRedisSite } from '../../../replica/redis/site.ts';
 import { freePort } from '../../servers/free-port.ts';
 import { startProxy } from '../../servers/proxy.ts';
 import { type RedisServer, type RedisServerOptions, startRedis } from '../../servers/redis.ts';
+import { timerMilliseconds } from '../../servers/wait.ts';
 import { connected, quiet } from './sites.ts';
 
 const start: Head = { log: 'log', position: 0, mark: markAtStart('log') };
@@ -176,12 +177,11 @@ describe('a server that refuses writes', () => {
   it('P7: appends even if the user may not publish', async () => {
     const server = await openServer();
     await server.client.acl('SETUSER', 'writer', 'on', '>pass', '~*', '+@all', 'resetchannels');
-    const log = await openLog(`redis://writer:pass@127.0.0.1:${server.port}`).catch(() => undefined);
-    expect(log).toBeDefined();
-    await log?.create('log');
+    const log = await openLog(`redis://writer:pass@127.0.0.1:${server.port}`);
+    await log.create('log');
 
-    expect(log && (await append(log, transaction('a.x', 1)))).toHaveLength(1);
-    expect(await log?.head()).toMatchObject({ position: 1 });
+    expect(await append(log, transaction('a.x', 1))).toHaveLength(1);
+    expect(await log.head()).toMatchObject({ position: 1 });
   });
 });
 
@@ -211,11 +211,11 @@ describe('a network that fails', () => {
     await log.create('log');
     proxy.freeze();
     const appending = refused(append(log, transaction('a.x', 1)));
-    const began = performance.now();
+    const taken = timerMilliseconds(appending);
     proxy.cut();
 
     expect(await appending).toBe(false);
-    expect(performance.now() - began).toBeLessThan(limits.appendDeadlineMilliseconds);
+    expect(await taken).toBeLessThan(limits.appendDeadlineMilliseconds);
   });
 
   it('P10: an append without a connection is refused at once', async () => {

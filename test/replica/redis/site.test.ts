@@ -5,9 +5,10 @@ import { batch, transaction } from '../../../replica/contracts/transactions.ts';
 import { openRedisSite, type RedisSite } from '../../../replica/redis/site.ts';
 import { startProxy } from '../../servers/proxy.ts';
 import { type RedisServer, startRedis } from '../../servers/redis.ts';
+import { timerMilliseconds } from '../../servers/wait.ts';
 import { connected, quiet } from './sites.ts';
 
-/** The upper bound for "about two seconds" on a busy machine. */
+/** The upper bound for "about two seconds". */
 const soonMilliseconds = 3_000;
 
 async function openServer(): Promise<RedisServer> {
@@ -22,24 +23,18 @@ function openSite(url: string, logger: Logger = quiet): RedisSite {
   return site;
 }
 
-async function taken(until: Promise<void>): Promise<number> {
-  const began = performance.now();
-  await until;
-  return performance.now() - began;
-}
-
 describe('the connection to Redis', () => {
   it('P11: reports its loss when Redis is killed, and its return', async () => {
     const server = await openServer();
     const { log } = openSite(server.url);
     await connected(log);
 
-    const lost = taken(connected(log, false));
+    const lost = timerMilliseconds(connected(log, false));
     await server.kill();
     expect(await lost).toBeLessThan(soonMilliseconds);
 
     await server.restart();
-    expect(await taken(connected(log))).toBeLessThan(soonMilliseconds);
+    expect(await timerMilliseconds(connected(log))).toBeLessThan(soonMilliseconds);
   });
 
   it('P11: reports its loss when Redis is suspended with open sockets, and its return', async () => {
@@ -48,10 +43,10 @@ describe('the connection to Redis', () => {
     await connected(log);
 
     server.pause();
-    expect(await taken(connected(log, false))).toBeLessThan(soonMilliseconds);
+    expect(await timerMilliseconds(connected(log, false))).toBeLessThan(soonMilliseconds);
 
     server.resume();
-    expect(await taken(connected(log))).toBeLessThan(soonMilliseconds);
+    expect(await timerMilliseconds(connected(log))).toBeLessThan(soonMilliseconds);
   });
 
   it.each(['cut', 'freeze'] as const)(
@@ -63,10 +58,10 @@ describe('the connection to Redis', () => {
       await connected(log);
 
       proxy[fault]();
-      expect(await taken(connected(log, false))).toBeLessThan(soonMilliseconds);
+      expect(await timerMilliseconds(connected(log, false))).toBeLessThan(soonMilliseconds);
 
       proxy.heal();
-      expect(await taken(connected(log))).toBeLessThan(soonMilliseconds);
+      expect(await timerMilliseconds(connected(log))).toBeLessThan(soonMilliseconds);
       expect(await log.head()).toBeUndefined();
     },
   );
@@ -127,10 +122,7 @@ describe('the connection to Redis', () => {
     await connected(open.log);
     server.pause();
 
-    const began = performance.now();
-    await Promise.all([open.close(), away.close()]);
-
-    expect(performance.now() - began).toBeLessThan(500);
+    expect(await timerMilliseconds(Promise.all([open.close(), away.close()]))).toBeLessThan(500);
     await expect(open.log.head()).rejects.toMatchObject({ code: 'LOG_UNAVAILABLE' });
   });
 });

@@ -7,7 +7,7 @@ import type { Logger } from '../../../common/logger.ts';
 import { batch, transactions } from '../../../replica/contracts/transactions.ts';
 import type { Head } from '../../../replica/crdt/version.ts';
 import type { Log } from '../../../replica/log/log.ts';
-import type { RedisSite } from '../../../replica/redis/site.ts';
+import { openRedisSite, type RedisSite } from '../../../replica/redis/site.ts';
 import { readPage } from '../../guide/pages.ts';
 import type { RedisServer } from '../../servers/redis.ts';
 import { eventually } from '../../servers/wait.ts';
@@ -78,4 +78,23 @@ export async function listenOnLoopback(accepted: (socket: Socket) => void): Prom
   await once(server, 'listening');
   const address = server.address();
   return typeof address === 'object' && address !== null ? address.port : 0;
+}
+
+/** Opens a site that can be held with `await using`, as concurrent tests have no common `onTestFinished`. */
+export function siteAt(url: string, logger: Logger = quiet): RedisSite & AsyncDisposable {
+  const site = openRedisSite({ url, namespace: 'test', logger });
+  return Object.assign(site, { [Symbol.asyncDispose]: () => site.close() });
+}
+
+export async function connectedSite(url: string): Promise<RedisSite & AsyncDisposable> {
+  const site = siteAt(url);
+  await connected(site.log);
+  return site;
+}
+
+/** A logger that keeps the fields of its lines. */
+export function recordingLogger(): { readonly logger: Logger; said(): string } {
+  const lines: string[] = [];
+  const say = (fields: object) => void lines.push(JSON.stringify(fields));
+  return { logger: { info: say, warn: say, error: say }, said: () => lines.join() };
 }
