@@ -31,21 +31,14 @@ const text: string[] = [];
 using compiled = new Compiled();
 
 if (isAsked('rules')) {
-  const { comparisons, identifying } = await measureRules(compiled, definitions, rounds, subscribers);
+  const { rows, identifying } = await measureRules(compiled, definitions, rounds, subscribers);
   text.push(
     '## With a rule, and without',
     '',
     'The rule `owner = sub` shows users their own notes alone. Without it, the server is open: it asks nobody for a token, and each',
     'subscription has the filter `owner = …` itself.',
     '',
-    markdownTable([
-      ['processor time of the server (microseconds)', 'with the rule', 'without', 'ratio'],
-      ...comparisons.map(({ work, withRule, without, ratio }) => [
-        work,
-        ...[withRule, without].map(formatNumber),
-        ratio.toFixed(2),
-      ]),
-    ]),
+    markdownTable([['processor time of the server (microseconds)', 'with the rule', 'without', 'ratio'], ...rows]),
     `The server identifies the user of a known token in ${formatNumber(identifying)} microseconds.`,
     '',
   );

@@ -17,8 +17,11 @@ const { configuration, system, port } = await openServer({
 answerQuestions({
   port: () => port,
   cpu: cpuMicroseconds,
-  /** A token for a subject, who has the role of the same name. */
-  token: (subject) => signToken({ subject: String(subject), roles: [String(subject)], secret }, configuration.identity),
+  /** A token for a subject, who has the role of the same name. An open server needs none. */
+  token: (subject) =>
+    configuration.identity.keys === undefined
+      ? undefined
+      : signToken({ subject: String(subject), roles: [String(subject)], secret }, configuration.identity),
   /** The processor time in which the server identifies the sender of a known token, in microseconds. */
   identify: (tokens) => timeIdentify(Array.isArray(tokens) ? tokens.map(String) : []),
 });

@@ -4,11 +4,11 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Sending } from '../access/users.ts';
 import type { Compiled } from '../children.ts';
 import { collection } from '../crdt/workload.ts';
 import { median } from '../results.ts';
 import { Child } from '../site/child.ts';
+import type { Sending } from '../users.ts';
 import { scatteredIds, writeFileOf } from './documents.ts';
 
 export type Subject = 'tideline' | 'sqlite';
@@ -63,7 +63,7 @@ export async function measureScale(compiled: Compiled, subject: Subject, documen
   try {
     const imported = await measureImport(compiled, subject, open(), documents, join(folder, 'documents.ndjson'));
     await using server = open();
-    await using users = new Child(compiled.start('bench/access/users', []));
+    await using users = new Child(compiled.start('bench/users', []));
     const start = await server.askNumber('start');
     const ids = scatteredIds(readDocuments, documents);
     const reads = ids.length / (await server.askNumber('read', ids));
@@ -140,7 +140,7 @@ async function medianTime(
   for (let round = 0; round < warmUpRounds + rounds; round += 1) {
     const variables = Array.from({ length: operations }, (_, index) => variablesOf(round * operations + index));
     const before = await server.askNumber('cpu');
-    await users.ask('send', { port, headers: [], query, variables, isWatched: false } satisfies Sending);
+    await users.ask('send', { port, headers: [], query, variables, events: 0 } satisfies Sending);
     if (round >= warmUpRounds) times.push(((await server.askNumber('cpu')) - before) / operations);
   }
   return median(times);

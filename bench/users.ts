@@ -1,7 +1,7 @@
-/** The users of one server: subscribers, who each see their own note, and writers, who each write again after each answer. */
+/** The users of one server: subscribers, and writers, who each write again after each answer. */
 import { WebSocket } from 'ws';
-import { answerQuestions } from '../site/child.ts';
-import { HttpConnection, requestBytes } from '../site/http-client.ts';
+import { answerQuestions } from './site/child.ts';
+import { HttpConnection, requestBytes } from './site/http-client.ts';
 
 /** Subscriptions on one socket each. */
 export interface Subscribing {
@@ -18,8 +18,8 @@ export interface Sending {
   readonly query: string;
   /** The variables of all requests, in order. */
   readonly variables: readonly object[];
-  /** Whether a subscriber receives an event for each request. */
-  readonly isWatched: boolean;
+  /** The events that subscribers receive for each request. */
+  readonly events: number;
 }
 
 const fail = (problem: string): never => {
@@ -31,7 +31,7 @@ const fail = (problem: string): never => {
 const connecting = 100;
 const writers = 16;
 
-let events = 0;
+let arrived = 0;
 let received: () => void = () => {};
 
 answerQuestions({
@@ -64,21 +64,21 @@ function open(port: number, init: object, payload: object): Promise<void> {
         isFirst = false;
         resolve();
       } else {
-        events += 1;
+        arrived += 1;
         received();
       }
     });
   });
 }
 
-async function send({ port, headers, query, variables, isWatched }: Sending): Promise<void> {
+async function send({ port, headers, query, variables, events }: Sending): Promise<void> {
   const requests = variables.map((each) =>
     requestBytes('/graphql', JSON.stringify({ query, variables: each }), headers),
   );
-  events = 0;
+  arrived = 0;
   const areWatched = new Promise<void>((resolve) => {
     received = () => {
-      if (events === variables.length) resolve();
+      if (arrived === events * variables.length) resolve();
     };
   });
   const connections = Array.from({ length: writers }, () => new HttpConnection(port, fail));
@@ -90,6 +90,6 @@ async function send({ port, headers, query, variables, isWatched }: Sending): Pr
       }
     }),
   );
-  if (isWatched) await areWatched;
+  if (events > 0) await areWatched;
   for (const connection of connections) connection.close();
 }
