@@ -1,48 +1,29 @@
-/** Runs mutations: each in one transaction, whose commit is the answer; once for all requests with one idempotency key. */
+/** Runs each mutation in one transaction, and commits it: once for all requests with the same idempotency key. */
 import { authorOf } from '../../access/author.ts';
 import { GuardedReader } from '../../access/guarded-reader.ts';
-import type { Principal } from '../../access/principal.ts';
 import { ReplayedTransaction } from '../../access/replayed-transaction.ts';
-import type { Rights } from '../../access/rights.ts';
 import { tokenFor } from '../../access/token-tags.ts';
 import { IdempotencyMismatchError } from '../../common/errors.ts';
-import type { Definitions } from '../../definitions/definitions.ts';
-import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
-import type { Committed, IdempotencyKey, Replay, Replica } from '../../replica/replica.ts';
-import type { CommitCheck, Requests, Transaction } from '../../replica/transaction.ts';
-import type { Context } from '../../resolvers/context.ts';
+import { invariant } from '../../common/invariant.ts';
+import type { Committed, IdempotencyKey, Replay } from '../../replica/replica.ts';
+import type { CommitCheck, Transaction } from '../../replica/transaction.ts';
 import { commitCheck } from '../../resolvers/typed/commit-check.ts';
 import type { Warnings } from '../../resolvers/warnings.ts';
 import { idempotencyKeyOf } from '../operation/idempotency.ts';
 import type { Operation } from '../operation/operation-cache.ts';
 import type { OperationRequest } from '../operation/request.ts';
 import { type Causality, type Result, wrote } from '../operation/result.ts';
-
-/** Executes operations. */
-export interface Executor {
-  /** By the operation's plan; undefined if it has none, or the plan failed. */
-  repeat(operation: Operation, request: OperationRequest, context: Context): Result | undefined;
-  /** Returns a promise only if a resolver does. */
-  execute(operation: Operation, request: OperationRequest, context: Context): Result | Promise<Result>;
-  contextOf(request: OperationRequest, reader: DocumentReader, transaction: Requests): Context;
-  failed(error: unknown): Result;
-}
-
-export interface MutationsOptions {
-  readonly replica: Replica;
-  readonly definitions: Definitions;
-  readonly rightsOf: (principal: Principal) => Rights;
-}
+import type { Runner, RunnerOptions } from './runner.ts';
 
 export class Mutations {
-  readonly #options: MutationsOptions;
-  readonly #executor: Executor;
+  readonly #options: RunnerOptions;
+  readonly #runner: Runner;
   readonly #check: CommitCheck | undefined;
 
-  constructor(options: MutationsOptions, executor: Executor) {
+  constructor(options: RunnerOptions, runner: Runner) {
     this.#options = options;
     this.#check = commitCheck(options.definitions);
-    this.#executor = executor;
+    this.#runner = runner;
   }
 
   /**
@@ -55,10 +36,11 @@ export class Mutations {
     const { replica } = this.#options;
     if (!operation.repetition.isPlanned) return this.#runIn(replica.begin(), operation, request);
     const transaction = replica.begin();
-    const context = this.#executor.contextOf(request, transaction.reader, transaction);
-    const planned = this.#executor.repeat(operation, request, context);
-    if (planned !== undefined) return this.#commit(transaction, planned, operation, request, context.warnings);
-    // The plan failed: discard its writes, and start over.
+    const context = this.#runner.contextOf(request, transaction.reader, transaction);
+    const data = operation.repetition.execute(request.variables, context, undefined);
+    invariant(!(data instanceof Promise), 'plans leave mutations with promises to graphql-js');
+    if (data !== undefined) return this.#commit(transaction, { data }, operation, request, context.warnings);
+    // Unlike a query, a mutation cannot start over in the same context: the failed plan has written.
     transaction.close();
     return this.#runIn(replica.begin(), operation, request);
   }
@@ -75,8 +57,8 @@ export class Mutations {
 
   async #runIn(transaction: Transaction, operation: Operation, request: OperationRequest): Promise<Result> {
     try {
-      const context = this.#executor.contextOf(request, transaction.reader, transaction);
-      const executed = this.#executor.execute(operation, request, context);
+      const context = this.#runner.contextOf(request, transaction.reader, transaction);
+      const executed = this.#runner.executeWithoutPlan(operation, request, context);
       const first = executed instanceof Promise ? await executed : executed;
       if (first.errors !== undefined) return 'data' in first ? { errors: first.errors, data: null } : first;
       return await this.#commit(transaction, first, operation, request, context.warnings);
@@ -117,7 +99,10 @@ export class Mutations {
       : this.#executeAgain(again, causality, first, operation, request);
   }
 
-  /** Own code may fail now, but the mutation is committed: its client must not send it again, so it gets the first result. */
+  /**
+   * Custom resolvers may fail now, but the mutation is committed: its client must not send it again, so it gets the
+   * first result.
+   */
   async #executeAgain(
     again: Transaction,
     causality: Causality,
@@ -126,8 +111,8 @@ export class Mutations {
     request: OperationRequest,
   ): Promise<Result> {
     try {
-      const context = this.#executor.contextOf(request, again.reader, again);
-      const shown = await this.#executor.execute(operation, request, context);
+      const context = this.#runner.contextOf(request, again.reader, again);
+      const shown = await this.#runner.executeWithoutPlan(operation, request, context);
       return wrote(causality, shown.errors === undefined ? shown : first, context.warnings);
     } finally {
       again.close();
@@ -144,13 +129,16 @@ export class Mutations {
     using _ = view;
     const { principal } = request;
     const reader = new GuardedReader(view, this.#options.rightsOf(principal), principal.subject);
-    const context = this.#executor.contextOf(request, view, new ReplayedTransaction(reader, results));
-    return wrote(causality, await this.#executor.execute(operation, request, context), context.warnings, true);
+    const context = this.#runner.contextOf(request, view, new ReplayedTransaction(reader, results));
+    return wrote(causality, await this.#runner.executeWithoutPlan(operation, request, context), context.warnings, true);
   }
 
-  /** The result of a failed mutation. @throws {IdempotencyMismatchError} it has a status of its own, as nothing was run */
+  /**
+   * The result of a failed mutation.
+   * @throws {IdempotencyMismatchError} it has a status of its own, as nothing was run
+   */
   #undone(error: unknown): Result {
     if (error instanceof IdempotencyMismatchError) throw error;
-    return { ...this.#executor.failed(error), data: null };
+    return { ...this.#runner.failed([error]), data: null };
   }
 }

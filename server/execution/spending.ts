@@ -46,7 +46,7 @@ export class Spending {
    * waited for a processor, as on a busy machine or in a container with a limit.
    * @returns undefined for a client without limits
    */
-  meter({ client }: OperationRequest): Meter | undefined {
+  meter({ client }: Pick<OperationRequest, 'client'>): Meter | undefined {
     return client === undefined
       ? undefined
       : { begin: () => this.#begin(), took: (begun) => this.#took(begun, client) };

@@ -1,0 +1,139 @@
+/** What queries, mutations and the events of subscriptions share: the context of their resolvers, and its execution. */
+import { createSourceEventStream, type ExecutionResult, execute, type GraphQLError, type GraphQLSchema } from 'graphql';
+import { GuardedReader } from '../../access/guarded-reader.ts';
+import { GuardedReplica } from '../../access/guarded-replica.ts';
+import { GuardedTransaction } from '../../access/guarded-writer.ts';
+import type { Principal } from '../../access/principal.ts';
+import type { Rights } from '../../access/rights.ts';
+import type { Logger } from '../../common/logger.ts';
+import type { Definitions } from '../../definitions/definitions.ts';
+import { type MaybePromise, mapped, type Turns } from '../../replica/environment/turns.ts';
+import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
+import type { Replica } from '../../replica/replica.ts';
+import type { Requests } from '../../replica/transaction.ts';
+import type { Context } from '../../resolvers/context.ts';
+import { OperationTurns } from '../../resolvers/operation-turns.ts';
+import { RequestMemory } from '../../resolvers/request-memory.ts';
+import { Warnings } from '../../resolvers/warnings.ts';
+import type { Attachments } from '../../uploads/records/attachments.ts';
+import { publicError } from '../operation/graphql-errors.ts';
+import type { Operation } from '../operation/operation-cache.ts';
+import type { OperationRequest } from '../operation/request.ts';
+import type { Result } from '../operation/result.ts';
+import type { Spending } from './spending.ts';
+
+export interface RunnerOptions {
+  readonly schema: GraphQLSchema;
+  readonly replica: Replica;
+  readonly definitions: Definitions;
+  readonly attachments: Attachments;
+  readonly logger: Logger;
+  /** Undefined if operations cost nothing. */
+  readonly spending?: Spending | undefined;
+  readonly rightsOf: (principal: Principal) => Rights;
+  /** Whether everybody may read the schema; otherwise the admin alone. */
+  readonly isSchemaPublic: boolean;
+  readonly turns: Turns;
+  /** Whether responses list names that do not exist, in `extensions.warnings`. */
+  readonly warns: boolean;
+}
+
+/** The parts of a request that an execution needs: an open subscription keeps only these. */
+type RunRequest = Pick<OperationRequest, 'operationName' | 'principal' | 'variables' | 'client' | 'touched'>;
+
+/** An operation that selects only the schema needs no more of a context. */
+type SchemaContext = Pick<Context, 'turns'>;
+
+/** Errors that are made public in one step: a millisecond. */
+const errorsAtOnce = 64;
+
+export class Runner {
+  readonly #options: RunnerOptions;
+
+  constructor(options: RunnerOptions) {
+    this.#options = options;
+  }
+
+  /** Charges the client for the time of work in this turn. Its context charges for the later turns. */
+  metered<Value>(request: RunRequest, work: () => Value): Value {
+    const meter = this.#options.spending?.meter(request);
+    const begun = meter?.begin() ?? 0;
+    const value = work();
+    meter?.took(begun);
+    return value;
+  }
+
+  contextOf(request: RunRequest, reader: DocumentReader, transaction?: Requests): Context {
+    const { principal, touched } = request;
+    const { replica, definitions, attachments, rightsOf, warns } = this.#options;
+    const rights = rightsOf(principal);
+    const shown = new GuardedReader(reader, rights, principal.subject);
+    return {
+      principal,
+      replica: new GuardedReplica(replica, rights),
+      definitions,
+      attachments,
+      reader: shown,
+      turns: this.turnsOf(request),
+      memory: new RequestMemory(),
+      transaction: transaction && new GuardedTransaction(transaction, rights, principal.subject, touched),
+      warnings: warns ? new Warnings(shown, definitions) : undefined,
+      asAdmin: () => this.contextOf({ ...request, principal: { ...principal, isAdmin: true } }, reader, transaction),
+    };
+  }
+
+  turnsOf(request: RunRequest): OperationTurns {
+    return new OperationTurns(this.#options.turns, this.#options.spending?.meter(request));
+  }
+
+  /**
+   * Executes an operation by its plan; by graphql-js if it has none, or if the plan fails. Returns a promise only if a
+   * resolver does, so that a transaction can start, run and commit in one turn.
+   * @param root the event, for a subscription
+   */
+  execute(operation: Operation, request: RunRequest, context: SchemaContext, root?: unknown): MaybePromise<Result> {
+    const planned = operation.repetition.execute(request.variables, context, root);
+    const orWithoutPlan = (data: Result['data']) =>
+      data ? { data } : this.executeWithoutPlan(operation, request, context, root);
+    return planned instanceof Promise ? planned.then(orWithoutPlan) : orWithoutPlan(planned);
+  }
+
+  /** Executes an operation by graphql-js, which calls no resolver twice. */
+  executeWithoutPlan(
+    operation: Operation,
+    request: RunRequest,
+    context: SchemaContext,
+    root?: unknown,
+  ): MaybePromise<Result> {
+    const executed = execute(this.#argumentsOf(operation, request, context, root));
+    operation.repetition.learn(executed);
+    return executed instanceof Promise ? executed.then((result) => this.#resultOf(result)) : this.#resultOf(executed);
+  }
+
+  /** Calls the resolver that opens the source of a subscription's events. */
+  openSource(operation: Operation, request: RunRequest, context: Context) {
+    return createSourceEventStream(this.#argumentsOf(operation, request, context, undefined));
+  }
+
+  /** The result of an operation that failed as a whole. */
+  failed(errors: readonly unknown[]): { readonly errors: readonly GraphQLError[] } {
+    return { errors: errors.map((error) => publicError(error, this.#options.logger)) };
+  }
+
+  #argumentsOf({ document }: Operation, request: RunRequest, contextValue: SchemaContext, rootValue: unknown) {
+    const { schema, isSchemaPublic } = this.#options;
+    const { operationName, variables: variableValues } = request;
+    const hideSuggestions = !isSchemaPublic;
+    return { schema, document, operationName, variableValues, contextValue, rootValue, hideSuggestions };
+  }
+
+  #resultOf({ data, errors }: ExecutionResult): MaybePromise<Result> {
+    if (errors === undefined) return { data };
+    const { turns, logger } = this.#options;
+    const resultWith = (shown: readonly GraphQLError[]) =>
+      data === undefined ? { errors: shown } : { errors: shown, data };
+    // Each field of each document may have failed.
+    const shown = turns.run(mapped(errors, (error) => publicError(error, logger), errorsAtOnce));
+    return shown instanceof Promise ? shown.then(resultWith) : resultWith(shown);
+  }
+}
