@@ -6,15 +6,15 @@ import { everyRight, rightsByRules } from '../access/rules.ts';
 import { limits } from '../common/limits.ts';
 import { Turns } from '../replica/environment/turns.ts';
 import type { Collector } from '../uploads/collector.ts';
-import { attachmentsHandler } from '../uploads/http/routes.ts';
+import { attachmentsHandler } from '../uploads/http/handler.ts';
 import type { AttachmentService } from '../uploads/service.ts';
 import type { AttachmentParts } from './attachments.ts';
 import { clientBudgets } from './budgets.ts';
 import type { Configuration } from './config/configuration.ts';
 import { Execution } from './execution/execution.ts';
 import { Spending } from './execution/spending.ts';
-import { type AccessPolicy, clientAddress, isDevelopment, isLoopback } from './http/access.ts';
-import { HttpHandler } from './http/http.ts';
+import { type AccessPolicy, clientAddress, isDevelopment, isLoopback } from './http/origin-policy.ts';
+import { Router } from './http/router.ts';
 import type { AuditLog } from './operation/audit-log.ts';
 import type { PersistedDocuments } from './operation/persisted-documents.ts';
 import { restHandler } from './rest/rest.ts';
@@ -30,7 +30,7 @@ export interface ApiParts extends AttachmentParts {
   readonly collector: Collector;
 }
 
-export function createApi(parts: ApiParts): HttpHandler {
+export function createApi(parts: ApiParts): Router {
   const { configuration, definitions, system, schema, documents, identity, audit, attachments } = parts;
   const { replica, usage } = parts.store;
   const { elapsed, processorTime, logger } = system;
@@ -62,7 +62,7 @@ export function createApi(parts: ApiParts): HttpHandler {
     turns: new Turns({ elapsed, next: setImmediate, milliseconds: limits.turnMilliseconds }),
     warns: isDevelopment(policy),
   });
-  return new HttpHandler({
+  return new Router({
     policy,
     schema,
     definitions,

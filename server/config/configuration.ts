@@ -7,8 +7,8 @@ import { limits } from '../../common/limits.ts';
 import { parseClaimPath } from '../../definitions/claims.ts';
 import { parseRedisUrl } from '../../replica/redis/connection/address.ts';
 import { type BucketAddress, parseBucketAddress } from '../../uploads/blobs/bucket-address.ts';
-import { isLoopback } from '../http/access.ts';
 import type { CertificateFiles } from '../http/certificate.ts';
+import { isLoopback } from '../http/origin-policy.ts';
 import { Origins } from '../http/origins.ts';
 import { parseRequiredClaims } from '../identity/required-claims.ts';
 import {

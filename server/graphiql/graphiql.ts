@@ -6,6 +6,7 @@ import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
 import { brotliCompress, constants, createGunzip, gzip } from 'node:zlib';
 import { type GraphQLSchema, parse, validate } from 'graphql';
+import Negotiator from 'negotiator';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { commonExamples, type Example, sampleExamples } from './examples.ts';
 import { ownExamples } from './own-examples.ts';
@@ -57,16 +58,8 @@ async function makePage(examples: readonly Example[]): Promise<Page> {
 }
 
 /** Whether a browser requests a page to display; a GraphQL client that sends GET does not accept HTML. */
-export function asksForPage({ method, headers }: IncomingMessage): boolean {
-  return (method === 'GET' || method === 'HEAD') && /\btext\/html\b/.test(headers.accept ?? '');
-}
-
-/** Whether Accept-Encoding allows a coding: it is listed, and not with `q=0`. */
-function accepts(header: string, coding: string): boolean {
-  return header.split(',').some((part) => {
-    const [name = '', weight = ''] = part.split(';').map((text) => text.trim().toLowerCase());
-    return name === coding && !/^q=0(\.0*)?$/.test(weight);
-  });
+export function asksForPage({ headers }: IncomingMessage): boolean {
+  return /\btext\/html\b/.test(headers.accept ?? '');
 }
 
 export function graphiqlHandler(schema: GraphQLSchema, definitions: Definitions) {
@@ -83,8 +76,8 @@ export function graphiqlHandler(schema: GraphQLSchema, definitions: Definitions)
     }
     response.setHeader('Content-Type', 'text/html; charset=utf-8');
     response.setHeader('Content-Security-Policy', contentSecurityPolicy);
-    const acceptEncoding = request.headers['accept-encoding'] ?? '';
-    const coding = accepts(acceptEncoding, 'br') ? 'br' : accepts(acceptEncoding, 'gzip') ? 'gzip' : undefined;
+    const accepted = new Negotiator(request).encodings().map((name) => name.toLowerCase());
+    const coding = ['br', 'gzip'].find((name) => accepted.includes(name));
     const body = coding === 'br' ? brotli : gzipped;
     if (coding !== undefined) {
       response.setHeader('Content-Encoding', coding);

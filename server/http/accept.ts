@@ -1,42 +1,37 @@
-/** Resolves the quality values of an Accept header. Source: RFC 9110, section 12.5.1. */
+/** Reads the Accept header for the fast path and for yoga, which knows no quality values. Source: RFC 9110, 12.5.1. */
+import { LRUCache } from 'lru-cache';
+import Negotiator from 'negotiator';
 
-/** The media types of JSON responses; a range with a wildcard stands for these. */
-const json: readonly string[] = ['application/json', 'application/graphql-response+json'];
+export const json = 'application/json';
+export const graphqlResponse = 'application/graphql-response+json';
+export const eventStream = 'text/event-stream';
+export type JsonType = typeof json | typeof graphqlResponse;
 
-/** A media type that no response has. */
-const none = 'none/none';
+const offered = [json, graphqlResponse, eventStream, 'multipart/mixed'];
+const inUtf8 = (type: string) => `${type};charset=utf-8`;
 
-interface MediaRange {
-  readonly type: string;
-  /** The range as written, without its quality. */
-  readonly text: string;
-  readonly quality: number;
+/** Clients add parameters that no response has, such as Apollo's `deferSpec`. */
+const unknownParameters = /;(?!\s*(?:q|charset)=)[^;,]*/gi;
+
+/** Real headers are far shorter. The longest that Node accepts would take tens of milliseconds to negotiate. */
+const readCharacters = 1_024;
+
+const negotiator = (accept: string) => new Negotiator({ headers: { accept } });
+
+/** Each client library sends one header again and again. */
+const typesByHeader = new LRUCache<string, readonly string[]>({ max: 100, memoMethod: negotiated });
+
+function negotiated(accept: string): readonly string[] {
+  const client = negotiator(accept.replace(unknownParameters, ''));
+  const acceptable = offered.filter((type) => client.mediaType([inUtf8(type)]) !== undefined);
+  // Of equally good ranges the first counts, not the most specific one.
+  return [...new Set(client.mediaTypes().flatMap((range) => negotiator(range).mediaTypes(acceptable)))];
 }
 
-/** @returns the same preferences without quality values: the most wanted first, without the refused ones */
-export function withoutQualities(accept: string): string {
-  if (!/;\s*q\s*=/i.test(accept)) return accept;
-  const ranges = accept.split(',').map(rangeOf);
-  const refused = new Set(ranges.filter(({ quality }) => quality === 0).map(({ type }) => type));
-  const wanted = ranges
-    .filter(({ quality }) => quality > 0)
-    .sort((a, b) => b.quality - a.quality)
-    .flatMap(({ type, text }) => withoutRefused(type, text, refused));
-  return wanted.length === 0 ? none : wanted.join(', ');
-}
+/** The media types of responses that a client accepts, the most wanted first. */
+export const acceptedTypes = (accept: string | undefined): readonly string[] =>
+  accept === undefined || accept === '' ? offered : typesByHeader.memo(accept.slice(0, readCharacters));
 
-/** A more specific range overrides a wildcard: replaces the wildcard by the types that are not refused. */
-function withoutRefused(type: string, text: string, refused: ReadonlySet<string>): readonly string[] {
-  const isWildcard = type === '*/*' || type === 'application/*';
-  const isRefused = (name: string) => refused.has(name) || (type === '*/*' && refused.has('application/*'));
-  if (!isWildcard || !json.some(isRefused)) return [text];
-  return json.filter((name) => !isRefused(name));
-}
-
-function rangeOf(text: string): MediaRange {
-  const [type = '', ...parameters] = text.split(';').map((part) => part.trim());
-  const isQuality = (parameter: string) => /^q\s*=/i.test(parameter);
-  const quality = Number(parameters.find(isQuality)?.replace(/^q\s*=\s*/i, '') ?? 1);
-  const others = parameters.filter((parameter) => !isQuality(parameter));
-  return { type: type.toLowerCase(), text: [type, ...others].join(';'), quality: Number.isNaN(quality) ? 1 : quality };
-}
+/** The media type of a single result; undefined if the client accepts no JSON. */
+export const mediaTypeOf = (accept: string | undefined): JsonType | undefined =>
+  acceptedTypes(accept).find((type) => type === json || type === graphqlResponse);

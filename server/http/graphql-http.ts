@@ -24,13 +24,15 @@ import type { ClientBudget } from '../traffic/client-budget.ts';
 import type { Sender } from '../traffic/clients.ts';
 import { roughBytesInTurns } from '../traffic/json-pieces.ts';
 import type { SocketBuffers } from '../traffic/socket-buffers.ts';
-import { withoutQualities } from './accept.ts';
-import { type HeaderList, setHeaders } from './access.ts';
+import { acceptedTypes, eventStream, mediaTypeOf } from './accept.ts';
 import { checkBatch, runBatch } from './batch.ts';
 import { streamEvents } from './event-stream.ts';
 import { withStatus } from './graphql-status.ts';
-import { isIdentity, isJsonPost, isLarge, mediaTypeOf, runJsonPost, sendBatch, sendJson } from './json-post.ts';
+import { isIdentity, isJsonPost, runJsonPost } from './json-post.ts';
+import { isLarge, sendBatch, sendJson } from './json-response.ts';
+import { type HeaderList, setHeaders } from './origin-policy.ts';
 import { readJson } from './request-body.ts';
+import { searchOf } from './request-target.ts';
 
 export interface GraphQLHandlerOptions {
   readonly execution: Execution;
@@ -71,12 +73,10 @@ type Body =
 
 export interface GraphQLHandler {
   /** Resolves once the request is answered. @param headers of the response; they are not set yet */
-  answer(request: IncomingMessage, response: ServerResponse, headers: HeaderList, sender: Sender): Promise<void>;
+  answer(request: IncomingMessage, response: ServerResponse, sender: Sender, headers: HeaderList): Promise<void>;
   /** Destroys all subscriptions without an end, so that their clients reconnect. */
   cutStreams(): void;
 }
-
-const subscriptionTypes = /\btext\/event-stream\b|\btext\/\*|\*\/\*/;
 
 export function graphqlHandler(options: GraphQLHandlerOptions): GraphQLHandler {
   const { execution, budget } = options;
@@ -105,6 +105,8 @@ export function graphqlHandler(options: GraphQLHandlerOptions): GraphQLHandler {
   ): Promise<void> => {
     if (res.headersSent) return;
     const held: ServerContext['held'] = { body };
+    // Yoga takes an empty header for one that accepts everything.
+    req.headers.accept = acceptedTypes(req.headers.accept).join() || 'none/none';
     setHeaders(res, headers);
     res.setHeader('Cache-Control', 'no-store');
     // Yoga would wait for a drain even after the client has disconnected.
@@ -116,8 +118,7 @@ export function graphqlHandler(options: GraphQLHandlerOptions): GraphQLHandler {
     }
   };
   return {
-    async answer(req, res, headers, sender) {
-      if (req.headers.accept !== undefined) req.headers.accept = withoutQualities(req.headers.accept);
+    async answer(req, res, sender, headers) {
       const mediaType = isJsonPost(req) ? mediaTypeOf(req.headers.accept) : undefined;
       if (mediaType === undefined) return answerByYoga(req, res, headers, sender);
       const body = await readJson(req, res, roomFor(options, res, sender)).then(bodyOf, problemOf);
@@ -224,8 +225,8 @@ function withQuery(parameters: Parameters): Parameters {
 }
 
 /** @throws {GraphQLError} @throws {BadUserInputError} */
-function searchParameters({ url = '' }: IncomingMessage): Parameters {
-  const parameters = new URLSearchParams(url.slice(url.indexOf('?') + 1));
+function searchParameters(req: IncomingMessage): Parameters {
+  const parameters = searchOf(req);
   const objectOf = (name: string) => {
     const text = parameters.get(name) || 'null';
     const problem = jsonProblem(text);
@@ -255,16 +256,10 @@ function operations(options: GraphQLHandlerOptions, streams: Set<ServerResponse>
       setParamsHandler(async ({ params, context: { req, res, sender, held } }) => {
         const prepared = execution.prepare(requestOf(params, req, sender));
         if (!(prepared instanceof Prepared)) return { errors: prepared.map(withStatus) };
-        const isSubscription = prepared.operation.definition.operation === 'subscription';
-        if (isSubscription && !subscriptionTypes.test(req.headers.accept ?? '*/*')) {
-          const problem = 'a subscription needs text/event-stream in the Accept header, or a WebSocket';
-          return { errors: [withStatus(requestError(problem, 'NOT_ACCEPTABLE'))] };
-        }
-        if (isSubscription) {
+        if (prepared.operation.definition.operation === 'subscription') {
+          if (!acceptedTypes(req.headers.accept).includes(eventStream)) return notAcceptable(notSubscribed);
           streams.add(res);
           res.once('close', () => streams.delete(res));
-        }
-        if (isSubscription) {
           // Undefined once the response is closed: yoga has nothing left to send.
           const refused = await streamEvents(prepared, res, options);
           return refused === undefined ? {} : yogaResult(refused);
@@ -278,7 +273,7 @@ function operations(options: GraphQLHandlerOptions, streams: Set<ServerResponse>
             await sendJson(res, [], mediaType, answer, budget);
             return {};
           }
-          if (!answer.hasWritten) return { errors: [withStatus(requestError(notStreamed, 'NOT_ACCEPTABLE'))] };
+          if (!answer.hasWritten) return notAcceptable(notStreamed);
           budget.claim(res).mustHold(await roughBytesInTurns(result, limits.largeAnswerBytes));
         }
         if (token !== undefined) res.setHeader('Causality-Token', token);
@@ -288,6 +283,8 @@ function operations(options: GraphQLHandlerOptions, streams: Set<ServerResponse>
   };
 }
 
+const notAcceptable = (problem: string) => ({ errors: [withStatus(requestError(problem, 'NOT_ACCEPTABLE'))] });
+const notSubscribed = 'a subscription needs text/event-stream in the Accept header, or a WebSocket';
 const notStreamed = 'a response this large can only be sent as application/json: accept that';
 
 /** Whether a mutation certainly wrote nothing. */

@@ -2,27 +2,11 @@
  * The fast path of GraphQL over HTTP: an operation sent by POST as JSON, with a single JSON response. Anything unusual
  * about a request is left to yoga, together with the parsed body. Both paths answer alike, byte for byte.
  */
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { IncomingMessage } from 'node:http';
 import type { GraphQLParams } from 'graphql-yoga';
-import { ServerBusyError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
 import type { Execution } from '../execution/execution.ts';
-import { clientError } from '../operation/graphql-errors.ts';
 import { type OperationRequest, Prepared } from '../operation/request.ts';
-import type { Answer, Result } from '../operation/result.ts';
-import type { ByteBudget } from '../traffic/byte-budget.ts';
-import { jsonPieces, roughBytes, roughBytesInTurns } from '../traffic/json-pieces.ts';
-import type { HeaderList } from './access.ts';
-import { headersOf, statusOf } from './graphql-status.ts';
-
-const json = 'application/json';
-const graphqlResponse = 'application/graphql-response+json';
-type MediaType = typeof json | typeof graphqlResponse;
-
-const contentTypes: Readonly<Record<MediaType, string>> = {
-  [json]: `${json}; charset=utf-8`,
-  [graphqlResponse]: `${graphqlResponse}; charset=utf-8`,
-};
+import type { Answer } from '../operation/result.ts';
 
 /** Whether a request may take the fast path. application/graphql+json is left to yoga, as it is rare. */
 export function isJsonPost({ method, headers }: IncomingMessage): boolean {
@@ -33,21 +17,6 @@ export function isJsonPost({ method, headers }: IncomingMessage): boolean {
 /** Whether a body is not compressed. @param encoding the value of Content-Encoding */
 export const isIdentity = (encoding: string | undefined): boolean =>
   encoding === undefined || /^\s*(?:identity)?\s*$/i.test(encoding);
-
-/** The media type of the response: the first of the two that the Accept header names; undefined if it names neither. */
-export function mediaTypeOf(accept: string | undefined): MediaType | undefined {
-  if (accept === undefined || accept === '' || accept === '*/*') return json;
-  for (const accepted of accept.replace(/\s/g, '').toLowerCase().split(',')) {
-    const [type = '', ...parameters] = accepted.split(';');
-    const charset = parameters.find((parameter) => parameter.includes('charset='));
-    if (charset !== undefined && charset !== 'charset=utf-8') continue;
-    const [kind = '', subtype] = type.split('/');
-    if (kind !== '*' && kind !== 'application') continue;
-    if (subtype === '*' || subtype === 'json') return json;
-    if (subtype === 'graphql-response+json') return graphqlResponse;
-  }
-  return undefined;
-}
 
 const parameterNames: ReadonlySet<string> = new Set([
   'query',
@@ -77,119 +46,4 @@ export function runJsonPost(
   const prepared = execution.prepare(request);
   if (!(prepared instanceof Prepared)) return { result: { errors: prepared }, token: undefined };
   return prepared.operation.definition.operation === 'subscription' ? undefined : execution.run(prepared);
-}
-
-/**
- * @param headers in addition to those of every GraphQL response
- * @returns once it is handed on, or the client has disconnected
- */
-export function sendJson(
-  response: ServerResponse,
-  headers: HeaderList,
-  mediaType: MediaType,
-  { result, token, hasWritten }: Answer,
-  budget: ByteBudget,
-): Promise<void> | undefined {
-  const { errors } = result;
-  const status = errors === undefined || 'data' in result ? 200 : statusOf(errors, mediaType === graphqlResponse);
-  return send(response, headers, { mediaType, status, json: result, errors, token, hasWritten }, budget);
-}
-
-/**
- * Sends the answers in the order of their operations. A batch always has status 200, and the newest of their tokens.
- */
-export function sendBatch(
-  response: ServerResponse,
-  headers: HeaderList,
-  answers: readonly Answer[],
-  budget: ByteBudget,
-): Promise<void> | undefined {
-  const token = answers.findLast((answer) => answer.token !== undefined)?.token;
-  const hasWritten = answers.some((answer) => answer.hasWritten);
-  const results = answers.map(({ result }) => result);
-  return send(response, headers, { mediaType: json, status: 200, json: results, token, hasWritten }, budget);
-}
-
-/** Whether a response is sent in pieces, and counts as bytes in flight. */
-export const isLarge = (result: unknown): boolean =>
-  roughBytes(result, limits.largeAnswerBytes) > limits.largeAnswerBytes;
-
-/** A response with its errors, which may need headers of their own. */
-export interface Sent {
-  readonly mediaType: MediaType;
-  readonly status: number;
-  readonly json: unknown;
-  readonly errors?: Result['errors'];
-  readonly token: string | undefined;
-  readonly hasWritten: boolean | undefined;
-}
-
-/** @param headers in addition to those of every response */
-export function send(
-  response: ServerResponse,
-  headers: HeaderList,
-  sent: Sent,
-  budget: ByteBudget,
-): Promise<void> | undefined {
-  const { status, json: value, errors } = sent;
-  if (isLarge(value)) return sendLarge(response, headers, sent, budget);
-  const body = JSON.stringify(value);
-  const responseHeaders = headersFor(sent, headers);
-  responseHeaders.push('Content-Length', String(Buffer.byteLength(body)));
-  if (status !== 200)
-    for (const error of errors ?? []) responseHeaders.push(...Object.entries(headersOf(error) ?? {}).flat());
-  // All headers in one call, as setHeader is slower. The body is text, so Node sends it together with the head.
-  response.writeHead(status, responseHeaders);
-  response.write(body);
-  // Flush now: a corked socket would write head and tail as two buffers at end().
-  response.socket?.uncork();
-  response.end();
-  return undefined;
-}
-
-async function sendLarge(response: ServerResponse, headers: HeaderList, sent: Sent, budget: ByteBudget): Promise<void> {
-  // The result is in memory already, so one that is larger than the budget may pass if nothing else is in flight.
-  const bytes = Math.min(await roughBytesInTurns(sent.json, limits.largeAnswerBytes), budget.maximumBytes);
-  const claim = budget.claim(response);
-  if (sent.hasWritten) claim.mustHold(bytes);
-  else if (!claim.holds(bytes)) {
-    const errors = [publicServerBusy()];
-    return await send(response, headers, { ...sent, status: 503, json: { errors }, errors }, budget);
-  }
-  response.writeHead(sent.status, headersFor(sent, headers));
-  await writePieces(response, jsonPieces(sent.json, limits.answerPieceCharacters));
-}
-
-function headersFor({ mediaType, token }: Sent, headers: HeaderList): string[] {
-  const all = [...headers, 'Cache-Control', 'no-store', 'Content-Type', contentTypes[mediaType]];
-  if (token !== undefined) all.push('Causality-Token', token);
-  return all;
-}
-
-const publicServerBusy = () => {
-  const { message, code } = new ServerBusyError();
-  return clientError(message, { extensions: { code } });
-};
-
-/** Writes each piece once the client has taken the one before, and in a turn of its own. */
-async function writePieces(response: ServerResponse, pieces: Iterable<string>): Promise<void> {
-  for (const piece of pieces) {
-    if (!response.write(piece)) await drained(response);
-    await new Promise(setImmediate);
-    if (response.destroyed) return;
-  }
-  response.end();
-}
-
-function drained(response: ServerResponse): Promise<void> {
-  return new Promise((resolve) => {
-    const done = () => {
-      response.off('drain', done);
-      response.off('close', done);
-      resolve();
-    };
-    response.on('drain', done);
-    response.on('close', done);
-    if (response.closed) done();
-  });
 }

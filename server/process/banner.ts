@@ -4,7 +4,7 @@
 import { ConfigurationError, TidelineError } from '../../common/errors.ts';
 import { describeAddress, parseRedisUrl } from '../../replica/redis/connection/address.ts';
 import type { Configuration } from '../config/configuration.ts';
-import { isDevelopment } from '../http/access.ts';
+import { isDevelopment } from '../http/origin-policy.ts';
 import { isOpen } from '../identity/settings.ts';
 import type { Server } from './server.ts';
 

@@ -3,9 +3,9 @@ import { loadDefinitions } from '../../definitions/load.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { openParts } from '../../replica/store/closers.ts';
 import type { Configuration } from '../config/configuration.ts';
-import { isLoopback } from '../http/access.ts';
 import { openCertificate } from '../http/certificate.ts';
 import { createListener } from '../http/listener.ts';
+import { isLoopback } from '../http/origin-policy.ts';
 import type { System } from '../system.ts';
 import { openTideline } from '../tideline.ts';
 

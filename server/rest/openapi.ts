@@ -1,7 +1,7 @@
 /** The OpenAPI 3.1 document of the API without GraphQL. */
 import { z } from 'zod';
+import type { Endpoints, GetEndpoint, PostEndpoint } from './endpoint.ts';
 import { components, errorsSchema } from './requests.ts';
-import type { Routes } from './route.ts';
 
 const reference = (name: string) => `#/components/schemas/${name}`;
 
@@ -33,66 +33,41 @@ const parameter = (place: string, name: string, description: string) => ({
 const namedIn = (path: string) =>
   path.includes('{collection}') ? [parameter('path', 'collection', 'The name of a collection.')] : [];
 
-/** What is read by GET. */
-const read = (path: string, summary: string, mediaType: string, more: readonly object[] = []) => ({
-  [path]: {
-    get: {
-      summary,
-      parameters: [...namedIn(path), ...more],
-      responses: { 200: { description: summary, content: { [mediaType]: {} } } },
+const parametersIn = (place: string, descriptions: Readonly<Record<string, string>>) =>
+  Object.entries(descriptions).map(([name, description]) => parameter(place, name, description));
+
+const getOf = (path: string, { summary, mediaType, parameters = {} }: GetEndpoint) => ({
+  summary,
+  parameters: [...namedIn(path), ...parametersIn('query', parameters)],
+  responses: { 200: { description: summary, content: { [mediaType]: {} } } },
+});
+
+const postOf = (path: string, { summary, request, answer }: PostEndpoint) => ({
+  summary,
+  parameters: [...namedIn(path), ...parametersIn('header', headers)],
+  requestBody: { required: true, content: jsonOf(request) },
+  responses: {
+    200: {
+      description: 'The request was carried out.',
+      headers: { 'Causality-Token': { schema: { type: 'string' } } },
+      content: jsonOf(answer),
     },
+    default: { description: 'Nothing was written, or it says so.', content: jsonOf(errorsSchema) },
   },
 });
 
-const where = parameter('query', 'where', 'A filter, as JSON.');
-
-export function openApiDocument(routes: Routes): object {
+export function openApiDocument(endpoints: Endpoints): object {
   return {
     openapi: '3.1.0',
     info: { title: 'Tideline without GraphQL', version: '1' },
     servers: [{ url: '/' }],
     security: [{}, { token: [] }],
-    paths: {
-      ...read(
-        '/api/v1/collections/{collection}/fields',
-        'The names and kinds of the fields of a collection.',
-        'application/json',
-      ),
-      ...read(
-        '/api/v1/replication/{collection}/schema',
-        'The JSON schema of a collection for RxDB.',
-        'application/json',
-      ),
-      ...read(
-        '/api/v1/replication/{collection}/stream',
-        'Sends an event whenever there is something to pull.',
-        'text/event-stream',
-        [where],
-      ),
-      ...Object.fromEntries(
-        Array.from(routes, ([path, { summary, request, answer }]) => [
-          path,
-          {
-            post: {
-              summary,
-              parameters: [
-                ...namedIn(path),
-                ...Object.entries(headers).map(([name, description]) => parameter('header', name, description)),
-              ],
-              requestBody: { required: true, content: jsonOf(request) },
-              responses: {
-                200: {
-                  description: 'The request was carried out.',
-                  headers: { 'Causality-Token': { schema: { type: 'string' } } },
-                  content: jsonOf(answer),
-                },
-                default: { description: 'Nothing was written, or it says so.', content: jsonOf(errorsSchema) },
-              },
-            },
-          },
-        ]),
-      ),
-    },
+    paths: Object.fromEntries(
+      Array.from(endpoints, ([path, endpoint]) => [
+        path,
+        'read' in endpoint ? { get: getOf(path, endpoint) } : { post: postOf(path, endpoint) },
+      ]),
+    ),
     components: {
       securitySchemes: { token: { type: 'http', scheme: 'bearer' } },
       schemas: schemas(),

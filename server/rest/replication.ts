@@ -7,9 +7,9 @@ import type { Definitions } from '../../definitions/definitions.ts';
 import { formatKeypath, parseKeypath } from '../../replica/values/keypath.ts';
 import { clientError } from '../operation/graphql-errors.ts';
 import { commandsFor } from './difference.ts';
+import type { PostEndpoint } from './endpoint.ts';
 import { commandOf, type GraphQLOperation, mutationOf } from './operations.ts';
 import { checked, filterSchema, pulledSchema, pullSchema, pushedSchema, pushSchema } from './requests.ts';
-import type { Route } from './route.ts';
 
 const pullQuery = `query($collection:String!,$where:Filter,$after:CausalToken,$first:Int){
   changes(collection:$collection,where:$where,after:$after,first:$first){
@@ -30,7 +30,7 @@ const changes = z.object({
   }),
 });
 
-export const pullRoute: Route = {
+export const pull: PostEndpoint = {
   summary: 'Gives the documents that changed since a checkpoint.',
   request: pullSchema,
   answer: pulledSchema,
@@ -52,7 +52,7 @@ export const pullRoute: Route = {
 const goneMessage = (collection: string, id: string | undefined): string =>
   `document ${JSON.stringify(id)} of ${JSON.stringify(collection)} was removed, or you may not see it: the edit was not saved`;
 
-export const pushRoute = (definitions: Definitions): Route => ({
+export const push = (definitions: Definitions): PostEndpoint => ({
   summary: 'Writes what changed in documents, in one transaction.',
   request: pushSchema,
   answer: pushedSchema,

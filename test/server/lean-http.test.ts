@@ -8,7 +8,7 @@ import { serverAudits } from 'graphql-http';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { limits } from '../../common/limits.ts';
 import { decodeToken } from '../../replica/token.ts';
-import { mediaTypeOf } from '../../server/http/json-post.ts';
+import { mediaTypeOf } from '../../server/http/accept.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
 import { eventually } from '../servers/wait.ts';
 
@@ -261,6 +261,8 @@ describe('the media type of a response', () => {
     ['', 'application/json'],
     ['application/graphql-response+json, application/json', 'application/graphql-response+json'],
     ['text/html, application/*;q=0.1', 'application/json'],
+    ['*/*, application/graphql-response+json', 'application/json'],
+    ['multipart/mixed;deferSpec=20220824, application/json;version=1', 'application/json'],
     ['text/html', undefined],
   ])('to a client that accepts %s is %s', (accept, mediaType) => {
     expect(mediaTypeOf(accept)).toBe(mediaType);

@@ -6,7 +6,7 @@ import { anonymous } from '../../access/principal.ts';
 import { allRights } from '../../access/rights.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { BlobStore } from '../../uploads/blobs/blobs.ts';
-import { attachmentsHandler } from '../../uploads/http/routes.ts';
+import { attachmentsHandler } from '../../uploads/http/handler.ts';
 import { AttachmentService } from '../../uploads/service.ts';
 import { openEmbedded, quiet, temporaryFolder, timers } from '../replica/replicas.ts';
 import { sha256 } from './blobs/contract.ts';
@@ -30,9 +30,8 @@ async function start() {
     uploaded: () => undefined,
   });
   const server = await serve(async (request, response) => {
-    const isHandled = await handle(request, response, anonymous);
+    await handle(request, response, anonymous);
     handled.push(`${request.method} ${request.url}`);
-    if (!isHandled) response.writeHead(418).end('not here');
   });
   return {
     ...server,
@@ -320,7 +319,7 @@ describe('GET /attachments/:id', () => {
     expect(server.failed).toEqual([]);
   });
 
-  it('takes no other methods, and leaves other paths to others', async () => {
+  it('takes no other methods', async () => {
     await using server = await start();
 
     const remove = await fetch(`${server.url}/attachments/x`, { method: 'DELETE' });
@@ -328,9 +327,6 @@ describe('GET /attachments/:id', () => {
     expect([remove.status, remove.headers.get('allow')]).toEqual([405, 'GET, HEAD']);
     expect(await remove.json()).toMatchObject({ errors: [{ extensions: { code: 'METHOD_NOT_ALLOWED' } }] });
     expect([list.status, await list.text()]).toEqual([200, '']);
-    for (const path of ['/', '/attachmentsx', '//', '/graphql']) {
-      expect((await fetch(server.url + path)).status).toBe(418);
-    }
   });
 
   it('lets a reader go away in the middle', async () => {

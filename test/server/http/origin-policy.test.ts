@@ -10,7 +10,7 @@ import {
   crossSiteRefusal,
   isLoopback,
   refusal,
-} from '../../../server/http/access.ts';
+} from '../../../server/http/origin-policy.ts';
 import { Origins } from '../../../server/http/origins.ts';
 
 const developing: AccessPolicy = {

@@ -1,4 +1,4 @@
-/** Routes attachments over plain HTTP: uploads, resumable uploads, downloads and lists. */
+/** Serves attachments over plain HTTP: uploads, resumable uploads, downloads and lists. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Principal } from '../../access/principal.ts';
 import { answerError, answerThrown } from '../../common/http/answers.ts';
@@ -13,21 +13,17 @@ export type AttachmentsHandler = (
   request: IncomingMessage,
   response: ServerResponse,
   principal: Principal,
-) => Promise<boolean>;
+) => Promise<void>;
 
 /**
- * Handles requests at attachmentsPath and below; returns false for all others without touching them. Never rejects.
+ * Answers a request at attachmentsPath or below. Never rejects.
  * Errors are sent as `{errors: [{message, extensions: {code}}]}`.
  */
 export function attachmentsHandler(options: AttachmentsHandlerOptions): AttachmentsHandler {
   const resumable = new ResumableHandler(options);
   const downloads = new DownloadHandler(options);
-  const answer = async (
-    request: IncomingMessage,
-    response: ServerResponse,
-    principal: Principal,
-    pathname: string,
-  ): Promise<void> => {
+  const answer: AttachmentsHandler = async (request, response, principal) => {
+    const [pathname = ''] = (request.url ?? '').split('?', 1);
     if (pathname === resumablePath || pathname.startsWith(`${resumablePath}/`)) {
       return resumable.answer(request, response, principal, pathname.slice(resumablePath.length + 1));
     }
@@ -41,14 +37,11 @@ export function attachmentsHandler(options: AttachmentsHandlerOptions): Attachme
     else await downloads.answer(request, response, principal, id);
   };
   return async (request, response, principal) => {
-    const [pathname = ''] = (request.url ?? '').split('?', 1);
-    if (pathname !== attachmentsPath && !pathname.startsWith(`${attachmentsPath}/`)) return false;
     try {
-      await answer(request, response, principal, pathname);
+      await answer(request, response, principal);
     } catch (error) {
       if (request.method === 'POST' && error instanceof Error) options.uploaded(request, principal, error);
       answerThrown(response, error, options.logger);
     }
-    return true;
   };
 }

@@ -1,32 +1,25 @@
-/** Routes HTTP requests, refuses those that may not pass, and lets the running ones finish on shutdown. */
+/** Finds the route of each HTTP request, refuses those that may not pass, and lets the others finish on shutdown. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { getHeapStatistics } from 'node:v8';
 import type { GraphQLSchema } from 'graphql';
 import { anonymous, type Principal } from '../../access/principal.ts';
-import { hiddenMessage, StoreUnavailableError, UnauthenticatedError } from '../../common/errors.ts';
-import { answerError, answerJson, answerThrown } from '../../common/http/answers.ts';
+import { hiddenMessage, StoreUnavailableError, TidelineError, UnauthenticatedError } from '../../common/errors.ts';
+import { answerError, answerThrown } from '../../common/http/answers.ts';
 import { limits } from '../../common/limits.ts';
-import type { Logger } from '../../common/logger.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
+import type { MaybePromise } from '../../replica/environment/turns.ts';
 import type { Replica } from '../../replica/replica.ts';
-import { protocolHeaders } from '../../uploads/http/resumable.ts';
-import type { AttachmentsHandler } from '../../uploads/http/routes.ts';
-import { resumablePath } from '../../uploads/records/attachments.ts';
-import type { UploadSession } from '../../uploads/upload-session.ts';
-import type { Execution } from '../execution/execution.ts';
-import { asksForPage, graphiqlHandler } from '../graphiql/graphiql.ts';
-import type { Identity } from '../identity/identity.ts';
+import { graphiqlHandler } from '../graphiql/graphiql.ts';
 import type { AuditLog } from '../operation/audit-log.ts';
 import { healthOf } from '../telemetry/health.ts';
-import type { Metrics } from '../telemetry/metrics.ts';
-import type { ByteBudget } from '../traffic/byte-budget.ts';
-import type { ClientBudget } from '../traffic/client-budget.ts';
 import { type Sender, senderOf } from '../traffic/clients.ts';
 import { LeastRate, type Pace } from '../traffic/least-rate.ts';
 import { Slowdown } from '../traffic/slowdown.ts';
 import { SocketBuffers } from '../traffic/socket-buffers.ts';
 import { refuseUpgrade, WebSockets } from '../websocket/websocket.ts';
+import { type GraphQLHandler, type GraphQLHandlerOptions, graphqlHandler } from './graphql-http.ts';
+import { declineOffer, offersWebSocket } from './offered-protocol.ts';
 import {
   type AccessPolicy,
   accessHeaders,
@@ -39,51 +32,31 @@ import {
   type Refusal,
   refusal,
   setHeaders,
-} from './access.ts';
-import { type GraphQLHandler, graphqlHandler } from './graphql-http.ts';
-import { declineOffer, offersWebSocket } from './offered-protocol.ts';
+} from './origin-policy.ts';
 import { pathOf, resolveTarget } from './request-target.ts';
+import { type Handlers, hasPath, type IdentifiedRoute, matches, notFound, type Route, routesOf } from './routes.ts';
 
-/** Answers the requests to paths of its own; returns false for all others without touching them. Never rejects. */
-export type PathHandler = (
-  request: IncomingMessage,
-  response: ServerResponse,
-  sender: Sender,
-  graphql: GraphQLHandler,
-) => Promise<boolean>;
-
-export interface HttpHandlerOptions {
+export interface RouterOptions
+  extends Omit<GraphQLHandlerOptions, 'socketBuffers'>,
+    Pick<Handlers, 'attachmentsHandler' | 'restHandler' | 'metrics' | 'maximumUploadBytes'> {
   readonly policy: AccessPolicy;
   readonly schema: GraphQLSchema;
   readonly definitions: Definitions;
   readonly replica: Replica;
-  readonly execution: Execution;
-  readonly identity: Identity;
   /** Whether everybody may open GraphiQL; otherwise the admin alone. */
   readonly isSchemaPublic: boolean;
-  readonly metrics: Metrics;
   readonly audit: AuditLog | undefined;
-  readonly logger: Logger;
-  /** A monotonic clock, in milliseconds. */
-  readonly elapsed: () => number;
-  readonly attachmentsHandler: AttachmentsHandler;
-  /** The API without GraphQL. */
-  readonly restHandler: PathHandler;
-  beginUploads(request: IncomingMessage, principal: Principal): UploadSession;
   readonly maximumSockets: number;
-  readonly maximumUploadBytes: number;
-  readonly budget: ByteBudget;
-  readonly costs: ClientBudget;
   readonly pace: Pace | undefined;
   /** Whether the replica serves requests. */
   isReady(): boolean;
 }
 
-const graphqlPath = '/graphql';
-
-export class HttpHandler {
-  readonly #options: HttpHandlerOptions;
+export class Router {
+  readonly #options: RouterOptions;
   readonly #policy: AccessPolicy;
+  readonly #routes: readonly Route[];
+  readonly #notFound: Route;
   readonly #graphql: GraphQLHandler;
   readonly #graphiql: (request: IncomingMessage, response: ServerResponse) => Promise<void>;
   readonly #webSockets: WebSockets;
@@ -92,7 +65,7 @@ export class HttpHandler {
   readonly #loggedRefusals = new Set<string>();
   #isClosing = false;
 
-  constructor(options: HttpHandlerOptions) {
+  constructor(options: RouterOptions) {
     const { policy, schema, metrics, logger } = options;
     this.#options = options;
     this.#policy = policy;
@@ -103,6 +76,14 @@ export class HttpHandler {
     this.#graphiql = graphiqlHandler(schema, options.definitions);
     const { sockets, limited } = metrics;
     this.#webSockets = new WebSockets({ ...options, socketBuffers, sockets, limited: () => limited('sockets') });
+    this.#routes = routesOf({
+      ...options,
+      graphql: this.#graphql,
+      graphiql: (request, response) => this.#showPage(request, response),
+      webSockets: this.#webSockets,
+      health: () => healthOf(options.replica.status, options.isReady() && !this.#isClosing, this.#isClosing),
+    });
+    this.#notFound = notFound(this.#routes);
   }
 
   /** Refuses new requests, lets running ones finish, and then cuts them off; within limits of time. */
@@ -121,47 +102,62 @@ export class HttpHandler {
     const { elapsed, metrics, logger } = this.#options;
     const begun = elapsed();
     const isResolved = resolveTarget(request);
-    const pathname = graphqlPathOr(pathOf(request));
+    const pathname = pathOf(request);
+    const route = this.#routes.find((route) => matches(route, pathname, request)) ?? this.#notFound;
     // `on` is cheaper than `once`, and the event comes only once.
     const exchange = this.#leastRate.begin(request, response);
     response.on('close', () => {
       this.#leastRate.end(exchange);
-      metrics.requested(routeOf(pathname), response.statusCode, elapsed() - begun);
+      metrics.requested(route.label, response.statusCode, elapsed() - begun);
     });
     // A response may be written to after its client has disconnected.
     response.on('error', destroy);
-    if (!isResolved) {
-      answerError(response, 'BAD_REQUEST', "the request's target must be a path or an http URL");
-      return;
-    }
-    this.#route(pathname, request, response).catch((err: unknown) => {
+    const failed = (err: unknown) => {
       logger.error({ err, pathname }, 'a request failed unexpectedly');
       if (response.headersSent) response.destroy();
       else answerError(response, 'INTERNAL_SERVER_ERROR', hiddenMessage);
-    });
+    };
+    try {
+      if (isResolved) this.#check(route, request, response)?.catch(failed);
+      else answerError(response, 'BAD_REQUEST', unresolved);
+    } catch (error) {
+      failed(error);
+    }
   }
 
-  /** Sends the common case, a GraphQL POST, straight to its handler, which writes all headers at once. */
-  #route(pathname: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const isOperation = pathname === graphqlPath && request.method === 'POST' && !this.#isClosing;
-    if (!isOperation || refusal(request, this.#policy) !== undefined)
-      return this.#answerOther(pathname, request, response);
-    const headers = accessHeaders(request, this.#policy);
-    return this.#identified(request, response, headers, (sender) => {
-      return this.#graphql.answer(request, response, headers, sender);
-    });
+  /** Checks the host and origin of a request, answers a preflight, and passes the others on. */
+  #check(route: Route, request: IncomingMessage, response: ServerResponse): MaybePromise<void> {
+    const policy = this.#policy;
+    const refused = refusal(request, policy);
+    if ('writesHeaders' in route && refused === undefined && !this.#isClosing) {
+      return this.#identify(route, request, response, accessHeaders(request, policy));
+    }
+    setHeaders(response, pageHeaders);
+    if (route.identity === 'probe') return route.answer(request, response);
+    if (refused !== undefined) return this.#refuse(request, response, refused);
+    if (this.#isClosing) return this.#turnAway(response);
+    if (request.method === 'OPTIONS') setHeaders(response, route.optionsHeaders ?? []);
+    if (answerCors(request, response, policy)) return;
+    if (route.identity !== 'client' && route.identity !== 'admin') return route.answer(request, response);
+    const crossSite = route.refusesCrossSite && crossSiteRefusal(request, policy);
+    return crossSite ? this.#refuse(request, response, crossSite) : this.#identify(route, request, response, []);
   }
 
-  /** Continues with the sender of the request; refuses a token that is not valid, and a client whose budget is used up. */
-  #identified(
+  /**
+   * Calls the handler with the sender of the request. Refuses a token that is not valid, a client whose budget is used
+   * up, and one who is not the admin where the route requires that.
+   * @param headers of the response that are not set yet
+   */
+  #identify(
+    route: IdentifiedRoute,
     request: IncomingMessage,
     response: ServerResponse,
     headers: HeaderList,
-    proceed: (sender: Sender) => Promise<void>,
-  ): Promise<void> {
-    const { identity, costs, logger } = this.#options;
-    const refuse = async (error: unknown) => {
-      if (error instanceof UnauthenticatedError) this.#audited(request, error.code);
+  ): MaybePromise<void> {
+    const { identity, costs, audit, logger } = this.#options;
+    const refuse = (error: unknown, sender?: Sender) => {
+      if (sender === undefined) this.#auditToken(request, error);
+      else if (error instanceof TidelineError) audit?.refused(sender, error.code);
       setHeaders(response, headers);
       answerThrown(response, error, logger);
     };
@@ -170,10 +166,12 @@ export class HttpHandler {
         // Before its body is read and parsed.
         costs.spend(sender.client, 0);
       } catch (error) {
-        this.#options.audit?.refused(sender, 'RATE_LIMITED');
-        return refuse(error);
+        return refuse(error, sender);
       }
-      return proceed(sender);
+      if (route.identity === 'admin' && !identity.isOpen && !sender.principal.isAdmin) {
+        return refuse(new UnauthenticatedError(route.refusal), sender);
+      }
+      return route.answer(request, response, sender, headers);
     };
     const admit = (principal: Principal) => {
       const sender = senderOf(principal, clientAddress(request, this.#policy));
@@ -183,39 +181,13 @@ export class HttpHandler {
     return principal instanceof Promise ? principal.then(admit, refuse) : admit(principal);
   }
 
-  async #answerOther(pathname: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { replica } = this.#options;
-    setHeaders(response, pageHeaders);
-    if (pathname === '/health/live') return answerJson(response, 200, { live: true });
-    if (pathname === '/health/ready') {
-      const ready = this.#options.isReady() && !this.#isClosing;
-      return answerJson(response, ready ? 200 : 503, healthOf(replica.status, ready, this.#isClosing));
-    }
-    const refused = refusal(request, this.#policy);
-    if (refused !== undefined) return this.#refuse(request, response, refused);
-    if (this.#isClosing) return this.#turnAway(response);
-    if (request.method === 'OPTIONS' && pathname.startsWith(resumablePath))
-      setHeaders(response, [...protocolHeaders, 'Tus-Max-Size', String(this.#options.maximumUploadBytes)]);
-    if (answerCors(request, response, this.#policy)) return;
-    if (pathname === graphqlPath) {
-      if (asksForPage(request)) return this.#showPage(request, response);
-      if (request.method === 'PUT') return refuseReservation(response);
-      const crossSite = crossSiteRefusal(request, this.#policy);
-      if (crossSite !== undefined) return this.#refuse(request, response, crossSite);
-    }
-    // The headers are set already.
-    return this.#identified(request, response, [], (sender) => {
-      return this.#answerTo(sender, pathname, request, response);
-    });
-  }
-
   /** Serves GraphiQL. If only the admin may open it, browsers ask their user for the password. */
   async #showPage(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { isSchemaPublic, identity } = this.#options;
     if (isSchemaPublic) return this.#graphiql(request, response);
     const authorization = authorizationOf(request);
     const { isAdmin } = await Promise.resolve(identity.identify(authorization)).catch((error: unknown) => {
-      if (error instanceof UnauthenticatedError) this.#audited(request, error.code);
+      this.#auditToken(request, error);
       return anonymous;
     });
     if (isAdmin) return this.#graphiql(request, response);
@@ -229,29 +201,6 @@ export class HttpHandler {
     response.setHeader('WWW-Authenticate', 'Basic realm="Tideline", charset="UTF-8"');
     const problem = 'GraphiQL is for the admin, whose password is ADMIN_SECRET: set INTROSPECTION=everyone to open it';
     answerError(response, 'UNAUTHENTICATED', problem);
-  }
-
-  async #answerTo(sender: Sender, pathname: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { metrics, attachmentsHandler, restHandler, identity } = this.#options;
-    const { principal } = sender;
-    if (pathname === graphqlPath) return this.#graphql.answer(request, response, [], sender);
-    if (await attachmentsHandler(request, response, principal)) return;
-    if (await restHandler(request, response, sender, this.#graphql)) return;
-    if (pathname === '/metrics') {
-      if (!identity.isOpen && !principal.isAdmin) {
-        const refusal = new UnauthenticatedError(
-          'metrics are for the admin: send `Authorization: Bearer` and ADMIN_SECRET',
-        );
-        this.#options.audit?.refused(sender, refusal.code);
-        return answerThrown(response, refusal, this.#options.logger);
-      }
-      response.writeHead(200, { 'Content-Type': metrics.contentType }).end(await metrics.read());
-    } else if (pathname === '/') {
-      response.writeHead(302, { Location: `.${graphqlPath}` }).end();
-    } else {
-      const places = `${graphqlPath}, /attachments, /api/v1/openapi.json, /health/live, /health/ready and /metrics`;
-      answerError(response, 'NOT_FOUND', `nothing is at this path: see ${places}`);
-    }
   }
 
   #turnAway(response: ServerResponse): void {
@@ -272,6 +221,10 @@ export class HttpHandler {
     this.#options.logger.warn({ refused: subject, client: clientAddress(request, this.#policy) }, problem);
   }
 
+  #auditToken(request: IncomingMessage, error: unknown): void {
+    if (error instanceof UnauthenticatedError) this.#audited(request, error.code);
+  }
+
   #audited(request: IncomingMessage, code: string): void {
     this.#options.audit?.refused({ principal: anonymous, address: clientAddress(request, this.#policy) }, code);
   }
@@ -283,16 +236,18 @@ export class HttpHandler {
       return;
     }
     const isResolved = resolveTarget(request);
-    const pathname = graphqlPathOr(pathOf(request));
+    const routes = this.#routes.filter(({ webSockets }) => webSockets !== undefined);
+    const webSockets = routes.find((route) => hasPath(route, pathOf(request)))?.webSockets;
     const refused = refusal(request, this.#policy, true);
-    if (!isResolved) refuseUpgrade(socket, 400, "the request's target must be a path or an http URL");
+    if (!isResolved) refuseUpgrade(socket, 400, unresolved);
     else if (refused !== undefined) {
       this.#logRefusal(request, refused);
       refuseUpgrade(socket, 403, refused.problem);
-    } else if (pathname !== graphqlPath) refuseUpgrade(socket, 404, `WebSockets are at ${graphqlPath}`);
-    else {
+    } else if (webSockets === undefined) {
+      refuseUpgrade(socket, 404, `WebSockets are at ${routes.map(({ paths: [path] }) => path).join(' and ')}`);
+    } else {
       const client = { address: clientAddress(request, this.#policy), authorization: authorizationOf(request) };
-      this.#webSockets.upgrade(request, socket, head, client);
+      webSockets.upgrade(request, socket, head, client);
     }
   }
 }
@@ -300,29 +255,7 @@ export class HttpHandler {
 const bufferedBytesAllowed = () =>
   Math.min(limits.socketsBufferedBytes, getHeapStatistics().heap_size_limit * limits.socketsBufferedHeapShare);
 
-/** Strips the trailing slash from GraphQL's path. */
-const graphqlPathOr = (pathname: string): string => (pathname === `${graphqlPath}/` ? graphqlPath : pathname);
-
-const routes: ReadonlySet<string> = new Set(['/', graphqlPath, '/health/live', '/health/ready', '/metrics']);
-
-/** The route's label in metrics: one of a fixed few, whatever the path. */
-function routeOf(pathname: string): string {
-  if (pathname.startsWith('/attachments')) return '/attachments';
-  if (pathname.startsWith('/api/')) return '/api';
-  return routes.has(pathname) ? pathname : 'other';
-}
-
-/**
- * Clients of GraphQL over server-sent events use PUT to reserve a stream in single connection mode. They show their
- * user only the reason phrase of a refusal.
- */
-function refuseReservation(response: ServerResponse): void {
-  const problem =
-    'Method Not Allowed: this server has no single connection mode; leave out singleConnection, or use graphql-ws';
-  response.statusMessage = problem;
-  response.setHeader('Allow', 'GET, POST');
-  answerError(response, 'METHOD_NOT_ALLOWED', problem);
-}
+const unresolved = "the request's target must be a path or an http URL";
 
 /** Refuses a slow request without waiting for the rest of it. */
 function tooSlow(response: ServerResponse): void {
