@@ -1,5 +1,6 @@
 /** Makes the rights of each principal from the rules of a definitions file. */
 
+import { LRUCache } from 'lru-cache';
 import { limits } from '../common/limits.ts';
 import { claimAt } from '../definitions/claims.ts';
 import type { Definitions, FieldDefinition, FieldDefinitions } from '../definitions/definitions.ts';
@@ -16,8 +17,7 @@ export function rightsByRules(definitions: Definitions): (principal: Principal) 
   const { roles, claims } = usedBy(definitions);
   const ways = waysBack(definitions.collections);
   const reach: Reach = { followsReferences: followsReferences(definitions), waysBack: (name) => ways.get(name) ?? [] };
-  /** In the order of their last use. */
-  const known = new Map<string, Rights>();
+  const known = new LRUCache<string, Rights>({ max: limits.rightsKept });
   const find = (principal: Principal): Rights => {
     if (principal.isAdmin) return admin;
     const holder: Holder = {
@@ -31,10 +31,7 @@ export function rightsByRules(definitions: Definitions): (principal: Principal) 
       claims.map((path) => claimAt(principal.claims, path) ?? null),
     ]);
     const rights = known.get(name) ?? new RightsByRules(definitions, admin.key, holder, reach);
-    known.delete(name);
     known.set(name, rights);
-    const [oldest] = known.keys();
-    if (known.size > limits.rightsKept && oldest !== undefined) known.delete(oldest);
     return rights;
   };
   /** A principal is one object for as long as its token is cached or its connection is open. */

@@ -134,10 +134,10 @@ export const limits = {
   slowestBodyBytesPerSecond: 2 * kibibyte,
   bodyWindowMilliseconds: 10_000,
   /**
-   * Verified tokens that are remembered, as verifying one takes as long as answering a request. With two generations of
-   * tokens of 1 kB, this is 20 MB.
+   * Verified tokens that are remembered, as verifying one takes as long as answering a request. With tokens of 1 kB,
+   * this is 20 MB.
    */
-  verifiedTokens: 10_000,
+  verifiedTokens: 20_000,
   /** A longer header is verified each time: few issuers write tokens beyond 4 kB. */
   verifiedTokenCharacters: 8 * kibibyte,
   /** A secret that signs tokens, or is one: as long as its SHA-256 (RFC 7518, section 3.2), so that nobody can guess it. */

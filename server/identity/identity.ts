@@ -4,6 +4,7 @@
  * has expired, whether its key was withdrawn, and whether its sessions were ended.
  */
 import { timingSafeEqual } from 'node:crypto';
+import { LRUCache } from 'lru-cache';
 import { anonymous, type Principal } from '../../access/principal.ts';
 import { UnauthenticatedError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
@@ -53,9 +54,8 @@ export class Identity {
   readonly #keys: Keys | undefined;
   /** The key that verified the token of each principal. */
   readonly #signers = new WeakMap<Principal, KeyName>();
-  /** Principals by header. Two generations: the older one is dropped when the newer one is full. */
-  #verified = new Map<string, Principal>();
-  #verifiedEarlier = new Map<string, Principal>();
+  /** Principals by header. */
+  readonly #verified = new LRUCache<string, Principal>({ max: limits.verifiedTokens });
   /** When the sessions of each subject were ended, in milliseconds since 1970. */
   #endedSessions: ReadonlyMap<string, number> = new Map();
   readonly #holders = new Set<Holder>();
@@ -84,7 +84,7 @@ export class Identity {
    */
   identify(authorization: string | undefined): Principal | Promise<Principal> {
     if (this.isOpen || authorization === undefined || authorization === '') return anonymous;
-    const known = this.#verified.get(authorization) ?? this.#verifiedEarlier.get(authorization);
+    const known = this.#verified.get(authorization);
     if (known === undefined || this.#keys?.isOverdue || this.#isWithdrawn(known)) return this.#verify(authorization);
     const refusal = this.#refusalOf(known);
     return refusal === undefined ? known : Promise.reject(refusal);
@@ -126,7 +126,6 @@ export class Identity {
     const refusal = this.#refusalOf(principal);
     if (refusal !== undefined) throw refusal;
     if (authorization.length <= limits.verifiedTokenCharacters) this.#verified.set(authorization, principal);
-    this.#renewGeneration();
     return principal;
   }
 
@@ -136,12 +135,6 @@ export class Identity {
     if (secret === undefined || token.length > secret.length) return false;
     const bytes = Buffer.from(token);
     return bytes.length === secret.length && timingSafeEqual(bytes, secret);
-  }
-
-  #renewGeneration(): void {
-    if (this.#verified.size < limits.verifiedTokens) return;
-    this.#verifiedEarlier = this.#verified;
-    this.#verified = new Map();
   }
 
   #isWithdrawn(principal: Principal): boolean {

@@ -18,6 +18,7 @@ import {
   visit,
   visitWithTypeInfo,
 } from 'graphql';
+import { LRUCache } from 'lru-cache';
 import { withoutStack } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import { withBuiltInNames } from '../../schema/built-in-names.ts';
@@ -56,9 +57,10 @@ type ValidationOptions = Parameters<typeof validate>[3];
 export class Operations {
   readonly #schema: GraphQLSchema;
   readonly #options: ValidationOptions;
-  /** In the order of their last use. */
-  readonly #documentsByQuery = new Map<string, KnownDocument>();
-  #characters = 0;
+  readonly #documentsByQuery = new LRUCache<string, KnownDocument>({
+    maxSize: limits.cachedQueryCharacters,
+    sizeCalculation: (_, query) => query.length,
+  });
   /** The operation requested last, which is the most likely next one: found without hashing the text. */
   #last: { readonly query: string; readonly name: string | undefined; readonly operation: Operation } | undefined;
 
@@ -75,7 +77,6 @@ export class Operations {
     if (this.#last?.query === query && this.#last.name === name) return this.#last.operation;
     const known = this.#documentsByQuery.get(query) ?? this.#check(query);
     if (!('document' in known)) return known;
-    this.#use(query, known);
     const { document, operations } = known;
     const definition = getOperationAST(document, name);
     if (definition == null) {
@@ -115,17 +116,9 @@ export class Operations {
     const readsSchema =
       /\b__(?:schema|type)\b/.test(query) &&
       validate(this.#schema, document, [NoSchemaIntrospectionCustomRule]).length > 0;
-    return { document, readsSchema, runsOwnCode: runsOwnCode(this.#schema, document), operations: new Map() };
-  }
-
-  #use(query: string, document: KnownDocument): void {
-    if (!this.#documentsByQuery.delete(query)) this.#characters += query.length;
-    this.#documentsByQuery.set(query, document);
-    for (const oldest of this.#documentsByQuery.keys()) {
-      if (this.#characters <= limits.cachedQueryCharacters) return;
-      this.#documentsByQuery.delete(oldest);
-      this.#characters -= oldest.length;
-    }
+    const known = { document, readsSchema, runsOwnCode: runsOwnCode(this.#schema, document), operations: new Map() };
+    this.#documentsByQuery.set(query, known);
+    return known;
   }
 }
 

@@ -3,6 +3,7 @@
  * used queries are dropped first. Each client has a share: beyond it, its own oldest queries are dropped, so it cannot
  * displace those of the others.
  */
+import { LRUCache } from 'lru-cache';
 import { limits } from '../../common/limits.ts';
 
 interface StoredQuery {
@@ -17,43 +18,32 @@ interface Share {
 }
 
 export class StoredQueries {
-  /** In the order of their last use. */
-  readonly #queriesByHash = new Map<string, StoredQuery>();
   readonly #sharesByClient = new Map<string, Share>();
-  #characters = 0;
+  readonly #queriesByHash = new LRUCache<string, StoredQuery>({
+    maxSize: limits.storedQueryCharacters,
+    sizeCalculation: ({ query }) => query.length,
+    dispose: (stored, hash) => this.#dropped(hash, stored),
+  });
 
   find(hash: string): string | undefined {
-    const stored = this.#queriesByHash.get(hash);
-    if (stored === undefined) return undefined;
-    this.#queriesByHash.delete(hash);
-    this.#queriesByHash.set(hash, stored);
-    return stored.query;
+    return this.#queriesByHash.get(hash)?.query;
   }
 
-  /** @param hash of the query; it is not stored yet */
+  /** @param hash of the query; it is not stored yet @param query not empty */
   store(hash: string, query: string, client: string): void {
     const share = this.#sharesByClient.get(client) ?? { characters: 0, hashes: new Set() };
     this.#sharesByClient.set(client, share);
-    this.#queriesByHash.set(hash, { query, client });
     share.hashes.add(hash);
     share.characters += query.length;
-    this.#characters += query.length;
+    // Its own first, so that a client at its share displaces nobody else's.
     for (const oldest of share.hashes) {
       if (share.characters <= limits.storedQueryCharactersPerClient) break;
-      this.#drop(oldest);
+      this.#queriesByHash.delete(oldest);
     }
-    for (const oldest of this.#queriesByHash.keys()) {
-      if (this.#characters <= limits.storedQueryCharacters) break;
-      this.#drop(oldest);
-    }
+    this.#queriesByHash.set(hash, { query, client });
   }
 
-  #drop(hash: string): void {
-    const stored = this.#queriesByHash.get(hash);
-    if (stored === undefined) return;
-    const { query, client } = stored;
-    this.#queriesByHash.delete(hash);
-    this.#characters -= query.length;
+  #dropped(hash: string, { query, client }: StoredQuery): void {
     const share = this.#sharesByClient.get(client);
     if (share === undefined) return;
     share.hashes.delete(hash);

@@ -63,7 +63,7 @@ export const rooms: readonly Room[] = [
   { path: 'replica/store/', packages: ['node:crypto', 'node:v8'] },
   { path: 'replica/contracts/', packages: [...hashing, 'vitest'], seenBy: nothing },
   { path: 'definitions/' },
-  { path: 'access/', packages: hashing },
+  { path: 'access/', packages: [...hashing, 'lru-cache'] },
   { path: 'uploads/blobs/' },
   // node:zlib for its CRC-32.
   { path: 'uploads/transfer/', packages: [...hashing, 'node:stream', 'node:stream/consumers', 'node:zlib'] },
