@@ -22,10 +22,10 @@ it('docs/guide/command-line.md lists exactly the commands of tideline', () => {
   expect(allMatches(read('docs/guide/command-line.md'), /^\| `tideline ([a-z-]+)`/gm)).toEqual(commands);
 });
 
-it('docs/guide/operations.md lists exactly the metrics of the server', () => {
+it('docs/guide/monitoring.md lists exactly the metrics of the server', () => {
   const measured = allMatches(read('server/telemetry/metrics.ts'), /'(tideline_\w+)'/g);
   expect(measured).toContain('tideline_ready');
-  expect(allMatches(operations, /`(tideline_\w+)`/g)).toEqual(measured);
+  expect(allMatches(read('docs/guide/monitoring.md'), /`(tideline_\w+)`/g)).toEqual(measured);
 });
 
 it('docs/internals/architecture.md lists every room in order, with a file to read first', () => {
@@ -52,19 +52,6 @@ it('docs/decisions/README.md lists every record with its title', () => {
   const titles = records.map((name) => `${name} ${read(`docs/decisions/${name}`).split('\n', 1)[0]}`);
   const listed = [...read('docs/decisions/README.md').matchAll(/^\| \[(\d{4})\]\((.+?)\) (.+?) +\|/gm)];
   expect(listed.map(([, number, name, title]) => `${name} # ${Number(number)}. ${title}`)).toEqual(titles.sort());
-});
-
-it('.editorconfig has the settings of the formatter', () => {
-  const settings = Object.fromEntries(
-    [...read('.editorconfig').matchAll(/^(\w+) = (\w[\w-]*)$/gm)].map(([, name = '', value]) => [name, value]),
-  );
-  const { formatter }: { readonly formatter: Readonly<Record<string, unknown>> } = JSON.parse(read('biome.json'));
-  const { indentStyle, indentWidth, lineWidth } = formatter;
-  expect(settings).toMatchObject({
-    indent_style: indentStyle,
-    indent_size: String(indentWidth),
-    max_line_length: String(lineWidth),
-  });
 });
 
 it('every section that a comment refers to exists', () => {

@@ -1,4 +1,7 @@
-/** What `tideline/replica` exports: the document store without GraphQL and HTTP. docs/guide/embedding.md, section "Your own interface" */
+/**
+ * What `tideline/replica` exports: the document store without GraphQL and HTTP.
+ * docs/guide/in-your-application.md, section "Your own interface".
+ */
 
 export { atOnce, type Steps } from '../environment/turns.ts';
 // For adapters of one's own.
