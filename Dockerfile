@@ -23,4 +23,4 @@ EXPOSE 4000
 # Alive, not ready: a replica that waits for its Redis must not be restarted for it.
 HEALTHCHECK --interval=5s --timeout=3s --start-period=20s \
   CMD ["node", "-e", "require(process.env.TLS_CERT_FILE ? 'https' : 'http').get({ host: '127.0.0.1', port: process.env.PORT, path: '/health/live', rejectUnauthorized: false }, ({ statusCode }) => process.exit(statusCode === 200 ? 0 : 1)).on('error', () => process.exit(1))"]
-CMD ["node", "--no-allocation-site-pretenuring", "--expose-gc", "dist/server/main.js"]
+CMD ["node", "--no-allocation-site-pretenuring", "dist/server/main.js"]

@@ -422,17 +422,10 @@ export const limits = {
   siteKeyMilliseconds: 24 * 60 * 60 * 1_000,
   siteKeyLookMilliseconds: 60_000,
   /**
-   * The memory through which a file is sent. With 256 KiB, each gigabyte takes twice as much processor time; with more than 2 MiB,
-   * about as much.
+   * The pieces in which a download reads a file. Larger ones save processor time, but a client that does not read holds
+   * four of them.
    */
-  downloadPieceBytes: 2 * mebibyte,
-  /** What downloads share when there are many, and what each of them has at least. */
-  downloadMemoryBytes: 32 * mebibyte,
-  smallestDownloadPieceBytes: 128 * kibibyte,
-  /** The most that one call of sendfile sends: it occupies one of Node's four threads for files meanwhile. */
-  sendfileBytes: 16 * mebibyte,
-  /** The bytes of files that pass through the server between two collections of their buffers. One takes about a millisecond. */
-  uncollectedFileBytes: 2 * mebibyte,
+  downloadPieceBytes: 128 * kibibyte,
   /** A file up to this size is compared with its hash whenever it is opened, in a twentieth of a millisecond. */
   alwaysCheckedFileBytes: 64 * kibibyte,
   /** Larger files of which the server remembers that it has compared them: 3 MB of memory. */

@@ -1,5 +1,4 @@
 /** The attachment service of this replica: its blob store, and the transfer of bytes from and to other replicas. */
-import type { FileHandle } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import type { Principal } from '../access/principal.ts';
 import { AttachmentUnavailableError, StoreUnavailableError } from '../common/errors.ts';
@@ -129,12 +128,13 @@ export class AttachmentService implements Attachments {
     return isWhole ? bytes.toString('base64') : undefined;
   }
 
-  async open(record: AttachmentRecord, range?: ByteRange): Promise<Readable> {
-    const { id, sha256, size } = record;
+  async open({ id, sha256, size }: AttachmentRecord, range?: ByteRange): Promise<Readable> {
     const { blobs, logger } = this.#options;
     const stream = await blobs.open(sha256, range);
     if (stream !== undefined) {
-      return await checkedStream(stream, record, range, () => {
+      const length = range === undefined ? size : range.end - range.start + 1;
+      const hash = length === size && !blobs.checksHashes ? sha256 : undefined;
+      return await checkedStream(stream, length, hash, () => {
         logger.error({ sha256 }, 'the stored bytes of an attachment are damaged: upload it again');
         return new AttachmentUnavailableError(id);
       });
@@ -143,10 +143,6 @@ export class AttachmentService implements Attachments {
     const bytes = download && (await readEarly(download, blobs, range ?? { start: 0, end: size - 1 }));
     if (bytes === undefined) throw new AttachmentUnavailableError(id);
     return Readable.from(bytes, { objectMode: false });
-  }
-
-  openFile({ sha256 }: AttachmentRecord): Promise<FileHandle | undefined> {
-    return this.#options.blobs.openFile(sha256);
   }
 
   /** @see BlobStore.directUrl */

@@ -6,7 +6,6 @@
 import type { Readable } from 'node:stream';
 import { PayloadTooLargeError, StoreUnavailableError } from '../common/errors.ts';
 import type { BlobStore, PartialBlob } from './blobs/blobs.ts';
-import { countGarbage } from './blobs/garbage.ts';
 import type { Holds } from './holds.ts';
 import { UploadedFile } from './records/attachments.ts';
 import { Examination } from './records/examination.ts';
@@ -125,7 +124,6 @@ export class UploadSession implements AsyncDisposable {
         throw new PayloadTooLargeError(`the file ${field}`, undefined, this.maximumFileBytes);
       }
       this.#charge(chunk.length);
-      countGarbage(chunk);
       added(chunk);
       this.storedBytes += chunk.length;
       await this.#stored(partial.append(chunk));
@@ -141,10 +139,7 @@ export class UploadSession implements AsyncDisposable {
   ): Promise<UploadedFile> {
     try {
       const examination = new Examination();
-      for await (const bytes of partial.read()) {
-        countGarbage(bytes);
-        examination.add(bytes);
-      }
+      for await (const bytes of partial.read()) examination.add(bytes);
       return await this.#examined(field, partial, filename, examination.end(claimedType));
     } catch (error) {
       await partial[Symbol.asyncDispose]();

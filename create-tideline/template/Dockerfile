@@ -8,4 +8,4 @@ USER node
 ENV HOST=0.0.0.0 DATA_DIR=/data
 VOLUME /data
 EXPOSE 4000
-CMD ["node", "--no-allocation-site-pretenuring", "--expose-gc", "node_modules/tideline/dist/server/main.js"]
+CMD ["node", "--no-allocation-site-pretenuring", "node_modules/tideline/dist/server/main.js"]

@@ -123,7 +123,6 @@ export const keptTo: Readonly<Record<string, readonly string[]>> = {
   lmdb: ['replica/lmdb/'],
   jose: ['server/identity/'],
   multer: ['uploads/'],
-  koffi: ['uploads/http/zero-copy.ts'],
   '@pothos/core': ['schema/', 'definitions/extension.ts'],
 };
 

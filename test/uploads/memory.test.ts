@@ -4,35 +4,42 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { type Child, startChild } from '../servers/child.ts';
+import { startChild } from '../servers/child.ts';
 import { startRedis } from '../servers/redis.ts';
 import { answerOf } from '../servers/tideline.ts';
 import { eventually } from '../servers/wait.ts';
 
 const mebibyte = 1024 * 1024;
 const size = 300 * mebibyte;
-const maximumMebibytes = 200;
+/** V8 lets some 40 MiB of buffers become garbage before it frees them. */
+const addedMebibytes = 100;
 
-it('uploads 300 MB, and fetches them at a second replica, each in less than 200 MB of memory', async () => {
+it('uploads 300 MB, fetches them at a second replica and downloads them, each in 100 MB more than at rest', async () => {
   await using redis = await startRedis({ appendOnly: false });
   await using a = await start(redis.url, 'a');
   await using b = await start(redis.url, 'b');
+  const peaksDuring = (work: Promise<void>) => Promise.all([peakDuring(a, work), peakDuring(b, work)]);
+  const [restOfA, restOfB] = await peaksDuring(Promise.resolve());
 
-  const { id, sha256, token } = await upload(a);
-  await fetched(b, id, token);
+  const transfer = passFile(a, b);
+  const [peakOfA, peakOfB] = await peaksDuring(transfer);
 
+  await transfer;
+  expect(Math.max(peakOfA - restOfA, peakOfB - restOfB)).toBeLessThan(addedMebibytes);
+}, 120_000);
+
+async function passFile(from: Process, to: Process): Promise<void> {
+  const { id, sha256, token } = await upload(from);
+  await fetched(to, id, token);
   const hash = createHash('sha256');
-  const response = await fetch(`${b.url}/attachments/${id}`);
+  const response = await fetch(`${to.url}/attachments/${id}`);
   if (response.body === null) expect.unreachable();
   for await (const bytes of response.body) hash.update(bytes);
   expect(hash.digest('hex')).toBe(sha256);
-  const peaks = [await peakMebibytes(a), await peakMebibytes(b)];
-  expect(Math.max(...peaks)).toBeLessThan(maximumMebibytes);
-}, 120_000);
+}
 
 interface Process extends AsyncDisposable {
   readonly url: string;
-  readonly child: Child;
 }
 
 /** @returns the arguments that `npm start` gives to node: its script is `exec node …` */
@@ -60,7 +67,6 @@ async function start(redisUrl: string, name: string): Promise<Process> {
   await eventually('the server is ready', async () => (await fetch(`${url}/health/ready`)).status === 200);
   return {
     url,
-    child,
     async [Symbol.asyncDispose]() {
       await child[Symbol.asyncDispose]();
       await rm(dataFolder, { recursive: true, force: true });
@@ -131,8 +137,22 @@ async function fetched({ url }: Process, id: string, token: string): Promise<voi
   expect(events.at(-1)).toEqual({ status: 'COMPLETED', downloaded: size, attachment: { state: 'SYNCED' } });
 }
 
-/** @returns the peak of the process's resident memory, from Linux */
-async function peakMebibytes({ child }: Process): Promise<number> {
-  const status = await readFile(`/proc/${child.process.pid}/status`, 'utf8');
-  return Number(/^VmHWM:\s*(\d+) kB$/m.exec(status)?.[1]) / 1024;
+/** Reads the resident memory from the metrics, again and again until the work is done. @returns the most in MiB */
+async function peakDuring({ url }: Process, work: Promise<unknown>): Promise<number> {
+  let isDone = false;
+  let peak = 0;
+  const end = () => {
+    isDone = true;
+  };
+  work.then(end, end);
+  await eventually(
+    'the work is done',
+    async () => {
+      const metrics = await (await fetch(`${url}/metrics`)).text();
+      peak = Math.max(peak, Number(/^process_resident_memory_bytes (\d+)$/m.exec(metrics)?.[1]) / mebibyte);
+      return isDone;
+    },
+    100_000,
+  );
+  return peak;
 }

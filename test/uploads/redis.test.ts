@@ -65,7 +65,6 @@ function gated(blobs: BlobStore, chunks: number) {
     partialSize: (hash) => blobs.partialSize(hash),
     size: (hash) => blobs.size(hash),
     open: (hash, range) => blobs.open(hash, range),
-    openFile: (hash) => blobs.openFile(hash),
     delete: (hash) => blobs.delete(hash),
     list: () => blobs.list(),
     prune: (now) => blobs.prune(now),

@@ -1,5 +1,4 @@
 /** The port of the blob store: bytes addressed by their content. Specified by test/uploads/blobs/contract.ts. */
-import type { FileHandle } from 'node:fs/promises';
 import type { Readable } from 'node:stream';
 
 /** 64 lower-case hex digits. */
@@ -58,6 +57,8 @@ export interface Presentation {
 export interface BlobStore {
   /** Whether other replicas use the same blobs. Then no replica may delete a blob for reasons of its own. */
   readonly isShared: boolean;
+  /** Whether the store compares a blob with its hash before it hands out bytes. Otherwise their reader has to. */
+  readonly checksHashes?: boolean;
   /** Creates an empty partial. Unless it was kept, disposing it deletes it; after a crash, the next start does. */
   createPartial(): Promise<PartialBlob>;
   /**
@@ -72,8 +73,6 @@ export interface BlobStore {
   size(sha256: Sha256): Promise<number | undefined>;
   /** Undefined if the blob is not here. Deleting a blob does not disturb its open readers. */
   open(sha256: Sha256, range?: ByteRange): Promise<Readable | undefined>;
-  /** Opens the blob as a file, which the caller closes. Undefined if it is not here, or if it is no file of this machine. */
-  openFile(sha256: Sha256): Promise<FileHandle | undefined>;
   /**
    * A URL of another server, from which anybody can download the blob for limits.signedUrlMilliseconds. Undefined if the blob is
    * not there, or clients are not to be sent there.

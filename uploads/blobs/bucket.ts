@@ -115,8 +115,6 @@ class BucketBlobs implements BlobStore, Disposable {
     return found?.Body instanceof Readable ? found.Body : undefined;
   }
 
-  async openFile(): Promise<undefined> {}
-
   async directUrl(sha256: Sha256, { contentType, contentDisposition }: Presentation): Promise<string | undefined> {
     if (!this.#redirects || (await this.#head(sha256)) === undefined) return undefined;
     const expiresIn = limits.signedUrlMilliseconds / 1_000;

@@ -6,6 +6,7 @@
 import { type FileHandle, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
+import { limits } from '../../common/limits.ts';
 import type { Logger } from '../../common/logger.ts';
 import {
   type BlobStore,
@@ -33,6 +34,7 @@ export async function openFolderBlobs(folder: string, nowMilliseconds: number, l
 
 class FolderBlobs implements BlobStore {
   readonly isShared = false;
+  readonly checksHashes = true;
   readonly #folder: string;
   readonly #partials: Partials;
   readonly #checks: FileChecks;
@@ -68,23 +70,11 @@ class FolderBlobs implements BlobStore {
   }
 
   async open(sha256: Sha256, range?: ByteRange): Promise<Readable | undefined> {
-    return (await this.openFile(sha256))?.createReadStream(range ?? {});
-  }
-
-  async openFile(sha256: Sha256): Promise<FileHandle | undefined> {
-    const file = await whereThere(() => open(this.#path(sha256), 'r'));
-    if (file === undefined) return undefined;
-    let isWhole = false;
-    try {
-      isWhole = await this.#checks.isWhole(sha256, file);
-      return isWhole ? file : undefined;
-    } finally {
-      if (!isWhole) await file.close();
-    }
+    return (await this.#openWhole(sha256))?.createReadStream({ ...range, highWaterMark: limits.downloadPieceBytes });
   }
 
   async read(sha256: Sha256, start: number, into: Uint8Array): Promise<boolean> {
-    await using file = await this.openFile(sha256);
+    await using file = await this.#openWhole(sha256);
     return file !== undefined && (await fill(into, file, start));
   }
 
@@ -108,6 +98,18 @@ class FolderBlobs implements BlobStore {
 
   prune(now: number): Promise<void> {
     return this.#partials.prune(now);
+  }
+
+  async #openWhole(sha256: Sha256): Promise<FileHandle | undefined> {
+    const file = await whereThere(() => open(this.#path(sha256), 'r'));
+    if (file === undefined) return undefined;
+    let isWhole = false;
+    try {
+      isWhole = await this.#checks.isWhole(sha256, file);
+      return isWhole ? file : undefined;
+    } finally {
+      if (!isWhole) await file.close();
+    }
   }
 
   async #place(path: string, sha256: Sha256): Promise<boolean> {

@@ -18,7 +18,6 @@ import {
 import { limits } from '../../common/limits.ts';
 import type { BucketAddress } from './bucket-address.ts';
 import { fill } from './fill.ts';
-import { countGarbage } from './garbage.ts';
 
 export interface ObjectName {
   readonly Bucket: string;
@@ -71,8 +70,6 @@ async function sendParts(
       const part = new UploadPartCommand({ ...object, UploadId, PartNumber, ...(await bodyOf(client, bytes)) });
       const sent = await client.send(part);
       parts[PartNumber - 1] = { PartNumber, ETag: sent.ETag, ChecksumCRC32: sent.ChecksumCRC32 };
-      // The objects of a thousand requests would fill all of the young generation.
-      countGarbage(bytes);
     }
   };
   try {

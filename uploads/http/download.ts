@@ -1,4 +1,5 @@
 /** Downloads over plain HTTP: GET and HEAD /attachments/:id. */
+import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
@@ -9,7 +10,6 @@ import type { Principal } from '../../access/principal.ts';
 import { AttachmentNotFoundError, AttachmentUnavailableError } from '../../common/errors.ts';
 import { answerError } from '../../common/http/answers.ts';
 import type { ByteRange } from '../blobs/blobs.ts';
-import { countGarbage } from '../blobs/garbage.ts';
 import { Images } from '../images.ts';
 import { type AttachmentRecord, findAttachment } from '../records/attachments.ts';
 import { type ImageBox, imageBoxIn, parametersOf } from '../records/image-box.ts';
@@ -17,7 +17,6 @@ import { signatureParameter } from '../signing/signed-urls.ts';
 import { bodyOf, streamOf } from './body.ts';
 import type { AttachmentsHandlerOptions } from './handler-options.ts';
 import { rangesOf } from './range.ts';
-import { FileSender } from './send-file.ts';
 import { waitForToken } from './upload.ts';
 
 /**
@@ -28,7 +27,6 @@ const harmlessTypes = /^(?:image\/(?!svg)[^+]+|audio\/[^+]+|video\/[^+]+|text\/p
 export class DownloadHandler {
   readonly #options: AttachmentsHandlerOptions;
   readonly #images: Images;
-  readonly #files = new FileSender();
 
   constructor(options: AttachmentsHandlerOptions) {
     this.#options = options;
@@ -36,6 +34,8 @@ export class DownloadHandler {
   }
 
   async answer(request: IncomingMessage, response: ServerResponse, principal: Principal, id: string): Promise<void> {
+    // A response that is queued behind another one gets no event if its client leaves, so its file would stay open.
+    if (response.socket === null) await once(response, 'socket');
     await waitForToken(this.#options.replica, request);
     const parameters = new URLSearchParams(request.url?.split('?', 2)[1]);
     const record = readRecord(this.#options, parameters, principal, id);
@@ -85,13 +85,8 @@ export class DownloadHandler {
     const isPlain = !isHead && !hasParts && image === undefined;
     if (isPlain && (await this.#redirect(request, response, record))) return;
     const body = bodyOf({ ...record, size }, ranges);
-    const file = isPlain ? await attachments.openFile(record) : undefined;
-    const bytes = isHead || file !== undefined ? undefined : await streamOf(body, open);
+    const bytes = isHead ? undefined : await streamOf(body, open);
     response.writeHead(ranges === undefined ? 200 : 206, { ...headers, ...body.headers });
-    if (file !== undefined) {
-      await this.#files.send(response, file, ranges?.[0] ?? { start: 0, end: size - 1 });
-      return;
-    }
     if (bytes === undefined) {
       response.end();
       return;
@@ -115,7 +110,7 @@ export class DownloadHandler {
 
 async function sendTo(response: ServerResponse, bytes: Readable): Promise<void> {
   try {
-    await pipeline(bytes.on('data', countGarbage), response);
+    await pipeline(bytes, response);
   } catch (error) {
     // A client may disconnect midway, for example while playing a film: that is not an error.
     if (!(error instanceof Error && 'code' in error && error.code === 'ERR_STREAM_PREMATURE_CLOSE')) throw error;

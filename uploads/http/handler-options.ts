@@ -11,7 +11,7 @@ export interface AttachmentsHandlerOptions {
   readonly replica: Pick<Replica, 'begin' | 'commit' | 'read' | 'waitFor'>;
   readonly attachments: Pick<
     AttachmentService,
-    'open' | 'openFile' | 'directUrl' | 'isAvailable' | 'url' | 'uploadUrl' | 'signedUrls' | 'resumable'
+    'open' | 'directUrl' | 'isAvailable' | 'url' | 'uploadUrl' | 'signedUrls' | 'resumable'
   >;
   /** Opens a session for the files of the request. */
   readonly beginUploads: (request: IncomingMessage, principal: Principal) => UploadSession;

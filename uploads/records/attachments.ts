@@ -2,7 +2,6 @@
  * Attachments: records in the system collection `__attachments`, and the port to their bytes for resolvers and HTTP.
  */
 import { createHash } from 'node:crypto';
-import type { FileHandle } from 'node:fs/promises';
 import type { Readable } from 'node:stream';
 import type { AttachmentAccess } from '../../access/attachments.ts';
 import type { GuardedReader } from '../../access/guarded-reader.ts';
@@ -193,8 +192,6 @@ export interface Attachments {
    * @throws {AttachmentUnavailableError} no replica that answers has the bytes, or they are damaged
    */
   open(record: AttachmentRecord, range?: ByteRange): Promise<Readable>;
-  /** Opens the bytes as a file, which the caller closes. Undefined if they are in no file of this replica: then `open` may have them. */
-  openFile(record: AttachmentRecord): Promise<FileHandle | undefined>;
   /** Starts or joins a fetch, which continues even if no one watches; returns its progress. */
   fetch(attachment: Attachment): Promise<FetchEvent>;
   /**

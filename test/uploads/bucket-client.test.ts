@@ -1,0 +1,31 @@
+import { text } from 'node:stream/consumers';
+import { expect, it } from 'vitest';
+import { type Environment, startServer } from '../servers/tideline.ts';
+import { patterned, serve, upload } from './fixtures.ts';
+
+const report = `
+  import { writeSync } from 'node:fs';
+  import { createRequire } from 'node:module';
+  const { cache } = createRequire(process.execPath);
+  const isLoaded = () => Object.keys(cache).some((path) => /@aws-sdk|@smithy/.test(path));
+  process.on('exit', () => writeSync(1, 'S3 client loaded: ' + isLoaded()));`;
+
+/** @returns what a server has printed that took an upload */
+async function outputOf(environment: Environment): Promise<string> {
+  const NODE_OPTIONS = `--import=data:text/javascript,${encodeURIComponent(report)}`;
+  await using server = await startServer({ ...environment, NODE_OPTIONS });
+  await upload(server, patterned(100));
+  await server.stop();
+  return server.child.lastWords;
+}
+
+it('loads the S3 client only if a bucket is configured', async () => {
+  await using emptyBucket = await serve(async (request, response) => {
+    await text(request);
+    response.writeHead(request.method === 'PUT' ? 200 : 404).end();
+  });
+  const aws = { AWS_ENDPOINT_URL_S3: emptyBucket.url, AWS_ACCESS_KEY_ID: 'test', AWS_SECRET_ACCESS_KEY: 'test' };
+
+  expect(await outputOf(aws)).toMatch(/S3 client loaded: false$/);
+  expect(await outputOf({ ...aws, BLOB_STORE: 's3://files' })).toMatch(/S3 client loaded: true$/);
+});
