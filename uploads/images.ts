@@ -1,5 +1,6 @@
 /** Images in a smaller size, made when somebody asks for them, if the optional package sharp is installed. */
 import { buffer } from 'node:stream/consumers';
+import { LRUCache } from 'lru-cache';
 import { limits } from '../common/limits.ts';
 import type { AttachmentRecord, Attachments } from './records/attachments.ts';
 import { type ImageBox, parametersOf } from './records/image-box.ts';
@@ -9,9 +10,11 @@ const resizableTypes = /^image\/(?:jpeg|png|webp|avif|gif)$/;
 
 export class Images {
   readonly #attachments: Pick<Attachments, 'open'>;
-  /** By content and box, in the order of their last use. Undefined for those that could not be made. */
-  readonly #images = new Map<string, Buffer | undefined>();
-  #cachedBytes = 0;
+  /** By content and box. An entry without bytes stands for an image that could not be made. */
+  readonly #images = new LRUCache<string, { readonly bytes: Buffer | undefined }>({
+    maxSize: limits.cachedImageBytes,
+    sizeCalculation: ({ bytes }) => Math.max(bytes?.length ?? 0, limits.cachedImageEntryBytes),
+  });
   /** Resolves once the images that were asked for so far are made: one at a time, as each takes memory and a processor. */
   #last: Promise<unknown> = Promise.resolve();
 
@@ -21,8 +24,8 @@ export class Images {
 
   /** Whether an attachment is an image of which this server can make a smaller one, as far as it knows without trying. */
   async canResize(record: AttachmentRecord, box: ImageBox): Promise<boolean> {
-    const key = keyOf(record, box);
-    if (this.#images.has(key)) return this.#images.get(key) !== undefined;
+    const made = this.#images.peek(keyOf(record, box));
+    if (made !== undefined) return made.bytes !== undefined;
     const { contentType, size } = record;
     return resizableTypes.test(contentType) && size <= limits.resizedImageBytes && (await loadSharp()) !== undefined;
   }
@@ -30,13 +33,12 @@ export class Images {
   /** In the format of the original. Undefined if it cannot be made. @throws {AttachmentUnavailableError} */
   resized(record: AttachmentRecord, box: ImageBox): Promise<Buffer | undefined> {
     const key = keyOf(record, box);
-    const image = this.#last.then(async () =>
-      this.#images.has(key) ? this.#images.get(key) : await this.#resize(record, box),
-    );
-    this.#last = image.then(
-      (bytes) => this.#keep(key, bytes),
-      () => {},
-    );
+    const image = this.#last.then(async () => {
+      const made = this.#images.get(key) ?? { bytes: await this.#resize(record, box) };
+      this.#images.set(key, made);
+      return made.bytes;
+    });
+    this.#last = image.catch(() => {});
     return image;
   }
 
@@ -58,23 +60,11 @@ export class Images {
       return undefined;
     }
   }
-
-  #keep(key: string, bytes: Buffer | undefined): void {
-    if (!this.#images.delete(key)) this.#cachedBytes += cachedBytesOf(bytes);
-    this.#images.set(key, bytes);
-    for (const [oldest, image] of this.#images) {
-      if (this.#cachedBytes <= limits.cachedImageBytes) return;
-      this.#images.delete(oldest);
-      this.#cachedBytes -= cachedBytesOf(image);
-    }
-  }
 }
 
 /** The type is a part of it, as the same bytes may have been uploaded as no image. */
 const keyOf = ({ sha256, contentType }: AttachmentRecord, box: ImageBox): string =>
   `${contentType} ${sha256}?${parametersOf(box)}`;
-
-const cachedBytesOf = (image: Buffer | undefined): number => Math.max(image?.length ?? 0, limits.cachedImageEntryBytes);
 
 /** It takes a tenth of a second to load, so that happens at the first request for an image. */
 const loadSharp = () =>

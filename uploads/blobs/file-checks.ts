@@ -1,10 +1,11 @@
 /**
- * Compares the files of blobs with their hashes before anybody reads them: the kernel sends a file without showing its bytes to the
- * process. A large file is hashed once, and again when the file system says that it has changed.
+ * Compares the files of blobs with their hashes before anybody reads them, as a range cannot be checked by itself. A
+ * large file is hashed once, and again when the file system says that it has changed.
  */
 import { createHash } from 'node:crypto';
 import type { Stats } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
+import { LRUCache } from 'lru-cache';
 import { limits } from '../../common/limits.ts';
 import type { Sha256 } from './blobs.ts';
 
@@ -15,8 +16,7 @@ interface Check {
 }
 
 export class FileChecks {
-  /** In the order of their last use. */
-  readonly #checksByContent = new Map<Sha256, Check>();
+  readonly #checksByContent = new LRUCache<Sha256, Check>({ max: limits.checkedFiles });
   readonly #damaged: (sha256: Sha256) => void;
 
   /** @param damaged called once for each version of a file that has the wrong hash */
@@ -30,7 +30,7 @@ export class FileChecks {
       version: versionOf(stats),
       isWhole: this.#compare(sha256, file, stats),
     };
-    this.#remember(sha256, check);
+    this.#checksByContent.set(sha256, check);
     try {
       check.isWhole = await check.isWhole;
       return check.isWhole;
@@ -46,20 +46,13 @@ export class FileChecks {
 
   /** Notes a file whose bytes were hashed while they were written. @param stats undefined if it is gone already */
   placed(sha256: Sha256, stats: Stats | undefined): void {
-    if (stats && isLarge(stats)) this.#remember(sha256, { version: versionOf(stats), isWhole: true });
+    if (stats && isLarge(stats)) this.#checksByContent.set(sha256, { version: versionOf(stats), isWhole: true });
     else this.#checksByContent.delete(sha256);
   }
 
   #checkOf(sha256: Sha256, stats: Stats): Check | undefined {
     const check = this.#checksByContent.get(sha256);
     return check?.version === versionOf(stats) ? check : undefined;
-  }
-
-  #remember(sha256: Sha256, check: Check): void {
-    this.#checksByContent.delete(sha256);
-    this.#checksByContent.set(sha256, check);
-    const [oldest] = this.#checksByContent.keys();
-    if (oldest !== undefined && this.#checksByContent.size > limits.checkedFiles) this.#checksByContent.delete(oldest);
   }
 
   async #compare(sha256: Sha256, file: FileHandle, { size }: Stats): Promise<boolean> {
