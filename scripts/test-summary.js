@@ -1,17 +1,17 @@
-/**
- * Prints `N passed, N failed` on a line of its own from vitest's JSON report, for those who read only the end of a log.
- */
-import { readFileSync } from 'node:fs';
+/** Prints `N passed, N failed` for several JSON reports of Vitest together, for those who read only the end of a log. */
+import { existsSync, readFileSync } from 'node:fs';
 
-const [, , file = ''] = process.argv;
-const text = readFileSync(file, 'utf8');
-if (text === '') {
-  console.error('there is no test report: npm test ended before the tests, as the output above says');
-  process.exit(1);
+let [passed, failed] = [0, 0];
+for (const file of process.argv.slice(2)) {
+  // A run that ended before its report counts as one failure, and so does a file that failed outside its tests.
+  if (!existsSync(file)) {
+    failed += 1;
+    continue;
+  }
+  const { numPassedTests, numFailedTests, testResults } = JSON.parse(readFileSync(file, 'utf8'));
+  const hasFailed = ({ status }) => status === 'failed';
+  passed += numPassedTests;
+  failed +=
+    numFailedTests + testResults.filter((one) => hasFailed(one) && !one.assertionResults.some(hasFailed)).length;
 }
-const { numPassedTests, numFailedTests, testResults } = JSON.parse(text);
-// A file that failed to load has no tests, but counts as a failure.
-const notLoaded = testResults.filter(
-  ({ status, assertionResults }) => status === 'failed' && assertionResults.length === 0,
-);
-console.log(`${numPassedTests} passed, ${numFailedTests + notLoaded.length} failed`);
+console.log(`${passed} passed, ${failed} failed`);

@@ -1,16 +1,15 @@
 /** Checks of deploy/kubernetes.yaml that need no cluster. */
-import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import type { StatefulSet } from 'kubernetes-types/apps/v1.d.ts';
 import type { Service } from 'kubernetes-types/core/v1.d.ts';
 import { expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { limits } from '../common/limits.ts';
 import { variableNames } from '../server/config/configuration.ts';
+import { compilerErrors } from './servers/compiler.ts';
 import { there } from './servers/there.ts';
 import { root } from './tidy/source-files.ts';
 
@@ -35,14 +34,8 @@ async function problemsOf(checked: readonly Manifest[]): Promise<string> {
   try {
     await symlink(join(root, 'node_modules'), join(folder, 'node_modules'));
     await writeFile(join(folder, 'manifests.ts'), constants.join(''));
-    const compiler = join(root, 'node_modules/typescript/bin/tsc');
     const options = ['--noEmit', '--strict', '--module', 'esnext', '--moduleResolution', 'bundler', '--types', ''];
-    const args = [compiler, ...options, 'manifests.ts'];
-    const running = promisify(execFile)(process.execPath, args, { cwd: folder });
-    return await running.then(
-      () => '',
-      ({ stdout }: { readonly stdout: string }) => stdout,
-    );
+    return await compilerErrors(folder, [...options, 'manifests.ts']);
   } finally {
     await rm(folder, { recursive: true });
   }

@@ -1,8 +1,6 @@
 /** Tools that generate TypeScript types from the schema. The tests type-check their output with an app's operations. */
-import { execFile } from 'node:child_process';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 import { minifyIntrospection, outputIntrospectionFile } from '@gql.tada/internal';
 import { preset } from '@graphql-codegen/client-preset';
 import { codegen } from '@graphql-codegen/core';
@@ -17,6 +15,7 @@ import {
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { blockOf, taggedIn } from '../guide/pages.ts';
+import { compilerErrors } from '../servers/compiler.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
 import { root } from '../tidy/source-files.ts';
 
@@ -50,12 +49,7 @@ async function check(files: Readonly<Record<string, string>>): Promise<string> {
       await writeFile(join(folder, name), text);
     }
     await writeFile(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions, files: ['app.ts'] }));
-    const args = [join(root, 'node_modules/typescript/bin/tsc'), '-p', '.'];
-    const run = promisify(execFile)(process.execPath, args, { cwd: folder });
-    return await run.then(
-      () => '',
-      (failure) => String(failure.stdout),
-    );
+    return await compilerErrors(folder);
   } finally {
     await rm(folder, { recursive: true });
   }

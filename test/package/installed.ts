@@ -62,7 +62,8 @@ export async function npmInstall(folder: string, ...packages: readonly string[])
 
 /** @returns the path of a Node binary of this major version. npm has them as packages for each platform. */
 export async function nodeBinary(major: number): Promise<string> {
-  const name = `node-${process.platform}-${process.arch}`;
+  const system = `${process.platform}-${process.arch}`;
+  const name = system === 'darwin-arm64' ? `node-bin-${system}` : `node-${system}`;
   const folder = join(tmpdir(), `tideline-node-${major}`);
   const binary = join(folder, 'node_modules', name, 'bin/node');
   if (!existsSync(binary)) {

@@ -5,6 +5,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { program } from '../servers/programs.ts';
 import { root } from '../tidy/source-files.ts';
 
 let folder: string;
@@ -18,7 +19,7 @@ afterAll(async () => {
 });
 
 function npmStart(environment: Readonly<Record<string, string>>) {
-  const child = spawn('npm', ['start'], {
+  const child = spawn(program('npm'), ['start'], {
     cwd: root,
     env: { ...process.env, PORT: '0', DATA_DIR: join(folder, 'data'), LOG_LEVEL: 'silent', ...environment },
     stdio: ['ignore', 'pipe', 'pipe'],

@@ -1,11 +1,12 @@
 /** A server with a full disk refuses writes, reports the reason in /health/ready, and continues once there is room. */
 import { expect, it } from 'vitest';
+import { program } from '../servers/programs.ts';
 import { answerOf, startServer } from '../servers/tideline.ts';
 
 it('a server refuses writes while its disk is full, and /health/ready gives the reason until a write succeeds', async () => {
   // The limit of 4 MB per file makes writes fail as a full disk does.
   await using server = await startServer({ LOG_LEVEL: 'warn' }, true, [
-    'bash',
+    program('bash'),
     '-c',
     'ulimit -S -f 4096; exec "$@"',
     '--',

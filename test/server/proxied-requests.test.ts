@@ -5,6 +5,7 @@ import { connect, type Socket } from 'node:net';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { limits } from '../../common/limits.ts';
+import { program } from '../servers/programs.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
 
 let server: EmbeddedServer;
@@ -224,10 +225,10 @@ describe('an offer of HTTP/2', () => {
 
   it('is what curl --http2 sends', async () => {
     const run = promisify(execFile);
-    const live = await run('curl', ['-sS', '--http2', `${server.url}/health/live`]);
+    const live = await run(program('curl'), ['-sS', '--http2', `${server.url}/health/live`]);
     expect(live.stdout).toBe('{"live":true}');
     const json = ['-H', 'content-type: application/json', '-d', operation];
-    const query = await run('curl', ['-sS', '--http2', ...json, `${server.url}/graphql`]);
+    const query = await run(program('curl'), ['-sS', '--http2', ...json, `${server.url}/graphql`]);
     expect(query.stdout).toBe(answered);
   });
 

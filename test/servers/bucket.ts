@@ -1,5 +1,4 @@
 /** A real S3-compatible server for tests: SeaweedFS on free loopback ports, with one bucket in a folder of its own. */
-import { existsSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,9 +10,9 @@ import {
   PutObjectCommand,
   S3Client,
 } from '@aws-sdk/client-s3';
-import { root } from '../tidy/source-files.ts';
-import { type Child, onPath, startChild } from './child.ts';
+import { type Child, startChild } from './child.ts';
 import { freePort } from './free-port.ts';
+import { program } from './programs.ts';
 import { eventually } from './wait.ts';
 
 export interface BucketServer extends AsyncDisposable {
@@ -46,7 +45,7 @@ export async function startBucket(): Promise<BucketServer> {
   const endpoint = `http://127.0.0.1:${port}`;
   const client = new S3Client({ endpoint, region: 'us-east-1', forcePathStyle: true, credentials, maxAttempts: 1 });
   const start = async (): Promise<Child> => {
-    const server = startChild(program(), args, { cwd: folder, env: { ...process.env, ...keyVariables } });
+    const server = startChild(program('weed'), args, { cwd: folder, env: { ...process.env, ...keyVariables } });
     await server.said('Start Seaweed S3 API Server');
     await eventually('the bucket stores objects', () => storesObjects(client), 50_000);
     return server;
@@ -74,13 +73,6 @@ export async function startBucket(): Promise<BucketServer> {
       for (const { service, grpc } of ports) await rm(`/tmp/seaweedfs-${service}-grpc-${grpc}.sock`, { force: true });
     },
   };
-}
-
-function program(): string {
-  const installed = join(root, 'node_modules/.seaweedfs/bin/weed');
-  const found = existsSync(installed) ? installed : onPath('weed');
-  if (found === undefined) throw new Error('no weed on PATH: run scripts/require-bucket.sh');
-  return found;
 }
 
 type Ports = readonly { readonly service: string; readonly http: number; readonly grpc: number }[];

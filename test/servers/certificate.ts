@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { program } from './programs.ts';
 
 export interface CertificateFiles {
   readonly certificate: string;
@@ -18,6 +19,6 @@ export async function writeCertificate(
   const curve = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'];
   const names = ['-subj', `/CN=${name}`, '-addext', `subjectAltName=${hosts}`];
   const files = ['-keyout', key, '-out', certificate];
-  await promisify(execFile)('openssl', ['req', '-x509', '-days', '2', ...curve, ...names, ...files]);
+  await promisify(execFile)(program('openssl'), ['req', '-x509', '-days', '2', ...curve, ...names, ...files]);
   return { certificate, key };
 }

@@ -1,7 +1,7 @@
 /** Child processes for tests. Each ends when its handle is disposed, and at the latest with this process. */
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { accessSync, constants } from 'node:fs';
-import { delimiter, join } from 'node:path';
+import { delimiter, resolve as resolvePath } from 'node:path';
 
 const running = new Set<ChildProcess>();
 
@@ -12,12 +12,13 @@ process.on('exit', () => {
 /** Lets the system kill the child however this process ends, if `setpriv` exists. The child keeps its process id. */
 const withParent = onPath('setpriv') === undefined ? [] : ['setpriv', '--pdeathsig', 'KILL', '--'];
 
-/** The path of the file that a command's name runs. */
-export function onPath(name: string): string | undefined {
-  for (const folder of (process.env.PATH ?? '').split(delimiter)) {
+/** The path of the file that a command runs: a name on PATH, or a path. */
+export function onPath(command: string): string | undefined {
+  const folders = command.includes('/') ? ['.'] : (process.env.PATH ?? '').split(delimiter);
+  for (const path of folders.map((folder) => resolvePath(folder, command))) {
     try {
-      accessSync(join(folder, name), constants.X_OK);
-      return join(folder, name);
+      accessSync(path, constants.X_OK);
+      return path;
     } catch {
       // Look in the next folder.
     }

@@ -3,8 +3,9 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
-import { type Child, onPath, startChild } from './child.ts';
+import { type Child, startChild } from './child.ts';
 import { freePort } from './free-port.ts';
+import { program } from './programs.ts';
 
 export interface RedisServerOptions {
   /** By default a free one. */
@@ -37,14 +38,7 @@ export interface RedisServer extends AsyncDisposable {
   configure(setting: string, value: string): Promise<void>;
 }
 
-/** TEST_REDIS_SERVER, else the first of redis-server and valkey-server that is on PATH. */
-export function serverBinary(): string {
-  const named = process.env.TEST_REDIS_SERVER;
-  if (named !== undefined && named !== '') return named;
-  const found = onPath('redis-server') ?? onPath('valkey-server');
-  if (found !== undefined) return found;
-  throw new Error('no redis-server on PATH: run scripts/require-redis.sh');
-}
+export const serverBinary = (): string => program('redis-server');
 
 export async function startRedis(options: RedisServerOptions = {}): Promise<RedisServer> {
   const { appendOnly = true, settings = {}, port = await freePort() } = options;

@@ -1,6 +1,7 @@
 /** Runs a command in a pseudo-terminal of its own, by `script` of util-linux or BSD. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { program } from './programs.ts';
 
 export interface Terminal extends AsyncDisposable {
   /** The whole output, with the line ends of files, not of terminals. */
@@ -24,7 +25,7 @@ export function openTerminal(
   const isLinux = process.platform === 'linux';
   // Without `exec`, a shell such as dash stays in the foreground, takes the signals, too, and ends with a code of its own.
   const args = isLinux ? ['-qefc', `exec ${command}`, '/dev/null'] : ['-q', '/dev/null', 'sh', '-c', `exec ${command}`];
-  const child: ChildProcess = spawn('script', args, {
+  const child: ChildProcess = spawn(program('script'), args, {
     cwd: options.cwd,
     env: { ...process.env, ...options.env },
     stdio: ['pipe', 'pipe', 'inherit'],

@@ -1,4 +1,4 @@
-import { cp, readFile, rename, rm } from 'node:fs/promises';
+import { cp, rename, rm } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { MalformedBytesError, StoreUnavailableError } from '../../../common/errors.ts';
@@ -9,7 +9,9 @@ import {
   journaled,
   known,
 } from '../../../replica/contracts/journal.ts';
+import { identityOfFile } from '../../../replica/lmdb/file-identity.ts';
 import { startChild } from '../../servers/child.ts';
+import { program } from '../../servers/programs.ts';
 import { damage, newPath, openEmbedded, openFolder } from './folders.ts';
 
 describeJournal('the journal on LMDB', async () => underTest(await newPath()));
@@ -65,7 +67,7 @@ describe('P17: the journal', () => {
     const path = await newPath();
     const file = fileURLToPath(new URL('full-child.ts', import.meta.url));
     const limited = ['-c', 'ulimit -f 2048; exec "$@"', '--', process.execPath, '--import', 'tsx', file, path];
-    await using child = startChild('bash', limited);
+    await using child = startChild(program('bash'), limited);
     let output = '';
     child.process.stdout?.on('data', (chunk: Buffer) => {
       output += chunk;
@@ -123,7 +125,7 @@ describe('P98: the clean mark', () => {
 
   it('does not count if another machine has left it on this disk', async () => {
     const path = await closedCleanly();
-    const bootId = (await readFile('/proc/sys/kernel/random/boot_id', 'latin1')).trim();
+    const [bootId = ''] = (await identityOfFile(path)).split(' ');
     await damage(path, 'meta', (value) => Buffer.from(value.toString('latin1').replace(bootId, 'other'), 'latin1'));
 
     expect(await markIn(path)).toBeUndefined();

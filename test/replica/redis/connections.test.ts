@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { openRedisSite } from '../../../replica/redis/site.ts';
 import { freePort } from '../../servers/free-port.ts';
+import { program } from '../../servers/programs.ts';
 import { type RedisServer, startRedis } from '../../servers/redis.ts';
 import { connected } from './sites.ts';
 
@@ -78,9 +79,13 @@ describe('a connection to Redis', () => {
     const folder = await mkdtemp(join(tmpdir(), 'tideline-tls-'));
     const [key, certificate] = [join(folder, 'key.pem'), join(folder, 'cert.pem')];
     const subject = ['-subj', '/CN=127.0.0.1', '-days', '1', '-nodes'];
-    execFileSync('openssl', ['req', '-x509', '-newkey', 'rsa:2048', '-keyout', key, '-out', certificate, ...subject], {
-      stdio: 'ignore',
-    });
+    execFileSync(
+      program('openssl'),
+      ['req', '-x509', '-newkey', 'rsa:2048', '-keyout', key, '-out', certificate, ...subject],
+      {
+        stdio: 'ignore',
+      },
+    );
     const tlsPort = await freePort();
     const settings = {
       'tls-port': String(tlsPort),

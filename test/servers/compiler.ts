@@ -1,0 +1,16 @@
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { root } from '../tidy/source-files.ts';
+
+/**
+ * Runs the TypeScript compiler in a folder.
+ * @returns its errors, or '' if there are none
+ */
+export function compilerErrors(folder: string, args: readonly string[] = []): Promise<string> {
+  const compiler = join(root, 'node_modules/typescript/bin/tsc');
+  return new Promise((resolve) => {
+    execFile(process.execPath, [compiler, ...args], { cwd: folder }, (error, output) =>
+      resolve(error === null ? '' : output || error.message),
+    );
+  });
+}

@@ -1,0 +1,71 @@
+/** The programs besides Node that tests start. A test that imports this file is not part of `npm test`. */
+import { join } from 'node:path';
+import { root } from '../tidy/source-files.ts';
+import { onPath } from './child.ts';
+
+export interface Program {
+  /** Its package in Debian, in conda-forge and in Homebrew. */
+  readonly debian?: string;
+  readonly conda?: string;
+  readonly brew?: string;
+  /** An environment variable that names the program to use. */
+  readonly variable?: string;
+  /** Other names or paths that serve as well. */
+  readonly others?: readonly string[];
+}
+
+export const programs = {
+  'redis-server': {
+    debian: 'redis-server',
+    conda: 'redis-server',
+    brew: 'redis',
+    variable: 'TEST_REDIS_SERVER',
+    others: ['valkey-server'],
+  },
+  chromium: {
+    debian: 'chromium',
+    brew: 'google-chrome',
+    variable: 'TEST_BROWSER',
+    others: [
+      'chromium-browser',
+      'google-chrome',
+      '/Applications/Google Chrome.app/Contents/MacOS/Google Chrome',
+      '/Applications/Chromium.app/Contents/MacOS/Chromium',
+    ],
+  },
+  // On Debian, only root has /usr/sbin on PATH.
+  nginx: { debian: 'nginx', conda: 'nginx', brew: 'nginx', others: ['/usr/sbin/nginx'] },
+  caddy: { debian: 'caddy', conda: 'caddy', brew: 'caddy' },
+  weed: { conda: 'seaweedfs=4.18', brew: 'seaweedfs' },
+  openssl: { debian: 'openssl', brew: 'openssl' },
+  curl: { debian: 'curl', brew: 'curl' },
+  git: { debian: 'git', brew: 'git' },
+  bash: { debian: 'bash', brew: 'bash' },
+  script: { debian: 'bsdutils' },
+  npm: {},
+} as const satisfies Readonly<Record<string, Program>>;
+
+export type ProgramName = keyof typeof programs;
+
+/** @returns the folder into which `npm run setup` installs a package of conda-forge */
+export const condaFolder = (conda: string): string => join(root, 'node_modules', `.${conda.replace(/=.*/, '')}`);
+
+/** @returns the path of the program, if it is installed @throws {Error} its variable names no program */
+export function findProgram(name: ProgramName): string | undefined {
+  const { conda, variable, others = [] }: Program = programs[name];
+  const named = variable && process.env[variable];
+  if (named) {
+    const found = onPath(named);
+    if (found === undefined) throw new Error(`${variable} names ${named}, which cannot be run`);
+    return found;
+  }
+  const installed = conda === undefined ? [] : [join(condaFolder(conda), 'bin', name)];
+  return [...installed, name, ...others].map(onPath).find((path) => path !== undefined);
+}
+
+/** @returns the path of the program @throws {Error} it is not installed */
+export function program(name: ProgramName): string {
+  const found = findProgram(name);
+  if (found === undefined) throw new Error(`${name} is not installed: run npm run setup`);
+  return found;
+}

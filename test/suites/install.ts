@@ -1,0 +1,70 @@
+/**
+ * `npm run setup`: installs the programs that tests need and this machine lacks, after saying which and how. It ends by
+ * listing all that it could not install. Arguments limit it to the programs that they name.
+ */
+import { spawnSync } from 'node:child_process';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { onPath } from '../servers/child.ts';
+import { condaFolder, findProgram, type Program, type ProgramName, programs } from '../servers/programs.ts';
+
+const hasApt = existsSync('/etc/debian_version') && onPath('apt-get') !== undefined;
+const mayUseApt = hasApt && process.getuid?.() === 0;
+const hasConda = onPath('micromamba') !== undefined;
+
+const isProgram = (name: string): name is ProgramName => Object.hasOwn(programs, name);
+const sourcesOf = (name: ProgramName): Program => programs[name];
+const isMissing = (name: ProgramName) => findProgram(name) === undefined;
+
+function run(command: string, ...args: readonly string[]): void {
+  spawnSync(command, args, { stdio: 'inherit', env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive' } });
+}
+
+/** The packages would start services, now and at each boot, and nobody asked for those on this machine. */
+function installWithApt(packages: readonly string[]): void {
+  const policy = '/usr/sbin/policy-rc.d';
+  if (!existsSync(policy)) {
+    writeFileSync(policy, '#!/bin/sh\nexit 101\n', { mode: 0o755 });
+    process.once('exit', () => rmSync(policy));
+    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => process.exit(1));
+  }
+  run('apt-get', 'update', '-qq');
+  run('apt-get', 'install', '-y', '-qq', '--no-install-recommends', ...packages);
+  const services = packages.filter((name) => ['redis-server', 'nginx', 'caddy'].includes(name));
+  for (const service of services) run('systemctl', 'disable', '--quiet', service);
+}
+
+function installWithConda(conda: string): void {
+  const channel = ['--override-channels', '--channel', 'conda-forge'];
+  run('micromamba', 'create', '--quiet', '--yes', '--prefix', condaFolder(conda), ...channel, conda);
+}
+
+function remedyFor(name: ProgramName): string {
+  const { debian, conda, brew, variable } = sourcesOf(name);
+  const ways = [
+    hasApt && debian && `sudo apt-get install ${debian}`,
+    process.platform === 'darwin' && brew && `brew install ${brew}`,
+    !hasConda && conda && 'install micromamba and run this again',
+    variable ? `name it in ${variable}` : 'put it on PATH',
+  ];
+  return `  ${name}: ${ways.filter(Boolean).join(', or ')}`;
+}
+
+const asked = process.argv.slice(2);
+if (!asked.every(isProgram)) throw new Error(`name some of these, or nothing: ${Object.keys(programs).join(', ')}`);
+const missing = (asked.length > 0 ? asked : Object.keys(programs).filter(isProgram)).filter(isMissing);
+
+const fromApt = missing.map(sourcesOf).flatMap(({ debian }) => (mayUseApt && debian ? [debian] : []));
+const fromConda = missing
+  .map(sourcesOf)
+  .flatMap(({ debian, conda }) => (hasConda && conda && !(mayUseApt && debian) ? [conda] : []));
+
+if (fromApt.length > 0) console.log(`To install with apt-get, for the whole system: ${fromApt.join(', ')}`);
+if (fromConda.length > 0) console.log(`To install from conda-forge, below node_modules: ${fromConda.join(', ')}`);
+if (fromApt.length > 0) installWithApt(fromApt);
+for (const conda of fromConda) installWithConda(conda);
+
+const left = missing.filter(isMissing);
+if (left.length > 0) {
+  console.error(['The tests need these programs, which are not installed:', ...left.map(remedyFor)].join('\n'));
+  process.exitCode = 1;
+}

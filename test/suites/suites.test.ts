@@ -1,0 +1,80 @@
+import { isBuiltin } from 'node:module';
+import { describe, expect, it } from 'vitest';
+import packageFile from '../../package.json' with { type: 'json' };
+import configuration from '../../vitest.config.ts';
+import { importsOf, isCode, projectFiles, withoutComments } from '../tidy/source-files.ts';
+import { slowFiles } from './slow-files.ts';
+import { reachedFrom, sortIntoSuites } from './suites.ts';
+
+describe('a test file', () => {
+  const helpers = [
+    { path: 'test/servers/redis.ts', text: "import './programs.ts';" },
+    { path: 'test/servers/bucket.ts', text: "import './programs.ts';" },
+    { path: 'test/site.ts', text: "import './servers/redis.ts';" },
+    { path: 'test/clock.ts', text: `${'vi'}.useFakeTimers();` },
+  ];
+
+  it.each([
+    ['test/a.test.ts', '', 'quick'],
+    ['test/a.test.ts', "import './clock.ts';", 'quick-isolated'],
+    ['test/simulation/simulation.test.ts', '', 'slow'],
+    ['test/a.test.ts', "import './site.ts';", 'redis'],
+    ['test/a.test.ts', "import './site.ts';\nimport './servers/bucket.ts';", 'programs'],
+    ['test/clients/a.test.ts', '', 'programs'],
+  ])('%s with %j is in the suite %s', (path, text, suite) => {
+    expect([...sortIntoSuites([...helpers, { path, text }])]).toEqual([[path, suite]]);
+  });
+});
+
+describe('the suites of this repository', () => {
+  const files = projectFiles().filter(isCode);
+  const suites = sortIntoSuites(files);
+
+  it('put every test file into exactly one project of Vitest', () => {
+    const included = (configuration.test?.projects ?? []).flatMap((project) =>
+      typeof project === 'object' && 'test' in project ? (project.test?.include ?? []) : [],
+    );
+    const all = files.map(({ path }) => path).filter((path) => path.endsWith('.test.ts'));
+    expect(included.toSorted()).toEqual(all.toSorted());
+  });
+
+  it('list only existing files as slow, and none that needs more than Node', () => {
+    const faults = slowFiles.filter((path) => suites.get(path) !== 'slow');
+    expect(faults.map((path) => `take ${path} out of test/suites/slow-files.ts`)).toEqual([]);
+  });
+
+  describe('that need only Node', () => {
+    const imports = new Map(files.map((file) => [file.path, importsOf(file).files]));
+    const tests = [...suites].filter(([, suite]) => suite !== 'programs' && suite !== 'redis');
+    const reached = new Set(tests.flatMap(([path]) => [...reachedFrom(path, imports)]));
+    const used = files.filter(({ path }) => reached.has(path));
+
+    it('reach no helper that needs a program, and have no program on PATH', () => {
+      expect(reached).toContain('test/servers/tideline.ts');
+      expect(reached).not.toContain('test/servers/programs.ts');
+      expect(process.env.PATH).toBe('/only-node');
+    });
+
+    it('import only packages that `npm ci` installs', () => {
+      const { name, dependencies, devDependencies, optionalDependencies } = packageFile;
+      const installed = [
+        name,
+        'graphql',
+        ...Object.keys({ ...dependencies, ...devDependencies, ...optionalDependencies }),
+      ];
+      const faults = used.flatMap((file) =>
+        importsOf(file)
+          .packages.filter((imported) => !isBuiltin(imported) && !installed.includes(imported))
+          .map((imported) => `${file.path} imports ${imported}: move the test that reaches it to test/clients/`),
+      );
+      expect(faults).toEqual([]);
+    });
+
+    it('do not read /proc, which macOS lacks', () => {
+      const readers = used.filter(
+        (file) => file.path.startsWith('test/') && /\bread\w+\(['`]\/proc\//.test(withoutComments(file)),
+      );
+      expect(readers.map(({ path }) => path)).toEqual([]);
+    });
+  });
+});
