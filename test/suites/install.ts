@@ -1,11 +1,12 @@
 /**
- * `npm run setup`: installs the programs that tests need and this machine lacks, after saying which and how. It ends by
- * listing all that it could not install. Arguments limit it to the programs that they name.
+ * `npm run setup`: installs the programs and packages that tests need and this machine lacks, after saying which and
+ * how. It ends by listing all programs that it could not install. Arguments limit it to the programs that they name.
  */
-import { spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { onPath } from '../servers/child.ts';
 import { condaFolder, findProgram, type Program, type ProgramName, programs } from '../servers/programs.ts';
+import { root } from '../tidy/source-files.ts';
 
 const hasApt = existsSync('/etc/debian_version') && onPath('apt-get') !== undefined;
 const mayUseApt = hasApt && process.getuid?.() === 0;
@@ -15,27 +16,33 @@ const isProgram = (name: string): name is ProgramName => Object.hasOwn(programs,
 const sourcesOf = (name: ProgramName): Program => programs[name];
 const isMissing = (name: ProgramName) => findProgram(name) === undefined;
 
-function run(command: string, ...args: readonly string[]): void {
-  spawnSync(command, args, { stdio: 'inherit', env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive' } });
+/** @returns whether the command succeeded */
+function run(command: string, ...args: readonly string[]): Promise<boolean> {
+  const env = { ...process.env, DEBIAN_FRONTEND: 'noninteractive' };
+  return new Promise((resolve) => {
+    spawn(command, args, { cwd: root, env, stdio: 'inherit' })
+      .once('error', () => resolve(false))
+      .once('exit', (code) => resolve(code === 0));
+  });
 }
 
 /** The packages would start services, now and at each boot, and nobody asked for those on this machine. */
-function installWithApt(packages: readonly string[]): void {
+async function installWithApt(packages: readonly string[]): Promise<void> {
   const policy = '/usr/sbin/policy-rc.d';
   if (!existsSync(policy)) {
     writeFileSync(policy, '#!/bin/sh\nexit 101\n', { mode: 0o755 });
     process.once('exit', () => rmSync(policy));
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => process.exit(1));
   }
-  run('apt-get', 'update', '-qq');
-  run('apt-get', 'install', '-y', '-qq', '--no-install-recommends', ...packages);
+  await run('apt-get', 'update', '-qq');
+  await run('apt-get', 'install', '-y', '-qq', '--no-install-recommends', ...packages);
   const services = packages.filter((name) => ['redis-server', 'nginx', 'caddy'].includes(name));
-  for (const service of services) run('systemctl', 'disable', '--quiet', service);
+  for (const service of services) await run('systemctl', 'disable', '--quiet', service);
 }
 
-function installWithConda(conda: string): void {
+async function installWithConda(conda: string): Promise<void> {
   const channel = ['--override-channels', '--channel', 'conda-forge'];
-  run('micromamba', 'create', '--quiet', '--yes', '--prefix', condaFolder(conda), ...channel, conda);
+  await run('micromamba', 'create', '--quiet', '--yes', '--prefix', condaFolder(conda), ...channel, conda);
 }
 
 function remedyFor(name: ProgramName): string {
@@ -57,11 +64,15 @@ const fromApt = missing.map(sourcesOf).flatMap(({ debian }) => (mayUseApt && deb
 const fromConda = missing
   .map(sourcesOf)
   .flatMap(({ debian, conda }) => (hasConda && conda && !(mayUseApt && debian) ? [conda] : []));
+const folders = asked.length > 0 ? [] : ['test/clients', 'examples/todo'];
 
 if (fromApt.length > 0) console.log(`To install with apt-get, for the whole system: ${fromApt.join(', ')}`);
 if (fromConda.length > 0) console.log(`To install from conda-forge, below node_modules: ${fromConda.join(', ')}`);
-if (fromApt.length > 0) installWithApt(fromApt);
-for (const conda of fromConda) installWithConda(conda);
+if (folders.length > 0) console.log(`To install with npm, if they are missing: the packages of ${folders.join(', ')}`);
+
+if (fromApt.length > 0) await installWithApt(fromApt);
+for (const conda of fromConda) await installWithConda(conda);
+if (!(await run(process.execPath, 'scripts/require-packages.js', ...folders))) process.exitCode = 1;
 
 const left = missing.filter(isMissing);
 if (left.length > 0) {
