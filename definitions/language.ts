@@ -112,7 +112,7 @@ interface WithDefault<Value> extends Written {
 }
 
 interface ValueOptions extends CommonOptions {
-  /** Keeps a sorted index, which serves filters and orders on this field. It costs memory for every document. */
+  /** Keeps a sorted index, which serves filters and orders on this field. It takes disk space, and slows writes. */
   readonly index?: boolean | undefined;
   /** Not possible; the type says why, and what to do instead. */
   readonly unique?: typeof notUnique | undefined;

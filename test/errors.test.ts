@@ -12,7 +12,7 @@ const sections = new Map(
 );
 const codesIn = (section: string) =>
   [...(sections.get(section) ?? '').matchAll(/^\| `([A-Z_]+)` +\|/gm)].map((match) => match[1] ?? '');
-const documented = [...codesIn('Answered to clients'), ...codesIn('In logs, and at the start')];
+const documented = [...codesIn('Operation errors'), ...codesIn('Startup and log errors')];
 
 const source = readFileSync(join(root, 'common/errors.ts'), 'utf8');
 const classes = [
@@ -32,7 +32,7 @@ describe('docs/guide/errors.md', () => {
       ])
       .map((match) => match[1] ?? match[2] ?? '')
       .filter((code) => !documented.includes(code));
-    expect(codesIn('Of the request itself').sort()).toEqual([...new Set(given)].sort());
+    expect(codesIn('Request errors').sort()).toEqual([...new Set(given)].sort());
   });
 
   it('says for each code what happened and what to do', () => {
@@ -42,13 +42,13 @@ describe('docs/guide/errors.md', () => {
   });
 });
 
-it('docs/guide/clients.md lists exactly the codes after which a client may send a request again', () => {
-  const page = readFileSync(join(root, 'docs/guide/clients.md'), 'utf8');
+it('docs/guide/retries.md lists exactly the codes after which a client may send a request again', () => {
+  const page = readFileSync(join(root, 'docs/guide/retries.md'), 'utf8');
   const codesAfter = (retry: errors.Retry) => {
     const [row = ''] = page.match(new RegExp(`^\\| \`${retry}\` .*$`, 'm')) ?? [];
     return [...row.matchAll(/`([A-Z_]+)`/g)].map(([, code = '']) => code);
   };
-  const known = [...documented, ...codesIn('Of the request itself')];
+  const known = [...documented, ...codesIn('Request errors')];
   for (const retry of ['same', 'elsewhere'] as const)
     expect(codesAfter(retry).sort()).toEqual(known.filter((code) => errors.retryOf(code) === retry).sort());
   expect(codesAfter('never')).toEqual([]);

@@ -2,9 +2,8 @@
 export const elsewhere: readonly (readonly [part: string, reason: string])[] = [
   ['npm ci && npm start', 'test/scripts/start.test.ts starts the server so'],
   ['npm ci && npm test', 'it is this run'],
-  ['npm run sample', 'test/guide/running-page.ts imports the same file'],
-  ["32 characters' npm start", 'test/guide/tour.test.ts opens a server with the same key'],
-  ['npm run dev', 'test/cli/dev.test.ts changes definitions under it'],
+  ["32 characters' npx tideline", 'test/guide/tour.test.ts opens a server with the same key'],
+  ['npx tideline dev', 'test/cli/dev.test.ts changes definitions under it'],
   ['npx tideline import ', 'test/cli/import.test.ts'],
   ['name;age;address.city', 'test/cli/csv.test.ts reads this block'],
   ['npx tideline export ', 'test/cli/import.test.ts'],

@@ -104,7 +104,7 @@ describe('docs/guide/tour.md', () => {
   });
 
   it('shows two people two views of one list', async () => {
-    const secret = /^JWT_SECRET='(.+)' npm start$/m.exec(page)?.[1] ?? '';
+    const secret = /^JWT_SECRET='(.+)' npx tideline$/m.exec(page)?.[1] ?? '';
     await using closed = await openServer({ JWT_SECRET: secret });
     const ann = bearer(await tokenOf({ sub: 'ann' }, secret));
     const eve = bearer(await tokenOf({ sub: 'eve', roles: ['editor'] }, secret));

@@ -1,4 +1,4 @@
-/** Tokens as the services of docs/guide/tokens.md make them, at a server with the settings of that page. */
+/** Tokens as the services of docs/guide/identity-providers.md make them, at a server with the settings of that page. */
 import { exportJWK, generateKeyPair, type JWTPayload, SignJWT } from 'jose';
 import { describe, expect, it } from 'vitest';
 import { readConfiguration } from '../../../server/config/configuration.ts';
@@ -9,7 +9,7 @@ import { serveKeys } from './issuer.ts';
 
 /** The variables in the table of a service: those whose value is given as code. */
 function settingsOf(service: string): Readonly<Record<string, string>> {
-  const [, section = ''] = readPage('docs/guide/tokens.md').split(`\n## ${service}\n`);
+  const [, section = ''] = readPage('docs/guide/identity-providers.md').split(`\n## ${service}\n`);
   const [own = ''] = section.split('\n## ');
   return Object.fromEntries(
     [...own.matchAll(/^\| `(JWT_\w+)` +\| `([^`]+)`/gm)].map(([, name, value]) => [name, value]),
@@ -103,7 +103,7 @@ const tokens: readonly (readonly [
   ],
 ];
 
-describe('a server with the settings of docs/guide/tokens.md', () => {
+describe('a server with the settings of docs/guide/identity-providers.md', () => {
   it.each(tokens)('identifies people by their tokens from %s', async (service, alg, claims, role, refused) => {
     const { publicKey, privateKey } = await generateKeyPair(alg);
     await using keys = await serveKeys({ ...(await exportJWK(publicKey)), kid: 'one', alg });
