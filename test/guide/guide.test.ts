@@ -1,10 +1,9 @@
 /** Runs every block of the README and of the guide as a reader would. Other tests run the few exceptions. */
-import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { compilerErrors } from '../servers/compiler.ts';
 import { root } from '../tidy/source-files.ts';
 import { elsewhere } from './elsewhere.ts';
 import { type Block, blocksOf, guidePages } from './pages.ts';
@@ -80,11 +79,7 @@ it('the TypeScript of the guide passes the type checker', { timeout: 120_000 }, 
     };
     const configuration = { extends: '../../tsconfig.json', compilerOptions, include: ['*.ts'], exclude: [] };
     await writeFile(join(folder, 'tsconfig.json'), JSON.stringify(configuration));
-    const compiler = join(root, 'node_modules/.bin/tsc');
-    const { stdout } = await promisify(execFile)(compiler, ['-p', folder], { cwd: folder }).catch(
-      (failed: { stdout: string }) => failed,
-    );
-    expect(stdout).toBe('');
+    expect(await compilerErrors(folder)).toBe('');
   } finally {
     await rm(folder, { recursive: true });
   }

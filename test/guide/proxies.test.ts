@@ -10,6 +10,7 @@ import { WebSocket } from 'ws';
 import { showing } from '../servers/answers.ts';
 import { type Child, startChild } from '../servers/child.ts';
 import { freePort } from '../servers/free-port.ts';
+import { program } from '../servers/programs.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
 import { root } from '../tidy/source-files.ts';
 import { blockOf, withAddress } from './pages.ts';
@@ -100,7 +101,7 @@ describe('behind a proxy from the guide', { timeout: 60_000 }, () => {
       file,
       `daemon off; master_process off; pid ${folder}/pid; events {} http { access_log off; ${temporary.join(' ')}\n${listening} }`,
     );
-    await using nginx = startChild('nginx', ['-e', 'stderr', '-c', file]);
+    await using nginx = startChild(program('nginx'), ['-e', 'stderr', '-c', file]);
     await answers(port, nginx);
     await expectThrough(port, visitor);
   });
@@ -112,7 +113,7 @@ describe('behind a proxy from the guide', { timeout: 60_000 }, () => {
     // Serve plain HTTP, as a test cannot get a certificate.
     await writeFile(file, `{\n  admin off\n}\n${block.replace('api.example.org {', `http://:${port} {`)}`);
     const env = { ...process.env, HOME: folder, XDG_DATA_HOME: folder, XDG_CONFIG_HOME: folder };
-    await using caddy = startChild('caddy', ['run', '--config', file, '--adapter', 'caddyfile'], { env });
+    await using caddy = startChild(program('caddy'), ['run', '--config', file, '--adapter', 'caddyfile'], { env });
     await answers(port, caddy);
     await expectThrough(port, visitor);
   });
