@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { startTypeScript } from '../servers/child.ts';
+import { startChild } from '../servers/child.ts';
 import { startRedis } from '../servers/redis.ts';
 import { type Environment, openServer, type TestServer } from '../servers/tideline.ts';
 import { root } from '../tidy/source-files.ts';
@@ -16,7 +16,7 @@ async function temporaryFolder() {
 /** @returns its exit code and output */
 async function run(command: string, args: readonly string[], environment: Environment) {
   const env = { ...process.env, REPLICA_ID: 'test', ...environment };
-  const child = startTypeScript(join(root, 'cli/main.ts'), [command, ...args], { cwd: root, env });
+  const child = startChild(process.execPath, [join(root, 'scripts/cli.js'), command, ...args], { cwd: root, env });
   await new Promise((resolve) => child.process.once('close', resolve));
   return { code: child.process.exitCode, output: child.lastWords };
 }

@@ -7,9 +7,11 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
+import { command as exporting } from '../../cli/commands/export.ts';
+import { command as importing } from '../../cli/commands/import.ts';
 import { freePort } from '../servers/free-port.ts';
 import { openServer, type TestServer } from '../servers/tideline.ts';
-import { type Run, startCommand as start, startNode } from './start-script.ts';
+import { type Run, runCommand, startCommand as start, startNode } from './start-script.ts';
 
 let server: TestServer;
 let folder: string;
@@ -24,8 +26,10 @@ afterAll(async () => {
 
 const graphqlUrl = (url: string) => `${url}/graphql`;
 
-const run = (name: string, ...args: readonly string[]): Promise<Run> =>
-  start(name, ...args, '--url', graphqlUrl(server.url)).ended;
+const run = (name: 'import' | 'export', ...args: readonly string[]): Promise<Run> =>
+  runCommand(name === 'import' ? importing : exporting, ...args, '--url', graphqlUrl(server.url));
+const exportToPipe = (...collections: readonly string[]): Promise<Run> =>
+  start('export', ...collections, '--output', '-', '--url', graphqlUrl(server.url)).ended;
 
 async function file(name: string, lines: readonly unknown[]): Promise<string> {
   const path = join(folder, name);
@@ -128,7 +132,7 @@ describe('import', () => {
 
   it('accepts the address of the server without the path of its API', async () => {
     const path = await file('address.ndjson', [{ _id: 'a' }]);
-    expect(await start('import', 'address', path, '--url', server.url).ended).toMatchObject({ code: 0 });
+    expect(await runCommand(importing, 'address', path, '--url', server.url)).toMatchObject({ code: 0 });
     expect(await documents('address')).toEqual([{ _id: 'a' }]);
   });
 
@@ -164,7 +168,7 @@ describe('import', () => {
 
   it('reports an invalid address', async () => {
     const path = await file('here.ndjson', [{ _id: 'a' }]);
-    const attempt = async (url: string) => await start('import', 'x', path, '--url', url).ended;
+    const attempt = (url: string) => runCommand(importing, 'x', path, '--url', url);
     const page = createServer((_, response) => response.end('<html></html>')).listen(0, '127.0.0.1');
     await once(page, 'listening');
     const address = page.address();
@@ -260,7 +264,7 @@ describe('export', () => {
     const line =
       '{"_id":"1","double":384622082018771970.0,"exact":{"$int64":"384622082018771968"},"small":0.33338966781859547,"large":1e20}';
     await run('import', 'numbers', await file('numbers.ndjson', [line]));
-    const { stdout } = await run('export', 'numbers', '--output', '-');
+    const { stdout } = await exportToPipe('numbers');
     expect(stdout).toContain('"double":3.84622082018772e+17,"exact":{"$int64":"384622082018771968"}');
     await run('import', 'numbers copied', await file('copied.ndjson', [stdout]));
     expect(await documents('numbers copied')).toEqual(await documents('numbers'));
@@ -269,7 +273,7 @@ describe('export', () => {
   it('reads a large collection page by page, each document once', async () => {
     const lines = Array.from({ length: 3000 }, (_, index) => ({ _id: String(index).padStart(5, '0'), index }));
     await run('import', 'large', await file('large.ndjson', lines));
-    const { code, stdout } = await run('export', 'large', '--output', '-');
+    const { code, stdout } = await exportToPipe('large');
     expect(code).toBe(0);
     expect(
       stdout
@@ -303,7 +307,7 @@ describe('export', () => {
   });
 
   it('needs the name of one collection to write to stdout', async () => {
-    expect(await run('export', '--output', '-')).toMatchObject({
+    expect(await exportToPipe()).toMatchObject({
       code: 1,
       stderr: 'stdout takes one collection: name one\n',
     });

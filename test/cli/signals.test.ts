@@ -52,13 +52,15 @@ describe('npm start in a terminal', () => {
     await using terminal = start('impatient');
     // An unfinished request delays the orderly shutdown.
     const url = await terminal.said(/GraphiQL is at (http:\/\/127\.0\.0\.1:\d+\/graphql)/);
+    await terminal.said(/(replica is ready)/);
     const unfinished = request(url, {
       method: 'POST',
-      headers: { 'content-type': 'application/json', 'content-length': 9 },
+      headers: { 'content-type': 'application/json', 'content-length': 9, expect: '100-continue' },
     });
     const cut = once(unfinished, 'error');
+    unfinished.flushHeaders();
+    await once(unfinished, 'continue');
     unfinished.write('{');
-    await terminal.said(/(replica is ready)/);
     terminal.press('Ctrl-C');
     await terminal.said(/(shutting down)/);
     await new Promise((resolve) => setTimeout(resolve, limits.sameSignalMilliseconds + 100));

@@ -239,7 +239,7 @@ describe('a client over WebSocket', () => {
       id: `${limits.subscriptionsPerSocket}`,
       payload: [{ extensions: { code: 'BAD_REQUEST' } }],
     };
-    await expect.poll(() => received, { timeout: 10_000 }).toContainEqual(expect.objectContaining({ type: 'error' }));
+    await expect.poll(() => received).toContainEqual(expect.objectContaining({ type: 'error' }));
     expect(received.filter((one) => JSON.stringify(one).includes('"error"'))).toMatchObject([refusal]);
     expect(await readers()).toBe(limits.subscriptionsPerSocket);
     socket.terminate();
@@ -300,13 +300,14 @@ describe('a server that stops', () => {
       url: () => url,
       webSocketImpl: WebSocket,
       retryAttempts: 5,
+      retryWait: async () => {},
       on: { closed: (event) => closes.push(event) },
     });
     let url = first.socketUrl;
     const events = client.iterate({ query: watch, variables: { collection: 'cars' } });
     expect(await next(events)).toMatchObject({ data: { documents: { initial: true, nodes: [] } } });
 
-    await using second = await startServer();
+    await using second = await openServer();
     await second.run('mutation { upsert(collection: "cars", document: { _id: "a" }) { document { _id } } }');
     url = second.socketUrl;
     expect(await first.stop()).toBe(0);

@@ -7,7 +7,7 @@ import Tus from '@uppy/tus';
 import { Upload } from 'tus-js-client';
 import { expect, it } from 'vitest';
 import { freePort } from '../servers/free-port.ts';
-import { type ServerProcess, startServer } from '../servers/tideline.ts';
+import { openServer, type ServerProcess, startServer } from '../servers/tideline.ts';
 import { sha256 } from '../uploads/blobs/contract.ts';
 import { patterned } from '../uploads/fixtures.ts';
 
@@ -76,22 +76,16 @@ it('tus-js-client resumes an upload after kill -9 of the server, at its beginnin
   await server.expectContent(upload.url);
 }, 180_000);
 
-it('Uppy resumes an upload after kill -9 of the server, at the same three places', async () => {
-  await using server = await startMortalServer();
-  const uppy = new Uppy().use(Tus, { endpoint: server.endpoint, retryDelays });
+// Uppy leaves the resuming to tus-js-client.
+it('Uppy uploads a file with its name and type', async () => {
+  await using server = await openServer();
+  const uppy = new Uppy().use(Tus, { endpoint: `${server.url}/attachments/uploads` });
+  const data = Buffer.from('Buy milk');
   // Its types ask for what browsers have. In Node, tus-js-client takes a Buffer.
-  const file = { name: 'film.mp4', type: 'video/mp4', data: Buffer.from(content) };
-  Reflect.apply(uppy.addFile, uppy, [file]);
-  const deaths = [...placesOfDeath];
-  uppy.on('upload-progress', (_, { bytesUploaded }) => {
-    const [next] = deaths;
-    if (next === undefined || bytesUploaded < next * content.length) return;
-    deaths.shift();
-    server.restart();
-  });
+  Reflect.apply(uppy.addFile, uppy, [{ name: 'list.txt', type: 'text/plain', data }]);
 
   const { successful = [] } = (await uppy.upload()) ?? {};
 
-  expect([deaths, successful.length]).toEqual([[], 1]);
-  await server.expectContent(successful[0]?.uploadURL);
-}, 180_000);
+  const attachment = await (await fetch(successful[0]?.uploadURL ?? '')).json();
+  expect(attachment).toMatchObject({ filename: 'list.txt', contentType: 'text/plain', sha256: sha256(data) });
+});

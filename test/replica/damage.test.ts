@@ -14,25 +14,25 @@ const timing = { snapshotMinimumBytes: 1, newLogKeepMilliseconds: 0, leaseMillis
 /** No snapshot within a test, and a start that waits only briefly for its site. */
 const early = { siteMilliseconds: 500 };
 
-const random = new Random(seed);
-const kinds: Readonly<Record<string, () => Buffer>> = {
+const kinds: Readonly<Record<string, (random: Random) => Buffer>> = {
   'no bytes': () => Buffer.alloc(0),
   // The zero byte occurs in no field of ours. Without it, the bytes might be a valid value of another log.
-  'a few bytes': () => Buffer.concat([Buffer.alloc(1), random.bytes(random.below(40))]),
-  'many bytes': () => Buffer.concat([Buffer.alloc(1), random.bytes(5_000)]),
+  'a few bytes': (random) => Buffer.concat([Buffer.alloc(1), random.bytes(random.below(40))]),
+  'many bytes': (random) => Buffer.concat([Buffer.alloc(1), random.bytes(5_000)]),
 };
 
-describe('bad bytes in a site', { timeout: 60_000 }, () => {
-  it.each(Object.keys(kinds))(
+describe.concurrent('bad bytes in a site', () => {
+  it.each(Object.entries(kinds))(
     'P2, P20, P30, P63, P64: %s, in any key or channel, are never applied and stop no replica',
-    async (kind) => {
+    async (_, bytesFrom) => {
       await using redis = await startRedis();
       await using folder = await temporaryFolder();
       const open = (name: string, path?: string) => openOnRedis({ url: redis.url, name, path, timing });
       await using a = await open('a', folder.path);
       await using b = await open('b');
       const written: Record<string, unknown> = {};
-      const bytes = kinds[kind] ?? (() => Buffer.alloc(0));
+      const random = new Random(seed);
+      const bytes = () => bytesFrom(random);
 
       for (const [where, damage] of Object.entries({ ...damagesBesideLog, ...damagesOfLog })) {
         const log = there(a.replica.status.version[0], 'log').log;
@@ -81,6 +81,7 @@ describe('bad bytes in a site', { timeout: 60_000 }, () => {
       await using again = await open('a', folder.path);
       await eventually(`it goes on: ${problemsOf(again)}`, () => isWell(again));
       await upsert(again, 'cars', { _id: 'after' });
+      await eventually('it is in the log', () => isWell(again));
       await using fresh = await open('b');
 
       expect(readAll(fresh, 'cars')).toEqual({ before: {}, after: {} });
@@ -99,11 +100,9 @@ describe('bad bytes in a site', { timeout: 60_000 }, () => {
     await using b = await openOnRedis({ url: redis.url, name: 'b', path: undefined, timing });
     await write(a, 'vw');
     await eventually(`it is written here, too: ${problemsOf(a, b)}`, () => 'vw' in readAll(b, 'cars'));
+    await eventually('both go on', () => [a, b].every(isWell));
 
-    for (const one of [a, b]) {
-      expect(isWell(one)).toBe(true);
-      expect(one.replica.status.version).toEqual([{ log, position: 1 }]);
-    }
+    for (const one of [a, b]) expect(one.replica.status.version).toEqual([{ log, position: 1 }]);
   });
 
   it.each(ofHead)(
@@ -132,7 +131,7 @@ describe('bad bytes in a site', { timeout: 60_000 }, () => {
   );
 });
 
-describe('values beside the log that decode but do not match it', { timeout: 60_000 }, () => {
+describe.concurrent('values beside the log that decode but do not match it', () => {
   const damages: [string, Damage][] = Object.entries(damagesThatDecode);
   const nothing = () => Buffer.alloc(0);
 
@@ -223,14 +222,5 @@ const problemsOf = (...replicas: readonly OpenReplica[]) =>
   replicas.map(({ replica }) => JSON.stringify(replica.status)).join();
 
 /** Writes, and tries again after a refusal: replica b has no disk, so it may refuse. */
-async function write(replica: OpenReplica, id: string): Promise<void> {
-  for (let tries = 0; ; tries += 1) {
-    try {
-      await upsert(replica, 'cars', { _id: id });
-      return;
-    } catch (error) {
-      if (tries > 100) throw error;
-      await new Promise((resolve) => setTimeout(resolve, 50));
-    }
-  }
-}
+const write = (replica: OpenReplica, id: string) =>
+  eventually(`${id} is written`, () => upsert(replica, 'cars', { _id: id }).then(Boolean, () => false));

@@ -1,5 +1,6 @@
 /** Replicas on a Redis that refuses writes for a while, or loses messages: they still answer, and hand on each write exactly once. */
-import { describe, expect, it } from 'vitest';
+import { describe, it } from 'vitest';
+import { freePort } from '../servers/free-port.ts';
 import { type RedisServer, startRedis } from '../servers/redis.ts';
 import { eventually } from '../servers/wait.ts';
 import {
@@ -26,14 +27,14 @@ interface Refusal {
 const refusals: Readonly<Record<string, Refusal>> = {
   'is a read-only replica': {
     problem: /read-only/,
-    begin: ({ client }) => client.replicaof('127.0.0.1', 1),
+    begin: async ({ client }) => client.replicaof('127.0.0.1', await freePort()),
     end: ({ client }) => client.replicaof('NO', 'ONE'),
   },
   'is a replica whose master is down': {
     problem: /MASTERDOWN|read-only/,
     async begin(redis) {
       await redis.configure('replica-serve-stale-data', 'no');
-      await redis.client.replicaof('127.0.0.1', 1);
+      await redis.client.replicaof('127.0.0.1', await freePort());
     },
     end: ({ client }) => client.replicaof('NO', 'ONE'),
   },
@@ -49,10 +50,10 @@ const refusals: Readonly<Record<string, Refusal>> = {
   },
 };
 
-describe('replicas on a Redis that', () => {
-  it.each(Object.entries(refusals))(
+describe.concurrent('replicas on a Redis that', () => {
+  it.for(Object.entries(refusals))(
     'P10, P60: %s answer, and append each write once afterwards',
-    async (name, { problem, begin, end }) => {
+    async ([name, { problem, begin, end }], { expect }) => {
       await using redis = await startRedis();
       await using folders = await twoFolders();
       await using a = await openOnRedis({ url: redis.url, name: 'a', path: folders.a });
@@ -65,7 +66,7 @@ describe('replicas on a Redis that', () => {
         [a, b].every(({ replica: { status } }) => status.unsent === 5 && !status.connected),
       );
       await expect
-        .poll(() => [a, b].map(({ replica }) => replica.status.problem), { timeout: 20_000 })
+        .poll(() => [a, b].map(({ replica }) => replica.status.problem))
         .toEqual([expect.stringMatching(problem), expect.stringMatching(problem)]);
       const said: boolean[] = [];
       using _watch = a.replica.watchStatus(() => said.push(a.replica.status.connected));
@@ -83,7 +84,7 @@ describe('replicas on a Redis that', () => {
     },
   );
 
-  it('P10: is loading its data answer, and append their writes when it has finished', async () => {
+  it('P10: is loading its data answer, and append their writes when it has finished', async ({ expect }) => {
     await using redis = await startRedis({ appendOnly: false, settings: { 'key-load-delay': '1000' } });
     await using folder = await temporaryFolder();
     await using a = await openOnRedis({ url: redis.url, name: 'a', path: folder.path });
@@ -103,7 +104,7 @@ describe('replicas on a Redis that', () => {
     expect(readAll(b, 'cars')).toEqual({ x: {}, y: {} });
   });
 
-  it('P12: disconnects subscribers at their output limit read everything from the log', async () => {
+  it('P12: disconnects subscribers at their output limit read everything from the log', async ({ expect }) => {
     await using redis = await startRedis();
     await using a = await openOnRedis({ url: redis.url, name: 'a', path: undefined });
     await using b = await openOnRedis({ url: redis.url, name: 'b', path: undefined });
@@ -122,7 +123,7 @@ describe('replicas on a Redis that', () => {
     expect((await followers()).some((one) => before.includes(one))).toBe(false);
   });
 
-  it('P12: repeats and reorders messages show each change once, in order', async () => {
+  it('P12: repeats and reorders messages show each change once, in order', async ({ expect }) => {
     await using redis = await startRedis();
     await using a = await openOnRedis({ url: redis.url, name: 'a', path: undefined });
     await upsert(a, 'cars', { _id: 'x' });

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { describe, expect, it } from 'vitest';
+import { describe, it } from 'vitest';
 import { millisecondsOf } from '../../replica/crdt/clock.ts';
 import { conflictsOf } from '../../replica/crdt/document.ts';
 import type { LiveEvent } from '../../replica/replica.ts';
@@ -32,8 +32,8 @@ function conflicts({ replica }: OpenReplica, collection: string, id: string): un
   );
 }
 
-describe('replicas on one Redis', () => {
-  it('show the same documents, whichever replica wrote them', async () => {
+describe.concurrent('replicas on one Redis', () => {
+  it('show the same documents, whichever replica wrote them', async ({ expect }) => {
     await using redis = await startRedis();
     await using a = await openOnRedis({ url: redis.url, name: 'a', path: undefined });
     await using b = await openOnRedis({ url: redis.url, name: 'b', path: undefined });
@@ -48,7 +48,7 @@ describe('replicas on one Redis', () => {
     expect(a.replica.status.peers.map(({ id }) => id)).toEqual([b.replica.id]);
   });
 
-  it('count each of many concurrent increments once, in batches', async () => {
+  it('count each of many concurrent increments once, in batches', async ({ expect }) => {
     await using redis = await startRedis();
     await using a = await openOnRedis({ url: redis.url, name: 'a', path: undefined });
     await using b = await openOnRedis({ url: redis.url, name: 'b', path: undefined });
@@ -61,7 +61,7 @@ describe('replicas on one Redis', () => {
     expect(a.replica.counters.appends).toBeLessThan(150);
   });
 
-  it('bring a replica up to date that starts later, or was stopped', async () => {
+  it('bring a replica up to date that starts later, or was stopped', async ({ expect }) => {
     await using redis = await startRedis();
     await using folder = await temporaryFolder();
     await using a = await openOnRedis({ url: redis.url, name: 'a', path: undefined });
@@ -75,7 +75,7 @@ describe('replicas on one Redis', () => {
     expect(Object.keys(readAll(again, 'cars'))).toHaveLength(21);
   });
 
-  it('claim their former origin only after a clean close', async () => {
+  it('claim their former origin only after a clean close', async ({ expect }) => {
     await using redis = await startRedis();
     await using folder = await temporaryFolder();
     const ids: string[] = [];
@@ -91,7 +91,9 @@ describe('replicas on one Redis', () => {
     expect(other.replica.id).not.toBe(ids[0]);
   });
 
-  it('P51: number their writes above all times in the log if they continue with a clock that was set back', async () => {
+  it('P51: number their writes above all times in the log if they continue with a clock that was set back', async ({
+    expect,
+  }) => {
     await using redis = await startRedis();
     await using folder = await temporaryFolder();
     await using b = await openOnRedis({ url: redis.url, name: 'b', path: undefined });
@@ -114,7 +116,7 @@ describe('replicas on one Redis', () => {
     expect(millisecondsOf(Number(number))).toBeGreaterThanOrEqual(then);
   });
 
-  it('read from the log what gossip lost', async () => {
+  it('read from the log what gossip lost', async ({ expect }) => {
     await using redis = await startRedis();
     await using a = await openOnRedis({ url: redis.url, name: 'a', path: undefined });
     await using b = await openOnRedis({ url: redis.url, name: 'b', path: undefined });
@@ -127,7 +129,9 @@ describe('replicas on one Redis', () => {
     expect(readAll(b, 'cars')).toEqual(readAll(a, 'cars'));
   });
 
-  it('answer from the journal while Redis is away, and append everything once, in order, when it is back', async () => {
+  it('answer from the journal while Redis is away, and append everything once, in order, when it is back', async ({
+    expect,
+  }) => {
     await using redis = await startRedis();
     await using folders = await twoFolders();
     await using a = await openOnRedis({ url: redis.url, name: 'a', path: folders.a });
@@ -165,7 +169,7 @@ describe('replicas on one Redis', () => {
     expect(events).toHaveLength(5);
   });
 
-  it('append many writes to one document, and those made meanwhile, and count each once', async () => {
+  it('append many writes to one document, and those made meanwhile, and count each once', async ({ expect }) => {
     await using redis = await startRedis();
     await using folder = await temporaryFolder();
     await using a = await openOnRedis({ url: redis.url, name: 'a', path: folder.path });
@@ -185,7 +189,7 @@ describe('replicas on one Redis', () => {
     expect(read(b, 'cars', 'x')).toEqual(read(a, 'cars', 'x'));
   });
 
-  it('without a disk, refuse the writes that were not sent', async () => {
+  it('without a disk, refuse the writes that were not sent', async ({ expect }) => {
     await using redis = await startRedis();
     await using a = await openOnRedis({ url: redis.url, name: 'a', path: undefined });
     await upsert(a, 'cars', { _id: 'x' });
@@ -199,7 +203,7 @@ describe('replicas on one Redis', () => {
     expect(readAll(a, 'cars')).toEqual({ x: {}, z: {} });
   });
 
-  it('without a disk, report an unknown outcome if Redis freezes during an append', async () => {
+  it('without a disk, report an unknown outcome if Redis freezes during an append', async ({ expect }) => {
     await using redis = await startRedis();
     await using a = await openOnRedis({ url: redis.url, name: 'a', path: undefined });
     await upsert(a, 'cars', { _id: 'x' });
@@ -211,7 +215,7 @@ describe('replicas on one Redis', () => {
     expect(position(a)).toBe(2);
   });
 
-  it('answer from the journal if Redis freezes or accepts no writes', async () => {
+  it('answer from the journal if Redis freezes or accepts no writes', async ({ expect }) => {
     await using redis = await startRedis();
     await using folder = await temporaryFolder();
     await using a = await openOnRedis({ url: redis.url, name: 'a', path: folder.path });
@@ -230,7 +234,9 @@ describe('replicas on one Redis', () => {
     expect(readAll(b, 'cars')).toEqual({ x: {}, y: {}, z: {} });
   });
 
-  it('P33: keep state and journal across a restart, serve both while Redis is away, and append the journal when it is back', async () => {
+  it('P33: keep state and journal across a restart, serve both while Redis is away, and append the journal when it is back', async ({
+    expect,
+  }) => {
     await using redis = await startRedis();
     await using folder = await temporaryFolder();
     {
@@ -269,7 +275,7 @@ describe('replicas on one Redis', () => {
     expect(position(b)).toBe(4);
   });
 
-  it('P47: restore their documents into a wiped Redis, even without a new write', async () => {
+  it('P47: restore their documents into a wiped Redis, even without a new write', async ({ expect }) => {
     await using redis = await startRedis();
     await using a = await openOnRedis({ url: redis.url, name: 'a', path: undefined });
     await using b = await openOnRedis({ url: redis.url, name: 'b', path: undefined });
@@ -291,7 +297,7 @@ describe('replicas on one Redis', () => {
     ]);
   });
 
-  it('P48: append the writes that they made while the log was gone', async () => {
+  it('P48: append the writes that they made while the log was gone', async ({ expect }) => {
     await using redis = await startRedis();
     await using folder = await temporaryFolder();
     await using a = await openOnRedis({ url: redis.url, name: 'a', path: folder.path });
@@ -305,7 +311,9 @@ describe('replicas on one Redis', () => {
     expect(readAll(b, 'cars')).toEqual({ x: {}, y: {} });
   });
 
-  it('stop before an entry that does not decode, report its position, and never apply or skip it', async () => {
+  it('stop before an entry that does not decode, report its position, and never apply or skip it', async ({
+    expect,
+  }) => {
     await using redis = await startRedis();
     await using folder = await temporaryFolder();
     await using a = await openOnRedis({ url: redis.url, name: 'a', path: undefined });
@@ -334,7 +342,7 @@ describe('replicas on one Redis', () => {
     expect(b.replica.status.unsent).toBe(1);
   });
 
-  it('count and drop all other messages on their channels', async () => {
+  it('count and drop all other messages on their channels', async ({ expect }) => {
     await using redis = await startRedis();
     await using a = await openOnRedis({ url: redis.url, name: 'a', path: undefined });
     const channels = (await redis.client.pubsub('CHANNELS', '*')).map(String);

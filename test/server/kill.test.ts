@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { startRedis } from '../servers/redis.ts';
-import { type Environment, type ServerProcess, startServer, type TestServer } from '../servers/tideline.ts';
+import { type Environment, openServer, type ServerProcess, startServer, type TestServer } from '../servers/tideline.ts';
 
 const write = `mutation ($id: ID!, $document: JSON!) {
   upsert(collection: "writes", document: $document) { document { _id } }
@@ -88,7 +88,7 @@ describe('kill -9 of a server', { timeout: 180_000 }, () => {
         answered.push(...outcome.answered);
         sent += outcome.sent;
       }
-      await using server = await startServer(environment);
+      await using server = await openServer(environment);
       expectAllOnce(await everything(server), answered, sent);
     }));
 
@@ -109,11 +109,9 @@ describe('kill -9 of a server', { timeout: 180_000 }, () => {
       await round('cut-off', () => redis.kill());
       await redis.restart();
       await round('again');
-      await using server = await startServer(onRedis);
-      await using other = await startServer({ REDIS_URL: redis.url, REPLICA_ID: 'fresh' });
-      await expect
-        .poll(async () => (await everything(server)).replica, { timeout: 20_000 })
-        .toEqual({ unsent: 0, connected: true });
+      await using server = await openServer(onRedis);
+      await using other = await openServer({ REDIS_URL: redis.url, REPLICA_ID: 'fresh' });
+      await expect.poll(async () => (await everything(server)).replica).toEqual({ unsent: 0, connected: true });
       const seen = await server.ask(readAll);
       if (!isEverything(seen.data)) throw new Error('no such answer');
       expectAllOnce(seen.data, answered, sent);

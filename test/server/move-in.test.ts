@@ -1,9 +1,11 @@
 /** P80: an embedded site whose server restarts with REDIS_URL moves into that Redis, if it is empty. */
 import { cp } from 'node:fs/promises';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, it } from 'vitest';
 import { ConfigurationError } from '../../common/errors.ts';
+import { temporaryFolder } from '../replica/replicas.ts';
+import { freePort } from '../servers/free-port.ts';
 import { startRedis } from '../servers/redis.ts';
-import { type Environment, openServer, type TestServer } from '../servers/tideline.ts';
+import { openServer } from '../servers/tideline.ts';
 
 const write = `mutation {
   upsert(collection: "cars", document: { _id: "vw", make: "VW", extras: { radio: true } }) { document { _id } }
@@ -14,22 +16,10 @@ const write = `mutation {
 const remove = 'mutation { remove(collection: "cars", id: "gone") { ids } }';
 const all = '{ cars: documents(collection: "cars") { nodes { value } } people { nodes { name } } }';
 
-async function open(environment: Environment): Promise<TestServer> {
-  const server = await openServer(environment);
-  onTestFinished(() => server[Symbol.asyncDispose]());
-  return server;
-}
-
-async function redisUrl(): Promise<string> {
-  const redis = await startRedis();
-  onTestFinished(() => redis[Symbol.asyncDispose]());
-  return redis.url;
-}
-
 /** @returns the data folder of a closed embedded site, its documents, and the id of its attachment */
 async function embeddedSite() {
-  const folders = await open({});
-  const site = await openServer({ DATA_DIR: `${folders.dataFolder}/site` });
+  const parent = await temporaryFolder();
+  const site = await openServer({ DATA_DIR: `${parent.path}/site` });
   await site.run(write);
   await site.run(remove);
   const form = new FormData();
@@ -39,21 +29,21 @@ async function embeddedSite() {
   const shown = await site.run(all);
   const { id: attachment } = JSON.parse(await uploaded.text());
   await site[Symbol.asyncDispose]();
-  return { folder: site.dataFolder, shown, attachment };
+  return { ...parent, folder: site.dataFolder, shown, attachment };
 }
 
-describe('P80: an embedded site moves into an empty Redis', () => {
-  it('unchanged, and other replicas can join it there', async () => {
-    const { folder, shown, attachment } = await embeddedSite();
-    const REDIS_URL = await redisUrl();
+describe.concurrent('P80: an embedded site moves into an empty Redis', () => {
+  it('unchanged, and other replicas can join it there', async ({ expect }) => {
+    await using embedded = await embeddedSite();
+    const { folder, shown, attachment } = embedded;
+    await using redis = await startRedis();
+    const REDIS_URL = redis.url;
 
-    const moved = await open({ REDIS_URL, DATA_DIR: folder, REPLICA_ID: 'moved' });
+    await using moved = await openServer({ REDIS_URL, DATA_DIR: folder, REPLICA_ID: 'moved' });
     expect(await moved.run(all)).toEqual(shown);
     const connected = () => moved.run('{ replica { connected storage unsent } }');
-    await expect
-      .poll(connected, { timeout: 30_000 })
-      .toEqual({ replica: { connected: true, storage: 'REDIS', unsent: 0 } });
-    const joined = await open({ REDIS_URL, REPLICA_ID: 'joined' });
+    await expect.poll(connected).toEqual({ replica: { connected: true, storage: 'REDIS', unsent: 0 } });
+    await using joined = await openServer({ REDIS_URL, REPLICA_ID: 'joined' });
     expect(await joined.run(all)).toEqual(shown);
 
     // The counter continues from its former value, also through another replica.
@@ -63,56 +53,61 @@ describe('P80: an embedded site moves into an empty Redis', () => {
     expect(await (await fetch(`${moved.url}/attachments/${attachment}`)).text()).toBe('a flag');
   });
 
-  it('for good: its folder can no longer be opened as an embedded site', async () => {
-    const { folder } = await embeddedSite();
-    const REDIS_URL = await redisUrl();
+  it('for good: its folder can no longer be opened as an embedded site', async ({ expect }) => {
+    await using embedded = await embeddedSite();
+    const { folder } = embedded;
+    await using redis = await startRedis();
+    const REDIS_URL = redis.url;
     const moved = await openServer({ REDIS_URL, DATA_DIR: folder });
     await moved[Symbol.asyncDispose]();
 
     await expect(openServer({ DATA_DIR: folder })).rejects.toThrow(ConfigurationError);
-    const again = await open({ REDIS_URL, DATA_DIR: folder });
+    await using again = await openServer({ REDIS_URL, DATA_DIR: folder });
     expect(await again.run('{ documents(collection: "cars") { totalCount } }')).toEqual({
       documents: { totalCount: 1 },
     });
   });
 
-  it('only if no other site is there: otherwise it says what to do, and changes nothing', async () => {
-    const { folder, shown } = await embeddedSite();
-    const REDIS_URL = await redisUrl();
-    await open({ REDIS_URL, REPLICA_ID: 'other' });
+  it('only if no other site is there: otherwise it says what to do, and changes nothing', async ({ expect }) => {
+    await using embedded = await embeddedSite();
+    const { folder, shown } = embedded;
+    await using redis = await startRedis();
+    const REDIS_URL = redis.url;
+    await using _other = await openServer({ REDIS_URL, REPLICA_ID: 'other' });
 
     const moving = openServer({ REDIS_URL, DATA_DIR: folder });
 
     await expect(moving).rejects.toThrow(ConfigurationError);
     await expect(moving).rejects.toThrow(/npx tideline export.*npx tideline import/);
-    const site = await open({ DATA_DIR: folder });
+    await using site = await openServer({ DATA_DIR: folder });
     expect(await site.run(all)).toEqual(shown);
   });
 
-  it('only if Redis can be reached, because it must check for another site', async () => {
-    const { folder, shown } = await embeddedSite();
+  it('only if Redis can be reached, because it must check for another site', async ({ expect }) => {
+    await using embedded = await embeddedSite();
+    const { folder, shown } = embedded;
 
-    await expect(openServer({ REDIS_URL: 'redis://127.0.0.1:1', DATA_DIR: folder })).rejects.toThrow(
+    await expect(openServer({ REDIS_URL: `redis://127.0.0.1:${await freePort()}`, DATA_DIR: folder })).rejects.toThrow(
       /start Redis first/,
     );
 
-    const site = await open({ DATA_DIR: folder });
+    await using site = await openServer({ DATA_DIR: folder });
     expect(await site.run(all)).toEqual(shown);
   });
 
-  it('an older copy of a folder that has moved loads the present state of the site', async () => {
-    const { folder, shown } = await embeddedSite();
+  it('an older copy of a folder that has moved loads the present state of the site', async ({ expect }) => {
+    await using embedded = await embeddedSite();
+    const { folder, shown } = embedded;
     await cp(folder, `${folder}-copy`, { recursive: true });
-    const REDIS_URL = await redisUrl();
-    const moved = await open({ REDIS_URL, DATA_DIR: folder, REPLICA_ID: 'moved' });
-    await expect
-      .poll(() => moved.run('{ replica { connected } }'), { timeout: 30_000 })
-      .toEqual({ replica: { connected: true } });
+    await using redis = await startRedis();
+    const REDIS_URL = redis.url;
+    await using moved = await openServer({ REDIS_URL, DATA_DIR: folder, REPLICA_ID: 'moved' });
+    await expect.poll(() => moved.run('{ replica { connected } }')).toEqual({ replica: { connected: true } });
     await moved.run('mutation { upsert(collection: "cars", document: { _id: "new" }) { document { _id } } }');
 
-    const copy = await open({ REDIS_URL, DATA_DIR: `${folder}-copy`, REPLICA_ID: 'copy' });
+    await using copy = await openServer({ REDIS_URL, DATA_DIR: `${folder}-copy`, REPLICA_ID: 'copy' });
 
-    await expect.poll(() => copy.run(all), { timeout: 30_000 }).toEqual(await moved.run(all));
+    await expect.poll(() => copy.run(all)).toEqual(await moved.run(all));
     expect(await copy.run(all)).not.toEqual(shown);
   });
 });

@@ -2,12 +2,13 @@
 import { existsSync } from 'node:fs';
 import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { request } from 'node:http';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
+import { readConfiguration } from '../../server/config/configuration.ts';
+import { faultsOf, firstWords } from '../../server/process/banner.ts';
 import type { Child } from '../servers/child.ts';
 import { freePort } from '../servers/free-port.ts';
 import { type Environment, openServer, startServer, startServerProcess } from '../servers/tideline.ts';
@@ -37,6 +38,15 @@ async function failedStart(environment: Environment) {
   return await wholeRun(child);
 }
 
+const configurationOf = (environment: Environment) => readConfiguration(environment, 'test', folder);
+
+/** The lines that a process would print for a start that fails. */
+const faultsOfStart = (environment: Environment) =>
+  openServer(environment).then(
+    (server) => server[Symbol.asyncDispose](),
+    (error: unknown) => faultsOf(error, configurationOf(environment)),
+  );
+
 describe('the start of a server', () => {
   it('prints where GraphiQL is, where data is kept, and how to join others', async () => {
     await using child = startServerProcess({ DATA_DIR: join(folder, 'words') });
@@ -57,10 +67,15 @@ describe('the start of a server', () => {
   });
 
   it('is refused if the server is open to other machines, unless ACCESS says so; then it warns', async () => {
-    const exposed = { DATA_DIR: join(folder, 'words'), HOST: '0.0.0.0' };
-    expect((await failedStart(exposed)).faults).toEqual([expect.stringMatching(/^ACCESS: .*ACCESS=open/)]);
-    await using child = startServerProcess({ ...exposed, ACCESS: 'open' });
-    await child.said('Listening on 0.0.0.0: anyone who can reach it can read and write everything');
+    const exposed = { HOST: '0.0.0.0' };
+    const faults = [expect.stringMatching(/^ACCESS: .*ACCESS=open/)];
+    expect(() => configurationOf(exposed)).toThrow(expect.objectContaining({ faults }));
+    await using server = await openServer();
+    const words = firstWords(
+      { ...server.tideline, isLoopback: false },
+      configurationOf({ ...exposed, ACCESS: 'open' }),
+    );
+    expect(words.at(-1)).toContain('Listening on 0.0.0.0: anyone who can reach it can read and write everything');
   });
 
   it('prints the site without its password', async () => {
@@ -89,63 +104,51 @@ describe('the start of a server', () => {
     });
   });
 
-  it('fails if its port is in use', async () => {
-    await using listener = createServer();
-    await new Promise<void>((listening) => listener.listen(0, '127.0.0.1', listening));
-    const address = listener.address();
-    const port = typeof address === 'object' && address !== null ? address.port : 0;
-    expect(await failedStart({ PORT: `${port}` })).toEqual({
-      code: 1,
-      words: [],
-      faults: [`PORT: ${port} is in use on 127.0.0.1: stop what listens there, or set another`],
-    });
-  });
-
-  it('fails on an unknown host name, before it creates a folder', async () => {
+  it('fails on an address of another machine, before it creates a folder', async () => {
     const dataFolder = join(folder, 'never-made');
-    const { code, faults } = await failedStart({ HOST: 'nowhere.invalid', ACCESS: 'open', DATA_DIR: dataFolder });
+    const { code, faults } = await failedStart({ HOST: '192.0.2.1', ACCESS: 'open', DATA_DIR: dataFolder });
     expect([code, faults]).toEqual([
       1,
-      [expect.stringMatching(/^HOST: nowhere\.invalid is not a name or address of this/)],
+      [expect.stringMatching(/^HOST: 192\.0\.2\.1 is not a name or address of this/)],
     ]);
     expect(existsSync(dataFolder)).toBe(false);
   });
 
-  it('fails if another process has its port and data folder, and reports both', async () => {
-    await using other = await openServer();
-    const { port } = new URL(other.url);
-    const { code, faults } = await failedStart({ PORT: port, DATA_DIR: other.dataFolder });
-    expect([code, faults]).toEqual([
-      1,
-      [expect.stringMatching(/is in use by .*DATA_DIR$/), expect.stringMatching(/^PORT: \d+ is in use/)],
+  it('says the same of a host name that does not resolve', () => {
+    const unresolved = Object.assign(new Error('getaddrinfo'), { code: 'ENOTFOUND' });
+    expect(faultsOf(unresolved, configurationOf({ HOST: 'nowhere.invalid', ACCESS: 'open' }))).toEqual([
+      expect.stringMatching(/^HOST: nowhere\.invalid is not a name or address of this/),
     ]);
   });
 
-  it('fails if another process has its data folder', async () => {
+  it('fails if another process has its port or its data folder, and reports each', async () => {
     await using other = await openServer();
-    const { code, faults } = await failedStart({ DATA_DIR: other.dataFolder });
-    expect([code, faults]).toEqual([
-      1,
-      [expect.stringMatching(/is in use by .*: stop that one, or set another DATA_DIR$/)],
-    ]);
+    const [PORT, DATA_DIR] = [new URL(other.url).port, other.dataFolder];
+    const ofPort = `PORT: ${PORT} is in use on 127.0.0.1: stop what listens there, or set another`;
+    const ofFolder = expect.stringMatching(/is in use by .*: stop that one, or set another DATA_DIR$/);
+
+    expect(await failedStart({ PORT, DATA_DIR })).toEqual({ code: 1, words: [], faults: [ofFolder, ofPort] });
+    expect(await failedStart({ PORT })).toEqual({ code: 1, words: [], faults: [ofPort] });
+    expect(await faultsOfStart({ DATA_DIR })).toEqual([ofFolder]);
   });
 
   it('fails on invalid definitions, and names the faults', async () => {
     const file = join(folder, 'collections.ts');
     await writeFile(file, `export default { dogs: { type: 'Dog', fields: { age: { kind: 'whole' } } } };`);
-    const { code, faults } = await failedStart({ COLLECTIONS: file });
-    expect(code).toBe(1);
-    expect(faults.join('\n')).toMatch(/dogs[\s\S]*age/);
-    expect(faults.join('\n')).not.toMatch(/^ +at /m);
-    const missing = await failedStart({ COLLECTIONS: join(folder, 'none.ts') });
-    expect([missing.code, missing.faults]).toEqual([1, [expect.stringContaining('COLLECTIONS')]]);
+    const faults = String(await faultsOfStart({ COLLECTIONS: file }));
+    expect(faults).toMatch(/dogs[\s\S]*age/);
+    expect(faults).not.toMatch(/^ +at /m);
+    expect(await faultsOfStart({ COLLECTIONS: join(folder, 'none.ts') })).toEqual([
+      expect.stringContaining('COLLECTIONS'),
+    ]);
   });
 });
 
 const upsert = 'mutation ($document: JSON!) { upsert(collection: "kept", document: $document) { document { _id } } }';
 
+// A server that has not closed within limits.shutdownMilliseconds exits with 1, so each 0 here means "in time".
 describe('the shutdown of a server', () => {
-  it('is orderly on SIGTERM, even with an open subscription and half of a request', async () => {
+  it('is graceful on SIGTERM, even with an open subscription and half of a request', async () => {
     await using server = await startServer();
     const client = createClient({ url: server.socketUrl, webSocketImpl: WebSocket, retryAttempts: 0 });
     const events = client.iterate({ query: 'subscription { documents(collection: "cars") { initial } }' });
@@ -163,18 +166,19 @@ describe('the shutdown of a server', () => {
     sent.flushHeaders();
     await new Promise((taken) => sent.once('continue', taken));
 
-    const begun = performance.now();
     const stopped = server.stop();
     expect(await ended).toBe(1001);
-    await expect(fetch(`${server.url}/health/live`)).rejects.toThrow();
+    await expect(fetch(`${server.url}/health/live`)).rejects.toThrow('fetch failed');
     sent.end(body);
     expect(await answered).toBe(200);
     expect(await stopped).toBe(0);
-    expect(performance.now() - begun).toBeLessThan(5_000);
   });
 
-  it('leaves nothing of an unfinished upload', async () => {
+  it('is in time even if one client never reads and another never ends its upload, of which nothing stays', async () => {
     await using server = await startServer();
+    const socket = new WebSocket(server.socketUrl, 'graphql-transport-ws');
+    await new Promise((opened) => socket.once('open', opened));
+    socket.pause();
     const sent = request(`${server.url}/attachments`, {
       method: 'POST',
       headers: { 'content-type': 'multipart/form-data; boundary=x', 'x-requested-with': 'test' },
@@ -186,21 +190,11 @@ describe('the shutdown of a server', () => {
     expect(await server.stop()).toBe(0);
     await cut;
     expect(await files()).toEqual([]);
-  });
-
-  it('is in time, even if a client never reads', async () => {
-    await using server = await startServer();
-    const socket = new WebSocket(server.socketUrl, 'graphql-transport-ws');
-    await new Promise((opened) => socket.once('open', opened));
-    socket.pause();
-    const begun = performance.now();
-    expect(await server.stop()).toBe(0);
-    expect(performance.now() - begun).toBeLessThan(5_000);
     socket.terminate();
   });
 
-  it.each(['SIGTERM', 'SIGKILL'] as const)('by %s keeps all answered writes', async (signal) => {
-    const data = join(folder, signal);
+  it('keeps all answered writes', async () => {
+    const data = join(folder, 'kept');
     const ids: string[] = [];
     {
       await using server = await startServer({ DATA_DIR: data });
@@ -213,11 +207,11 @@ describe('the shutdown of a server', () => {
           ids.push(document._id);
         }
       });
-      await expect.poll(() => ids.length, { timeout: 10_000 }).toBeGreaterThan(100);
-      await server.child.end(signal);
+      await expect.poll(() => ids.length).toBeGreaterThan(100);
+      await server.stop();
       await Promise.all(writers);
     }
-    await using again = await startServer({ DATA_DIR: data });
+    await using again = await openServer({ DATA_DIR: data });
     const answer = await again.run('{ documents(collection: "kept") { nodes { _id } } }');
     const kept = new Set(JSON.stringify(answer).match(/\d+\.\d+/g));
     expect(ids.filter((id) => !kept.has(id))).toEqual([]);

@@ -64,11 +64,11 @@ describe('two servers of one site', () => {
     const { token = '', data: before } = await once.ask('{ replica { id } }');
     expect(await once.stop()).toBe(0);
 
-    await using again = await startServer({ REDIS_URL: redis.url, REPLICA_ID: 'again', DATA_DIR: once.dataFolder });
+    await using again = await openServer({ REDIS_URL: redis.url, REPLICA_ID: 'again', DATA_DIR: once.dataFolder });
     // The restarted replica continues its former incarnation, by which the others ask for its attachments.
     expect(await again.run('{ replica { id } }')).toEqual(before);
     const peers = () => b.run('{ replica { peers { id } } }').then((data) => JSON.stringify(data));
-    await expect.poll(peers, { timeout: 5_000 }).toContain('"again.');
+    await expect.poll(peers).toContain('"again.');
     const client = createClient({ url: b.socketUrl, webSocketImpl: WebSocket });
     const query = 'subscription ($id: ID!) { attachmentFetch(id: $id) { status downloaded total } }';
     const extensions = { causality: { token } };
@@ -91,17 +91,16 @@ describe('two servers of one site', () => {
     expect(shown.data).toEqual({ document: { _id: 'cut off' } });
 
     await redis.restart();
-    await expect.poll(health, { timeout: 20_000 }).toMatchObject({ ready: true, connected: true, unsent: 0 });
+    await expect.poll(health).toMatchObject({ ready: true, connected: true, unsent: 0 });
     const query = '{ document(collection: "cars", id: "cut off") { _id } }';
-    await expect.poll(() => b.run(query), { timeout: 20_000 }).toEqual({ document: { _id: 'cut off' } });
+    await expect.poll(() => b.run(query)).toEqual({ document: { _id: 'cut off' } });
   });
 
   it('shut down in time while Redis is away', async () => {
     await using ending = await startServer({ REDIS_URL: redis.url, REPLICA_ID: 'ending' });
     redis.pause();
-    const begun = performance.now();
+    // It exits with 1 if it is late.
     expect(await ending.stop()).toBe(0);
-    expect(performance.now() - begun).toBeLessThan(5_000);
     redis.resume();
   });
 });

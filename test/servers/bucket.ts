@@ -10,7 +10,7 @@ import {
   PutObjectCommand,
   S3Client,
 } from '@aws-sdk/client-s3';
-import { type Child, startChild } from './child.ts';
+import { startChild } from './child.ts';
 import { freePort } from './free-port.ts';
 import { program } from './programs.ts';
 import { eventually } from './wait.ts';
@@ -18,6 +18,7 @@ import { eventually } from './wait.ts';
 export interface BucketServer extends AsyncDisposable {
   /** The environment of a Tideline server that keeps its attachments there. */
   readonly environment: Readonly<Record<'BLOB_STORE' | 'AWS_ENDPOINT_URL', string>> & Readonly<Record<string, string>>;
+  readonly port: number;
   readonly name: string;
   /** A client with every right. */
   readonly client: S3Client;
@@ -27,10 +28,6 @@ export interface BucketServer extends AsyncDisposable {
   unfinishedKeys(): Promise<readonly string[]>;
   /** Stops the process until the result is disposed: its connections stay open, and nothing answers. */
   pause(): Disposable;
-  /** kill -9 */
-  kill(): Promise<void>;
-  /** Starts it again after kill: same port, same objects. */
-  restart(): Promise<void>;
 }
 
 const Bucket = 'attachments';
@@ -44,15 +41,12 @@ export async function startBucket(): Promise<BucketServer> {
   const args = argumentsFor(folder, ports);
   const endpoint = `http://127.0.0.1:${port}`;
   const client = new S3Client({ endpoint, region: 'us-east-1', forcePathStyle: true, credentials, maxAttempts: 1 });
-  const start = async (): Promise<Child> => {
-    const server = startChild(program('weed'), args, { cwd: folder, env: { ...process.env, ...keyVariables } });
-    await server.said('Start Seaweed S3 API Server');
-    await eventually('the bucket stores objects', () => storesObjects(client), 50_000);
-    return server;
-  };
-  let child = await start();
+  const child = startChild(program('weed'), args, { cwd: folder, env: { ...process.env, ...keyVariables } });
+  await child.said('Start Seaweed S3 API Server');
+  await eventually('the bucket stores objects', () => storesObjects(client), 50_000);
   return {
     environment: { BLOB_STORE: `s3://${Bucket}/site`, AWS_ENDPOINT_URL: endpoint, ...keyVariables },
+    port,
     name: Bucket,
     client,
     keys: async () => keysOf((await client.send(new ListObjectsV2Command({ Bucket }))).Contents),
@@ -60,10 +54,6 @@ export async function startBucket(): Promise<BucketServer> {
     pause() {
       child.process.kill('SIGSTOP');
       return { [Symbol.dispose]: () => void child.process.kill('SIGCONT') };
-    },
-    kill: () => child.end('SIGKILL'),
-    async restart() {
-      child = await start();
     },
     async [Symbol.asyncDispose]() {
       client.destroy();
@@ -95,7 +85,7 @@ const argumentsFor = (folder: string, ports: Ports): string[] => [
 /** The server answers before its services have found each other. Its second write waits until it has run for 15 seconds. */
 async function storesObjects(client: S3Client): Promise<boolean> {
   const probe = { Bucket, Key: 'probe' };
-  // After a restart, the bucket exists.
+  // After a first attempt, the bucket may exist.
   await client.send(new CreateBucketCommand({ Bucket })).catch(() => {});
   try {
     for (const Body of ['first', 'second']) await client.send(new PutObjectCommand({ ...probe, Body }));

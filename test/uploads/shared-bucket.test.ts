@@ -1,23 +1,28 @@
 /** Two replicas that keep their attachments in one bucket. */
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { type BucketServer, startBucket } from '../servers/bucket.ts';
+import { type Proxy as Network, startProxy } from '../servers/proxy.ts';
 import { type RedisServer, startRedis } from '../servers/redis.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
 import { eventually } from '../servers/wait.ts';
 
 let redis: RedisServer;
 let bucket: BucketServer;
+/** Between a and the bucket. */
+let network: Network;
 let a: EmbeddedServer;
 let b: EmbeddedServer;
 beforeAll(async () => {
   redis = await startRedis({ appendOnly: false });
   bucket = await startBucket();
   for (const [name, value] of Object.entries(bucket.environment)) vi.stubEnv(name, value);
-  a = await openServer({ ...bucket.environment, REDIS_URL: redis.url, REPLICA_ID: 'a' });
+  network = await startProxy(bucket);
+  const AWS_ENDPOINT_URL = `http://127.0.0.1:${network.port}`;
+  a = await openServer({ ...bucket.environment, AWS_ENDPOINT_URL, REDIS_URL: redis.url, REPLICA_ID: 'a' });
   b = await openServer({ ...bucket.environment, REDIS_URL: redis.url, REPLICA_ID: 'b' });
 });
 afterAll(async () => {
-  for (const open of [a, b, bucket, redis]) await open?.[Symbol.asyncDispose]();
+  for (const open of [a, b, network, bucket, redis]) await open?.[Symbol.asyncDispose]();
   vi.unstubAllEnvs();
 });
 
@@ -43,13 +48,13 @@ describe('two replicas that share a bucket', () => {
   });
 
   it('refuse uploads while the bucket is away, and take them afterwards', async () => {
-    await bucket.kill();
+    network.cut();
     const refused = await upload('later');
     expect([refused.status, await refused.json()]).toMatchObject([
       503,
       { errors: [{ extensions: { code: 'STORE_UNAVAILABLE' } }] },
     ]);
-    await bucket.restart();
+    network.heal();
     expect((await upload('later')).status).toBe(201);
   });
 });

@@ -13,6 +13,7 @@ describe('one server', () => {
     return {
       url: server.url,
       namespace: 'test',
+      servers: [server],
       owner: async () => server,
       restarted: async () => undefined,
       close: async () => server[Symbol.asyncDispose](),
@@ -34,6 +35,7 @@ describe('a cluster', { timeout: 60_000 }, () => {
     return {
       url: cluster.url,
       namespace,
+      servers: cluster.masters,
       owner: () => cluster.ownerOf(`{${namespace}}`),
       restarted: () => cluster.settled(),
       close: async () => undefined,

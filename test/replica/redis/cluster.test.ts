@@ -1,6 +1,7 @@
 /** The site on a real Redis Cluster of three masters: it follows the slot of its keys. */
 import { describe, it, vi } from 'vitest';
 import { listen } from '../../../replica/contracts/gossip.ts';
+import { freePort } from '../../servers/free-port.ts';
 import { startRedisCluster } from '../../servers/redis-cluster.ts';
 import { eventually } from '../../servers/wait.ts';
 import {
@@ -13,6 +14,8 @@ import {
   replicated,
   siteAt,
 } from './sites.ts';
+
+const nowhere = await freePort();
 
 const key = '{test}:log';
 
@@ -30,7 +33,9 @@ describe.concurrent('a cluster', () => {
     }
 
     expect(await owner.client.keys('*')).toEqual([key]);
-    await using away = await connectedSite(`redis+cluster://127.0.0.1:1,127.0.0.1:${cluster.masters[0]?.port}`);
+    await using away = await connectedSite(
+      `redis+cluster://127.0.0.1:${nowhere},127.0.0.1:${cluster.masters[0]?.port}`,
+    );
     expect(await away.log.head()).toMatchObject({ log: 'log' });
   });
 
@@ -136,7 +141,7 @@ describe.concurrent('a cluster', () => {
     for (const { client } of cluster.masters) await client.cluster('DELSLOTS', slot).catch(() => undefined);
     const { logger, said } = recordingLogger();
     await using _ownerless = siteAt(cluster.url, logger);
-    await using _away = siteAt('redis+cluster://127.0.0.1:1', logger);
+    await using _away = siteAt(`redis+cluster://127.0.0.1:${nowhere}`, logger);
 
     await expect.poll(said).toContain('no node owns the slot');
     await expect.poll(said).toContain('ECONNREFUSED');

@@ -126,6 +126,7 @@ describe('a user with the rights that docs/guide/redis.md names', () => {
     return {
       url: withUser(server.url),
       namespace,
+      servers: [server],
       owner: async () => server,
       // Users are lost with the server's process.
       restarted: async () => makeUser(server.client, namespace, []),

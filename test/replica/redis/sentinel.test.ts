@@ -1,6 +1,7 @@
 /** The site on a real master with three sentinels: it follows the master that they name. */
 import { describe, it } from 'vitest';
 import { listen } from '../../../replica/contracts/gossip.ts';
+import { freePort } from '../../servers/free-port.ts';
 import { startSentinelSite } from '../../servers/redis-sentinel.ts';
 import { eventually } from '../../servers/wait.ts';
 import {
@@ -13,6 +14,8 @@ import {
   replicated,
   siteAt,
 } from './sites.ts';
+
+const nowhere = await freePort();
 
 // Most of their time is spent in waiting for the sentinels.
 describe.concurrent('a master that sentinels watch', () => {
@@ -79,9 +82,9 @@ describe.concurrent('a master that sentinels watch', () => {
     const { url } = sentinels;
     const { logger, said } = recordingLogger();
     await using _unknown = siteAt(url.replace('tide@', 'ebb@'), logger);
-    await using _away = siteAt('redis+sentinel://tide@127.0.0.1:1', logger);
+    await using _away = siteAt(`redis+sentinel://tide@127.0.0.1:${nowhere}`, logger);
 
     await expect.poll(said).toContain('no sentinel names a master ebb');
-    await expect.poll(said).toContain('master tide: 127.0.0.1:1: connect ECONNREFUSED');
+    await expect.poll(said).toContain(`master tide: 127.0.0.1:${nowhere}: connect ECONNREFUSED`);
   });
 });

@@ -3,10 +3,13 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Logger } from '../../../common/logger.ts';
 import { batch, transaction } from '../../../replica/contracts/transactions.ts';
 import { openRedisSite, type RedisSite } from '../../../replica/redis/site.ts';
+import { freePort } from '../../servers/free-port.ts';
 import { startProxy } from '../../servers/proxy.ts';
 import { type RedisServer, startRedis } from '../../servers/redis.ts';
 import { timerMilliseconds } from '../../servers/wait.ts';
 import { connected, quiet } from './sites.ts';
+
+const nowhere = await freePort();
 
 /** The upper bound for "about two seconds". */
 const soonMilliseconds = 3_000;
@@ -118,7 +121,7 @@ describe('the connection to Redis', () => {
 
   it('closes at once in any state', async () => {
     const server = await openServer();
-    const [open, away] = [openSite(server.url), openSite('redis://127.0.0.1:1')];
+    const [open, away] = [openSite(server.url), openSite(`redis://127.0.0.1:${nowhere}`)];
     await connected(open.log);
     server.pause();
 

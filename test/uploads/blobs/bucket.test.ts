@@ -8,6 +8,7 @@ import { limits } from '../../../common/limits.ts';
 import { type BucketBlobsOptions, openBucketBlobs } from '../../../uploads/blobs/bucket.ts';
 import { parseBucketAddress } from '../../../uploads/blobs/bucket-address.ts';
 import { type BucketServer, startBucket } from '../../servers/bucket.ts';
+import { startProxy } from '../../servers/proxy.ts';
 import { silentLogger } from '../../servers/silent-logger.ts';
 import { there } from '../../servers/there.ts';
 import { patterned } from '../fixtures.ts';
@@ -59,15 +60,20 @@ it('stores a large blob in parts, reads across them, and leaves nothing on the d
 });
 
 it('says that it is unavailable while the server of the bucket is away', async () => {
-  await using store = await open();
+  await using proxy = await startProxy(server);
+  const AWS_ENDPOINT_URL = `http://127.0.0.1:${proxy.port}`;
+  await using store = await open({ address: parseBucketAddress(`s3://${server.name}/away`, { AWS_ENDPOINT_URL }) });
   const hash = await keepBlob(store.blobs, patterned(10));
-  await server.kill();
+  proxy.cut();
 
   await expect(store.blobs.size(hash)).rejects.toMatchObject({ code: 'STORE_UNAVAILABLE' });
   await expect(store.blobs.open(hash)).rejects.toMatchObject({ code: 'STORE_UNAVAILABLE' });
-  await server.restart();
-
+  proxy.heal();
   expect(await store.blobs.size(hash)).toBe(10);
+
+  // Nothing listens at its address from here on.
+  await proxy[Symbol.asyncDispose]();
+  await expect(store.blobs.size(hash)).rejects.toMatchObject({ code: 'STORE_UNAVAILABLE' });
 });
 
 it('says that it is unavailable while the server of the bucket answers nothing', async () => {
