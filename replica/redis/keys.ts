@@ -13,8 +13,6 @@ export interface Keys {
   readonly generations: string;
   /** P25. While this key exists the log is not trimmed. */
   readonly kept: string;
-  /** The prefix of the counters of what clients have used. */
-  readonly usage: string;
   /** P99. The prefix of the pieces of long requests to scripts. */
   readonly pieces: string;
   readonly deltas: string;
@@ -23,12 +21,17 @@ export interface Keys {
   readonly transfer: string;
   stream(log: LogId): string;
   lease(kind: LeaseKind): string;
+  /** The count of what a client has used. */
+  usage(kind: string, client: string): string;
   /** Without braces, so that a cluster distributes the chunks. */
   chunk(generation: GenerationName, index: number): string;
   transferTo(replicaId: string): string;
 }
 
-/** P99. The prefix of the pieces of a long chunk: in its slot, and among the keys of snapshots, which the user may write. */
+/**
+ * P99. The prefix of the pieces of a long chunk: in its slot, and among the keys of snapshots, which the user may
+ * write.
+ */
 export const piecesOfChunk = (chunk: string): string => `${chunk}:piece:{${chunk}}`;
 
 /** @param database part of the channel names unless it is 0, as all databases of a Redis share their channels */
@@ -41,12 +44,12 @@ export function keysOf(namespace: string, database: number): Keys {
     manifest: `${key}:snapshot`,
     generations: `${key}:snapshots`,
     kept: `${key}:lease:keep`,
-    usage: `${key}:usage`,
     pieces: `${key}:piece`,
     deltas: `${channel}:deltas`,
     heartbeats: `${channel}:heartbeats`,
     transfer: `${channel}:transfer`,
     lease: (kind) => `${key}:lease:${kind}`,
+    usage: (kind, client) => `${key}:usage:${kind}:${client}`,
     chunk: (generation, index) => `${namespace}:snapshot:${generation}:${index}`,
     stream: (log) => `${key}:log:${log}`,
     transferTo: (replicaId) => `${channel}:transfer:${replicaId}`,

@@ -16,7 +16,6 @@ import type { Keys } from './keys.ts';
 import { mendHead, mendOrigins } from './mending.ts';
 import { isLong, runInPieces } from './pieces.ts';
 import { appendScript } from './scripts/append.lua.ts';
-import { defineScripts } from './scripts/run.ts';
 
 /** The connections of a site that the log uses. */
 export interface LogConnections {
@@ -38,8 +37,6 @@ export class RedisLog implements Log {
   constructor(keys: Keys, connections: LogConnections) {
     this.#keys = keys;
     this.#connections = connections;
-    defineScripts(connections.writer.redis);
-    defineScripts(connections.reader.redis);
   }
 
   get format(): number {

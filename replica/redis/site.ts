@@ -19,6 +19,7 @@ import { Subscriber } from './connection/subscriber.ts';
 import { RedisGossip } from './gossip.ts';
 import { keysOf } from './keys.ts';
 import { RedisLog } from './log.ts';
+import { defineScripts } from './scripts/run.ts';
 import { RedisSnapshots } from './snapshots.ts';
 import { RedisUsage } from './usage.ts';
 
@@ -69,7 +70,10 @@ export function openRedisSite({ url, namespace, logger }: RedisSiteOptions): Red
 
   // A replica without its subscription is late, but not cut off: it can still read and write the log.
   const update = () => reachability.update(writer.ready && reader.ready, () => reader.redis.info());
-  for (const connection of [writer, reader]) connection.watch(update);
+  for (const connection of [writer, reader]) {
+    defineScripts(connection.redis);
+    connection.watch(update);
+  }
 
   const chunkServers: ChunkServers =
     address.kind === 'CLUSTER'

@@ -21,7 +21,6 @@ import { isValues, shaped } from './connection/shapes.ts';
 import { unlessOther } from './head.ts';
 import type { Keys } from './keys.ts';
 import { runInPieces } from './pieces.ts';
-import { defineScripts } from './scripts/run.ts';
 import { prepareLogScript } from './scripts/snapshots.lua.ts';
 
 export class RedisSnapshots implements Snapshots {
@@ -35,7 +34,6 @@ export class RedisSnapshots implements Snapshots {
     this.#writer = writer;
     this.#reader = reader;
     this.#chunks = chunks;
-    defineScripts(writer.redis);
   }
 
   async manifest(): Promise<Manifest | undefined> {

@@ -119,7 +119,6 @@ export const circle: readonly string[] = [
  */
 export const keptTo: Readonly<Record<string, readonly string[]>> = {
   ioredis: ['replica/redis/'],
-  'rate-limiter-flexible': ['replica/redis/'],
   lmdb: ['replica/lmdb/'],
   jose: ['server/identity/'],
   multer: ['uploads/'],

@@ -18,7 +18,8 @@ import { headFunctions, typeFunctions } from './standing.lua.ts';
 
 /**
  * P81. The head, atomically compared with the stream. KEYS: log, the stream of an id. ARGV: that id. Returns id,
- * position, mark and format of the head; then 1 if it is at the end of the stream, 0 if it is not or if the id is another.
+ * position, mark and format of the head; then 1 if it is at the end of the stream, 0 if it is not or if the id is
+ * another.
  */
 const headScript = `${headFunctions}
 local head = head_of(KEYS[1])
@@ -74,6 +75,16 @@ for _ = 1, tonumber(ARGV[2]) do
   if bytes >= tonumber(ARGV[3]) then break end
 end
 return answer
+`;
+
+/**
+ * Adds to a count that expires. KEYS: the count. ARGV: an amount, the seconds of a period. Returns the sum and the
+ * milliseconds that are left. A script, so that no count is left without an expiry.
+ */
+const countScript = `
+local total = redis.call('INCRBY', KEYS[1], ARGV[1])
+if redis.call('PTTL', KEYS[1]) < 0 then redis.call('EXPIRE', KEYS[1], ARGV[2]) end
+return {total, redis.call('PTTL', KEYS[1])}
 `;
 
 /** A variable number of arguments. It is passed as one array, as the stack limits the arguments of a call. */
@@ -153,6 +164,7 @@ declare module 'ioredis' {
       positionsAtOnce: number,
     ): Result<unknown, Context>;
     tidelineClaim(origins: string, origin: string, expected: string, next: string): Result<unknown, Context>;
+    tidelineCount(count: string, amount: number, seconds: number): Result<unknown, Context>;
     tidelineReadBuffer(
       log: string,
       stream: string,
@@ -179,4 +191,5 @@ export function defineScripts(redis: Redis): void {
   redis.defineCommand('tidelineList', { numberOfKeys: 2, lua: listScript });
   redis.defineCommand('tidelineName', { numberOfKeys: 4, lua: nameScript });
   redis.defineCommand('tidelineTrim', { numberOfKeys: 4, lua: trimScript });
+  redis.defineCommand('tidelineCount', { numberOfKeys: 1, lua: countScript });
 }
