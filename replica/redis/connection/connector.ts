@@ -10,7 +10,6 @@ import { limits } from '../../../common/limits.ts';
 import type { RedisAddress } from './address.ts';
 import { credentialOptions, type Locator, tlsOptions } from './client.ts';
 import { clusterLocator } from './cluster.ts';
-import type { LongStrings } from './long-strings.ts';
 import { outOfStep } from './problems.ts';
 import { SentinelLocator } from './sentinels.ts';
 
@@ -29,7 +28,6 @@ export interface ConnectorOptions {
   readonly failed: (problem: string) => void;
   /** Called before each time that the connection becomes ready. Returns false to reject the server's state. */
   readonly found: (info: ServerInfo) => boolean;
-  readonly longStrings: LongStrings | undefined;
 }
 
 /** @param key whose slot's owner is to be found in a cluster @param moved called when sentinels report a new master */
@@ -60,13 +58,7 @@ function isMaster(info: ServerInfo, failed: (problem: string) => void): boolean 
   return false;
 }
 
-function masterConnector({
-  address,
-  locator,
-  failed,
-  found,
-  longStrings,
-}: ConnectorOptions): RedisOptions['Connector'] {
+function masterConnector({ address, locator, failed, found }: ConnectorOptions): RedisOptions['Connector'] {
   return class extends AbstractConnector {
     constructor() {
       super(limits.redisSilenceMilliseconds);
@@ -85,13 +77,10 @@ function masterConnector({
       try {
         const place = await locator.find();
         if (!this.connecting) throw new Error('Connection is closed.');
-        const onread = longStrings?.onread((bytes) => stream.emit('data', bytes));
-        const options = { ...place, ...(onread ? { onread } : {}) };
-        const stream =
+        this.stream =
           address.tls && 'host' in place
-            ? connectTls({ ...options, ...tlsOptions(place.host, address) })
-            : connect(options);
-        this.stream = stream;
+            ? connectTls({ ...place, ...tlsOptions(place.host, address) })
+            : connect(place);
         this.stream.once('error', (error: Error) => {
           this.firstError = error;
         });
