@@ -11,7 +11,7 @@ const chunkFormat = 2;
 /** Like 2, but cells may have void amounts. Written only if a cell has some. */
 const voidedChunkFormat = 3;
 /** Like 2, except that a last writer may have no position. */
-const formerChunkFormat = 1;
+const chunkFormat1 = 1;
 
 export interface ChunkRecord {
   readonly collection: string;
@@ -41,9 +41,9 @@ export function encodeChunk(records: readonly ChunkRecord[]): Uint8Array {
  */
 export function decodeChunk(bytes: Uint8Array): ChunkRecord[] {
   const [format] = bytes;
-  if (format !== formerChunkFormat && format !== voidedChunkFormat) checkFormat(bytes, 'a chunk', chunkFormat);
+  if (format !== chunkFormat1 && format !== voidedChunkFormat) checkFormat(bytes, 'a chunk', chunkFormat);
   const reader = new ByteReader(bytes, 'a chunk', 1, 'FIRST_USE');
-  const stamps = new StampReader(format !== formerChunkFormat, format === voidedChunkFormat);
+  const stamps = new StampReader(format !== chunkFormat1, format === voidedChunkFormat);
   const records = reader.list(6, (): ChunkRecord => {
     const collection = reader.string();
     const id = reader.rareText();

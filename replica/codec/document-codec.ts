@@ -20,7 +20,7 @@ const documentFormat = 3;
 /** Like 3, but cells may have void amounts. Written only if a cell has some. */
 const voidedDocumentFormat = 4;
 /** Like 3, except that a last writer may have no position. */
-const formerDocumentFormat = 2;
+const documentFormat2 = 2;
 /** The newest one that this version writes and reads. */
 export const newestDocumentFormat = voidedDocumentFormat;
 
@@ -55,10 +55,13 @@ export function encodeDocument(state: DocumentState): Uint8Array {
   return bytes;
 }
 
-/** Checks that this version reads the format of a document. @throws {MalformedBytesError} @throws {UnknownFormatError} */
+/**
+ * Checks that this version reads the format of a document.
+ * @throws {MalformedBytesError} @throws {UnknownFormatError}
+ */
 export function checkDocumentFormat(bytes: Uint8Array): void {
   const [format] = bytes;
-  if (format !== formerDocumentFormat && format !== voidedDocumentFormat)
+  if (format !== documentFormat2 && format !== voidedDocumentFormat)
     checkFormat(bytes, 'a document', documentFormat);
 }
 
@@ -67,7 +70,7 @@ export function decodeDocument(bytes: Uint8Array): DocumentState {
   checkDocumentFormat(bytes);
   const [format] = bytes;
   const reader = new ByteReader(bytes, 'a document', 1, 'FIRST_USE');
-  const stamps = new StampReader(format !== formerDocumentFormat, format === voidedDocumentFormat);
+  const stamps = new StampReader(format !== documentFormat2, format === voidedDocumentFormat);
   const state = readDocument(reader, stamps);
   reader.fieldsToEnd();
   return state;

@@ -151,7 +151,7 @@ export class StampWriter {
 export class StampReader {
   readonly #stamps: Stamp[] = [];
   readonly #before = nothingBefore();
-  /** False in former formats, in which a last writer without a stamp has no position. */
+  /** False in format 2 of documents and format 1 of chunks, in which a last writer without a stamp has no position. */
   readonly #hasPlaces: boolean;
   /** Whether cells may have void amounts in this format. */
   readonly mayBeVoided: boolean;

@@ -168,7 +168,7 @@ export function updatedAt(state: DocumentState): Time {
 
 /**
  * The position in the log at which the document was touched last; 0 if that was in an ancestor of the log. Stamps
- * stored in a former format may have no position: then the newest entry's position counts.
+ * stored in document format 2 may have no position: then the newest entry's position counts.
  */
 export function touchPosition({ lastStamp, root }: DocumentState, log: LogId): Position {
   if (lastStamp.log === log) return lastStamp.position;

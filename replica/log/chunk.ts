@@ -20,15 +20,15 @@ import type { GenerationName } from './snapshots.ts';
 const chunkFormat = 1;
 /** The format of the part after the documents. */
 const restFormat = 3;
-/** Has no end of a range. */
-const rangelessRestFormat = 2;
+/** Like 3, without the end of a range. */
+const restFormat2 = 2;
 /** Like 2, without idempotency keys. */
-const keylessRestFormat = 1;
+const restFormat1 = 1;
 const lengthBytes = 4;
 
 /**
  * P27. The end of a chunk's range: its last key, or 'REST' if it has all keys after the previous chunk. 'NO_RANGE' in a
- * generation whose chunks all have the same label, and in one of a former version, which assigns documents by a hash.
+ * generation whose chunks all have the same label, and in a site of format 1 (chunk-format-1.ts).
  */
 export type ChunkEnd = DocumentKey | 'REST' | 'NO_RANGE';
 
@@ -42,28 +42,6 @@ export interface Chunk {
   readonly removed: readonly RemovedDocument[];
   /** P88. Its share of the idempotency keys at the beginning of its generation. */
   readonly keys: readonly StoredKeyBlock[];
-}
-
-/**
- * P27. The index of the chunk to which a document belongs in a generation of a former version. It is a hash modulo the
- * number of chunks: FNV-1a (32 bits) over the UTF-16 code units of the collection, a zero, and the id. Each unit counts
- * as two bytes, the lower one first.
- * Source: Fowler, Noll, Vo, http://www.isthe.com/chongo/tech/comp/fnv/
- */
-export function chunkOf(collection: string, id: string, chunks: number): number {
-  return (hashed(hashed(hashed(0x811c9dc5, collection), '\0'), id) >>> 0) % chunks;
-}
-
-const fnvPrime = 0x01000193;
-
-function hashed(hash: number, text: string): number {
-  let result = hash;
-  for (let at = 0; at < text.length; at++) {
-    const unit = text.charCodeAt(at);
-    result = Math.imul(result ^ (unit & 255), fnvPrime);
-    result = Math.imul(result ^ (unit >> 8), fnvPrime);
-  }
-  return result;
 }
 
 export function encodeStoredChunk({ generation, index, label, records, ...rest }: Chunk): Buffer {
@@ -97,7 +75,7 @@ function encodeRest({ end, removed, keys }: Pick<Chunk, 'end' | 'removed' | 'key
   const writer = new ByteWriter(new StringTable('FIRST_USE'));
   const hasRange = end !== 'NO_RANGE';
   const hasKeys = hasRange || keys.length > 0;
-  writer.byte(hasRange ? restFormat : hasKeys ? rangelessRestFormat : keylessRestFormat);
+  writer.byte(hasRange ? restFormat : hasKeys ? restFormat2 : restFormat1);
   const ends = typeof end === 'string' ? [] : [end];
   if (hasRange) writer.varint(ends.length);
   for (const { collection, id } of ends) {
@@ -121,7 +99,7 @@ function encodeRest({ end, removed, keys }: Pick<Chunk, 'end' | 'removed' | 'key
 
 function decodeRest(bytes: Uint8Array): Pick<Chunk, 'end' | 'removed' | 'keys'> {
   const [format] = bytes;
-  const hasRange = format !== keylessRestFormat && format !== rangelessRestFormat;
+  const hasRange = format !== restFormat1 && format !== restFormat2;
   if (hasRange) checkFormat(bytes, 'the rest of a chunk', restFormat);
   const reader = new ByteReader(bytes, 'the rest of a chunk', 1, 'FIRST_USE');
   const [end = 'REST'] = hasRange
@@ -133,7 +111,7 @@ function decodeRest(bytes: Uint8Array): Pick<Chunk, 'end' | 'removed' | 'keys'> 
     position: reader.varint(),
     time: reader.varint(),
   }));
-  const hasKeys = format !== keylessRestFormat;
+  const hasKeys = format !== restFormat1;
   const keys = hasKeys ? reader.list(2, () => ({ number: reader.varint(), bytes: reader.sized() })) : [];
   reader.fieldsToEnd();
   return { end, removed, keys };

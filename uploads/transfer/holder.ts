@@ -44,7 +44,7 @@ export class Holder {
       const frame = this.#frames.pop() ?? Buffer.allocUnsafe(head + limits.transferChunkBytes + checksumBytes);
       const bytes = frame.subarray(head, head + length);
       if (await blobs.read(sha256, offset, bytes)) {
-        // T11. Replicas of the former version would drop a chunk with a checksum.
+        // T11. A site of format 1 may have replicas that would drop a chunk with a checksum.
         const hasChecksum = siteFormat() > firstFormat;
         const isSent = await this.#send(
           to,

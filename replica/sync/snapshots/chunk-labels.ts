@@ -3,7 +3,8 @@
  * chunk.
  */
 import type { Head, Position } from '../../crdt/version.ts';
-import { type Chunk, type ChunkEnd, chunkOf } from '../../log/chunk.ts';
+import type { Chunk, ChunkEnd } from '../../log/chunk.ts';
+import { chunkInFormat1 } from '../../log/chunk-format-1.ts';
 import { partitionPoint } from '../../values/binary-search.ts';
 import { compareStrings } from '../../values/value.ts';
 
@@ -32,7 +33,7 @@ export class ChunkLabels {
 
   #chunkOf(collection: string, id: string): number {
     const count = this.#ends.length;
-    if (this.#ends[0] === 'NO_RANGE') return chunkOf(collection, id, count);
+    if (this.#ends[0] === 'NO_RANGE') return chunkInFormat1(collection, id, count);
     return partitionPoint(0, count - 1, (index) => {
       const end = this.#ends[index];
       if (typeof end !== 'object') return false;

@@ -2,7 +2,8 @@ import { createHash } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { applyOperations, documentValue } from '../../../replica/crdt/document.ts';
-import { type Chunk, chunkOf, decodeStoredChunk, encodeStoredChunk } from '../../../replica/log/chunk.ts';
+import { type Chunk, decodeStoredChunk, encodeStoredChunk } from '../../../replica/log/chunk.ts';
+import { chunkInFormat1 } from '../../../replica/log/chunk-format-1.ts';
 import { markAtStart } from '../../../replica/log/entry.ts';
 
 const label = { log: 'log', position: 42, mark: markAtStart('log') };
@@ -62,7 +63,7 @@ describe('P26: a chunk as bytes', () => {
   });
 });
 
-describe('P27: the chunk of a document in a generation of a former version', () => {
+describe('P27: the chunk of a document in a site of format 1', () => {
   it('is by FNV-1a over collection, a zero and id, in code units', () => {
     // An independent implementation, over the bytes of UTF-16LE.
     const byBytes = (text: string) => {
@@ -76,7 +77,7 @@ describe('P27: the chunk of a document in a generation of a former version', () 
         fc.string({ unit: 'binary' }),
         fc.integer({ min: 1, max: 5_000 }),
         (collection, id, chunks) => {
-          expect(BigInt(chunkOf(collection, id, chunks))).toBe(byBytes(`${collection}\0${id}`) % BigInt(chunks));
+          expect(BigInt(chunkInFormat1(collection, id, chunks))).toBe(byBytes(`${collection}\0${id}`) % BigInt(chunks));
         },
       ),
     );
@@ -85,7 +86,7 @@ describe('P27: the chunk of a document in a generation of a former version', () 
   it('is each chunk about equally often', () => {
     const counts = new Array<number>(10).fill(0);
     for (let id = 0; id < 10_000; id++) {
-      const chunk = chunkOf('cars', `car-${id}`, 10);
+      const chunk = chunkInFormat1('cars', `car-${id}`, 10);
       counts[chunk] = (counts[chunk] ?? 0) + 1;
     }
     expect(Math.min(...counts)).toBeGreaterThan(800);

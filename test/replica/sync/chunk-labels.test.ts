@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { chunkOf } from '../../../replica/log/chunk.ts';
+import { chunkInFormat1 } from '../../../replica/log/chunk-format-1.ts';
 import { ChunkLabels } from '../../../replica/sync/snapshots/chunk-labels.ts';
 import { compareStrings } from '../../../replica/values/value.ts';
 
@@ -33,7 +33,7 @@ describe('P27: the labels of a generation', () => {
     const labels = new ChunkLabels(begin);
     for (let index = 0; index < 7; index += 1) labels.add({ label: labelAt(10 + index), end: 'NO_RANGE' });
     for (const id of ['vw', 'bmw', 'opel']) {
-      const position = 10 + chunkOf('cars', id, 7);
+      const position = 10 + chunkInFormat1('cars', id, 7);
       expect([labels.covers('cars', id, position), labels.covers('cars', id, position + 1)]).toEqual([true, false]);
     }
   });
