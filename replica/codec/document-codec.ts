@@ -61,8 +61,7 @@ export function encodeDocument(state: DocumentState): Uint8Array {
  */
 export function checkDocumentFormat(bytes: Uint8Array): void {
   const [format] = bytes;
-  if (format !== documentFormat2 && format !== voidedDocumentFormat)
-    checkFormat(bytes, 'a document', documentFormat);
+  if (format !== documentFormat2 && format !== voidedDocumentFormat) checkFormat(bytes, 'a document', documentFormat);
 }
 
 /** @throws {MalformedBytesError} @throws {UnknownFormatError} */

@@ -12,13 +12,12 @@ export const millisecondsOf = (time: Time): number => Math.floor(time / counterR
 export class HybridClock {
   readonly #now: () => number;
   readonly #maximumDriftMilliseconds: number;
-  #last: Time;
+  #last: Time = 0;
 
   /** @param now wall-clock milliseconds since 1970 */
-  constructor(now: () => number, maximumDriftMilliseconds: number, last: Time = 0) {
+  constructor(now: () => number, maximumDriftMilliseconds: number) {
     this.#now = now;
     this.#maximumDriftMilliseconds = maximumDriftMilliseconds;
-    this.#last = last;
   }
 
   get last(): Time {

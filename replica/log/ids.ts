@@ -12,8 +12,7 @@ const originPattern = /^[A-Za-z0-9._-]{1,73}$/;
 const markPattern = /^[0-9a-f]{40}$/;
 const generationPattern = /^[0-9a-f]{32}$/;
 
-export const hex = (bytes: Uint8Array): string =>
-  Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('hex');
+const hex = (bytes: Uint8Array): string => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('hex');
 
 /** 32 hex digits. */
 export const newLogId = (random: Random): LogId => hex(random(16));

@@ -86,7 +86,7 @@ export const linkTable: Readonly<Record<LinkEvent['kind'], Row>> = {
   closed: ['closed', 'closed', 'closed', 'closed', 'closed', 'closed', 'closed', 'closed'],
 };
 
-export function nextLinkState(state: LinkState, event: LinkEvent): LinkState {
+function nextLinkState(state: LinkState, event: LinkEvent): LinkState {
   const kind = linkTable[event.kind][linkKinds.indexOf(state.kind)];
   invariant(kind !== undefined, 'linkKinds has every state, and each row as many cells');
   if (kind === 'attached' || kind === 'cutOff' || kind === 'trying' || kind === 'closed') return { kind };

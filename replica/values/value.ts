@@ -100,19 +100,6 @@ export function compareValues(a: Value | undefined, b: Value | undefined): numbe
   return 0;
 }
 
-/** Sorts in the order of compareValues. Strings take the fast path of sortStrings. */
-export function sortValues(values: Iterable<Value>): Value[] {
-  const below: Value[] = [];
-  const strings: string[] = [];
-  const above: Value[] = [];
-  for (const value of values) {
-    if (typeof value === 'string') strings.push(value);
-    else if (compareValues(value, '') < 0) below.push(value);
-    else above.push(value);
-  }
-  return [...below.sort(compareValues), ...sortStrings(strings), ...above.sort(compareValues)];
-}
-
 function rankOf(value: Value | undefined): number {
   if (value === undefined) return 0;
   if (value === null) return 1;

@@ -25,7 +25,7 @@ export type StageEvent = 'sent' | 'notTaken' | 'outcomeLost' | 'refused' | 'jour
 type Row = TableRow<typeof stages, Stage | 'gone' | 'never'>;
 
 /** The compiler refuses a missing cell. */
-export const stageTable: Readonly<Record<StageEvent, Row>> = {
+const stageTable: Readonly<Record<StageEvent, Row>> = {
   sent: ['sending', 'never', 'uncertain', 'unknown', 'journaled', 'hidden'],
   notTaken: ['never', 'unsent', 'uncertain', 'unknown', 'journaled', 'hidden'],
   outcomeLost: ['never', 'uncertain', 'uncertain', 'unknown', 'journaled', 'hidden'],

@@ -7,7 +7,7 @@ import {
   equalValues,
   isValueObject,
   levelsOf,
-  sortValues,
+  sortStrings,
   type Value,
 } from '../../../replica/values/value.ts';
 import { scaled } from '../../seed.ts';
@@ -81,13 +81,10 @@ describe('values', () => {
     );
   });
 
-  it('are sorted by this order, even many at once', () => {
+  it('are sorted by this order if they are strings, too', () => {
     fc.assert(
-      fc.property(fc.array(fc.oneof(values, fc.string({ unit: 'binary' }))), (many) => {
-        const sorted = sortValues(many);
-        expect(sorted.length).toBe(many.length);
-        for (const [at, value] of [...many].sort(compareValues).entries())
-          expect(compareValues(sorted[at], value)).toBe(0);
+      fc.property(fc.array(fc.string({ unit: 'binary' })), (many) => {
+        expect(sortStrings([...many])).toEqual(many.toSorted(compareValues));
       }),
       { numRuns: scaled(500) },
     );
