@@ -1,7 +1,7 @@
-import { mkdtemp, readdir, rm, symlink, utimes } from 'node:fs/promises';
+import { mkdtemp, open, readdir, rm, utimes } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { limits } from '../../../common/limits.ts';
 import { openFolderBlobs } from '../../../uploads/blobs/folder.ts';
 import { describeBlobStore, keepBlob, sha256 } from './contract.ts';
@@ -31,12 +31,13 @@ it('deletes a partial whose flush failed, so that nobody continues it', async ()
   await using temporary = await temporaryFolder();
   const blobs = await openFolderBlobs(temporary.folder, Date.now());
   const name = 'a'.repeat(64);
-  // This device takes each write, and refuses each flush.
-  await symlink('/dev/null', join(temporary.folder, 'partial', `${name}.transfer`));
+  const failure = new Error('EIO: i/o error, fdatasync');
+  await using anyFile = await open(import.meta.filename);
+  using _flush = vi.spyOn(Object.getPrototypeOf(anyFile), 'datasync').mockRejectedValue(failure);
   {
     await using partial = await blobs.openPartial(name);
     await partial.append(new Uint8Array(limits.partialFlushBytes));
-    await expect(partial.keep(name)).rejects.toMatchObject({ syscall: 'fdatasync' });
+    await expect(partial.keep(name)).rejects.toBe(failure);
   }
 
   expect([await blobs.partialSize(name), await blobs.size(name)]).toEqual([undefined, undefined]);
