@@ -40,7 +40,7 @@ function project(name: Suite, options: TestProjectInlineConfiguration['test'] = 
 
 export default defineConfig({
   test: {
-    // Tests start servers, so each worker gets two processors where it can. test/servers/free-port.ts has 14 ranges.
+    // Tests start servers, so each worker gets two processors where it can.
     maxWorkers: Math.min(8, Math.max(2, Math.floor(availableParallelism() / 2))),
     projects: [
       // To load the server takes longer than most of these files take to run, so they share processes.
