@@ -10,7 +10,7 @@ import type { Definitions } from '../definitions/definitions.ts';
 import { dividedMapsWritten } from '../replica/crdt/unsettled.ts';
 import { DraftWriter } from '../replica/crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation, type WriteStrategy } from '../replica/crdt/writes.ts';
-import type { Steps } from '../replica/environment/turns.ts';
+import { atOnce, done, type Steps } from '../replica/environment/turns.ts';
 import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type {
@@ -115,7 +115,7 @@ export class GuardedWriter extends GuardedReader {
    * @throws {ForbiddenError} @throws {TransactionConflictError} this transaction has upserted it
    * @throws {PayloadTooLargeError} too many documents refer to it
    */
-  *removeInSteps(collection: string, id: string, definitions: Pick<Definitions, 'get'>): Steps<boolean> {
+  *remove(collection: string, id: string, definitions: Pick<Definitions, 'get'>): Steps<boolean> {
     this.#touched?.add(collection, id);
     const before = this.#visible(collection, id);
     if (before === undefined) return false;
@@ -226,7 +226,7 @@ export class GuardedTransaction {
 
   /** @see Transaction.request */
   request<Result extends RequestResult>(run: GuardedRequest<Result>): Result {
-    return this.#transaction.request((writer, newId) => run(this.#guarded(writer), newId));
+    return atOnce(this.#transaction.requestInSteps((writer, newId) => done(run(this.#guarded(writer), newId))));
   }
 
   /** @see Transaction.requestInSteps */

@@ -1,6 +1,7 @@
 /** The options of a replica: its adapters, and its clock, randomness and logger. */
 import type { Logger } from '../common/logger.ts';
 import type { Timers } from './environment/timers.ts';
+import type { Turns } from './environment/turns.ts';
 import type { Gossip } from './gossip/gossip.ts';
 import type { FormatRange } from './log/formats.ts';
 import type { Journal } from './log/journal.ts';
@@ -22,7 +23,7 @@ export interface ReplicaTiming {
   readonly leaseMilliseconds: number;
   readonly chunkKeepMilliseconds: number;
   readonly chunkDocuments: number;
-  /** The most documents that are committed or applied in one turn. */
+  /** The most documents of a transaction or an entry that is committed or applied without a pause. */
   readonly appliedDocuments: number;
   /** The most documents that a swap of the state lists as changes. */
   readonly swappedDocuments: number;
@@ -48,6 +49,8 @@ export interface ReplicaOptions {
   /** The most entries of a page of an index. With few, tests have deep indexes of few documents. */
   readonly pageEntries?: number | undefined;
   readonly timers: Timers;
+  /** Schedules all long work; by default, a scheduler of its own that goes by `timers`. */
+  readonly turns?: Turns;
   /** Returns this many random bytes. */
   readonly random: (bytes: number) => Uint8Array;
   /** A line that says why there is no memory for writes; undefined while there is. */
@@ -62,3 +65,6 @@ export interface ReplicaOptions {
   readonly reads?: FormatRange;
   readonly timing?: Partial<ReplicaTiming>;
 }
+
+/** The options with which a replica runs. */
+export type RunningOptions = ReplicaOptions & { readonly turns: Turns };

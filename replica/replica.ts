@@ -2,7 +2,7 @@
 
 import type { ChangesPage, ChangesRequest } from './changes-page.ts';
 import type { RecordedResult, WireOperation } from './crdt/delta.ts';
-import type { Steps } from './environment/turns.ts';
+import type { Steps, Turns } from './environment/turns.ts';
 import type { GroupsChange, LiveAggregateDefinition } from './query/live/live-aggregate.ts';
 import type { LiveQueryDefinition, ResultChange } from './query/live/result-change.ts';
 import type { Watches } from './query/live/watches.ts';
@@ -117,6 +117,8 @@ export interface Replica {
   watchStatus(changed: () => void): Disposable;
   /** Resolves when the replica is ready (has caught up), or is closed before that. */
   readonly ready: Promise<void>;
+  /** Schedules the replica's long work. Do your own `Steps` with it, so that all share one time budget. */
+  readonly turns: Turns;
 
   /** The token of the present durable version. @throws {StoreUnavailableError} before it is ready */
   readonly token: string;

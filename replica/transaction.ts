@@ -53,7 +53,7 @@ export interface DocumentChange {
 export type CommitCheck = (change: DocumentChange) => void;
 
 /** The requests of a transaction. */
-export type Requests = Pick<Transaction, 'request' | 'requestInSteps' | 'requestMany'>;
+export type Requests = Pick<Transaction, 'requestInSteps' | 'requestMany'>;
 
 /** The possible results of a request, which are compared between its two runs. */
 export type RequestResult = StoredDocument | readonly (StoredDocument | string)[];
@@ -93,12 +93,10 @@ export interface Transaction {
    * the writer. When the operation is executed once more after the commit, requests do not run: they return the results
    * recorded at commit, in the order of the calls.
    */
-  request<Result extends RequestResult>(run: Request<Result>): Result;
-  /** Like `request`, but in steps. */
   requestInSteps<Result extends RequestResult>(run: RequestInSteps<Result>): Steps<Result>;
-  /**
-   * Like `requestInSteps`, about the documents that match a filter.
-   */
+  /** Does a request of one step at once. */
+  request<Result extends RequestResult>(run: Request<Result>): Result;
+  /** Like `requestInSteps`, about the documents that match a filter. */
   requestMany<Item extends StoredDocument | string>(
     collection: string,
     filterIn: FilterOfMany<DocumentWriter>,

@@ -210,7 +210,7 @@ type TakeAway = (writer: GuardedWriter, id: string) => Steps<boolean>;
 
 /** How documents of a collection leave: for everybody, or only here. */
 const waysOut = (collection: string, { definitions }: Context): Readonly<Record<'remove' | 'evict', TakeAway>> => ({
-  remove: (writer, id) => writer.removeInSteps(collection, id, definitions),
+  remove: (writer, id) => writer.remove(collection, id, definitions),
   evict: (writer, id) => done(writer.evict(collection, id)),
 });
 

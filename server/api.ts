@@ -4,7 +4,6 @@ import type { GraphQLSchema } from 'graphql';
 import type { Principal } from '../access/principal.ts';
 import { everyRight, rightsByRules } from '../access/rules.ts';
 import { limits } from '../common/limits.ts';
-import { Turns } from '../replica/environment/turns.ts';
 import type { Collector } from '../uploads/collector.ts';
 import { attachmentsHandler } from '../uploads/http/handler.ts';
 import type { AttachmentService } from '../uploads/service.ts';
@@ -59,7 +58,7 @@ export function createApi(parts: ApiParts): Router {
     isSchemaPublic,
     rightsOf,
     elapsed,
-    turns: new Turns({ elapsed, next: setImmediate, milliseconds: limits.turnMilliseconds }),
+    turns: replica.turns,
     warns: isDevelopment(policy),
   });
   return new Router({

@@ -2,7 +2,6 @@
  * Checks stored documents against changed definitions at the start: logs a line for each field with values that do not
  * fit.
  */
-import { setImmediate } from 'node:timers/promises';
 import { HistoryUnavailableError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
 import type { Logger } from '../common/logger.ts';
@@ -60,7 +59,7 @@ async function reportCollection(
     checked += 1;
     if (checked === limits.documentsCheckedAtStart) break;
     if (checked % limits.chunkDocuments !== 0) continue;
-    await setImmediate();
+    await replica.turns.pause('background');
     if (isOver()) return;
   }
   for (const { path, field, count } of fields) {

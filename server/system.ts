@@ -2,6 +2,7 @@
 import { type Logger as PinoLogger, pino } from 'pino';
 import type { Logger } from '../common/logger.ts';
 import type { Timers } from '../replica/environment/timers.ts';
+import type { Turns } from '../replica/environment/turns.ts';
 import type { FormatRange } from '../replica/log/formats.ts';
 import type { ReplicaTiming } from '../replica/options.ts';
 import { heapBytes, random, timers } from '../replica/store/machine.ts';
@@ -20,6 +21,8 @@ export interface System {
   /** V8's limit of the heap, in bytes: `--max-old-space-size`, or what Node derives from the machine's memory. */
   readonly heapBytes: number;
   readonly logger: Logger;
+  /** Overrides the scheduler of the process; tests hold work back. */
+  readonly turns?: Turns;
   /** Overrides the replica's time-outs; tests shorten a day to seconds. */
   readonly timing?: Partial<ReplicaTiming>;
   /**

@@ -69,7 +69,7 @@ function openAuditLog(path: string | undefined, { logger, timers }: System, clos
 async function openWatchedStore(
   { dataFolder, redisUrl, namespace, replicaName }: Configuration,
   { indexes }: Definitions,
-  { timers, random, heapBytes, logger, timing, reads }: System,
+  { timers, random, heapBytes, logger, turns, timing, reads }: System,
   closers: Closers,
 ): Promise<Store> {
   const heap = new HeapWatch();
@@ -85,6 +85,7 @@ async function openWatchedStore(
     memoryProblem: () => heap.problem,
     logger,
     indexes: [...indexes, contentPath],
+    turns,
     timing,
     reads,
   });

@@ -25,7 +25,7 @@ const product = code.filter((file) => !isTest(file));
 const isBeside = ({ path }: { readonly path: string }): boolean => /^(bench|examples|create-tideline)\//.test(path);
 const byPath = new Map(files.map((file) => [file.path, file]));
 const documents = files.filter(({ path }) =>
-  /^(docs\/.*|changes\/.*|README|CHANGELOG|CONTRIBUTING|SECURITY)\.md$/.test(path),
+  /^(docs\/.*|README|CHANGELOG|CONTRIBUTING|SECURITY)\.md$/.test(path),
 );
 
 describe('rooms', () => {
@@ -74,6 +74,16 @@ describe('rooms', () => {
     const faults = given.flatMap((file) => {
       const found = timeChanceAndIo.exec(withoutComments(file));
       return found === null ? [] : [`${file.path} uses ${found[0]}: take it as an argument (replica/options.ts)`];
+    });
+    expect(faults).toEqual([]);
+  });
+
+  it('leave it to one scheduler when long work pauses', () => {
+    const nextTurn = /\bsetImmediate\b|\bafter\(0,|\bpause\(\w+, 0\)|\bnew Turns\(/;
+    const makers = ['replica/environment/turns.ts', 'replica/store/machine.ts'];
+    const faults = product.flatMap((file) => {
+      const found = isBeside(file) || makers.includes(file.path) ? null : nextTurn.exec(withoutComments(file));
+      return found === null ? [] : [`${file.path} uses ${found[0]}: yield, and let the replica's Turns pause (L76)`];
     });
     expect(faults).toEqual([]);
   });

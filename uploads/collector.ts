@@ -33,7 +33,7 @@ export interface CollectorCounters {
 }
 
 export interface CollectorOptions {
-  readonly replica: Pick<Replica, 'read' | 'begin' | 'commit' | 'status'>;
+  readonly replica: Pick<Replica, 'read' | 'begin' | 'commit' | 'status' | 'turns'>;
   readonly blobs: BlobStore;
   readonly attachments: Pick<AttachmentService, 'deleteBlob'>;
   readonly timers: Timers;

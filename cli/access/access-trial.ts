@@ -47,7 +47,7 @@ export function refusalOf(trial: Trial, definitions: Definitions, documents: Sam
       writer.upsert(collection, id, action.fields, 'MERGE', isCounter, defaults);
     } else if (seen === undefined) return 'no rule of read shows the document';
     else if (action.kind === 'update') writer.update(collection, id, action.operations, isCounter);
-    else if (action.kind === 'remove') atOnce(writer.removeInSteps(collection, id, withoutDependents));
+    else if (action.kind === 'remove') atOnce(writer.remove(collection, id, withoutDependents));
     else if (action.field !== undefined && valueAt(seen.state, action.field) === undefined) {
       return `${formatKeypath(action.field)} is hidden`;
     }

@@ -2,6 +2,7 @@
  * The folder of a backup: the store of a data folder, as of one version; the bytes of all attachments; and a description with the
  * hash of the store. The store says which files belong to the backup, and each file is named by its hash. docs/guide/backup.md.
  */
+
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
@@ -12,6 +13,7 @@ import { ConfigurationError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
 import { type FolderSummary, readCopy } from '../../replica/lmdb/copy.ts';
+import { turns } from '../../replica/store/machine.ts';
 import type { Configuration } from '../../server/config/configuration.ts';
 import type { System } from '../../server/system.ts';
 import { type BlobStore, isSha256, type Sha256 } from '../../uploads/blobs/blobs.ts';
@@ -65,7 +67,7 @@ export interface Contents extends FolderSummary {
 
 /** @param folder has a copy of a store that no process uses */
 export async function contentsOf(folder: string): Promise<Contents> {
-  const { valuesById, ...copy } = await readCopy(folder, attachmentsCollection, 'sha256');
+  const { valuesById, ...copy } = await readCopy(folder, attachmentsCollection, 'sha256', turns);
   const attachmentsByFile = new Map<Sha256, string>();
   for (const [id, sha256] of valuesById) {
     if (isAttachmentId(id) && typeof sha256 === 'string' && isSha256(sha256)) attachmentsByFile.set(sha256, id);

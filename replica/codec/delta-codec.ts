@@ -12,7 +12,7 @@ import {
   type Position,
   type Time,
 } from '../crdt/version.ts';
-import { atOnce, each, type Steps } from '../environment/turns.ts';
+import type { Steps } from '../environment/turns.ts';
 import { ByteReader, checkFormat } from './byte-reader.ts';
 import { ByteWriter } from './byte-writer.ts';
 import { readIdempotency, writeIdempotency } from './idempotency-codec.ts';
@@ -105,24 +105,25 @@ class Output {
   readonly whole = new ByteWriter(this.strings);
 }
 
-/** For encodings that end in the step in which they begin, so that no two of them overlap. */
-const reused = new Output();
+/** The output of the last encoding, for the next one. Encodings overlap while a large one pauses. */
+let spare: Output | undefined;
+
+function takeOutput(): Output {
+  const output = spare ?? new Output();
+  spare = undefined;
+  return output;
+}
 
 /**
  * @param log the log to which the deltas are appended
  * @param batchFormat the lowest format; deltas with idempotency keys need the one that has keys
  */
-export const encodeBatch = (log: LogId, deltas: readonly Delta[], batchFormat: BatchFormat = format): EncodedBatch =>
-  atOnce(encodeBatchInSteps(log, deltas, batchFormat, Number.POSITIVE_INFINITY));
-
-/** Like `encodeBatch`. @param documentsAtOnce of one delta that are encoded in one step */
-export function* encodeBatchInSteps(
+export function* encodeBatch(
   log: LogId,
   deltas: readonly Delta[],
-  batchFormat: BatchFormat,
-  documentsAtOnce: number,
+  batchFormat: BatchFormat = format,
 ): Steps<EncodedBatch> {
-  const output = deltas.some(({ operations }) => operations.length > documentsAtOnce) ? new Output() : reused;
+  const output = takeOutput();
   const { strings, frames, whole } = output;
   strings.clear(runsOf(deltas) > runsWithTable);
   const base = baseOf(deltas);
@@ -130,12 +131,12 @@ export function* encodeBatchInSteps(
   const starts: number[] = [];
   for (const delta of deltas) {
     starts.push(frames.length);
-    if (output === reused) writeFrame(frames, delta, log, base);
-    else yield* writeFrameInSteps(frames, delta, log, base, documentsAtOnce);
+    yield* writeFrame(frames, delta, log, base);
   }
   writeShared(output, base, deltas.some(isKeyed) ? keyedFormat : batchFormat);
   const framesStart = whole.length;
   whole.copyOf(frames);
+  spare = output;
   return new EncodedBatch(whole.take(), framesStart, starts);
 }
 
@@ -163,23 +164,20 @@ export function decodeBatch(entry: EntryFacts, body: Uint8Array): readonly Delta
 }
 
 /** Encodes one delta in full. */
-export const encodeDelta = (delta: Delta): Uint8Array => atOnce(encodeDeltaInSteps(delta, Number.POSITIVE_INFINITY));
-
-/** Like `encodeDelta`. @param documentsAtOnce that are encoded in one step */
-export function* encodeDeltaInSteps(delta: Delta, documentsAtOnce: number): Steps<Uint8Array> {
-  const { origin, number, context, time, operations } = delta;
-  const output = operations.length > documentsAtOnce ? new Output() : reused;
+export function* encodeDelta(delta: Delta): Steps<Uint8Array> {
+  const { origin, number, context, time } = delta;
+  const output = takeOutput();
   const { strings, frames, whole } = output;
   const base = { time, position: context.position };
   strings.clear();
   frames.clear();
-  if (output === reused) writeFrame(frames, delta, context.log, base);
-  else yield* writeFrameInSteps(frames, delta, context.log, base, documentsAtOnce);
+  yield* writeFrame(frames, delta, context.log, base);
   writeShared(output, base, isKeyed(delta) ? keyedFormat : format);
   whole.text(origin);
   whole.varint(number);
   whole.text(context.log);
   whole.copyOf(frames);
+  spare = output;
   return whole.take();
 }
 
@@ -235,20 +233,8 @@ function readShared(reader: ByteReader, batchFormat: number | undefined): ReadBa
   return { time, position, allFlags: batchFormat === keyedFormat ? allKeyedFlags : allFlags };
 }
 
-function writeFrame(frames: ByteWriter, delta: Delta, log: LogId, base: Base): void {
-  const begun = beginFrame(frames, delta, log, base);
-  for (const touched of delta.operations) writeDocument(frames, touched);
-  endFrame(frames, delta, begun);
-}
-
-function* writeFrameInSteps(frames: ByteWriter, delta: Delta, log: LogId, base: Base, documents: number): Steps<void> {
-  const begun = beginFrame(frames, delta, log, base);
-  yield* each(delta.operations, (touched) => writeDocument(frames, touched), documents);
-  endFrame(frames, delta, begun);
-}
-
-/** Writes all that comes before the documents. @returns the argument for `endFrame` */
-function beginFrame(frames: ByteWriter, delta: Delta, log: LogId, base: Base): number {
+/** Yields between documents. */
+function* writeFrame(frames: ByteWriter, delta: Delta, log: LogId, base: Base): Steps<void> {
   const { number, context, time, operations, placed, idempotency, author } = delta;
   const gap = number - context.numberBefore;
   const hasOthers = context.others.size > 0;
@@ -273,10 +259,10 @@ function beginFrame(frames: ByteWriter, delta: Delta, log: LogId, base: Base): n
     frames.varint(placed.position);
   }
   if (operations.length !== 1) frames.varint(operations.length);
-  return begun;
-}
-
-function endFrame(frames: ByteWriter, { idempotency, author }: Delta, begun: number): void {
+  for (const touched of operations) {
+    if (touched !== operations[0]) yield;
+    writeDocument(frames, touched);
+  }
   if (idempotency !== undefined) writeIdempotency(frames, idempotency);
   if (author !== undefined) frames.hex(author);
   frames.endSized(begun);

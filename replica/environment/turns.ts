@@ -1,10 +1,11 @@
 /**
- * Shares the event loop.
- * L65. Work that turns out to be large gives way after some milliseconds, and goes on in a later turn. Small work runs to its end
- *      at once, and does not even look at the clock.
+ * Shares the event loop. Long work is a generator that yields often; only `Turns` decides where it pauses.
+ * L65. Work that turns out to be large pauses after some milliseconds, and goes on in a later turn. Small work runs to
+ *      its end at once, and does not even look at the clock.
  */
 import { limits } from '../../common/limits.ts';
 import { Backlog } from './backlog.ts';
+import type { Timers } from './timers.ts';
 
 /** Work that may be interrupted wherever it yields, which it does after some tenths of a millisecond. */
 export type Steps<Result> = Generator<undefined, Result, undefined>;
@@ -41,8 +42,8 @@ export function* mapped<Item, Result>(
   return results;
 }
 
-/** Calls a function with each item. It pauses only if an item is left. @param itemsAtOnce that are taken in one step */
-export function* each<Item>(items: Iterable<Item>, take: (item: Item) => void, itemsAtOnce: number): Steps<void> {
+/** Calls a function with each item. It yields only if an item is left. @param itemsAtOnce that are taken in one step */
+export function* each<Item>(items: Iterable<Item>, take: (item: Item) => void, itemsAtOnce = 1): Steps<void> {
   let taken = 0;
   for (const item of items) {
     if (taken > 0 && taken % itemsAtOnce === 0) yield;
@@ -97,12 +98,19 @@ export interface TurnsOptions {
   readonly milliseconds: number;
 }
 
+/**
+ * Where work waits for a turn. The replica's own work waits in the background: commits, entries of the log, checkpoints,
+ * snapshots, loads and index builds. L76. The two lines alternate, so neither starves the other, however long it is.
+ */
+export type Line = 'requests' | 'background';
+
 export class Turns {
   /** The items of lists that are promised for later turns. */
   readonly backlog = new Backlog(limits.promisedItems, () => this.later());
   readonly #options: TurnsOptions;
-  /** Each call lets some work go on. One is made in each turn, in this order. */
-  readonly #waiting = new Set<() => void>();
+  /** Each call lets some work go on. One is made in each turn, in the order of its line. */
+  readonly #waiting: Readonly<Record<Line, Set<() => void>>> = { requests: new Set(), background: new Set() };
+  #lastLine: Line = 'background';
   /** Undefined until large work looks at the clock in this turn. */
   #endsAt: number | undefined;
 
@@ -110,7 +118,7 @@ export class Turns {
     this.#options = options;
   }
 
-  /** Whether large work must give way now. */
+  /** Whether large work must pause now. */
   get isOver(): boolean {
     const now = this.#options.elapsed();
     this.#endsAt ??= this.#begin(now);
@@ -118,14 +126,28 @@ export class Turns {
   }
 
   /** Resolves in a later turn, in which the caller may go on. */
-  later(): Promise<void> {
+  later(line: Line = 'requests'): Promise<void> {
     this.#endsAt ??= this.#begin(this.#options.elapsed());
-    return new Promise((resolve) => this.#waiting.add(resolve));
+    return new Promise((resolve) => this.#waiting[line].add(resolve));
   }
 
-  /** @param meter is told of each later turn */
+  /** For work that is not a generator: it awaits this between its steps. Waits only if this turn is over. */
+  pause(line: Line): MaybePromise<void> {
+    return this.isOver ? this.later(line) : undefined;
+  }
+
+  /** Does work of the replica's own. Even the first step waits if this turn is over. */
+  async inBackground<Result>(steps: Steps<Result>): Promise<Result> {
+    for (;;) {
+      if (this.isOver) await this.later('background');
+      const step = steps.next();
+      if (step.done) return step.value;
+    }
+  }
+
+  /** Does work of a request. @param meter is told of each later turn */
   run<Result>(steps: Steps<Result>, meter?: Meter): MaybePromise<Result> {
-    // Small work pauses once at most.
+    // Small work yields once at most.
     let step = steps.next();
     while (!step.done) {
       step = steps.next();
@@ -145,13 +167,26 @@ export class Turns {
   }
 
   #begin(now: number): number {
-    this.#options.next(() => {
-      const [goOn] = this.#waiting;
-      this.#endsAt = goOn && this.#begin(this.#options.elapsed());
-      if (goOn === undefined) return;
-      this.#waiting.delete(goOn);
-      goOn();
-    });
+    this.#options.next(() => this.#next());
     return now + this.#options.milliseconds;
   }
+
+  #next(): void {
+    const other = this.#lastLine === 'requests' ? 'background' : 'requests';
+    if (this.#waiting[other].size > 0) this.#lastLine = other;
+    const waiting = this.#waiting[this.#lastLine];
+    const [goOn] = waiting;
+    this.#endsAt = goOn && this.#begin(this.#options.elapsed());
+    if (goOn === undefined) return;
+    waiting.delete(goOn);
+    goOn();
+  }
 }
+
+/** Turns by the clock of some timers, which may be virtual. */
+export const turnsBy = (timers: Timers): Turns =>
+  new Turns({
+    elapsed: () => timers.now(),
+    next: (call) => timers.after(0, call),
+    milliseconds: limits.turnMilliseconds,
+  });

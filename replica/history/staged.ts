@@ -4,6 +4,7 @@
 
 import { decodeDelta, encodeDelta } from '../codec/delta-codec.ts';
 import type { Delta } from '../crdt/delta.ts';
+import { atOnce } from '../environment/turns.ts';
 import type { JournaledTransaction } from '../log/journal.ts';
 import type { CutContext } from './contexts.ts';
 import type { KeptTransaction } from './kept-entries.ts';
@@ -21,7 +22,7 @@ export function stagedAgain({ delta, context }: KeptTransaction): StagedTransact
     origin,
     number,
     numberBefore,
-    bytes: encodeDelta(delta),
+    bytes: atOnce(encodeDelta(delta)),
     context: context ?? { log, position, mark: '' },
     delta,
   };

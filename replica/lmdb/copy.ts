@@ -9,6 +9,7 @@ import { decodeDocument } from '../codec/document-codec.ts';
 import type { Delta } from '../crdt/delta.ts';
 import { documentValue } from '../crdt/document.ts';
 import type { Head } from '../crdt/version.ts';
+import type { Turns } from '../environment/turns.ts';
 import { deltasOf } from '../log/entry.ts';
 import type { DocumentTable, StoredState } from '../table/table.ts';
 import type { Value } from '../values/value.ts';
@@ -51,12 +52,12 @@ export interface CopyContents extends FolderSummary {
  * table, the rest of the log, and the journal.
  * @param field has the same value in all writes of a document, so that nothing needs merging
  */
-export async function readCopy(folder: string, collection: string, field: string): Promise<CopyContents> {
+export async function readCopy(folder: string, collection: string, field: string, turns: Turns): Promise<CopyContents> {
   const summary = await summaryOf(folder);
   const valuesById = new Map<string, Value>();
   const damage: string[] = [];
   await withStore(folder, { readOnly: false }, async (store) => {
-    const tables = new LmdbTables(store, store.table('meta'), summary.kind === 'REPLICA');
+    const tables = new LmdbTables(store, store.table('meta'), summary.kind === 'REPLICA', turns);
     const { table } = (await tables.load()) ?? {};
     for (const name of table?.collections() ?? []) {
       try {

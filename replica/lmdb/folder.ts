@@ -7,6 +7,7 @@ import { access, constants, mkdir, open, realpath, stat } from 'node:fs/promises
 import { dirname, join } from 'node:path';
 import { ConfigurationError, UnknownFormatError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
+import type { Turns } from '../environment/turns.ts';
 import type { Journal } from '../log/journal.ts';
 import type { EmbeddedSite, Log } from '../log/log.ts';
 import type { Tables } from '../table/table.ts';
@@ -33,6 +34,7 @@ export interface DataFolderOptions {
    */
   readonly kind: FolderKind;
   readonly namespace: string;
+  readonly turns: Turns;
   readonly embeddedLogBytes?: number;
   readonly journalBytes?: number;
 }
@@ -68,7 +70,7 @@ export async function openDataFolder(options: DataFolderOptions): Promise<DataFo
     const hold = await holdFolder(path, store, meta, randomBytes(4).toString('hex'));
     try {
       const { kind: found, format } = identify(path, store, meta, options);
-      const tables = new LmdbTables(store, meta, options.kind === 'REPLICA');
+      const tables = new LmdbTables(store, meta, options.kind === 'REPLICA', options.turns);
       const log =
         found === 'EMBEDDED'
           ? new LmdbLog(store, meta, options.embeddedLogBytes ?? limits.embeddedLogBytes, tables)

@@ -3,13 +3,13 @@
  * up to which position they are complete. The record exists only while they are. There are two places for a table: one
  * is written beside the whole one, and replaces it in one transaction. docs/internals/protocol.md, P33.
  */
-import { setImmediate } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
 import { MalformedBytesError, StoreUnavailableError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
 import { limits } from '../../common/limits.ts';
 import type { StoredKeyBlock } from '../codec/idempotency-codec.ts';
 import type { Head, Origin, Position } from '../crdt/version.ts';
+import type { Steps, Turns } from '../environment/turns.ts';
 import { isLogId, isMark, isOrigin } from '../log/ids.ts';
 import type { RemovedDocument } from '../log/log.ts';
 import { decodeBesideHead } from '../log/manifest.ts';
@@ -46,15 +46,17 @@ export class LmdbTables implements Tables {
   readonly keepEntries: boolean;
   readonly #store: Store;
   readonly #meta: Table;
+  readonly #turns: Turns;
   readonly #places: readonly [Place, Place];
   /** The table that is written beside the whole one. */
   #begun: LmdbTable | undefined;
   #whole: LmdbTable | undefined;
   #position: Position;
 
-  constructor(store: Store, meta: Table, keepEntries: boolean) {
+  constructor(store: Store, meta: Table, keepEntries: boolean, turns: Turns) {
     this.#store = store;
     this.#meta = meta;
+    this.#turns = turns;
     this.keepEntries = keepEntries;
     this.#places = [placeIn(store, ''), placeIn(store, besideSuffix)];
     this.#position = this.#wholePosition();
@@ -110,7 +112,7 @@ export class LmdbTables implements Tables {
       if (table.use.isOver) return;
       if (table.use.isFresh) await clear(tablesIn(place));
       const other = this.#places.find((one) => one !== place && this.#meta.doesExist(one.wholeKey));
-      await this.#store.commit(await this.#writesOf(place, other, change));
+      await this.#store.commit(await this.#turns.inBackground(this.#writesOf(place, other, change)));
       table.use.isFresh = false;
       if (change.whole === undefined) return;
       this.#position = change.whole.head.position;
@@ -126,9 +128,9 @@ export class LmdbTables implements Tables {
     this.#begun = undefined;
   }
 
-  async #writesOf(place: Place, other: Place | undefined, change: TableChange): Promise<readonly Write[]> {
+  *#writesOf(place: Place, other: Place | undefined, change: TableChange): Steps<readonly Write[]> {
     const { documents, origins, runs, keys, indexRecords, whole } = change;
-    const writes = await writesOfDocuments(place, documents);
+    const writes = yield* writesOfDocuments(place, documents);
     for (const [origin, number] of origins) writes.push([place.origins, Buffer.from(origin), Buffer.from(`${number}`)]);
     for (const { last, bytes } of runs) writes.push([place.runs, numberKey(last), bufferOf(bytes)]);
     if (keys) {
@@ -145,21 +147,21 @@ export class LmdbTables implements Tables {
       writes.push([this.#meta, place.wholeKey, encodeWhole(whole)]);
       if (other) writes.push([this.#meta, other.wholeKey, undefined]);
     }
-    // To hand so many to LMDB takes a turn of its own.
-    if (writes.length > limits.keysPerTurn) await setImmediate();
+    // To hand them to LMDB is a step of its own.
+    yield;
     return writes;
   }
 }
 
-async function writesOfDocuments(place: Place, documents: readonly TableDocument[]): Promise<Write[]> {
+function* writesOfDocuments(place: Place, documents: readonly TableDocument[]): Steps<Write[]> {
   const writes: Write[] = [];
   const [anyRemoval] = place.removed.getKeys({ limit: 1 });
-  for (const [index, { collection, id, state, removed }] of documents.entries()) {
+  for (const { collection, id, state, removed } of documents) {
     const key = documentKey(collection, id);
     writes.push([place.states, key, state && sealRecord(state)]);
     if (removed) writes.push([place.removed, key, Buffer.from(`${removed.position}\n${removed.time}`)]);
     else if (anyRemoval && place.removed.doesExist(key)) writes.push([place.removed, key, undefined]);
-    if ((index + 1) % limits.keysPerTurn === 0) await setImmediate();
+    yield;
   }
   return writes;
 }

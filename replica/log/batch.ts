@@ -1,10 +1,10 @@
 /** Prepares transactions for a log: encodes their deltas together, and adds what admission needs. */
 
 import { invariant } from '../../common/invariant.ts';
-import { encodeBatchInSteps } from '../codec/delta-codec.ts';
+import { encodeBatch } from '../codec/delta-codec.ts';
 import type { Delta } from '../crdt/delta.ts';
 import type { LogId, Origin } from '../crdt/version.ts';
-import { atOnce, type Steps } from '../environment/turns.ts';
+import type { Steps } from '../environment/turns.ts';
 import { batchFormatOf, firstFormat } from './formats.ts';
 import type { Batch, LogEntry, OfferedTransaction } from './log.ts';
 
@@ -14,18 +14,9 @@ export interface Offer {
 }
 
 /** @param log the log to append to @param format the site's format */
-export const batchOf = (log: LogId, offers: readonly Offer[], format = firstFormat): Batch =>
-  atOnce(batchInSteps(log, offers, format, Number.POSITIVE_INFINITY));
-
-/** Like `batchOf`. @param documentsAtOnce of one transaction that are encoded in one step */
-export function* batchInSteps(
-  log: LogId,
-  offers: readonly Offer[],
-  format: number,
-  documentsAtOnce: number,
-): Steps<Batch> {
+export function* batchOf(log: LogId, offers: readonly Offer[], format = firstFormat): Steps<Batch> {
   const deltas = offers.map(({ delta }) => delta);
-  const { shared, frames } = yield* encodeBatchInSteps(log, deltas, batchFormatOf(format), documentsAtOnce);
+  const { shared, frames } = yield* encodeBatch(log, deltas, batchFormatOf(format));
   const transactions = offers.map(({ delta, isOverdue }, index): OfferedTransaction => {
     const { origin, number, context } = delta;
     const frame = frames[index];

@@ -7,6 +7,7 @@ import { limits } from '../../common/limits.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Head } from '../crdt/version.ts';
 import { pause, type Timers } from '../environment/timers.ts';
+import type { Turns } from '../environment/turns.ts';
 import type { EmbeddedSite, Log } from '../log/log.ts';
 import type { Snapshots } from '../log/snapshots.ts';
 import type { IndexedPath } from '../query/indexes/sorted-index.ts';
@@ -24,6 +25,7 @@ export interface MoveInParts {
   readonly log: Log;
   readonly snapshots: Snapshots;
   readonly timers: Timers;
+  readonly turns: Turns;
   readonly logger: Logger;
 }
 
@@ -42,9 +44,9 @@ export async function moveIn(parts: MoveInParts): Promise<void> {
 
 /** Brings the folder's table up to the end of its log. @throws {StoreUnavailableError} */
 async function writeTable(parts: MoveInParts, head: Head): Promise<void> {
-  const { embedded, tables, timers, logger } = parts;
+  const { embedded, tables, timers, turns, logger } = parts;
   const { keepMilliseconds: intervalMilliseconds } = limits;
-  const tableWriter = new TableWriter({ tables, timers, logger, intervalMilliseconds });
+  const tableWriter = new TableWriter({ tables, timers, turns, logger, intervalMilliseconds });
   const load = { ...parts, log: embedded.log, snapshots: undefined, tableWriter };
   const kept = await loadKept(load);
   if (kept) await readTail(load, kept);

@@ -10,7 +10,7 @@ import type { KeptTransaction } from '../history/kept-entries.ts';
 import { type FormatRange, readableFormats } from '../log/formats.ts';
 import { noGeneration } from '../log/ids.ts';
 import type { GenerationName, Manifest } from '../log/snapshots.ts';
-import type { ReplicaOptions, ReplicaTiming } from '../options.ts';
+import type { ReplicaTiming, RunningOptions } from '../options.ts';
 import type { StatusWatch } from '../readers/status-watch.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
 import type { LogObserver } from '../sync/follower.ts';
@@ -24,7 +24,7 @@ import { prepareSwap, swapPrefix } from './swap.ts';
 import type { Parts } from './wiring.ts';
 
 export interface ParticipationOptions {
-  readonly options: ReplicaOptions;
+  readonly options: RunningOptions;
   readonly timing: ReplicaTiming;
   readonly link: Link;
   readonly statusWatch: StatusWatch;

@@ -3,11 +3,11 @@ import { StoreUnavailableError, TokenUnreachableError } from '../../common/error
 import { limits } from '../../common/limits.ts';
 import type { ChangesPage, ChangesRequest } from '../changes-page.ts';
 import { HybridClock, millisecondsOf } from '../crdt/clock.ts';
-import type { Steps } from '../environment/turns.ts';
+import { type Steps, type Turns, turnsBy } from '../environment/turns.ts';
 import { SeenHistories } from '../history/contexts.ts';
 import { readableFormats } from '../log/formats.ts';
 import { newOrigin } from '../log/ids.ts';
-import type { ReplicaOptions, ReplicaTiming } from '../options.ts';
+import type { ReplicaOptions, ReplicaTiming, RunningOptions } from '../options.ts';
 import type { GroupsChange, LiveAggregateDefinition } from '../query/live/live-aggregate.ts';
 import type { LiveQueryDefinition } from '../query/live/result-change.ts';
 import { openedLiveAggregate, openedLiveQuery } from '../readers/live.ts';
@@ -51,7 +51,8 @@ const defaultTiming: ReplicaTiming = {
 
 export class RunningReplica implements Replica {
   readonly ready: Promise<void>;
-  readonly #options: ReplicaOptions;
+  readonly turns: Turns;
+  readonly #options: RunningOptions;
   readonly #timing: ReplicaTiming;
   readonly #clock: HybridClock;
   readonly #link: Link;
@@ -68,17 +69,18 @@ export class RunningReplica implements Replica {
   #secret: string | undefined;
   #closing: Promise<void> | undefined;
 
-  constructor(options: ReplicaOptions) {
+  constructor(options: RunningOptions) {
     this.#options = options;
     this.#timing = { ...defaultTiming, ...options.timing };
-    const { timers, tables, logger } = options;
+    const { timers, turns, tables, logger } = options;
+    this.turns = turns;
     const { keepMilliseconds: intervalMilliseconds } = this.#timing;
     this.#clock = new HybridClock(() => timers.now(), limits.clockDriftMilliseconds);
     this.#startedAtMilliseconds = timers.now();
     this.#statusWatch = new StatusWatch(timers, limits.statusMilliseconds);
     this.#waiters = new Waiters(timers);
     const indexed = () => this.#statusWatch.later();
-    this.#tableWriter = new TableWriter({ tables, timers, logger, intervalMilliseconds, indexed });
+    this.#tableWriter = new TableWriter({ tables, timers, turns, logger, intervalMilliseconds, indexed });
     this.#link = new Link(this.#statusWatch);
     this.#participation = new Participation({
       options,
@@ -353,5 +355,5 @@ export class RunningReplica implements Replica {
 
 /** Opens a replica at once; `ready` resolves when it has caught up. The replica does not close its adapters. */
 export function openReplica(options: ReplicaOptions): Replica {
-  return new RunningReplica(options);
+  return new RunningReplica({ ...options, turns: options.turns ?? turnsBy(options.timers) });
 }

@@ -6,7 +6,7 @@ import type { HybridClock } from '../crdt/clock.ts';
 import type { Origin } from '../crdt/version.ts';
 import type { SeenHistories } from '../history/contexts.ts';
 import { readableFormats } from '../log/formats.ts';
-import type { ReplicaOptions, ReplicaTiming } from '../options.ts';
+import type { ReplicaTiming, RunningOptions } from '../options.ts';
 import { Changes } from '../readers/changes.ts';
 import { Readers } from '../readers/readers.ts';
 import { Standing } from '../readers/standing.ts';
@@ -42,7 +42,7 @@ export interface Parts {
 }
 
 export interface WiringOptions {
-  readonly options: ReplicaOptions;
+  readonly options: RunningOptions;
   readonly timing: ReplicaTiming;
   readonly clock: HybridClock;
   readonly waiters: Waiters;
@@ -61,8 +61,8 @@ export interface WiringOptions {
 export function putTogether(given: WiringOptions): Parts {
   const { options, timing, clock, waiters, statusWatch, tableWriter, link, observer, prefix, seen } = given;
   const { origin, secret, lastNumber } = given;
-  const { log, snapshots, journal, logger, timers, random, reads = readableFormats } = options;
-  const { viewMilliseconds, retryMilliseconds, contextMilliseconds } = timing;
+  const { log, snapshots, journal, logger, timers, turns, random, reads = readableFormats } = options;
+  const { viewMilliseconds, retryMilliseconds, contextMilliseconds, appliedDocuments } = timing;
 
   const state = new ReplicaState({ prefix, now: () => timers.now(), viewMilliseconds });
   const readers = new Readers(state, log, waiters, statusWatch);
@@ -71,20 +71,16 @@ export function putTogether(given: WiringOptions): Parts {
   // A write goes down this list, and its answer comes back up from the log: applier, unsent, the client.
   const unsent = new Unsent(journal, logger);
   const applier = new Applier({ state, own: unsent, clock, logger });
-  const follower = new Follower({
-    ...{ log, logger, timers, place: state, applier, link, observer, reads },
-    appliedDocuments: timing.appliedDocuments,
-  });
+  const follower = new Follower({ log, logger, turns, place: state, applier, link, observer, reads, appliedDocuments });
   const outbox = new Outbox({
-    ...{ log, journal, logger, timers, secret, retryMilliseconds, contextMilliseconds },
+    ...{ log, journal, logger, timers, turns, secret, retryMilliseconds, contextMilliseconds },
     ...{ link, unsent, state, follower, tableWriter, reads },
   });
   link.watch(outbox);
   const idempotent = new IdempotentRequests({ state, log, waiters, hidden: unsent });
   const transactions = new Transactions({
-    ...{ state, journal, clock, random, origin, lastNumber, idempotent, timers },
+    ...{ state, journal, clock, random, origin, lastNumber, idempotent, turns, appliedDocuments },
     queue: outbox,
-    documentsAtOnce: timing.appliedDocuments,
   });
 
   const standing = new Standing(state, link);
@@ -93,7 +89,7 @@ export function putTogether(given: WiringOptions): Parts {
   const snapshotWriter =
     snapshots &&
     new SnapshotWriter({
-      ...{ log, snapshots, timers, random, logger, state },
+      ...{ log, snapshots, timers, turns, random, logger, state },
       ...{ minimumBytes, leaseMilliseconds, chunkKeepMilliseconds, chunkDocuments },
     });
   return {

@@ -75,12 +75,11 @@ export class ShownIndexes {
   }
 
   /** Does the work that `hide` has left for these documents. */
-  *refresh(hidden: readonly DocumentKey[], documentsAtOnce: number): Steps<void> {
+  *refresh(hidden: readonly DocumentKey[]): Steps<void> {
     for (const collection of new Set(hidden.map((key) => key.collection)))
       for (const overlay of this.#overlays.get(collection)?.values() ?? []) {
-        // The turn that hid many documents was long enough.
-        if (hidden.length > documentsAtOnce) yield;
-        yield* overlay.refresh(documentsAtOnce);
+        yield;
+        yield* overlay.refresh();
       }
   }
 

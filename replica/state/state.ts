@@ -311,7 +311,7 @@ export class ReplicaState implements LogPlace, Shown {
 
   /** Like `evict`, but waits for the write that the mark names, if it is not here yet. */
   expectEviction(mark: Eviction): void {
-    if (this.#evictions.isCurrent(mark)) atOnce(this.evict([mark], 1));
+    if (this.#evictions.isCurrent(mark)) atOnce(this.evict([mark]));
     else this.#evictions.expect(mark);
   }
 
@@ -319,12 +319,12 @@ export class ReplicaState implements LogPlace, Shown {
    * Hides documents in one change, each as long as its marked write is its last one. Later steps only spare queries
    * work.
    */
-  *evict(marks: readonly Eviction[], documentsAtOnce: number): Steps<void> {
+  *evict(marks: readonly Eviction[]): Steps<void> {
     const valid = marks.filter((mark) => this.#evictions.isCurrent(mark));
     if (valid.length === 0) return;
     this.staging.willChange(valid);
     this.#change(valid, this.prefix.head, () => this.#evictions.add(valid), true);
-    yield* this.#indexes.refresh(valid, documentsAtOnce);
+    yield* this.#indexes.refresh(valid);
   }
 
   #change(keys: readonly DocumentKey[], at: Head, make: () => void, evicted = false): void {

@@ -1,9 +1,10 @@
-/** The clock, randomness and memory of this machine, for replicas that run on it. */
+/** The clock, event loop, randomness and memory of this machine, for replicas that run on it. */
 import { randomBytes } from 'node:crypto';
 import { getHeapStatistics } from 'node:v8';
 import { limits } from '../../common/limits.ts';
 import type { Random } from '../environment/random.ts';
 import type { Timers } from '../environment/timers.ts';
+import { Turns } from '../environment/turns.ts';
 
 export const timers: Timers = {
   now: () => Date.now(),
@@ -13,6 +14,13 @@ export const timers: Timers = {
     return { [Symbol.dispose]: () => clearTimeout(timer) };
   },
 };
+
+/** All replicas and servers of a process share its event loop, and so they share one time budget. */
+export const turns = new Turns({
+  elapsed: () => performance.now(),
+  next: setImmediate,
+  milliseconds: limits.turnMilliseconds,
+});
 
 export const random: Random = (bytes) => randomBytes(bytes);
 

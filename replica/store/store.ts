@@ -12,8 +12,8 @@ import type { Replica } from '../replica.ts';
 import { moveIn } from '../running/move-in.ts';
 import { openReplica } from '../running/running-replica.ts';
 import { memoryTables } from '../table/memory.ts';
-import { type Closers, openParts } from './closers.ts';
-import { heapBytes, random, recentDocumentBytesIn, timers } from './machine.ts';
+import { openParts } from './closers.ts';
+import { heapBytes, turns as processTurns, random, recentDocumentBytesIn, timers } from './machine.ts';
 
 /** Beside its place, a store takes the options of a replica. By default, it has the clock and the memory of this machine, and logs nothing. */
 export interface StoreOptions
@@ -55,14 +55,17 @@ const silent: Logger = { info() {}, warn() {}, error() {} };
 export function openStore(options: StoreOptions): Promise<Store> {
   return openParts(async (closers) => {
     const { folder: path, redisUrl: url, namespace = 'tideline', name = 'replica', logger = silent } = options;
+    const { turns = processTurns } = options;
     decodeWithin(heapBytes());
-    const folder = await openFolder(path, url, namespace, closers);
+    const kind = url === undefined ? 'EMBEDDED' : 'REPLICA';
+    const folder = path === undefined ? undefined : await openDataFolder({ path, kind, namespace, turns });
+    if (folder !== undefined) closers.push(() => folder.close());
     const warning = folder && (await networkWarning(folder.path));
     if (warning !== undefined) logger.warn({}, warning);
     const site = url === undefined ? undefined : openRedisSite({ url, namespace, logger });
     if (site !== undefined) closers.push(() => site.close());
     const recentDocumentBytes = recentDocumentBytesIn(heapBytes());
-    const common = { timers, random, recentDocumentBytes, indexes: [], ...options, name, logger };
+    const common = { timers, random, recentDocumentBytes, indexes: [], ...options, name, logger, turns };
     if (folder?.embedded && site) {
       await moveIn({ ...common, ...site, embedded: folder.embedded, tables: folder.tables });
       logger.info({ folder: folder.path }, 'the site of this folder moves into Redis');
@@ -76,18 +79,6 @@ export function openStore(options: StoreOptions): Promise<Store> {
     closers.push(() => replica.close());
     return { replica, channel: site?.channel, usage: site?.usage };
   });
-}
-
-async function openFolder(
-  path: string | undefined,
-  redisUrl: string | undefined,
-  namespace: string,
-  closers: Closers,
-): Promise<DataFolder | undefined> {
-  if (path === undefined) return undefined;
-  const folder = await openDataFolder({ path, kind: redisUrl === undefined ? 'EMBEDDED' : 'REPLICA', namespace });
-  closers.push(() => folder.close());
-  return folder;
 }
 
 function placeOf(

@@ -4,7 +4,7 @@ import type { Logger } from '../../common/logger.ts';
 import { type HybridClock, millisecondsOf } from '../crdt/clock.ts';
 import type { Delta } from '../crdt/delta.ts';
 import type { Origin } from '../crdt/version.ts';
-import type { Steps } from '../environment/turns.ts';
+import { atOnce, type Steps } from '../environment/turns.ts';
 import type { LogEntry } from '../log/log.ts';
 import type { PreparedEntry } from '../state/prefix/prefix.ts';
 import type { OwnWrites } from '../state/roles.ts';
@@ -33,11 +33,11 @@ export class Applier implements EntryApplier {
   }
 
   apply(entry: LogEntry, deltas: readonly Delta[]): void {
-    this.show(this.#options.state.prefix.prepare(entry, undefined, deltas));
+    this.show(atOnce(this.#options.state.prefix.prepare(entry, deltas)));
   }
 
   prepare(entry: LogEntry, deltas: readonly Delta[]): Steps<PreparedEntry> {
-    return this.#options.state.prefix.prepareInSteps(entry, deltas);
+    return this.#options.state.prefix.prepare(entry, deltas, { isAhead: true });
   }
 
   show({ entry, transactions }: PreparedEntry): void {

@@ -11,8 +11,7 @@ import { limits } from '../../common/limits.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Delta } from '../crdt/delta.ts';
 import type { Head, Position } from '../crdt/version.ts';
-import { type Timers, turn } from '../environment/timers.ts';
-import type { Steps } from '../environment/turns.ts';
+import type { Steps, Turns } from '../environment/turns.ts';
 import { deltasOf } from '../log/entry.ts';
 import { checkFormat, type FormatRange } from '../log/formats.ts';
 import type { Log, LogEntry } from '../log/log.ts';
@@ -47,14 +46,14 @@ export interface LogObserver {
 export interface FollowerOptions {
   readonly log: Log;
   readonly logger: Logger;
-  readonly timers: Timers;
+  readonly turns: Turns;
   readonly place: LogPlace;
   readonly applier: EntryApplier;
   readonly link: Link;
   readonly observer: LogObserver;
   /** The formats of a site that this version reads. */
   readonly reads: FormatRange;
-  /** The most documents of an entry that is applied in one turn. */
+  /** The most documents of an entry that is applied without a pause. */
   readonly appliedDocuments: number;
 }
 
@@ -67,8 +66,6 @@ export class Follower {
   readonly #early = new Map<Position, Waiting>();
   #reading: Promise<void> | undefined;
   #readAgain = false;
-  /** The number of documents in all entries that were applied at once. */
-  #documents = 0;
   gapsRepaired = 0;
 
   constructor(options: FollowerOptions) {
@@ -116,7 +113,9 @@ export class Follower {
 
   /** P93. Whether deltas write to more documents than one turn should deal with. */
   isLarge(deltas: readonly Delta[]): boolean {
-    return documentsOf(deltas) > this.#options.appliedDocuments;
+    let documents = 0;
+    for (const { operations } of deltas) documents += operations.length;
+    return documents > this.#options.appliedDocuments;
   }
 
   readInBackground(): void {
@@ -178,12 +177,12 @@ export class Follower {
       throw error;
     }
     if (!this.#isFollowing) return false;
-    let begun = this.#documents;
+    const { turns } = this.#options;
     for (const entry of entries) {
-      if (this.#isTurnFull(begun)) {
-        await turn(this.#options.timers);
+      // P96
+      if (turns.isOver) {
+        await turns.later('background');
         if (!this.#isFollowing) return false;
-        begun = this.#documents;
       }
       const head = this.#options.place.head;
       if (entry.last <= head.position) {
@@ -215,16 +214,11 @@ export class Follower {
       throw new LogReplacedError(`position ${from.position} has another chain hash now`);
   }
 
-  /** P96. Whether enough was applied for one turn. @param begun `#documents` at its beginning */
-  #isTurnFull(begun: number): boolean {
-    return this.#documents - begun > this.#options.appliedDocuments;
-  }
-
   #applyEarly(): void {
-    for (const begun = this.#documents; ; ) {
+    for (;;) {
       const head = this.#options.place.head;
       const next = this.#early.get(head.position + 1);
-      if (next && this.#isTurnFull(begun)) {
+      if (next && this.#options.turns.isOver) {
         this.readInBackground();
         break;
       }
@@ -249,7 +243,6 @@ export class Follower {
         return false;
       }
       this.#options.applier.apply(entry, decoded);
-      this.#documents += documentsOf(decoded);
     } catch (error) {
       if (!isUndecodable(error)) throw error;
       this.#block(error);
@@ -265,12 +258,14 @@ export class Follower {
    * @throws {MalformedBytesError} @throws {UnknownFormatError} it does not decode, and nothing of it was applied
    */
   async #applyInTurns({ entry, deltas }: Waiting): Promise<boolean> {
-    const { applier, place, timers, observer } = this.#options;
+    const { applier, place, turns, observer } = this.#options;
     const { head } = place;
     try {
       const steps = applier.prepare(entry, deltas ?? deltasOf(entry));
       for (let step = steps.next(); ; step = steps.next()) {
-        await turn(timers);
+        // To show it is the longest step, and begins a turn.
+        if (!step.done && !turns.isOver) continue;
+        await turns.later('background');
         if (!this.#isFollowing || place.head !== head) return false;
         if (!step.done) continue;
         applier.show(step.value);
@@ -301,10 +296,4 @@ export class Follower {
     this.#early.clear();
     this.#options.observer.logReplaced(problem);
   }
-}
-
-function documentsOf(deltas: readonly Delta[]): number {
-  let documents = 0;
-  for (const { operations } of deltas) documents += operations.length;
-  return documents;
 }

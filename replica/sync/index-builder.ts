@@ -1,10 +1,10 @@
 /** Builds the indexes that a prefix lacks (P91), in short turns, while it is read and written to. */
 import type { Logger } from '../../common/logger.ts';
-import { type Timers, turn } from '../environment/timers.ts';
+import type { Turns } from '../environment/turns.ts';
 import type { PrefixDocuments } from '../state/prefix/prefix-documents.ts';
 
 export class IndexBuilder {
-  readonly #timers: Timers;
+  readonly #turns: Turns;
   readonly #logger: Logger;
   readonly #advanced: () => void;
   /** The documents whose indexes are being built. */
@@ -13,9 +13,9 @@ export class IndexBuilder {
   damaged = 0;
 
   /** @param advanced called after each step of a build */
-  constructor(timers: Timers, logger: Logger, advanced: () => void = () => {}) {
+  constructor(turns: Turns, logger: Logger, advanced: () => void = () => {}) {
     this.#advanced = advanced;
-    this.#timers = timers;
+    this.#turns = turns;
     this.#logger = logger;
   }
 
@@ -38,7 +38,7 @@ export class IndexBuilder {
         if (indexes.store.excess > 0) await makeRoom();
         // The disk does not take them now.
         if (indexes.store.excess > 0) break;
-        await turn(this.#timers);
+        await this.#turns.pause('background');
       }
     } catch (error) {
       this.#logger.error({ err: error }, 'an index cannot be built: queries scan its collection');

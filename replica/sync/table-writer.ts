@@ -10,7 +10,8 @@ import type { Logger } from '../../common/logger.ts';
 import { encodeDocument, newestDocumentFormat } from '../codec/document-codec.ts';
 import { encodeIndexRecord } from '../codec/index-codec.ts';
 import type { Origin, Position } from '../crdt/version.ts';
-import { inTurns, type Timers, turn } from '../environment/timers.ts';
+import type { Timers } from '../environment/timers.ts';
+import { mapped, type Steps, type Turns } from '../environment/turns.ts';
 import { bytesOf } from '../log/entry.ts';
 import type { LogEntry } from '../log/log.ts';
 import { encodeRun } from '../log/run.ts';
@@ -22,6 +23,7 @@ import { IndexBuilder } from './index-builder.ts';
 
 export interface TableWriterOptions {
   readonly timers: Timers;
+  readonly turns: Turns;
   readonly logger: Logger;
   /** Between two writes. */
   readonly intervalMilliseconds: number;
@@ -58,7 +60,7 @@ export class TableWriter {
 
   constructor(options: TableWriterOptions) {
     this.#options = options;
-    this.indexBuilder = new IndexBuilder(options.timers, options.logger, options.indexed);
+    this.indexBuilder = new IndexBuilder(options.turns, options.logger, options.indexed);
   }
 
   /** Writes this prefix from now on. @param isWhole whether its table is whole, and lacks only what changed in it since */
@@ -75,7 +77,7 @@ export class TableWriter {
       put: () => {
         // A smaller checkpoint blocks other work for a shorter time. This turn has enough to do with applying.
         if (prefix.documents.changedCount === limits.checkpointDocuments)
-          this.#options.timers.after(0, () => void this.flush());
+          void this.#options.turns.later('background').then(() => this.flush());
       },
       raised: (origin, number) => this.#changedOrigins.set(origin, number),
     });
@@ -130,7 +132,8 @@ export class TableWriter {
     if (prefix === undefined || !this.#isWhole) return;
     try {
       for (const _ of prefix.removed.sweep()) {
-        await (prefix.documents.changedCount < limits.checkpointDocuments ? turn(this.#options.timers) : this.flush());
+        if (prefix.documents.changedCount >= limits.checkpointDocuments) await this.flush();
+        await this.#options.turns.pause('background');
         if (this.#prefix !== prefix || this.#stopped) return;
       }
     } catch (error) {
@@ -140,11 +143,11 @@ export class TableWriter {
 
   /** P92. Looks for damage in what others wrote, in short turns. */
   async #check(prefix: Prefix): Promise<void> {
-    const { timers, logger } = this.#options;
+    const { turns, logger } = this.#options;
     const steps = prefix.documents.check();
     try {
       do {
-        await turn(timers);
+        await turns.pause('background');
         if (this.#prefix !== prefix || this.#stopped) return;
       } while (!steps.next().done);
     } catch (error) {
@@ -182,9 +185,9 @@ export class TableWriter {
   async #writeAll(prefix: Prefix): Promise<void> {
     const isOver = () => this.#prefix !== prefix || this.#stopped;
     const { documents } = prefix;
-    while (!isOver() && documents.changedCount > limits.chunkDocuments) await writePart(prefix, this.#options.timers);
+    while (!isOver() && documents.changedCount > limits.chunkDocuments) await writePart(prefix, this.#options.turns);
     while (!isOver() && documents.indexes.store.changedCount > limits.keysPerTurn)
-      await writePart(prefix, this.#options.timers, limits.keysPerTurn);
+      await writePart(prefix, this.#options.turns, limits.keysPerTurn);
     await this.#writeKeys(prefix);
     await this.#writeEntries(prefix);
     if (isOver()) return;
@@ -238,9 +241,7 @@ export class TableWriter {
     const { newest } = prefix.idempotencyKeys;
     try {
       const given = { documents: prefix.documents.give(), indexRecords: prefix.documents.indexes.store.give() };
-      await writeGiven(prefix, this.#options.timers, given, async () => {
-        return { origins, runs: await this.#encodedEntries(entries), keys, whole };
-      });
+      await writeGiven(prefix, this.#options.turns, given, { origins, keys, whole }, entries);
       if (this.#prefix === prefix) [this.#entriesUpTo, this.#keysFrom] = [head.position, newest];
     } catch (error) {
       if (this.#prefix === prefix) this.#takeBack(origins);
@@ -257,15 +258,6 @@ export class TableWriter {
 
   #entriesAfter(prefix: Prefix): readonly LogEntry[] {
     return this.#options.tables.keepEntries ? prefix.kept.after(this.#entriesUpTo) : [];
-  }
-
-  async #encodedEntries(entries: readonly LogEntry[]): Promise<readonly TableRun[]> {
-    const runs: TableRun[] = [];
-    for (const run of runsOf(entries)) {
-      if (runs.length > 0) await turn(this.#options.timers);
-      runs.push(run);
-    }
-    return runs;
   }
 }
 
@@ -284,7 +276,7 @@ const nothingBeside: Omit<TableChange, 'documents'> = { origins: new Map(), runs
  */
 export function writePart(
   prefix: Prefix,
-  timers: Timers,
+  turns: Turns,
   records: number = prefix.documents.indexes.store.excess,
 ): Promise<void> {
   const { documents } = prefix;
@@ -292,7 +284,7 @@ export function writePart(
     documents: documents.give(limits.chunkDocuments),
     indexRecords: documents.indexes.store.give(records),
   };
-  return writeGiven(prefix, timers, given, async () => nothingBeside);
+  return writeGiven(prefix, turns, given, nothingBeside, []);
 }
 
 /** What a prefix gave to its table. */
@@ -301,44 +293,49 @@ interface Given {
   readonly indexRecords: readonly ChangedRecord[];
 }
 
-/** @param beside makes what is written with it */
+/** @param beside what is written with it, besides the entries of the log */
 async function writeGiven(
   { documents }: Prefix,
-  timers: Timers,
+  turns: Turns,
   given: Given,
-  beside: () => Promise<Omit<TableChange, 'documents'>>,
+  beside: Omit<TableChange, 'documents' | 'runs'>,
+  entries: readonly LogEntry[],
 ): Promise<void> {
   try {
-    let bytesInTurn = 0;
-    const isTurnOver = (bytes: Uint8Array | undefined): boolean => {
-      bytesInTurn += bytes?.length ?? 0;
-      if (bytesInTurn < limits.entryBytesPerTurn) return false;
-      bytesInTurn = 0;
-      return true;
-    };
-    const encoded: TableDocument[] = [];
-    for (const { collection, id, state, removed } of given.documents) {
-      const bytes = state && encodeDocument(state);
-      encoded.push({ collection, id, state: bytes, removed });
-      if (isTurnOver(bytes)) await turn(timers);
-    }
-    const indexRecords: TableIndexRecord[] = [];
-    for (const [number, record] of given.indexRecords) {
-      const bytes = record && encodeIndexRecord(record);
-      indexRecords.push({ number, bytes });
-      if (isTurnOver(bytes)) await turn(timers);
-    }
-    await documents.table.write({ documents: encoded, indexRecords, ...(await beside()) });
+    await documents.table.write({ ...beside, ...(await turns.inBackground(encoded(given, entries))) });
   } catch (error) {
     documents.notWritten();
     documents.indexes.store.notWritten();
     throw error;
   }
   documents.indexes.store.written();
-  await inTurns(documents.written(), timers);
+  await turns.inBackground(documents.written());
 }
 
-/** Encoded as they are asked for: each is as much as a turn may take. */
+function* encoded(given: Given, entries: readonly LogEntry[]): Steps<Omit<TableChange, 'origins' | 'whole'>> {
+  const documents = yield* mapped(given.documents, tableDocument, 1);
+  const indexRecords = yield* mapped(given.indexRecords, tableIndexRecord, 1);
+  const runs: TableRun[] = [];
+  for (const run of runsOf(entries)) {
+    runs.push(run);
+    yield;
+  }
+  return { documents, indexRecords, runs };
+}
+
+const tableDocument = ({ collection, id, state, removed }: KeptRecord): TableDocument => ({
+  collection,
+  id,
+  state: state && encodeDocument(state),
+  removed,
+});
+
+const tableIndexRecord = ([number, record]: ChangedRecord): TableIndexRecord => ({
+  number,
+  bytes: record && encodeIndexRecord(record),
+});
+
+/** Encoded as they are asked for: each is as much as a step may take. */
 function* runsOf(entries: readonly LogEntry[]): Generator<TableRun> {
   let run: [LogEntry, ...LogEntry[]] | undefined;
   let bytes = 0;

@@ -1,39 +1,36 @@
 /** P97. Commits follow each other: while a large one takes several turns of the event loop, later ones wait. */
-import type { Timers } from '../environment/timers.ts';
-import type { Steps } from '../environment/turns.ts';
+import type { Steps, Turns } from '../environment/turns.ts';
 
 export class CommitLine {
-  readonly #timers: Timers;
+  readonly #turns: Turns;
   /** Each does the next step of a commit, and returns whether that was its last. The first commit is under way. */
   readonly #commits = new Set<() => boolean>();
 
-  constructor(timers: Timers) {
-    this.#timers = timers;
+  constructor(turns: Turns) {
+    this.#turns = turns;
   }
 
-  /** Does the first step now, unless another commit is under way, and each further step in a turn of its own. */
+  /** Does the first step now, unless another commit is under way. */
   run<Result>(steps: Steps<Promise<Result>>): Promise<Result> {
     const isFirst = this.#commits.size === 0;
     const answered = isFirst ? nextStep(steps) : undefined;
     if (answered) return answered;
-    if (isFirst) this.#goOnLater();
-    return new Promise((resolve) =>
+    return new Promise((resolve) => {
       this.#commits.add(() => {
         const answered = nextStep(steps);
         if (answered) resolve(answered);
         return answered !== undefined;
-      }),
-    );
+      });
+      if (isFirst) void this.#turns.inBackground(this.#all());
+    });
   }
 
-  #goOnLater(): void {
-    this.#timers.after(0, () => {
-      // All small commits go in one turn. With fewer, the line would never become empty on a busy server.
-      for (const commit of this.#commits) {
-        if (!commit()) return this.#goOnLater();
-        this.#commits.delete(commit);
-      }
-    });
+  /** All small commits go in one step. With fewer, the line would never become empty on a busy server. */
+  *#all(): Steps<void> {
+    for (const commit of this.#commits) {
+      while (!commit()) yield;
+      this.#commits.delete(commit);
+    }
   }
 }
 

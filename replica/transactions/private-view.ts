@@ -51,19 +51,23 @@ export class PrivateView implements DocumentWriter {
     return this.#writer.number;
   }
 
+  /** The number of documents that it writes to or evicts. */
+  get documentCount(): number {
+    return this.#documentCount;
+  }
+
   /**
    * Checks each document that the transaction changes.
-   * @param documentsAtOnce that are checked in one step
    * @returns the operations of the transaction, as its delta has them
    * @throws {PayloadTooLargeError} the transaction, or a document that it changes, is too large
    */
-  *checkedOperations(documentsAtOnce: number): Steps<readonly DocumentOperations[]> {
+  *checkedOperations(): Steps<readonly DocumentOperations[]> {
     const sizes = new SizeCheck();
     const touched: DocumentOperations[] = [];
     for (const collection of this.#drafts.collections())
       for (const [id, { draft }] of this.#drafts.ofCollection(collection)) {
         if (draft.operations.length === 0) continue;
-        if (touched.length > 0 && touched.length % documentsAtOnce === 0) yield;
+        if (touched.length > 0) yield;
         sizes.add(collection, id, draft);
         touched.push({ collection, id, operations: draft.operations });
       }

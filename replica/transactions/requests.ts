@@ -68,14 +68,11 @@ export class RequestTransaction implements Transaction {
   }
 
   request<Result extends RequestResult>(run: Request<Result>): Result {
-    if (this.#committed) throw new Error('a transaction takes no more requests once it is committed');
-    const ids: string[] = [];
-    const result = run(this.view, () => this.#newId(ids));
-    this.#requests.push({ run: (view, newId) => done(run(view, newId)), ids, result });
-    return result;
+    return atOnce(this.requestInSteps((writer, newId) => done(run(writer, newId))));
   }
 
   *requestInSteps<Result extends RequestResult>(run: RequestInSteps<Result>): Steps<Result> {
+    if (this.#committed) throw new Error('a transaction takes no more requests once it is committed');
     const ids: string[] = [];
     const result = yield* run(this.view, () => this.#newId(ids));
     this.#requests.push({ run, ids, result });
@@ -131,39 +128,6 @@ export class RequestTransaction implements Transaction {
     const id = this.#makeId();
     ids.push(id);
     return id;
-  }
-}
-
-/** Executes an operation again after the second run gave other results: its requests return the results of that run. */
-export class RecordedTransaction implements Transaction {
-  readonly reader: DocumentReader;
-  readonly #results: readonly RequestResult[];
-  readonly #close: () => void;
-  #given = 0;
-
-  constructor(reader: DocumentReader, results: readonly RequestResult[], close: () => void) {
-    this.reader = reader;
-    this.#results = results;
-    this.#close = close;
-  }
-
-  request<Result extends RequestResult>(run: Request<Result>): Result {
-    const result = this.#results[this.#given++];
-    if (result === undefined) throw new Error(`an operation executed again made other requests: ${run.name}`);
-    // The same request made this result before, so it has the same type.
-    return result as Result;
-  }
-
-  requestInSteps<Result extends RequestResult>(run: RequestInSteps<Result>): Steps<Result> {
-    return done(this.request((writer, newId) => atOnce(run(writer, newId))));
-  }
-
-  requestMany<Item extends StoredDocument | string>(): Steps<readonly Item[]> {
-    return done(this.request((): readonly Item[] => []));
-  }
-
-  close(): void {
-    this.#close();
   }
 }
 

@@ -9,18 +9,19 @@ import {
   TidelineError,
   TransactionConflictError,
 } from '../../common/errors.ts';
+import { invariant } from '../../common/invariant.ts';
 import { limits } from '../../common/limits.ts';
-import { encodeDeltaInSteps } from '../codec/delta-codec.ts';
+import { encodeDelta } from '../codec/delta-codec.ts';
 import type { KeyedTransaction } from '../codec/idempotency-codec.ts';
 import type { HybridClock } from '../crdt/clock.ts';
 import type { Delta } from '../crdt/delta.ts';
 import { type Context, noOthers, type Origin } from '../crdt/version.ts';
 import type { Random } from '../environment/random.ts';
-import { inTurns, joinedSteps, type Timers } from '../environment/timers.ts';
-import { each, type Steps } from '../environment/turns.ts';
+import { atOnce, done, each, type Steps, type Turns } from '../environment/turns.ts';
 import type { StagedTransaction } from '../history/staged.ts';
 import { newDocumentId, repeatableDocumentId } from '../log/ids.ts';
 import type { Eviction, Journal } from '../log/journal.ts';
+import { RecordedTransaction } from '../recorded-transaction.ts';
 import type { Committed, IdempotencyKey } from '../replica.ts';
 import type { ReplicaState } from '../state/state.ts';
 import type { OpenView } from '../state/views.ts';
@@ -29,7 +30,7 @@ import { CommitLine } from './commit-line.ts';
 import type { Claim, IdempotentRequests } from './idempotent-requests.ts';
 import { PrivateView } from './private-view.ts';
 import { recorded } from './recorded-results.ts';
-import { RecordedTransaction, RequestTransaction } from './requests.ts';
+import { RequestTransaction } from './requests.ts';
 
 interface Run {
   readonly view: PrivateView;
@@ -75,9 +76,9 @@ export interface TransactionsOptions {
   /** The highest number of this origin that may be in use. */
   readonly lastNumber: number;
   readonly idempotent: IdempotentRequests;
-  readonly timers: Timers;
-  /** The most documents that a commit checks or encodes in one turn. */
-  readonly documentsAtOnce: number;
+  readonly turns: Turns;
+  /** The most documents that a commit checks and encodes without a pause. */
+  readonly appliedDocuments: number;
 }
 
 export class Transactions {
@@ -88,7 +89,7 @@ export class Transactions {
 
   constructor(options: TransactionsOptions) {
     this.#options = options;
-    this.#line = new CommitLine(options.timers);
+    this.#line = new CommitLine(options.turns);
   }
 
   /** @param claim of a request with an idempotency key */
@@ -164,7 +165,7 @@ export class Transactions {
 
   /** Makes the delta over staging as it is in the first step. */
   *#prepare({ transaction, principal, check }: Commit): Steps<Prepared> {
-    const { state, queue, origin, idempotent, documentsAtOnce } = this.#options;
+    const { state, queue, origin, idempotent } = this.#options;
     const { head, origins } = state.prefix;
     const numberBefore = queue.numbers.get(origin) ?? origins.get(origin) ?? 0;
     const context = { log: head.log, position: head.position, numberBefore, others: othersOf(origin, queue.numbers) };
@@ -172,8 +173,8 @@ export class Transactions {
     let prepared: Prepared | undefined;
     try {
       const { view, results, again } = base ? yield* this.#runAgain(transaction, base, check) : firstRunOf(transaction);
-      if (check && !base) yield* each(view.changes(), check, documentsAtOnce);
-      const operations = yield* view.checkedOperations(documentsAtOnce);
+      if (check && !base) yield* this.#paced(view, each(view.changes(), check));
+      const operations = yield* this.#paced(view, view.checkedOperations());
       const { claim } = transaction;
       const idempotency = claim && { key: claim.key, fingerprint: claim.fingerprint, results: recorded(results) };
       const author = idempotent.hasKeys ? principal : undefined;
@@ -181,7 +182,7 @@ export class Transactions {
       const delta: Delta = { origin, number, context, time, operations, idempotency, author };
       // A key is recorded even if nothing was written: a later repetition must not write either.
       const hasEffect = operations.length > 0 || idempotency !== undefined;
-      const bytes = hasEffect ? yield* encodeDeltaInSteps(delta, documentsAtOnce) : undefined;
+      const bytes = hasEffect ? yield* this.#paced(view, encodeDelta(delta)) : undefined;
       if (bytes && bytes.length > limits.transactionBytes)
         throw new PayloadTooLargeError('what this operation writes', bytes.length, limits.transactionBytes);
       prepared = { view, again, staged: bytes && { origin, number, numberBefore, bytes, context: head, delta } };
@@ -193,12 +194,13 @@ export class Transactions {
 
   /** @param base a view of staging @throws {TransactionConflictError} */
   *#runAgain(transaction: RequestTransaction, base: OpenView, check: CommitCheck | undefined): Steps<Run> {
-    const { origin, clock, timers, documentsAtOnce } = this.#options;
+    const { origin, clock } = this.#options;
     const view = new PrivateView(base, { origin, number: this.#nextNumber(), time: clock.tick() });
     try {
-      const { results, same } = yield* joinedSteps(transaction.runAgain(view), timers, limits.turnMilliseconds);
-      if (check) yield* each(view.changes(), check, documentsAtOnce);
-      return { view, results, again: same ? undefined : new RecordedTransaction(view, results, () => base.close()) };
+      const { results, same } = yield* transaction.runAgain(view);
+      if (check) yield* this.#paced(view, each(view.changes(), check));
+      const again = same ? undefined : new RecordedTransaction(view, inOrder(results), () => base.close());
+      return { view, results, again };
     } catch (error) {
       if (!(error instanceof TidelineError) || error instanceof StoreUnavailableError) throw error;
       throw new TransactionConflictError(
@@ -208,6 +210,11 @@ export class Transactions {
     }
   }
 
+  /** A small transaction never pauses, however busy the replica is: all other commits would wait for it. */
+  #paced<Result>(view: PrivateView, steps: Steps<Result>): Steps<Result> {
+    return view.documentCount > this.#options.appliedDocuments ? steps : done(atOnce(steps));
+  }
+
   /** Stages a transaction, and awaits its answer. */
   #handOn({ view, again, staged }: Prepared): Promise<Committed> {
     const { queue, state, idempotent } = this.#options;
@@ -215,15 +222,15 @@ export class Transactions {
     if (staged) state.staging.add(staged);
     const answered = staged ? queue.push(staged) : queue.settled();
     const write = staged && staged.delta.operations.length > 0 ? nameOf(staged) : undefined;
-    const done = (token = state.token): Committed => {
+    const committed = (token = state.token): Committed => {
       this.committed += 1;
       const counted = staged && idempotent.countedFor(staged);
       if (!counted) return { token, again, write, replay: undefined };
       again?.close();
       return this.#replay(counted);
     };
-    if (evictions.length > 0) return this.#evict(answered, evictions, write !== undefined).then(done);
-    return answered.then(done);
+    if (evictions.length > 0) return this.#evict(answered, evictions, write !== undefined).then(committed);
+    return answered.then(committed);
   }
 
   /** The answer to a request that was carried out before. */
@@ -234,7 +241,7 @@ export class Transactions {
   }
 
   async #evict(answered: Promise<unknown>, evictions: readonly Eviction[], hasWritten: boolean): Promise<undefined> {
-    const { state, journal, timers, documentsAtOnce } = this.#options;
+    const { state, journal, turns } = this.#options;
     await answered;
     try {
       await journal?.saveEvictions(evictions, []);
@@ -242,7 +249,7 @@ export class Transactions {
       // The transaction is durable. After any other error the client would send it again.
       throw hasWritten ? new OutcomeUnknownError() : error;
     }
-    await inTurns(state.evict(evictions, documentsAtOnce), timers);
+    await turns.inBackground(state.evict(evictions));
   }
 
   #nextNumber(): number {
@@ -252,6 +259,15 @@ export class Transactions {
 }
 
 const firstRunOf = ({ view, results }: RequestTransaction): Run => ({ view, results, again: undefined });
+
+function inOrder(results: readonly RequestResult[]): () => RequestResult {
+  let given = 0;
+  return () => {
+    const result = results[given++];
+    invariant(result !== undefined, 'an operation that is executed again makes the same requests');
+    return result;
+  };
+}
 
 const nameOf = ({ origin, number }: { readonly origin: Origin; readonly number: number }): string =>
   `${origin}:${number}`;

@@ -66,7 +66,7 @@ const writerOf = (context: Context, writer: GuardedWriter, newId: () => string) 
 
   remove(collection: string, id: string): boolean {
     const named = namedId(writer, checkName(context, collection, id));
-    return atOnce(writer.removeInSteps(collection, named, context.definitions));
+    return atOnce(writer.remove(collection, named, context.definitions));
   },
 });
 

@@ -1,7 +1,7 @@
 /** Runs each mutation in one transaction, and commits it: once for all requests with the same idempotency key. */
 import { authorOf } from '../../access/author.ts';
 import { GuardedReader } from '../../access/guarded-reader.ts';
-import { ReplayedTransaction } from '../../access/replayed-transaction.ts';
+import { replayedTransaction } from '../../access/replayed-transaction.ts';
 import { tokenFor } from '../../access/token-tags.ts';
 import { IdempotencyMismatchError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
@@ -129,7 +129,7 @@ export class Mutations {
     using _ = view;
     const { principal } = request;
     const reader = new GuardedReader(view, this.#options.rightsOf(principal), principal.subject);
-    const context = this.#runner.contextOf(request, view, new ReplayedTransaction(reader, results));
+    const context = this.#runner.contextOf(request, view, replayedTransaction({ view, results }, reader));
     return wrote(causality, await this.#runner.executeWithoutPlan(operation, request, context), context.warnings, true);
   }
 

@@ -7,8 +7,8 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createYoga, type GraphQLParams, type Plugin } from 'graphql-yoga';
 import type { Principal } from '../../access/principal.ts';
 import { BadUserInputError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
 import type { Logger } from '../../common/logger.ts';
+import { turns } from '../../replica/store/machine.ts';
 import { checkIntegers, jsonProblem, keepDigits } from '../../replica/values/json-text.ts';
 import { type HasRoom, isForm } from '../../uploads/http/form.ts';
 import { readMultipartOperation } from '../../uploads/http/multipart.ts';
@@ -22,7 +22,7 @@ import type { Result } from '../operation/result.ts';
 import type { ByteBudget, Claim } from '../traffic/byte-budget.ts';
 import type { ClientBudget } from '../traffic/client-budget.ts';
 import type { Sender } from '../traffic/clients.ts';
-import { roughBytesInTurns } from '../traffic/json-pieces.ts';
+import { allRoughBytes } from '../traffic/json-pieces.ts';
 import type { SocketBuffers } from '../traffic/socket-buffers.ts';
 import { acceptedTypes, eventStream, mediaTypeOf } from './accept.ts';
 import { checkBatch, runBatch } from './batch.ts';
@@ -274,7 +274,7 @@ function operations(options: GraphQLHandlerOptions, streams: Set<ServerResponse>
             return {};
           }
           if (!answer.hasWritten) return notAcceptable(notStreamed);
-          budget.claim(res).mustHold(await roughBytesInTurns(result, limits.largeAnswerBytes));
+          budget.claim(res).mustHold(await turns.run(allRoughBytes(result)));
         }
         if (token !== undefined) res.setHeader('Causality-Token', token);
         return yogaResult(result);

@@ -2,10 +2,11 @@
 import type { ServerResponse } from 'node:http';
 import { ServerBusyError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
+import { turns } from '../../replica/store/machine.ts';
 import { clientError } from '../operation/graphql-errors.ts';
 import type { Answer, Result } from '../operation/result.ts';
 import type { ByteBudget } from '../traffic/byte-budget.ts';
-import { jsonPieces, roughBytes, roughBytesInTurns } from '../traffic/json-pieces.ts';
+import { allRoughBytes, jsonPieces, roughBytes } from '../traffic/json-pieces.ts';
 import { graphqlResponse, type JsonType, json } from './accept.ts';
 import { headersOf, statusOf } from './graphql-status.ts';
 import type { HeaderList } from './origin-policy.ts';
@@ -85,7 +86,7 @@ export function send(
 
 async function sendLarge(response: ServerResponse, headers: HeaderList, sent: Sent, budget: ByteBudget): Promise<void> {
   // The result is in memory already, so one that is larger than the budget may pass if nothing else is in flight.
-  const bytes = Math.min(await roughBytesInTurns(sent.json, limits.largeAnswerBytes), budget.maximumBytes);
+  const bytes = Math.min(await turns.run(allRoughBytes(sent.json)), budget.maximumBytes);
   const claim = budget.claim(response);
   if (sent.hasWritten) claim.mustHold(bytes);
   else if (!claim.holds(bytes)) {
@@ -107,11 +108,11 @@ const publicServerBusy = () => {
   return clientError(message, { extensions: { code } });
 };
 
-/** Writes each piece once the client has taken the one before, and in a turn of its own. */
+/** Writes each piece once the client has taken the one before. */
 async function writePieces(response: ServerResponse, pieces: Iterable<string>): Promise<void> {
   for (const piece of pieces) {
     if (!response.write(piece)) await drained(response);
-    await new Promise(setImmediate);
+    await turns.pause('requests');
     if (response.destroyed) return;
   }
   response.end();

@@ -17,13 +17,16 @@ export function roughBytes(value: unknown, enough: number): number {
   return bytes;
 }
 
-/** Like `roughBytes`, for a value of any size. @param turnBytes about how much is counted in one turn */
-export async function roughBytesInTurns(value: unknown, turnBytes: number): Promise<number> {
+/** Values that are counted in one step. */
+const countedAtOnce = 1_024;
+
+/** The size of a large value, without a bound. @see roughBytes */
+export function* allRoughBytes(value: unknown): Steps<number> {
   let bytes = 0;
   const unseen: unknown[] = [value];
-  while (unseen.length > 0) {
-    await new Promise(setImmediate);
-    for (const end = bytes + turnBytes; unseen.length > 0 && bytes < end; ) bytes += ownBytes(unseen.pop(), unseen);
+  for (let counted = 1; unseen.length > 0; counted += 1) {
+    bytes += ownBytes(unseen.pop(), unseen);
+    if (counted % countedAtOnce === 0) yield;
   }
   return bytes;
 }

@@ -143,9 +143,7 @@ describe('compiled rules agree with a naive evaluation of each document', () => 
         const { writer, naive } = open(made);
         const document = { _id: 'ann', ...made.document };
         const isAllowed = naive.sees(document) && naive.removes(document);
-        expect(attempt(() => atOnce(writer.removeInSteps('things', 'ann', checkDefinitions({})))) === true).toBe(
-          isAllowed,
-        );
+        expect(attempt(() => atOnce(writer.remove('things', 'ann', checkDefinitions({})))) === true).toBe(isAllowed);
       }),
       runs,
     );

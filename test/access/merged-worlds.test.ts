@@ -177,7 +177,7 @@ class World {
     this.#as('bob', 0, (writer) => writer.upsert('projects', 'ann', fields, 'MERGE', noCounters));
     settleAll(this.#site, replicas);
     const told = this.#told();
-    this.#as('bob', 0, (writer) => atOnce(writer.removeInSteps('projects', 'ann', this.#definitions)));
+    this.#as('bob', 0, (writer) => atOnce(writer.remove('projects', 'ann', this.#definitions)));
     settleAll(this.#site, replicas);
     return told;
   }
@@ -199,7 +199,7 @@ class World {
     // Bob may save all fields again before a merge. Ann leaves her members as they are.
     const isSaved = user === 'bob' || writer.get(collection, id) === undefined;
     if (action === 'touch') upsert({});
-    if (action === 'remove' && !isShared) atOnce(writer.removeInSteps(collection, id, this.#definitions));
+    if (action === 'remove' && !isShared) atOnce(writer.remove(collection, id, this.#definitions));
     else if (action === 'create' && collection === 'tasks') upsert({ project: isInShared ? 'both' : user, text });
     else if (action === 'create' && isSaved)
       upsert({ owner: user, isPrivate: isPrivate || user === 'ann', members: { [user]: true }, text });

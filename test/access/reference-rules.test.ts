@@ -81,7 +81,7 @@ it('A14: a rule allows the same documents one by one as in a list, to read and t
       const allowed = all.flatMap((one, id) => (truthOf(rule, one, all) === 1 ? String(id) : []));
       const reader = writerOver(all, { read: anyone(conditionOf(rule)) });
       const remover = writerOver(all, { read: anyone, remove: anyone(conditionOf(rule)) });
-      const remove = (id: string) => atOnce(remover.removeInSteps('folders', id, checkDefinitions({})));
+      const remove = (id: string) => atOnce(remover.remove('folders', id, checkDefinitions({})));
 
       expect({
         oneByOne: ids.filter((id) => reader.get('folders', id) !== undefined),

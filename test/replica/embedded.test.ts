@@ -5,6 +5,7 @@ import { inProcessGossip } from '../../replica/gossip/in-process.ts';
 import { openDataFolder } from '../../replica/lmdb/folder.ts';
 import type { LiveEvent, LoggedTransaction } from '../../replica/replica.ts';
 import { openReplica } from '../../replica/running/running-replica.ts';
+import { turns } from '../../replica/store/machine.ts';
 import { objectFromJson } from '../../replica/values/json.ts';
 import { there } from '../servers/there.ts';
 import { eventually } from '../servers/wait.ts';
@@ -70,7 +71,7 @@ describe('a replica on an embedded store', () => {
       await upsert(a, 'cars', { _id: 'vw', doors: 4 });
     }
     const { log, journal, tables, close } = await openDataFolder({
-      ...{ path: folder.path, kind: 'EMBEDDED', namespace: 'tideline' },
+      ...{ path: folder.path, kind: 'EMBEDDED', namespace: 'tideline', turns },
     });
     const killed = openReplica({
       ...{ name: 'a', log: there(log, 'log'), snapshots: undefined, gossip: inProcessGossip(), journal },

@@ -1,4 +1,5 @@
 /** Opens whole replicas for tests, embedded in a folder or on a real Redis. */
+
 import { randomBytes } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -17,6 +18,7 @@ import type { IndexedPath } from '../../replica/query/indexes/sorted-index.ts';
 import { openRedisSite } from '../../replica/redis/site.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { openReplica } from '../../replica/running/running-replica.ts';
+import { turns } from '../../replica/store/machine.ts';
 import { memoryTables } from '../../replica/table/memory.ts';
 import { jsonFromValue, objectFromJson } from '../../replica/values/json.ts';
 import { formerGossip, formerLog } from './former-version.ts';
@@ -75,7 +77,7 @@ export async function openEmbedded(
   indexes: readonly IndexedPath[] = [],
   given: Partial<Given> = {},
 ): Promise<OpenReplica> {
-  const folder = await openDataFolder({ path, kind: 'EMBEDDED', namespace: 'tideline' });
+  const folder = await openDataFolder({ turns, path, kind: 'EMBEDDED', namespace: 'tideline' });
   if (!folder.log) throw new Error('an embedded folder has a log');
   const { log, journal } = folder;
   const replica = openReplica({
@@ -118,7 +120,8 @@ export async function openOnRedis({
   reads = readableFormats,
   now = timers.now,
 }: OnRedis): Promise<OpenReplica> {
-  const folder = path === undefined ? undefined : await openDataFolder({ path, kind: 'REPLICA', namespace: 'test' });
+  const folder =
+    path === undefined ? undefined : await openDataFolder({ turns, path, kind: 'REPLICA', namespace: 'test' });
   const site = openRedisSite({ url, namespace: 'test', logger: quiet });
   const timing = { heartbeatMilliseconds: 100, retryMilliseconds: [50, 200], ...more } as const;
   const { snapshots } = site;

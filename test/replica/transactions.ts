@@ -1,7 +1,8 @@
 /** Staged transactions, made by hand. */
-import { encodeDelta } from '../../replica/codec/delta-codec.ts';
+
 import { type Context, noOthers } from '../../replica/crdt/version.ts';
 import type { StagedTransaction } from '../../replica/history/staged.ts';
+import { encodeDelta } from './encoders.ts';
 
 const origin = 'a';
 const log = 'one';

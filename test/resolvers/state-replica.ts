@@ -1,9 +1,11 @@
 /** What the resolvers of live queries need of a replica, over a state without I/O. */
+
 import type { LiveQueries } from '../../replica/query/live/live-queries.ts';
 import { openedLiveAggregate, openedLiveQuery } from '../../replica/readers/live.ts';
 import { Standing } from '../../replica/readers/standing.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { ReplicaState } from '../../replica/state/state.ts';
+import { turns } from '../../replica/store/machine.ts';
 
 const missing = (): never => {
   throw new Error('this replica has no log, and takes no writes');
@@ -16,6 +18,7 @@ export function replicaOf(state: ReplicaState, live: LiveQueries): Replica {
     id: 'a.aaaaaaaa',
     ready: Promise.resolve(),
     siteFormat: 2,
+    turns,
     get status() {
       return missing();
     },

@@ -1,9 +1,9 @@
 /** A server says how far the build of a new index is. */
+import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import type { Timers } from '../../replica/environment/timers.ts';
-import { openSystem } from '../../server/system.ts';
+import { type Line, Turns } from '../../replica/environment/turns.ts';
 import { admin, user, watch, write } from '../access/closed-site.ts';
 import { temporaryFolder } from '../replica/replicas.ts';
 import { openServer } from '../servers/tideline.ts';
@@ -11,21 +11,19 @@ import { adminSecret, jwtSecret } from './identity/tokens.ts';
 
 const documents = 3_000;
 
-/** Timers that hold back the turns of work in the background, until `release`. */
-function holdingTurns() {
-  const { timers: real } = openSystem('silent');
-  let held: (() => void)[] | undefined = [];
-  const timers: Timers = {
-    ...real,
-    after: (milliseconds, call) =>
-      real.after(milliseconds, () => (milliseconds === 0 && held ? held.push(call) : call())),
-  };
-  const release = () => {
-    const calls = held ?? [];
-    held = undefined;
-    for (const call of calls) call();
-  };
-  return { timers, release, [Symbol.dispose]: release };
+/** Holds back work in the background at its first pause, until it is disposed of. */
+class HoldingTurns extends Turns {
+  readonly #released = new AbortController();
+
+  override async pause(line: Line): Promise<void> {
+    const { signal } = this.#released;
+    if (line === 'background' && !signal.aborted) await once(signal, 'abort');
+    await super.pause(line);
+  }
+
+  [Symbol.dispose](): void {
+    this.#released.abort();
+  }
 }
 
 it('P91: the admin sees how many documents a new index lacks: in a query, a subscription and the metrics', async () => {
@@ -50,8 +48,8 @@ it('P91: the admin sees how many documents a new index lacks: in a query, a subs
     await write(before, `upsertMany(collection: "cars", documents: [${cars}]) { __typename }`);
   }
   await define(true);
-  const turns = holdingTurns();
-  await using server = await openServer(environment, { timers: turns.timers });
+  const turns = new HoldingTurns({ elapsed: () => performance.now(), next: setImmediate, milliseconds: 5 });
+  await using server = await openServer(environment, { turns });
   using _turns = turns;
   const metric = async () => {
     const text = await (await fetch(`${server.url}/metrics`, { headers: admin })).text();
@@ -66,7 +64,7 @@ it('P91: the admin sees how many documents a new index lacks: in a query, a subs
   await using events = watch(server, admin, `subscription ${selection}`);
   expect(await events.next()).toEqual({ replica: { unindexedCount: lacking } });
 
-  turns.release();
+  turns[Symbol.dispose]();
 
   await expect.poll(() => events.next()).toEqual({ replica: { unindexedCount: 0 } });
   expect(await metric()).toBe(0);

@@ -286,7 +286,7 @@ async function act(site: Site, place: Place, serving: Serving): Promise<void> {
     case 'remove':
       begin(
         site.write(running.replica, (writer) =>
-          atOnce(writer.removeInSteps(collection, document, undefinedCollections)) ? ['removed'] : [],
+          atOnce(writer.remove(collection, document, undefinedCollections)) ? ['removed'] : [],
         ),
       );
       break;

@@ -5,6 +5,7 @@ import type { StoredKeyBlock } from '../../replica/codec/idempotency-codec.ts';
 import { documentExists } from '../../replica/crdt/document.ts';
 import type { DocumentState } from '../../replica/crdt/document-node.ts';
 import type { Head, LogId, Mark, Origin, Position } from '../../replica/crdt/version.ts';
+import { atOnce } from '../../replica/environment/turns.ts';
 import { decodeStoredChunk } from '../../replica/log/chunk.ts';
 import { decodeEntry, markAtStart } from '../../replica/log/entry.ts';
 import type { DocumentRecord, LogEntry } from '../../replica/log/log.ts';
@@ -189,7 +190,7 @@ export class Oracle {
   #take(entry: LogEntry, isNew: boolean): void {
     const prefix = this.#prefix;
     if (!prefix) return;
-    const { transactions } = prefix.prepare(entry);
+    const { transactions } = atOnce(prefix.prepare(entry));
     for (const transaction of transactions) {
       const missing = prefix.put(transaction);
       const { origin, number, operations } = transaction.delta;

@@ -4,7 +4,10 @@
  * without any effect outside.
  */
 import type { Timers } from '../../replica/environment/timers.ts';
+import type { Turns } from '../../replica/environment/turns.ts';
+import { countedTurns } from '../replica/counted-turns.ts';
 import type { Scheduler } from './scheduler.ts';
+import type { Sizes } from './sizes.ts';
 
 export interface Clock {
   /** The wall clock, in whole milliseconds. */
@@ -16,6 +19,7 @@ export interface Clock {
 export class Process {
   readonly name: string;
   readonly timers: Timers;
+  readonly turns: Turns;
   readonly #scheduler: Scheduler;
   readonly #died: () => void;
   isAlive = true;
@@ -25,11 +29,9 @@ export class Process {
   #callsLeft = Number.POSITIVE_INFINITY;
   #lastGoesOut = false;
 
-  /**
-   * @param died called in the same turn if the process dies at a call of its own
-   * @param turnMilliseconds the delay of a timer without one
-   */
-  constructor(name: string, scheduler: Scheduler, clock: Clock, died: () => void, turnMilliseconds = 0) {
+  /** @param died called in the same turn if the process dies at a call of its own */
+  constructor(name: string, scheduler: Scheduler, clock: Clock, died: () => void, sizes?: Sizes) {
+    const { turnMilliseconds = 0, stepsPerTurn = Number.POSITIVE_INFINITY } = sizes ?? {};
     this.name = name;
     this.#scheduler = scheduler;
     this.#died = died;
@@ -47,6 +49,7 @@ export class Process {
         };
       },
     };
+    this.turns = countedTurns(this.timers, stepsPerTurn);
   }
 
   /** Whether the process will die at one of its next calls. */

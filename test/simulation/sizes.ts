@@ -5,7 +5,9 @@ import type { ReplicaOptions, ReplicaTiming } from '../../replica/options.ts';
 export interface Sizes {
   readonly documents: Pick<ReplicaOptions, 'recentDocumentBytes' | 'pageEntries'>;
   readonly timing: Pick<ReplicaTiming, 'appliedDocuments' | 'swappedDocuments'>;
-  /** How long work waits that gives way until the next turn of the event loop. */
+  /** The steps of long work after which it pauses. */
+  readonly stepsPerTurn: number;
+  /** How long paused work waits for the next turn of the event loop. */
   readonly turnMilliseconds: number;
 }
 
@@ -22,6 +24,8 @@ export const sizesOf = (seed: number): Sizes => ({
     // In three of seven, most swaps of the state have no list of changes (P95).
     swappedDocuments: [0, 0, 5][seed % 7] ?? limits.swappedDocuments,
   },
+  // In three of four, long work pauses after one step or a few.
+  stepsPerTurn: [1, 2, 10][Math.floor(seed / 2) % 4] ?? 1_000,
   // In six of thirteen, answers, messages and faults arrive between the turns of such work.
   turnMilliseconds: [1, 1, 3, 3, 10, 10][seed % 13] ?? 0,
 });

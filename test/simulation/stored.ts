@@ -1,7 +1,9 @@
 /** Checks that the stored data of a site is complete: the state loaded from it must equal the oracle's. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { documentExists } from '../../replica/crdt/document.ts';
 import { loadStored } from '../../replica/sync/snapshots/load.ts';
+import { countedTurns } from '../replica/counted-turns.ts';
 import { inMemory } from '../replica/prefixes.ts';
 import { type Oracle, sameState } from './oracle.ts';
 import { logOver, snapshotsOver } from './ports.ts';
@@ -22,7 +24,7 @@ export async function problemOfStored(redis: SimulatedRedis, oracle: Oracle): Pr
     snapshots: snapshotsOver(atOnce(redis)),
     logger: quiet,
     // Loading does not wait for anything.
-    timers: { now: () => 0, after: () => ({ [Symbol.dispose]: () => {} }) },
+    turns: countedTurns({ after: () => ({ [Symbol.dispose]: () => {} }) }, Number.POSITIVE_INFINITY),
     ...inMemory,
   };
   const { prefix } = await loadStored(parts, head);

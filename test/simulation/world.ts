@@ -132,7 +132,7 @@ export class World {
     const { scheduler, random, ledger, sizes } = this;
     const { link, name, clock } = machine;
     machine.generation += 1;
-    const process = new Process(name, scheduler, clock, () => this.#died(machine, running), sizes.turnMilliseconds);
+    const process = new Process(name, scheduler, clock, () => this.#died(machine, running), sizes);
     const connection = new Connection({ scheduler, random, link, process });
     const journal =
       machine.disk && new SimulatedJournal(machine.disk, process, scheduler, random, () => this.#checkDisks());
@@ -141,7 +141,7 @@ export class World {
       ...portsOver(connection, machine.reads),
       journal,
       tables: (this.keepsPrefix && journal?.tables) || memoryTables,
-      timers: process.timers,
+      ...{ timers: process.timers, turns: process.turns },
       random: (bytes) => random.bytes(bytes),
       logger: this.#loggerOf(machine, process),
       indexes: indexedPaths,

@@ -8,7 +8,7 @@ import type { UploadSession } from '../upload-session.ts';
 
 /** What the handlers of attachments over HTTP need. */
 export interface AttachmentsHandlerOptions {
-  readonly replica: Pick<Replica, 'begin' | 'commit' | 'read' | 'waitFor'>;
+  readonly replica: Pick<Replica, 'begin' | 'commit' | 'read' | 'turns' | 'waitFor'>;
   readonly attachments: Pick<
     AttachmentService,
     'open' | 'directUrl' | 'isAvailable' | 'url' | 'uploadUrl' | 'signedUrls' | 'resumable'

@@ -25,7 +25,10 @@ export async function answerList(
   else await pipeline(Readable.from(lines(replica, isUnused ? unusedCollection : attachmentsCollection)), response);
 }
 
-async function* lines(replica: Pick<Replica, 'read'>, collection: string): AsyncGenerator<string, void, undefined> {
+async function* lines(
+  replica: Pick<Replica, 'read' | 'turns'>,
+  collection: string,
+): AsyncGenerator<string, void, undefined> {
   for await (const { ids, view } of recordPages(replica, collection)) {
     for (const id of ids) {
       const document = view.get(attachmentsCollection, id);

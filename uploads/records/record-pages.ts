@@ -1,4 +1,3 @@
-import { setImmediate } from 'node:timers/promises';
 import { limits } from '../../common/limits.ts';
 import { atOnce } from '../../replica/environment/turns.ts';
 import { cursorOf, readPage } from '../../replica/query/pages/page.ts';
@@ -13,7 +12,7 @@ export interface RecordPage {
 
 /** Walks through a system collection in short turns. Each page is as of its own time. */
 export async function* recordPages(
-  replica: Pick<Replica, 'read'>,
+  replica: Pick<Replica, 'read' | 'turns'>,
   collection: string,
 ): AsyncGenerator<RecordPage, void, undefined> {
   let after: string | undefined;
@@ -25,6 +24,6 @@ export async function* recordPages(
     if (documents.length > 0) yield { ids: documents.map(({ id }) => id), view };
     const last = documents.length === first ? documents.at(-1) : undefined;
     after = last && cursorOf(last, []);
-    await setImmediate();
+    await replica.turns.pause('requests');
   } while (after !== undefined);
 }

@@ -6,6 +6,7 @@ import type { DocumentState } from '../../../replica/crdt/document-node.ts';
 import { type Ancestry, noOthers, type Writer } from '../../../replica/crdt/version.ts';
 import { DeltaWriter } from '../../../replica/crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation } from '../../../replica/crdt/writes.ts';
+import { atOnce } from '../../../replica/environment/turns.ts';
 import { batchOf, type Offer } from '../../../replica/log/batch.ts';
 import { decodeEntry, deltasOf, encodeEntry, makeEntry, markAtStart } from '../../../replica/log/entry.ts';
 import { DocumentMap } from '../../../replica/state/prefix/document-map.ts';
@@ -70,7 +71,7 @@ class TidelineStore implements Store {
   }
 
   endBatch(): Uint8Array {
-    const { shared, transactions } = batchOf(log, this.#batch);
+    const { shared, transactions } = atOnce(batchOf(log, this.#batch));
     this.#seen = undefined;
     const [first, ...others] = transactions;
     if (first === undefined) throw new Error('a batch is empty');
@@ -145,7 +146,7 @@ export const tideline: Subject = {
 };
 
 /** The body of an entry with this one delta. */
-const bodyOf = (delta: Delta): Uint8Array => encodeBatch(log, [delta]).body;
+const bodyOf = (delta: Delta): Uint8Array => atOnce(encodeBatch(log, [delta])).body;
 
 function deltaOf(decoded: unknown): Delta {
   if (!isDelta(decoded)) throw new TypeError('not a delta');

@@ -51,8 +51,8 @@ export class IndexOverlay {
   }
 
   /** Reads the stale documents before a query has to. */
-  refresh(documentsAtOnce: number): Steps<void> {
-    return each(this.#stale, (id) => this.update(id, this.#seen(id)), documentsAtOnce);
+  refresh(): Steps<void> {
+    return each(this.#stale, (id) => this.update(id, this.#seen(id)));
   }
 
   update(id: string, [beneath, above]: SeenOtherwise): void {

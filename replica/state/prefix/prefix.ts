@@ -67,8 +67,12 @@ interface Contained {
   covers(collection: string, id: string, position: Position): boolean;
 }
 
-/** Documents of a large entry that are prepared in one step: some milliseconds. */
-const preparedAtOnce = 64;
+interface PrepareOptions {
+  /** The documents that it covers are left alone. */
+  readonly contained?: Contained | undefined;
+  /** Also prepares the changes of indexes and what readers see, so that a large entry is applied in little time. */
+  readonly isAhead?: boolean;
+}
 
 /** Learns each change of the prefix in the turn in which it happens. */
 export interface PrefixWatcher {
@@ -221,48 +225,28 @@ export class Prefix implements States, Touched {
   }
 
   /**
+   * Yields between documents. The steps, and the prepared entry, are good until the head moves.
    * @param entry continues the log at the head
-   * @param contained says which documents already contain the effects up to a position: those are left alone
    * @param deltas the decoded body, if the caller has it
    * @throws {MalformedBytesError} @throws {UnknownFormatError} a delta in it does not decode
    */
-  prepare(entry: LogEntry, contained?: Contained, deltas: readonly Delta[] = deltasOf(entry)): PreparedEntry {
-    const earlier = { states: new DocumentMap<ChangedRecord>(), keys: new Set<string>() };
-    const transactions = deltas.map((delta, index) => {
-      const transaction = this.#begin(entry, delta, index, earlier, undefined);
-      for (const touched of delta.operations)
-        if (!contained?.covers(touched.collection, touched.id, transaction.position))
-          this.#prepareDocument(transaction, touched, earlier);
-      return transaction;
-    });
-    return { entry, transactions };
-  }
-
-  /**
-   * Like `prepare`, with the changes of indexes, so that a large entry is applied in little time. The steps, and the
-   * prepared entry, are good until the head moves.
-   */
-  *prepareInSteps(entry: LogEntry, deltas: readonly Delta[]): Steps<PreparedEntry> {
+  *prepare(entry: LogEntry, deltas = deltasOf(entry), options?: PrepareOptions): Steps<PreparedEntry> {
     const { indexes } = this.documents;
     const earlier = { states: new DocumentMap<ChangedRecord>(), keys: new Set<string>() };
     const transactions: PreparedTransaction[] = [];
-    let left = preparedAtOnce;
     for (const delta of deltas) {
-      const draft = indexes.store.draft(transactions.at(-1)?.ahead?.indexes);
       const changes: DocumentChange[] = [];
-      const transaction = this.#begin(entry, delta, transactions.length, earlier, { indexes: draft, changes });
+      const draft = options?.isAhead ? indexes.store.draft(transactions.at(-1)?.ahead?.indexes) : undefined;
+      const transaction = this.#begin(entry, delta, transactions.length, earlier, draft && { indexes: draft, changes });
       transactions.push(transaction);
       for (const touched of delta.operations) {
-        const former = earlier.states.get(touched.collection, touched.id);
+        if (touched !== deltas[0]?.operations[0]) yield;
+        if (options?.contained?.covers(touched.collection, touched.id, transaction.position)) continue;
+        const former = draft && earlier.states.get(touched.collection, touched.id);
         const record = this.#prepareDocument(transaction, touched, earlier);
-        if (record) {
-          this.#changeIndexes(record, former, draft);
-          changes.push(...shownChanges([record]));
-        }
-        left -= 1;
-        if (left > 0) continue;
-        yield;
-        left = preparedAtOnce;
+        if (!draft || !record) continue;
+        this.#changeIndexes(record, former, draft);
+        changes.push(...shownChanges([record]));
       }
     }
     return { entry, transactions };

@@ -11,6 +11,7 @@ import type { Delta } from '../../crdt/delta.ts';
 import type { Context, Head, Mark, Origin, Position } from '../../crdt/version.ts';
 import type { Random } from '../../environment/random.ts';
 import type { Timers } from '../../environment/timers.ts';
+import { atOnce } from '../../environment/turns.ts';
 import { closeLogs, LogHistory } from '../../history/closed-logs.ts';
 import { type CutContext, SeenHistories } from '../../history/contexts.ts';
 import { admit } from '../../log/admission.ts';
@@ -122,11 +123,8 @@ class Healing {
   #append(deltas: readonly Delta[]): readonly LogEntry[] {
     const { log } = this.#begin;
     // A dependency that the current log lacks was overdue there, too: admit without it.
-    const batch = batchOf(
-      log,
-      deltas.map((delta) => ({ delta, isOverdue: true })),
-      this.#parts.log.format,
-    );
+    const offers = deltas.map((delta) => ({ delta, isOverdue: true }));
+    const batch = atOnce(batchOf(log, offers, this.#parts.log.format));
     const { groups, numbers } = admit(batch.transactions, (origin) => this.#origins.get(origin) ?? 0);
     for (const [origin, number] of numbers) this.#origins.set(origin, number);
     return groups.map((group) => {

@@ -5,10 +5,9 @@
  * them in one turn (P31), or heals the log. docs/internals/protocol.md, P44, P45 and P48.
  */
 import { isUndecodable, LogReplacedError, LogUnavailableError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
 import { showsSame } from '../../crdt/document.ts';
 import type { Head } from '../../crdt/version.ts';
-import { pause, type Timers, turn } from '../../environment/timers.ts';
+import { pause } from '../../environment/timers.ts';
 import type { Steps } from '../../environment/turns.ts';
 import type { KeptTransaction } from '../../history/kept-entries.ts';
 import { checkFormat, type FormatRange } from '../../log/formats.ts';
@@ -202,7 +201,7 @@ export class Rejoin {
 
   /** @returns whether the state was swapped */
   async #loadAndSwap(head: Head): Promise<boolean> {
-    const { log, timers, state, host, signal, swappedDocuments } = this.#options;
+    const { log, turns, state, host, signal, swappedDocuments } = this.#options;
     const own = state.prefix;
     // Do not load everything again until this replica can append what the log lacks.
     if (this.#lacks && !own.kept.lackingFrom(await log.origins())) return false;
@@ -215,10 +214,10 @@ export class Rejoin {
       host.stopped('the current log lacks transactions that this replica no longer keeps one by one');
       return false;
     }
-    const changed = await differences(own, loaded.prefix, timers, swappedDocuments);
+    const changed = await turns.inBackground(differences(own, loaded.prefix, swappedDocuments));
     if (changed === undefined)
       for (const _ of host.prepareSwap(loaded.prefix)) {
-        await turn(timers);
+        await turns.pause('background');
         if (signal.aborted) break;
       }
     if (!signal.aborted) host.swap(loaded.prefix, changed, lacking);
@@ -234,15 +233,9 @@ const isPassing = (error: unknown): boolean =>
  * Documents that differ between two prefixes; undefined if they are more than `most`. Neither prefix changes meanwhile, so the search
  * may take many turns.
  */
-async function differences(
-  before: Prefix,
-  after: Prefix,
-  timers: Timers,
-  most: number,
-): Promise<readonly Key[] | undefined> {
+function* differences(before: Prefix, after: Prefix, most: number): Steps<readonly Key[] | undefined> {
   const changed: Key[] = [];
-  let left: number = limits.keysPerTurn;
-  const compare = async ([collection, id]: Key) => {
+  for (const [collection, id] of keysOfBoth(before, after)) {
     const [one, other] = [before.state(collection, id), after.state(collection, id)];
     const isSame =
       one &&
@@ -251,14 +244,8 @@ async function differences(
       one.lastWriter.number === other.lastWriter.number &&
       showsSame(one, other);
     if (!isSame) changed.push([collection, id]);
-    left -= 1;
-    if (left > 0) return;
-    await turn(timers);
-    left = limits.keysPerTurn;
-  };
-  for (const key of keysOfBoth(before, after)) {
-    await compare(key);
     if (changed.length > most) return undefined;
+    yield;
   }
   return changed;
 }

@@ -10,9 +10,10 @@ import { limits } from '../../../common/limits.ts';
 import type { Logger } from '../../../common/logger.ts';
 import { isKeyed } from '../../codec/delta-codec.ts';
 import type { Head, Origin } from '../../crdt/version.ts';
-import { Backoff, inTurns, type Timers, turn } from '../../environment/timers.ts';
+import { Backoff, type Timers } from '../../environment/timers.ts';
+import { atOnce, type Turns } from '../../environment/turns.ts';
 import type { StagedTransaction } from '../../history/staged.ts';
-import { batchInSteps, batchOf, offeredIn } from '../../log/batch.ts';
+import { batchOf, offeredIn } from '../../log/batch.ts';
 import { type FormatRange, keyedFormat } from '../../log/formats.ts';
 import type { Journal } from '../../log/journal.ts';
 import type { Batch, Log } from '../../log/log.ts';
@@ -27,6 +28,7 @@ export interface OutboxOptions {
   readonly journal: Journal | undefined;
   readonly logger: Logger;
   readonly timers: Timers;
+  readonly turns: Turns;
   /** The secret by which the log recognises this process as the owner of its origin. */
   readonly secret: string;
   /** The pause between two tries to reach the site: it doubles from the first number up to the second. */
@@ -211,22 +213,20 @@ export class Outbox implements LinkWatcher {
 
   /** Applies the log's answer before it settles, unless the replica lacks earlier entries. */
   async #append(batch: readonly Waiting[]): Promise<void> {
-    const { log, state, secret, follower, timers } = this.#options;
+    const { log, state, secret, follower, turns } = this.#options;
     const offers = batch.map(({ transaction: { delta }, context }) => ({ delta, isOverdue: context === 'overdue' }));
     const seen = state.head;
     const isLarge = follower.isLarge(offers.map(({ delta }) => delta));
-    // The commit has taken much of this turn.
-    if (isLarge) await turn(timers);
     this.appends += 1;
     const { format } = log;
     // P89. The site was in the format of keys when the replica accepted them, but Redis may have been lost since.
     if (format < keyedFormat && offers.some(({ delta }) => isKeyed(delta)))
       await log.raiseFormat(seen.log, keyedFormat);
     const append = (encoded: Batch) => log.append(encoded, seen, secret);
-    const send = () =>
-      isLarge
-        ? inTurns(batchInSteps(seen.log, offers, log.format, limits.appliedDocuments), timers).then(append)
-        : append(batchOf(seen.log, offers, log.format));
+    const send = () => {
+      const encoding = batchOf(seen.log, offers, log.format);
+      return isLarge ? turns.inBackground(encoding).then(append) : append(atOnce(encoding));
+    };
     const entries = await send().catch((error: unknown) => {
       // P82. The log refused the append because the site's format has changed. Send it again in the new one.
       const [from, to] = this.#options.reads;

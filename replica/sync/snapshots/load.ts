@@ -6,7 +6,7 @@ import { isUndecodable, LogReplacedError, StoreUnavailableError, UnknownFormatEr
 import { limits } from '../../../common/limits.ts';
 import type { Logger } from '../../../common/logger.ts';
 import type { Head, Position } from '../../crdt/version.ts';
-import { type Timers, turn } from '../../environment/timers.ts';
+import type { Steps, Turns } from '../../environment/turns.ts';
 import { type Chunk, decodeStoredChunk } from '../../log/chunk.ts';
 import { markAtStart } from '../../log/entry.ts';
 import { isGrown, noGeneration } from '../../log/ids.ts';
@@ -22,7 +22,7 @@ export interface LoadParts extends DocumentsOptions {
   readonly log: Log;
   readonly snapshots: Snapshots | undefined;
   readonly logger: Logger;
-  readonly timers: Timers;
+  readonly turns: Turns;
   readonly tables: Tables;
 }
 
@@ -101,6 +101,7 @@ async function loadGeneration(
     const read = await Promise.all(indexes.map((index) => readChunk(parts, generation, index)));
     for (const chunk of read) {
       if (!chunk) return undefined;
+      await parts.turns.pause('background');
       labels.add(chunk);
       for (const record of chunk.records) prefix.take(record);
       for (const removed of chunk.removed) prefix.takeRemoved(removed);
@@ -117,9 +118,9 @@ async function loadGeneration(
 const newDocuments = (parts: LoadParts) => new PrefixDocuments(parts.tables.begin(), parts);
 
 /** Moves documents from memory to the new table. What a disk does not take stays in memory. */
-async function putAway({ timers, logger }: LoadParts, prefix: Prefix): Promise<void> {
+async function putAway({ turns, logger }: LoadParts, prefix: Prefix): Promise<void> {
   try {
-    while (prefix.documents.changedCount > limits.chunkDocuments) await writePart(prefix, timers);
+    while (prefix.documents.changedCount > limits.chunkDocuments) await writePart(prefix, turns);
   } catch (error) {
     if (!(error instanceof StoreUnavailableError)) throw error;
     logger.warn({ err: error }, 'documents that were loaded could not be put into the data folder');
@@ -150,9 +151,9 @@ async function readChunk(
   return undefined;
 }
 
-/** Brings a prefix up to the log's end. @param followed called now and then */
+/** Brings a prefix up to the log's end. @param followed called after each entry */
 async function follow(
-  { log, timers }: Pick<LoadParts, 'log' | 'timers'>,
+  { log, turns }: Pick<LoadParts, 'log' | 'turns'>,
   prefix: Prefix,
   missing: GenerationName | undefined,
   labels?: ChunkLabels,
@@ -164,16 +165,11 @@ async function follow(
       entries.length > 0;
       entries = await readNext(log, prefix.head)
     ) {
-      let documents = 0;
       for (const entry of entries) {
-        documents += apply(prefix, entry, labels);
-        if (documents <= limits.appliedDocuments) continue;
         // P96. The replica may be serving its former state.
-        await turn(timers);
+        await turns.inBackground(apply(prefix, entry, labels));
         await followed?.();
-        documents = 0;
       }
-      await followed?.();
     }
   } catch (error) {
     if (error instanceof LogReplacedError) throw new LoadInterrupted(error.message, missing);
@@ -186,7 +182,7 @@ async function follow(
  * @throws {LoadInterrupted} the log does not continue at the prefix's head
  * @throws {LogUnavailableError}
  */
-export const readTail = (parts: Pick<LoadParts, 'log' | 'timers'>, prefix: Prefix): Promise<void> =>
+export const readTail = (parts: Pick<LoadParts, 'log' | 'turns'>, prefix: Prefix): Promise<void> =>
   follow(parts, prefix, undefined);
 
 /** Some entries after a head; none at the log's end. */
@@ -196,19 +192,14 @@ async function readNext(log: Log, head: Head): Promise<readonly LogEntry[]> {
   return entries;
 }
 
-/** @returns the number of documents that the entry writes to */
-function apply(prefix: Prefix, entry: LogEntry, labels: ChunkLabels | undefined): number {
+function* apply(prefix: Prefix, entry: LogEntry, labels: ChunkLabels | undefined): Steps<void> {
   if (entry.first !== prefix.head.position + 1 || entry.before !== prefix.head.mark)
     throw new LogReplacedError(`nothing follows on position ${prefix.head.position}`);
-  let documents = 0;
-  for (const transaction of prefix.prepare(entry, labels).transactions) {
-    prefix.put(transaction);
-    documents += transaction.delta.operations.length;
-  }
+  const { transactions } = yield* prefix.prepare(entry, undefined, { contained: labels });
+  for (const transaction of transactions) prefix.put(transaction);
   prefix.advance(entry);
   // The chunks already had a part of this entry, so the former states of its documents are unknown.
   if (labels && entry.last <= labels.newest) prefix.recent.restart(entry.last);
-  return documents;
 }
 
 async function checkEnd(log: Log, at: Head): Promise<void> {

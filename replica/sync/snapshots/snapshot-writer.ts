@@ -9,6 +9,7 @@ import type { Logger } from '../../../common/logger.ts';
 import type { StoredKeyBlock } from '../../codec/idempotency-codec.ts';
 import type { Random } from '../../environment/random.ts';
 import type { Timers } from '../../environment/timers.ts';
+import type { Turns } from '../../environment/turns.ts';
 import { firstFormat } from '../../log/formats.ts';
 import { newSecret, noGeneration } from '../../log/ids.ts';
 import type { Log } from '../../log/log.ts';
@@ -21,6 +22,7 @@ export interface SnapshotWriterOptions {
   readonly log: Pick<Log, 'format'>;
   readonly snapshots: Snapshots;
   readonly timers: Timers;
+  readonly turns: Turns;
   readonly random: Random;
   readonly logger: Logger;
   /** Its prefix is replaced when the replica loads its state again. */
@@ -173,9 +175,10 @@ export class SnapshotWriter {
     keys: readonly StoredKeyBlock[],
     lease: string,
   ): Promise<WrittenChunks> {
-    const { snapshots, timers, leaseMilliseconds, chunkKeepMilliseconds, chunkDocuments } = this.#options;
+    const { snapshots, timers, turns, leaseMilliseconds, chunkKeepMilliseconds, chunkDocuments } = this.#options;
     let renewedAt = timers.now();
     const renew = async () => {
+      await turns.pause('background');
       this.#checkPrefix(prefix);
       if (timers.now() - renewedAt < leaseMilliseconds / 3) return;
       renewedAt = timers.now();

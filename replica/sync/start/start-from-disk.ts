@@ -1,9 +1,9 @@
 /** Starts from the replica's checkpoint (P33): for its site, the restart is only a pause. */
 import { isUndecodable, LogUnavailableError, UnknownFormatError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
 import { newestDocumentFormat } from '../../codec/document-codec.ts';
 import type { Head, Origin } from '../../crdt/version.ts';
-import { Backoff, pause, type Timers, turn } from '../../environment/timers.ts';
+import { Backoff, pause, type Timers } from '../../environment/timers.ts';
+import { each, type Steps } from '../../environment/turns.ts';
 import { deltasOf } from '../../log/entry.ts';
 import { checkFormat, type FormatRange } from '../../log/formats.ts';
 import type { JournaledTransaction } from '../../log/journal.ts';
@@ -19,6 +19,7 @@ import type { TableWriter } from '../table-writer.ts';
 
 export interface DiskStartParts extends LoadParts {
   readonly tableWriter: TableWriter;
+  readonly timers: Timers;
   readonly retryMilliseconds: readonly [number, number];
   /** How long the start waits for the site. */
   readonly siteMilliseconds: number;
@@ -90,7 +91,7 @@ export async function loadKept(
   parts: Omit<LoadParts, 'log' | 'snapshots'> & { readonly tableWriter: TableWriter },
   mayCheckLater = false,
 ): Promise<Prefix | undefined> {
-  const { tables, tableWriter, logger, timers } = parts;
+  const { tables, tableWriter, logger, turns } = parts;
   try {
     const loaded = await tables.load();
     if (!loaded) return undefined;
@@ -99,8 +100,8 @@ export async function loadKept(
     // Without its index on `_id`, the start reads a collection to count it, and must not meet a damaged document then.
     const isCounted = table.collections().every((name) => documents.indexes.get(name, ['_id']) !== undefined);
     const didDecode = documentFormat === newestDocumentFormat && isCounted;
-    if (!didDecode) await decodeDocuments(documents, timers);
-    if (!didDecode || !mayCheckLater) for (const _ of documents.check()) await turn(timers);
+    if (!didDecode) await turns.inBackground(decodeDocuments(documents));
+    if (!didDecode || !mayCheckLater) await turns.inBackground(documents.check());
     const prefix = new Prefix(
       head,
       closedLogs,
@@ -109,10 +110,7 @@ export async function loadKept(
       skipped,
       earlierEntries(head, origins, loaded.runs),
     );
-    for (const block of loaded.keys) {
-      prefix.idempotencyKeys.load(block);
-      await turn(timers);
-    }
+    await turns.inBackground(each(loaded.keys, (block) => prefix.idempotencyKeys.load(block)));
     prefix.removed.advanceTo(loaded.newestTime ?? 0);
     tableWriter.begin(prefix, true);
     return prefix;
@@ -124,16 +122,9 @@ export async function loadKept(
   }
 }
 
-/** P92. Decodes all documents, in many short turns. @throws {MalformedBytesError} @throws {UnknownFormatError} one does not decode */
-async function decodeDocuments(documents: PrefixDocuments, timers: Timers): Promise<void> {
-  let left: number = limits.keysPerTurn;
-  for (const collection of documents.collections())
-    for (const _ of documents.states(collection)) {
-      left -= 1;
-      if (left > 0) continue;
-      await turn(timers);
-      left = limits.keysPerTurn;
-    }
+/** P92. Decodes all documents. @throws {MalformedBytesError} @throws {UnknownFormatError} one does not decode */
+function* decodeDocuments(documents: PrefixDocuments): Steps<void> {
+  for (const collection of documents.collections()) for (const _ of documents.states(collection)) yield;
 }
 
 /** The entries up to the prefix's head, without a gap. @throws {MalformedBytesError} @throws {UnknownFormatError} */

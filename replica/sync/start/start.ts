@@ -7,6 +7,7 @@ import type { Logger } from '../../../common/logger.ts';
 import { decodeDelta } from '../../codec/delta-codec.ts';
 import type { Head, Origin } from '../../crdt/version.ts';
 import { Backoff, pause, type Timers } from '../../environment/timers.ts';
+import type { Turns } from '../../environment/turns.ts';
 import type { SeenHistories } from '../../history/contexts.ts';
 import { recut, type StagedTransaction } from '../../history/staged.ts';
 import { checkFormat, type FormatRange, firstFormat } from '../../log/formats.ts';
@@ -31,6 +32,7 @@ export interface StartOptions extends DocumentsOptions {
   readonly tableWriter: TableWriter;
   readonly siteMilliseconds: number;
   readonly timers: Timers;
+  readonly turns: Turns;
   readonly random: (bytes: number) => Uint8Array;
   readonly logger: Logger;
   readonly heartbeatMilliseconds: number;

@@ -3,19 +3,14 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedBytesError, UnknownFormatError } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
-import {
-  decodeBatch,
-  decodeDelta,
-  type EntryFacts,
-  encodeBatch,
-  encodeDelta,
-} from '../../../replica/codec/delta-codec.ts';
+import { decodeBatch, decodeDelta, type EntryFacts } from '../../../replica/codec/delta-codec.ts';
 import type { Delta, WireOperation } from '../../../replica/crdt/delta.ts';
 import { noOthers } from '../../../replica/crdt/version.ts';
 import { levelsOf, type Value } from '../../../replica/values/value.ts';
 import { scaled } from '../../seed.ts';
 import { damaged, damages, outcomeOf } from '../crdt/damage.ts';
 import { batches, deltas } from '../crdt/wire.ts';
+import { encodeBatch, encodeDelta } from '../encoders.ts';
 
 const ann = 'ann.a1b2c3d4';
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { MalformedBytesError, UnknownFormatError } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
 import { type ChunkRecord, decodeChunk, encodeChunk } from '../../../replica/codec/chunk-codec.ts';
-import { decodeDelta, encodeDelta } from '../../../replica/codec/delta-codec.ts';
+import { decodeDelta } from '../../../replica/codec/delta-codec.ts';
 import { decodeDocument, encodeDocument } from '../../../replica/codec/document-codec.ts';
 import type { WireOperation } from '../../../replica/crdt/delta.ts';
 import { applyOperations, touchPosition } from '../../../replica/crdt/document.ts';
@@ -14,6 +14,7 @@ import { scaled } from '../../seed.ts';
 import { damaged, damages, outcomeOf } from '../crdt/damage.ts';
 import { factsOfState } from '../crdt/facts.ts';
 import { states } from '../crdt/wire.ts';
+import { encodeDelta } from '../encoders.ts';
 
 const records: fc.Arbitrary<ChunkRecord[]> = fc.array(
   fc.record({ collection: fc.constantFrom('cars', 'people'), id: fc.string({ unit: 'grapheme' }), state: states }),

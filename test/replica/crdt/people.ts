@@ -1,6 +1,6 @@
 /** Scenarios with people who write to one document. Each test says what a writer had seen. */
 
-import { decodeDelta, encodeDelta } from '../../../replica/codec/delta-codec.ts';
+import { decodeDelta } from '../../../replica/codec/delta-codec.ts';
 import type { WireOperation } from '../../../replica/crdt/delta.ts';
 import { applyOperations, applyVoid, documentValue } from '../../../replica/crdt/document.ts';
 import type { DocumentState } from '../../../replica/crdt/document-node.ts';
@@ -10,6 +10,7 @@ import { type Json, jsonFromValue, valueFromJson } from '../../../replica/values
 import type { Path } from '../../../replica/values/keypath.ts';
 import { parseKeypath } from '../../../replica/values/keypath.ts';
 import { isValueObject } from '../../../replica/values/value.ts';
+import { encodeDelta } from '../encoders.ts';
 
 /** The write of one person, with the names of all writes that the person had seen. */
 export interface Deed {

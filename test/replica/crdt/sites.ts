@@ -2,15 +2,17 @@
  * Sites as far as merging goes: replicas that stage, append, apply, restart over a journal, save and load snapshots chunk by
  * chunk, hand on after their log went back, and bridges between sites. Some documents, in two chunks.
  */
+
 import { TypeMismatchError } from '../../../common/errors.ts';
 import { type ChunkRecord, decodeChunk, encodeChunk } from '../../../replica/codec/chunk-codec.ts';
-import { decodeDelta, encodeDelta } from '../../../replica/codec/delta-codec.ts';
+import { decodeDelta } from '../../../replica/codec/delta-codec.ts';
 import type { Delta, Idempotency } from '../../../replica/crdt/delta.ts';
 import { applyOperations, applyVoid } from '../../../replica/crdt/document.ts';
 import type { DocumentState } from '../../../replica/crdt/document-node.ts';
 import type { Context, LogId, Origin, Placed, Position } from '../../../replica/crdt/version.ts';
 import { DeltaWriter, DraftWriter } from '../../../replica/crdt/writers.ts';
 import { DocumentDraft } from '../../../replica/crdt/writes.ts';
+import { encodeDelta } from '../encoders.ts';
 import { isCounter, type Request } from './arbitraries.ts';
 import type { Made } from './model.ts';
 

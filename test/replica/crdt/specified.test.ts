@@ -1,8 +1,8 @@
 /** docs/internals/codec.md is complete: a decoder written from it alone decodes everything that the product writes. */
+
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { encodeChunk } from '../../../replica/codec/chunk-codec.ts';
-import { encodeBatch, encodeDelta } from '../../../replica/codec/delta-codec.ts';
 import { encodeDocument } from '../../../replica/codec/document-codec.ts';
 import type { Cell, Counter } from '../../../replica/crdt/counter.ts';
 import type { Delta, Floor, Idempotency, Totals, WireOperation } from '../../../replica/crdt/delta.ts';
@@ -10,6 +10,7 @@ import type { DocumentNode, DocumentState } from '../../../replica/crdt/document
 import type { Stamp as StampOfTree } from '../../../replica/crdt/stamp.ts';
 import { AttachmentToken, isValueObject, type Value } from '../../../replica/values/value.ts';
 import { scaled } from '../../seed.ts';
+import { encodeBatch, encodeDelta } from '../encoders.ts';
 import { Specified, type Stamp } from './specified.ts';
 import { batches, deltas, states } from './wire.ts';
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { Backoff, pause, turn } from '../../../replica/environment/timers.ts';
+import { Backoff, pause } from '../../../replica/environment/timers.ts';
 
 it('a backoff doubles up to its longest delay, and restarts after a reset', () => {
   fc.assert(
@@ -15,7 +15,7 @@ it('a backoff doubles up to its longest delay, and restarts after a reset', () =
   );
 });
 
-it('a pause takes the given time, and a turn takes none', async () => {
+it('a pause takes the given time', async () => {
   const asked: number[] = [];
   const timers = {
     now: () => 0,
@@ -26,6 +26,5 @@ it('a pause takes the given time, and a turn takes none', async () => {
     },
   };
   await pause(timers, 70);
-  await turn(timers);
-  expect(asked).toEqual([70, 0]);
+  expect(asked).toEqual([70]);
 });

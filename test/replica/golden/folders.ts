@@ -1,14 +1,15 @@
 /** Two data folders with a record of every kind, written through the adapters: golden.json has them as bytes. */
-import { encodeDelta } from '../../../replica/codec/delta-codec.ts';
+
 import { encodeDocument } from '../../../replica/codec/document-codec.ts';
 import { type Head, noOthers } from '../../../replica/crdt/version.ts';
 import { type DataFolder, type FolderKind, openDataFolder } from '../../../replica/lmdb/folder.ts';
-import { batchOf } from '../../../replica/log/batch.ts';
 import { markAtStart } from '../../../replica/log/entry.ts';
 import type { CleanMark, Eviction, JournaledTransaction, KnownHistory } from '../../../replica/log/journal.ts';
 import type { RemovedDocument } from '../../../replica/log/log.ts';
 import { encodeRun } from '../../../replica/log/run.ts';
+import { turns } from '../../../replica/store/machine.ts';
 import type { TableChange, TableEnd } from '../../../replica/table/table.ts';
+import { batchOf, encodeDelta } from '../encoders.ts';
 import type { RawRecord } from '../lmdb/folders.ts';
 import { type FolderName, golden } from './golden.ts';
 import { deltas, entryIn, firstState, log, manifest } from './values.ts';
@@ -93,7 +94,7 @@ async function writeReplica({ journal, tables }: DataFolder): Promise<void> {
 
 /** Creates the folder, and closes it. */
 export async function writeFolder(path: string, kind: FolderKind): Promise<void> {
-  const folder = await openDataFolder({ path, kind, namespace: namespaces[kind] });
+  const folder = await openDataFolder({ turns, path, kind, namespace: namespaces[kind] });
   await (kind === 'EMBEDDED' ? writeEmbedded(folder) : writeReplica(folder));
   await folder.journal.saveEvictions(evictions, []);
   await folder.journal.leaveCleanMark(cleanMark);

@@ -2,9 +2,10 @@
  * The bytes that travel in a site and rest in its snapshots, as earlier versions wrote them. A codec that writes other bytes, or
  * does not read these, cuts a replica off from its site.
  */
+
 import { describe, expect, it } from 'vitest';
 import { decodeChunk, encodeChunk } from '../../../replica/codec/chunk-codec.ts';
-import { decodeBatch, decodeDelta, encodeDelta } from '../../../replica/codec/delta-codec.ts';
+import { decodeBatch, decodeDelta } from '../../../replica/codec/delta-codec.ts';
 import { decodeDocument, encodeDocument } from '../../../replica/codec/document-codec.ts';
 import { decodeKeyBlock } from '../../../replica/codec/idempotency-codec.ts';
 import { decodeIndexRecord, encodeIndexRecord } from '../../../replica/codec/index-codec.ts';
@@ -17,6 +18,7 @@ import { decodeRun, encodeRun } from '../../../replica/log/run.ts';
 import { decodeHeartbeat, encodeHeartbeat } from '../../../replica/sync/heartbeat.ts';
 import { decodeToken, encodeToken } from '../../../replica/token.ts';
 import { decodeMessage, encodeMessage } from '../../../uploads/transfer/messages.ts';
+import { encodeDelta } from '../encoders.ts';
 import { golden } from './golden.ts';
 import {
   authoredDelta,

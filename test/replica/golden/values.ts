@@ -1,16 +1,17 @@
 /** Values with one of every kind in them, written by hand: what golden.json has as bytes. */
+
 import type { IndexRecord } from '../../../replica/codec/index-codec.ts';
 import type { Delta, WireOperation } from '../../../replica/crdt/delta.ts';
 import { applyOperations, applyVoid } from '../../../replica/crdt/document.ts';
 import type { DocumentState } from '../../../replica/crdt/document-node.ts';
 import { type Dot, noOthers } from '../../../replica/crdt/version.ts';
-import { batchOf } from '../../../replica/log/batch.ts';
 import { makeEntry, markAtStart } from '../../../replica/log/entry.ts';
 import type { LogEntry } from '../../../replica/log/log.ts';
 import type { Generation, Manifest } from '../../../replica/log/snapshots.ts';
 import { IdempotencyKeys } from '../../../replica/state/prefix/idempotency-keys.ts';
 import type { Token } from '../../../replica/token.ts';
 import { AttachmentToken } from '../../../replica/values/value.ts';
+import { batchOf } from '../encoders.ts';
 
 export const log = '0123456789abcdef0123456789abcdef';
 const mark = '0123456789abcdef0123456789abcdef01234567';

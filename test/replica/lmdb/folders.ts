@@ -1,4 +1,5 @@
 /** Data folders for tests. */
+
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,6 +8,7 @@ import { onTestFinished } from 'vitest';
 import { type DataFolder, type DataFolderOptions, openDataFolder } from '../../../replica/lmdb/folder.ts';
 import type { Log } from '../../../replica/log/log.ts';
 import { seal, unseal } from '../../../replica/log/sealed.ts';
+import { turns } from '../../../replica/store/machine.ts';
 
 export async function newPath(): Promise<string> {
   const path = await mkdtemp(join(tmpdir(), 'tideline-folder-'));
@@ -15,7 +17,7 @@ export async function newPath(): Promise<string> {
 }
 
 export async function openFolder(path: string, options: Partial<DataFolderOptions> = {}): Promise<DataFolder> {
-  const folder = await openDataFolder({ path, kind: 'REPLICA', namespace: 'test', ...options });
+  const folder = await openDataFolder({ turns, path, kind: 'REPLICA', namespace: 'test', ...options });
   onTestFinished(() => folder.close());
   return folder;
 }

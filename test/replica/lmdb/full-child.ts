@@ -1,11 +1,13 @@
 /** A process with a limit on the size of its files. It writes beyond the limit, and prints the errors. */
+
 import { TidelineError } from '../../../common/errors.ts';
 import { batch, transaction } from '../../../replica/contracts/transactions.ts';
 import { openDataFolder } from '../../../replica/lmdb/folder.ts';
+import { turns } from '../../../replica/store/machine.ts';
 
 const [path = ''] = process.argv.slice(2);
 process.on('unhandledRejection', () => process.stdout.write('unhandled\n'));
-const { log, journal, close } = await openDataFolder({ path, kind: 'EMBEDDED', namespace: 'test' });
+const { log, journal, close } = await openDataFolder({ turns, path, kind: 'EMBEDDED', namespace: 'test' });
 if (log === undefined) throw new Error('no log');
 const context = await log.create('log');
 const bytes = Buffer.alloc(300_000);

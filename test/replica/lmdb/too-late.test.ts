@@ -1,10 +1,10 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { encodeDelta } from '../../../replica/codec/delta-codec.ts';
 import type { Delta } from '../../../replica/crdt/delta.ts';
 import { noOthers } from '../../../replica/crdt/version.ts';
 import { markAtStart } from '../../../replica/log/entry.ts';
+import { encodeDelta } from '../encoders.ts';
 import { newPath, openFolder } from './folders.ts';
 
 it('P41: transactions that are too late move from the journal to a file that people can read', async () => {

@@ -3,8 +3,9 @@ import { expect, it } from 'vitest';
 import type { Delta } from '../../../replica/crdt/delta.ts';
 import { noOthers } from '../../../replica/crdt/version.ts';
 import { admit } from '../../../replica/log/admission.ts';
-import { batchOf, type Offer, offeredIn } from '../../../replica/log/batch.ts';
+import { type Offer, offeredIn } from '../../../replica/log/batch.ts';
 import { deltasOf, makeEntry, markAtStart } from '../../../replica/log/entry.ts';
+import { batchOf } from '../encoders.ts';
 
 const log = 'log';
 

@@ -2,9 +2,10 @@
 
 import { batch, transactions } from '../../../replica/contracts/transactions.ts';
 import { openDataFolder } from '../../../replica/lmdb/folder.ts';
+import { turns } from '../../../replica/store/machine.ts';
 
 const [path = '', origin = '', first = '', last = ''] = process.argv.slice(2);
-const { log } = await openDataFolder({ path, kind: 'EMBEDDED', namespace: 'test' });
+const { log } = await openDataFolder({ turns, path, kind: 'EMBEDDED', namespace: 'test' });
 const head = await log?.head();
 if (log === undefined || head === undefined) throw new Error('no log');
 await log.append(batch(...transactions(origin, Number(first), Number(last))), head, 'secret');

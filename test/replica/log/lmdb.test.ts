@@ -4,12 +4,13 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describeLog, type LogUnderTest } from '../../../replica/contracts/log.ts';
 import { openDataFolder } from '../../../replica/lmdb/folder.ts';
+import { turns } from '../../../replica/store/machine.ts';
 import { startTypeScript } from '../../servers/child.ts';
 
 describeLog('the log on LMDB', async () => underTest(await mkdtemp(join(tmpdir(), 'tideline-lmdb-'))));
 
 async function underTest(path: string): Promise<LogUnderTest> {
-  const folder = await openDataFolder({ path, kind: 'EMBEDDED', namespace: 'test' });
+  const folder = await openDataFolder({ turns, path, kind: 'EMBEDDED', namespace: 'test' });
   const { log } = folder;
   if (log === undefined) throw new Error('an embedded folder has a log');
   return {

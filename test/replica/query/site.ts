@@ -7,7 +7,6 @@ import { TidelineError } from '../../../common/errors.ts';
 import { type Head, noOthers } from '../../../replica/crdt/version.ts';
 import { atOnce } from '../../../replica/environment/turns.ts';
 import type { StagedTransaction } from '../../../replica/history/staged.ts';
-import { batchOf } from '../../../replica/log/batch.ts';
 import { makeEntry, markAtStart } from '../../../replica/log/entry.ts';
 import type { LogEntry } from '../../../replica/log/log.ts';
 import type { Prefix } from '../../../replica/state/prefix/prefix.ts';
@@ -15,6 +14,7 @@ import type { PrefixDocuments } from '../../../replica/state/prefix/prefix-docum
 import { ReplicaState } from '../../../replica/state/state.ts';
 import type { TableChange } from '../../../replica/table/table.ts';
 import { PrivateView } from '../../../replica/transactions/private-view.ts';
+import { batchOf } from '../encoders.ts';
 import { giveAll, type PrefixContents, prefixAt, settle } from '../prefixes.ts';
 
 export type SiteStep =
@@ -110,7 +110,7 @@ export class SiteReplica {
       base.close();
       return;
     }
-    const [operations, evictions] = [atOnce(view.checkedOperations(1)), view.evictions()];
+    const [operations, evictions] = [atOnce(view.checkedOperations()), view.evictions()];
     base.close();
     if (operations.length > 0) {
       const { head, origins } = this.state.prefix;
@@ -126,7 +126,7 @@ export class SiteReplica {
       if (this.#isCutOff) this.#journal(unsent);
     }
     // Only the first step: the indexes must be right without the others.
-    this.state.evict(evictions, 1).next();
+    this.state.evict(evictions).next();
   }
 
   #journal(unsent: Unsent): void {
@@ -149,7 +149,7 @@ export class SiteReplica {
   #follow(entries: number): void {
     const { position } = this.state.prefix.head;
     for (const entry of this.#site.log.filter(({ last }) => last > position).slice(0, entries)) {
-      for (const transaction of this.state.prefix.prepare(entry).transactions) {
+      for (const transaction of atOnce(this.state.prefix.prepare(entry)).transactions) {
         const { origin, number } = transaction.delta;
         const own = origin === this.#origin ? this.#take(number) : undefined;
         const at = { log, position: transaction.position, mark: entry.mark };
@@ -171,7 +171,7 @@ export class SiteReplica {
     const loaded = prefixAt(start, this.#contents);
     const changed: [string, string][] = [];
     for (const entry of this.#site.log) {
-      for (const transaction of loaded.prepare(entry).transactions) {
+      for (const transaction of atOnce(loaded.prepare(entry)).transactions) {
         loaded.put(transaction);
         if (transaction.position <= position) continue;
         for (const { collection, id } of transaction.delta.operations) changed.push([collection, id]);

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { limits } from '../../../common/limits.ts';
+import { atOnce } from '../../../replica/environment/turns.ts';
 import { TransactionFeed } from '../../../replica/readers/feed.ts';
 import type { LoggedTransaction } from '../../../replica/replica.ts';
 import { decodeToken, encodeToken } from '../../../replica/token.ts';
@@ -133,7 +134,7 @@ describe('a feed', () => {
     // Apply more transactions than may wait, before the read is answered.
     const [entry] = site.published;
     if (entry === undefined) throw new Error('one was published');
-    const [transaction] = inside.state.prefix.prepare(entry).transactions;
+    const [transaction] = atOnce(inside.state.prefix.prepare(entry)).transactions;
     if (transaction === undefined) throw new Error('an entry has a transaction');
     for (let count = 0; count <= limits.unreadTransactions; count += 1) feed.applied(transaction, inside.state.head);
     expect(events).toEqual(['HISTORY_UNAVAILABLE']);

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { batchOf } from '../../../replica/log/batch.ts';
+import { batchOf } from '../encoders.ts';
 import { Inside, TestJournal, TestSite, write } from './inside.ts';
 
 const me = 'a.aaaaaaaa';

@@ -1,18 +1,19 @@
 /** The parts of one replica, wired over a simulated log, for tests of single parts. */
+
 import { LogUnavailableError } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
-import { encodeDelta } from '../../../replica/codec/delta-codec.ts';
 import { HybridClock } from '../../../replica/crdt/clock.ts';
 import { documentValue } from '../../../replica/crdt/document.ts';
 import { type Context, noOthers } from '../../../replica/crdt/version.ts';
 import type { Timers } from '../../../replica/environment/timers.ts';
+import type { Turns } from '../../../replica/environment/turns.ts';
 import type { StagedTransaction } from '../../../replica/history/staged.ts';
-import { batchOf } from '../../../replica/log/batch.ts';
 import { markAtStart } from '../../../replica/log/entry.ts';
 import { type FormatRange, readableFormats } from '../../../replica/log/formats.ts';
 import type { CleanMark, Eviction, Journal, JournaledTransaction } from '../../../replica/log/journal.ts';
 import type { Log, LogEntry } from '../../../replica/log/log.ts';
 import { ReplicaState } from '../../../replica/state/state.ts';
+import { timers as realTimers } from '../../../replica/store/machine.ts';
 import { Applier } from '../../../replica/sync/applier.ts';
 import { Follower, type LogObserver } from '../../../replica/sync/follower.ts';
 import { Link } from '../../../replica/sync/link.ts';
@@ -20,6 +21,8 @@ import { Outbox } from '../../../replica/sync/outbox/outbox.ts';
 import { Unsent } from '../../../replica/sync/outbox/unsent.ts';
 import { logOver, snapshotsOver } from '../../simulation/ports.ts';
 import { SimulatedRedis } from '../../simulation/redis.ts';
+import { countedTurns } from '../counted-turns.ts';
+import { batchOf, encodeDelta } from '../encoders.ts';
 import { prefixAt } from '../prefixes.ts';
 import { quiet } from '../replicas.ts';
 
@@ -67,6 +70,7 @@ export type Conditions = 'good' | 'refused' | 'lost' | 'unreadable';
 /** A simulated Redis with one log, to which other replicas can append. */
 export class TestSite {
   readonly timers = new ManualTimers();
+  readonly turns: Turns;
   readonly redis: SimulatedRedis;
   readonly published: LogEntry[] = [];
   conditions: Conditions = 'good';
@@ -77,7 +81,12 @@ export class TestSite {
   readonly log: Log;
   readonly snapshots;
 
-  constructor() {
+  /** @param stepsPerTurn after which long work waits for `timers`; by default it never does */
+  constructor(stepsPerTurn?: number) {
+    this.turns = countedTurns(
+      stepsPerTurn === undefined ? realTimers : this.timers,
+      stepsPerTurn ?? Number.POSITIVE_INFINITY,
+    );
     this.redis = new SimulatedRedis({ published: (entry) => this.published.push(entry), begun: () => {} }, () =>
       this.timers.now(),
     );
@@ -209,7 +218,7 @@ export class Inside implements LogObserver {
   ) {
     this.site = site;
     this.origin = origin;
-    const { timers, log } = site;
+    const { timers, turns, log } = site;
     const logger = { ...quiet, error: (_: object, message: string) => this.errors.push(message) };
     this.link = new Link({ now: () => this.statuses.push(this.link.kind) });
     const prefix = prefixAt({ log: logId, position: 0, mark: markAtStart(logId) });
@@ -221,7 +230,7 @@ export class Inside implements LogObserver {
     this.follower = new Follower({
       log,
       logger,
-      timers,
+      turns,
       place: state,
       applier,
       link,
@@ -233,7 +242,7 @@ export class Inside implements LogObserver {
       this.flushes += 1;
     };
     this.outbox = new Outbox({
-      ...{ log, journal, logger, timers, secret: 'secret', retryMilliseconds: [100, 400] },
+      ...{ log, journal, logger, timers, turns, secret: 'secret', retryMilliseconds: [100, 400] },
       ...{ contextMilliseconds: 5_000, link, unsent, state, follower: this.follower, tableWriter: { flush } },
       reads,
     });

@@ -2,7 +2,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
 import { documentValue } from '../../../replica/crdt/document.ts';
 import type { LogEntry } from '../../../replica/log/log.ts';
 import { readTail } from '../../../replica/sync/snapshots/load.ts';
@@ -15,7 +14,7 @@ const other = 'b.bbbbbbbb';
 const ids = ['audi', 'bmw', 'vw'] as const;
 
 function follows() {
-  const site = new TestSite();
+  const site = new TestSite(1);
   return { site, inside: new Inside(site, { appliedDocuments: 0 }).open() };
 }
 
@@ -68,8 +67,9 @@ describe('P93: an entry that is too large for one turn', () => {
     expect([inside.staged('bmw'), inside.n('audi')]).toEqual([inside.n('bmw'), 1]);
   });
 
-  it('is encoded for the log in a turn after its commit', async () => {
+  it('is encoded for the log in a later turn, if its commit has used up this one', async () => {
     const { site, inside } = follows();
+    void site.turns.later();
     const pushed = inside.push(write(me, 1));
     await nextTurn();
     expect([site.contents, inside.staged()]).toEqual([[], 1]);
@@ -169,18 +169,19 @@ describe('P96: many entries that a replica has missed', () => {
   }
 
   it('are read from the log and applied in several turns', async () => {
-    const site = new TestSite();
-    const inside = new Inside(site, { appliedDocuments: 4 }).open();
+    const site = new TestSite(5);
+    const inside = new Inside(site).open();
     appendMany(site, 30);
 
     inside.follower.readInBackground();
 
-    expect(await mostInOneTurn(site, () => inside.state.head.position)).toBe(5);
+    // The entry that waited, and five more.
+    expect(await mostInOneTurn(site, () => inside.state.head.position)).toBe(6);
   });
 
   it('are applied in several turns if they have waited for an earlier one', async () => {
-    const site = new TestSite();
-    const inside = new Inside(site, { appliedDocuments: 4 }).open();
+    const site = new TestSite(5);
+    const inside = new Inside(site).open();
     const entries = appendMany(site, 30);
 
     for (const entry of entries.toReversed()) inside.follower.offer(entry);
@@ -191,9 +192,9 @@ describe('P96: many entries that a replica has missed', () => {
   });
 
   it('are loaded in several turns', async () => {
-    const site = new TestSite();
+    const site = new TestSite(300);
     const prefix = prefixAt(site.head);
-    const [entries, documentsEach] = [12, limits.appliedDocuments / 2];
+    const [entries, documentsEach] = [12, 100];
     for (let entry = 0; entry < entries; entry += 1)
       site.append(...Array.from({ length: documentsEach }, (_, at) => write(other, entry * documentsEach + at + 1)));
 

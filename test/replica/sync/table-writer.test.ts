@@ -3,6 +3,7 @@ import { StoreUnavailableError } from '../../../common/errors.ts';
 import { applyOperations } from '../../../replica/crdt/document.ts';
 import { markAtStart } from '../../../replica/log/entry.ts';
 import type { Prefix } from '../../../replica/state/prefix/prefix.ts';
+import { turns } from '../../../replica/store/machine.ts';
 import { TableWriter } from '../../../replica/sync/table-writer.ts';
 import type { Tables } from '../../../replica/table/table.ts';
 import { newPath, openFolder } from '../lmdb/folders.ts';
@@ -27,7 +28,7 @@ async function contentsOf(tables: Tables) {
 
 it('P33: a prefix that was replaced before it was on the disk leaves nothing in the table of its successor', async () => {
   const { tables } = await openFolder(await newPath());
-  const writer = new TableWriter({ tables, timers, logger: quiet, intervalMilliseconds: 1 });
+  const writer = new TableWriter({ tables, timers, turns, logger: quiet, intervalMilliseconds: 1 });
 
   writer.begin(prefixWith(tables, ['vw', 'bmw'], { 'a.x': 7, 'b.x': 3 }), false);
   writer.begin(prefixWith(tables, ['vw'], { 'a.x': 5 }), false);
@@ -53,7 +54,7 @@ it('P33, P85: a prefix that the disk refused stays in memory, and is written onc
       });
     },
   };
-  const writer = new TableWriter({ tables, timers, logger: quiet, intervalMilliseconds: 1 });
+  const writer = new TableWriter({ tables, timers, turns, logger: quiet, intervalMilliseconds: 1 });
   const before = { ids: ['vw'], origins: { 'a.x': 5 } };
   writer.begin(prefixWith(tables, ['vw'], { 'a.x': 5 }), false);
   await expect.poll(() => contentsOf(tables)).toEqual(before);
@@ -73,7 +74,7 @@ it('P33, P85: a prefix that the disk refused stays in memory, and is written onc
 
 it('P88: a prefix is written with all its idempotency keys, and after that with those that are new', async () => {
   const { tables } = await openFolder(await newPath());
-  const writer = new TableWriter({ tables, timers, logger: quiet, intervalMilliseconds: 1 });
+  const writer = new TableWriter({ tables, timers, turns, logger: quiet, intervalMilliseconds: 1 });
   const prefix = prefixWith(tables, ['vw'], { 'a.x': 5 });
   const put = (from: number, upTo: number) => {
     for (let number = from; number < upTo; number += 1) {

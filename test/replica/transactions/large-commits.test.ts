@@ -1,4 +1,5 @@
 /** Commits that are too large for one turn. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { decodeDelta } from '../../../replica/codec/delta-codec.ts';
 import { documentValue } from '../../../replica/crdt/document.ts';
@@ -18,7 +19,7 @@ function raise(writer: DocumentWriter, id: string) {
 }
 
 function large() {
-  const parts = setUp({ documentsAtOnce: 1 });
+  const parts = setUp({ appliedDocuments: 1 }, 1);
   const { site, transactions } = parts;
   /** Begins a transaction that reads a number of each document, and writes the next one. */
   const raising = (raised: readonly string[]) => {
@@ -26,10 +27,14 @@ function large() {
     for (const id of raised) transaction.request((writer) => raise(writer, id));
     return transaction;
   };
-  const finish = () => {
-    while (site.timers.pending > 0) site.timers.advance(0);
+  const pass = async () => {
+    site.timers.advance(0);
+    await nextTurn();
   };
-  return { ...parts, raising, finish };
+  const finish = async () => {
+    while (site.timers.pending > 0) await pass();
+  };
+  return { ...parts, raising, pass, finish };
 }
 
 describe('P97: a transaction that is too large for one turn', () => {
@@ -37,9 +42,18 @@ describe('P97: a transaction that is too large for one turn', () => {
     const { inside, queue, transactions, raising, finish } = large();
     const committed = transactions.commit(raising(ids));
     expect([queue.pushed, ids.map((id) => inside.staged(id))]).toEqual([[], [undefined, undefined, undefined]]);
-    finish();
+    await finish();
     expect((await committed).write).toBe(`${me}:1`);
     expect([ids.map((id) => inside.staged(id)), inside.state.staging.views.size]).toEqual([[1, 1, 1], 0]);
+  });
+
+  it('is the only kind that pauses: a small one is staged at once, even if the turn is over', async () => {
+    const { site, queue, transactions, upsert } = setUp({ appliedDocuments: 3 }, 0);
+    const transaction = upsert(1);
+    transaction.request((writer) => ids.map((id) => raise(writer, id)));
+    const committed = transactions.commit(transaction, undefined, () => {});
+    expect([site.turns.isOver, queue.pushed.length]).toEqual([true, 1]);
+    await committed;
   });
 
   it('is encoded like any other, while others are encoded between its turns', async () => {
@@ -47,7 +61,7 @@ describe('P97: a transaction that is too large for one turn', () => {
     const committed = [one.transactions.commit(one.raising(ids))];
     for (let turn = 0; one.queue.pushed.length === 0; turn += 1) {
       committed.push(another.transactions.commit(another.upsert(turn)));
-      one.site.timers.advance(0);
+      await one.pass();
     }
     await Promise.all(committed);
     for (const { bytes, delta } of one.queue.pushed) expect(decodeDelta(bytes)).toEqual(delta);
@@ -57,7 +71,7 @@ describe('P97: a transaction that is too large for one turn', () => {
     const { inside, queue, transactions, raising, finish } = large();
     const committed = [ids, ['vw'], ids, ['vw']].map((raised) => transactions.commit(raising(raised)));
     expect(queue.pushed).toEqual([]);
-    finish();
+    await finish();
     expect((await Promise.all(committed)).map(({ write }) => write)).toEqual([1, 2, 3, 4].map((n) => `${me}:${n}`));
     expect(ids.map((id) => inside.staged(id))).toEqual([2, 2, 4]);
   });
@@ -68,8 +82,7 @@ describe('P97: a transaction that is too large for one turn', () => {
       if (after?.id === 'vw') throw new Error('not this one');
     });
     const committed = transactions.commit(raising(['audi']));
-    finish();
-    await expect(refused).rejects.toThrow('not this one');
+    await Promise.all([expect(refused).rejects.toThrow('not this one'), finish()]);
     expect([(await committed).write, inside.staged('audi'), inside.staged('bmw')]).toEqual([`${me}:1`, 1, undefined]);
   });
 
@@ -77,7 +90,7 @@ describe('P97: a transaction that is too large for one turn', () => {
     const { site, inside, queue, transactions, raising, finish } = large();
     const committed = transactions.commit(raising(ids));
     for (const entry of site.append(write(other, 1, { id: 'fiat' }))) inside.follower.offer(entry);
-    finish();
+    await finish();
     await committed;
     expect([inside.state.head.position, queue.pushed[0]?.delta.context.position]).toEqual([1, 0]);
   });
@@ -89,7 +102,7 @@ describe('P97: a transaction that is too large for one turn', () => {
     for (const refused of queue.pushed.splice(0)) inside.state.unstage(refused);
     queue.numbers.clear();
     queue.withdrawnCount += 1;
-    finish();
+    await finish();
     (await committed).again?.close();
     expect([inside.staged('vw'), queue.pushed[0]?.numberBefore, inside.state.staging.views.size]).toEqual([1, 0, 0]);
   });
@@ -101,7 +114,7 @@ describe('P97: a transaction that is too large for one turn', () => {
     const committed = transactions.commit(transaction);
     site.append(write(other, 1, { id: 'fiat' }));
     inside.state.replace({ prefix: prefixAt(site.head), journaled: [], pending: [] });
-    finish();
+    await finish();
     (await committed).again?.close();
     const context = queue.pushed.at(-1)?.delta.context;
     expect([inside.staged('vw'), context?.position, inside.state.staging.views.size]).toEqual([1, 1, 0]);
@@ -113,16 +126,15 @@ describe('P97: a transaction that is too large for one turn', () => {
     stage(7);
     const committed = transactions.commit(transaction);
     queue.isOpen = false;
-    finish();
-    await expect(committed).rejects.toMatchObject({ code: 'STORE_UNAVAILABLE' });
+    await Promise.all([expect(committed).rejects.toMatchObject({ code: 'STORE_UNAVAILABLE' }), finish()]);
     expect([queue.pushed.length, inside.state.staging.views.size]).toEqual([1, 0]);
   });
 });
 
 it('L65: a large eviction is one change; the indexes follow in later turns, or as soon as a query needs them', async () => {
   const { site, inside, transactions, finish } = large();
-  for (const [index, id] of [...ids, 'fiat'].entries()) site.append(write(other, index + 1, { id }));
-  await inside.follower.catchUp();
+  for (const [index, id] of [...ids, 'fiat'].entries())
+    for (const entry of site.append(write(other, index + 1, { id }))) inside.follower.offer(entry);
   const transaction = transactions.begin();
   transaction.request((writer) => ids.filter((id) => writer.evict('cars', id)));
   const changed = new Promise((resolve) =>
@@ -133,7 +145,7 @@ it('L65: a large eviction is one change; the indexes follow in later turns, or a
   expect([await changed, site.timers.pending]).toEqual([ids, timers + 1]);
   const index = inside.state.durable.index('cars', ['_id']);
   expect([index?.length, index?.idAt(0)]).toEqual([1, 'fiat']);
-  finish();
+  await finish();
   await committed;
 });
 

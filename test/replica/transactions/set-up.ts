@@ -43,8 +43,8 @@ class EvictingJournal extends TestJournal {
   }
 }
 
-export function setUp({ lastNumber = 0, documentsAtOnce = 1_000 } = {}) {
-  const site = new TestSite();
+export function setUp({ lastNumber = 0, appliedDocuments = 1_000 } = {}, stepsPerTurn?: number) {
+  const site = new TestSite(stepsPerTurn);
   const inside = new Inside(site).open();
   const queue = new Queue();
   const journal = new EvictingJournal();
@@ -59,9 +59,9 @@ export function setUp({ lastNumber = 0, documentsAtOnce = 1_000 } = {}) {
     hidden: inside.unsent,
   });
   const transactions = new Transactions({
-    ...{ state, queue, journal, clock, random, lastNumber, idempotent, documentsAtOnce },
+    ...{ state, queue, journal, clock, random, lastNumber, idempotent, appliedDocuments },
     origin: me,
-    timers: site.timers,
+    turns: site.turns,
   });
   /** Begins a transaction that writes `n` of a document. */
   const upsert = (n: number, id = 'vw') => {

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { jsonPieces, roughBytes, roughBytesInTurns } from '../../../server/traffic/json-pieces.ts';
+import { atOnce } from '../../../replica/environment/turns.ts';
+import { allRoughBytes, jsonPieces, roughBytes } from '../../../server/traffic/json-pieces.ts';
 import { scaled } from '../../seed.ts';
 
 const values = fc.anything({
@@ -37,17 +38,17 @@ describe('JSON that is written in pieces', () => {
 });
 
 describe('the estimated size of a value', () => {
-  it('is computed in several turns if it is large', async () => {
+  it('is computed in several steps if it is large', () => {
     let seen = 0;
-    const rows = Array.from({ length: 1_000 }, () => ({
+    const rows = Array.from({ length: 10_000 }, () => ({
       get number() {
         return ++seen;
       },
     }));
-    const bytes = roughBytesInTurns(rows, 1_000);
-    await new Promise(setImmediate);
-    expect(seen).toBeLessThan(100);
-    expect(await bytes).toBe(16 + 1_000 * (2 * 16 + 'number'.length));
+    const bytes = allRoughBytes(rows);
+    bytes.next();
+    expect(seen).toBeLessThan(1_000);
+    expect(atOnce(bytes)).toBe(16 + 10_000 * (2 * 16 + 'number'.length));
   });
 
   it('is computed only as far as it matters', () => {

@@ -6,13 +6,13 @@ import type { Delta, WireOperation } from '../../../../replica/crdt/delta.ts';
 import { noOthers } from '../../../../replica/crdt/version.ts';
 import { atOnce } from '../../../../replica/environment/turns.ts';
 import { admit } from '../../../../replica/log/admission.ts';
-import { batchOf } from '../../../../replica/log/batch.ts';
 import { makeEntry, markAtStart } from '../../../../replica/log/entry.ts';
 import { readableFormats } from '../../../../replica/log/formats.ts';
 import { Prefix } from '../../../../replica/state/prefix/prefix.ts';
 import { PrefixDocuments } from '../../../../replica/state/prefix/prefix-documents.ts';
 import { scaled } from '../../../seed.ts';
 import { there } from '../../../servers/there.ts';
+import { batchOf } from '../../encoders.ts';
 import { prefixAt, writeAll } from '../../prefixes.ts';
 
 const log = 'log';
@@ -39,7 +39,7 @@ class Cars {
     );
     const [group] = admit(batch.transactions, () => position).groups;
     const entry = makeEntry(log, position, mark, batch.shared, there(group, 'transactions'));
-    const prepared = meanwhile ? atOnce(prefix.prepareInSteps(entry, deltas)) : prefix.prepare(entry);
+    const prepared = atOnce(prefix.prepare(entry, deltas, { isAhead: meanwhile !== undefined }));
     meanwhile?.();
     for (const transaction of prepared.transactions) prefix.put(transaction);
     prefix.advance(entry);

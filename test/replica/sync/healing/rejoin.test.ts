@@ -83,6 +83,7 @@ async function standing(count = 2, swappedDocuments = 100) {
       log: site.log,
       snapshots: site.snapshots,
       timers: site.timers,
+      turns: site.turns,
       random,
       logger: quiet,
       host,
@@ -113,6 +114,7 @@ async function standing(count = 2, swappedDocuments = 100) {
 async function snapshot({ site, inside }: { readonly site: TestSite; readonly inside: Inside }): Promise<string> {
   const writer = new SnapshotWriter({
     ...{ log: { format: 2 }, snapshots: site.snapshots, timers: site.timers, random, logger: quiet },
+    turns: site.turns,
     state: inside.state,
     ...{ minimumBytes: 0, leaseMilliseconds: 60_000, chunkKeepMilliseconds: 60_000, chunkDocuments: 100 },
   });

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { turns } from '../../../../replica/store/machine.ts';
 import { loadKept } from '../../../../replica/sync/start/start-from-disk.ts';
 import { TableWriter } from '../../../../replica/sync/table-writer.ts';
 import { damage, openFolder } from '../../lmdb/folders.ts';
@@ -7,8 +8,8 @@ import { openEmbedded, quiet, recentDocumentBytes, temporaryFolder, timers, upse
 /** The ids in a folder, as a start beside a site finds them; undefined if it does not use the folder's state. */
 async function idsIn(path: string): Promise<readonly string[] | undefined> {
   const { tables, close } = await openFolder(path, { kind: 'EMBEDDED', namespace: 'tideline' });
-  const tableWriter = new TableWriter({ tables, timers, logger: quiet, intervalMilliseconds: 1_000 });
-  const prefix = await loadKept({ tables, tableWriter, timers, logger: quiet, recentDocumentBytes });
+  const tableWriter = new TableWriter({ tables, timers, turns, logger: quiet, intervalMilliseconds: 1_000 });
+  const prefix = await loadKept({ tables, tableWriter, turns, logger: quiet, recentDocumentBytes });
   const ids = prefix && [...prefix.documents.ids('cars')];
   await tableWriter.stop();
   await close();

@@ -35,11 +35,12 @@ function starting({ peersKnow = false } = {}) {
       ...{
         tables: inMemory.tables,
         timers: site.timers,
+        turns: site.turns,
         logger: quiet,
         intervalMilliseconds: Number.POSITIVE_INFINITY,
       },
     }),
-    ...{ siteMilliseconds: 5_000, timers: site.timers, logger: quiet, heartbeatMilliseconds: 1_000 },
+    ...{ siteMilliseconds: 5_000, timers: site.timers, turns: site.turns, logger: quiet, heartbeatMilliseconds: 1_000 },
     ...{
       retryMilliseconds: [100, 400],
       newLogKeepMilliseconds: 0,

@@ -1,0 +1,49 @@
+import { describe, expect, it } from 'vitest';
+import { each, Turns } from '../../../replica/environment/turns.ts';
+
+/** Turns of three steps. The trace has a letter for each step, and a space between turns. */
+function setUp() {
+  let trace = '';
+  const next = (call: () => void) =>
+    setImmediate(() => {
+      trace += ' ';
+      call();
+    });
+  const turns = new Turns({ elapsed: () => trace.length, next, milliseconds: 3 });
+  const steps = (letters: string) =>
+    each(letters, (letter) => {
+      trace += letter;
+    });
+  return { turns, steps, trace: () => trace.trim() };
+}
+
+describe('L76: long work', () => {
+  it('of requests and of the replica shares one budget in a turn', async () => {
+    const { turns, steps, trace } = setUp();
+    await Promise.all([turns.inBackground(steps('aa')), turns.inBackground(steps('bbbb'))]);
+    expect(trace()).toBe('aab bbb');
+  });
+
+  it('of the replica gets every other turn, however many requests wait', async () => {
+    const { turns, steps, trace } = setUp();
+    const requests = ['aaa', 'bbb', 'ccc', 'ddd'].map((letters) => turns.runLater(steps(letters)));
+    await Promise.all([...requests, turns.inBackground(steps('XXXXXXXXX'))]);
+    expect(trace()).toBe('XXX aaa XXX bbb XXX ccc ddd');
+  });
+
+  it('of a request gets every other turn, however much the replica has to do', async () => {
+    const { turns, steps, trace } = setUp();
+    const own = ['WWW', 'XXX', 'YYY', 'ZZZ'].map((letters) => turns.inBackground(steps(letters)));
+    await Promise.all([...own, turns.runLater(steps('aaaaaa'))]);
+    expect(trace()).toBe('WWW aaa XXX aaa YYY ZZZ');
+  });
+
+  it('that is not a generator pauses only when the turn is over', async () => {
+    const { turns, steps, trace } = setUp();
+    for (const letter of 'abcde') {
+      await turns.pause('background');
+      steps(letter).next();
+    }
+    expect(trace()).toBe('abc de');
+  });
+});
