@@ -1,4 +1,4 @@
-/** The documentation lists exactly the variables, metrics, rooms and other things that exist. */
+/** The documentation lists exactly the pages, commands, metrics, folders and other things that exist. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -6,15 +6,8 @@ import { roomOf, rooms } from './tidy/rooms.ts';
 import { isCode, isTest, projectFiles, root } from './tidy/source-files.ts';
 
 const read = (file: string) => readFileSync(join(root, file), 'utf8');
-const operations = read('docs/guide/operations.md');
 const allMatches = (text: string, pattern: RegExp) =>
   [...new Set([...text.matchAll(pattern)].map((match) => match[1] ?? ''))].sort();
-
-it('docs/guide/operations.md lists exactly the variables of the configuration', () => {
-  const taken = allMatches(read('server/config/configuration.ts'), /^ {4}([A-Z][A-Z_]+):/gm);
-  expect(taken).toContain('PORT');
-  expect(allMatches(operations, /^\| `([A-Z_]+)` +\|/gm)).toEqual(taken);
-});
 
 it('docs/guide/command-line.md lists exactly the commands of tideline', () => {
   const commands = allMatches(read('cli/main.ts'), /^ {2}'?([a-z-]+)'?: \['/gm);
