@@ -2,18 +2,18 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { it } from 'vitest';
 import { freePort } from '../servers/free-port.ts';
-import { startServer } from '../servers/tideline.ts';
+import { openServer, startServer } from '../servers/tideline.ts';
 import { blockOf, withAddress } from './pages.ts';
 import { startProgram } from './running-page.ts';
 
 const visit = (id: string) =>
   `mutation { upsertCountry(country: { _id: "${id}", cca3: "${id}" }) { country { _id } } updateCountry(id: "${id}", increment: { visits: 1 }) { country { visits } } }`;
 
-it('a client with the options from the guide resumes from its last event after its server was away', {
+it.concurrent('a client with the options from the guide resumes from its last event after its server was away', {
   timeout: 90_000,
-}, async () => {
+}, async ({ expect }) => {
   const folder = await mkdtemp(join(tmpdir(), 'tideline-reconnect-'));
   const environment = { PORT: String(await freePort()), DATA_DIR: join(folder, 'data') };
   const before = await startServer(environment);
@@ -25,7 +25,7 @@ it('a client with the options from the guide resumes from its last event after i
     // The client waits for some seconds between its attempts.
     const attempts = () => client.lastWords.split('connecting again').length - 1;
     await expect.poll(attempts, { timeout: 40_000 }).toBeGreaterThanOrEqual(3);
-    await using after = await startServer(environment);
+    await using after = await openServer(environment);
     await after.run(visit('ISL'));
     await client.said('changed: ISL\n');
     expect(client.lastWords.match(/^all:/gm)).toHaveLength(1);
@@ -33,7 +33,9 @@ it('a client with the options from the guide resumes from its last event after i
   await rm(folder, { recursive: true });
 });
 
-it('the lists of the pages of other clients live on after their server was away', { timeout: 90_000 }, async () => {
+it.concurrent('the lists of the pages of other clients live on after their server was away', {
+  timeout: 90_000,
+}, async ({ expect }) => {
   const folder = await mkdtemp(join(tmpdir(), 'tideline-reconnect-'));
   const environment = { PORT: String(await freePort()), DATA_DIR: join(folder, 'data') };
   const before = await startServer(environment);
@@ -53,7 +55,7 @@ it('the lists of the pages of other clients live on after their server was away'
     await before.run(visit('NOR'));
     await allShow('ISL,NOR');
     await before.kill();
-    await using after = await startServer(environment);
+    await using after = await openServer(environment);
     await after.run(visit('SWE'));
     await allShow('ISL,NOR,SWE');
   } finally {
