@@ -171,6 +171,13 @@ describe('files', () => {
       .map(({ path }) => `${path} leaves tests out: make them pass, or delete them`);
     expect(faults).toEqual([]);
   });
+
+  it.each([
+    [/(?<!\.not)\.toThrow(?:Error)?\(\)/, 'accepts any error: name its code, class or message'],
+    [/\bvi\.wait(?:For|Until)\(/, 'gives up after a second, which a busy machine may need: use expect.poll'],
+  ])('of tests have no %s', (pattern, remedy) => {
+    expect(tests.filter(({ text }) => pattern.test(text)).map(({ path }) => `${path} ${remedy}`)).toEqual([]);
+  });
 });
 
 describe('numbered rules', () => {

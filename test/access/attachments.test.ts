@@ -18,5 +18,7 @@ it('a request searches a limited number of invisible documents for an attachment
   store.turn([{ kind: 'upsert', id: 'own', fields: { photo, isOpen: true } }]);
   expect(reader().accessTo('one')).toBeUndefined();
   // If the request names the document, the number does not matter.
-  expect(reader().accessTo('one', { collection: 'things', id: 'own' })).toBeDefined();
+  expect(reader().accessTo('one', { collection: 'things', id: 'own' })).toEqual({
+    through: { collection: 'things', id: 'own' },
+  });
 });

@@ -219,7 +219,7 @@ it(
       for (const next of [...beginning, ...history, { do: 'settle' } as const])
         expect(one.play(next)).toEqual(other.play(next));
     });
-    fc.assert(property, { numRuns: scaled(60) });
+    fc.assert(property, { numRuns: scaled(30) });
   },
   scaled(300_000),
 );

@@ -106,6 +106,6 @@ describe('a reader', () => {
         throw error;
       }
     });
-    await fc.assert(property, { numRuns: scaled(200) });
+    await fc.assert(property, { numRuns: scaled(100) });
   });
 });

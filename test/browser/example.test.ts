@@ -79,15 +79,8 @@ describe('the example', { timeout: 120_000 }, () => {
 
     await first[Symbol.asyncDispose]();
     await using _ = await start();
-    await expect
-      .poll(async () => {
-        await right
-          .getByLabel('Remove Buy milk')
-          .click({ timeout: 1_000 })
-          .catch(() => {});
-        return await shown(left);
-      }, within)
-      .toEqual(['Call Ada']);
+    await right.getByLabel('Remove Buy milk').click();
+    await expect.poll(() => shown(left), within).toEqual(['Call Ada']);
     await add(left, 'Water plants');
     for (const page of [left, right])
       await expect.poll(() => shown(page), within).toEqual(['Call Ada', 'Water plants']);

@@ -73,9 +73,9 @@ it('shows the writes of all tabs without a network, also after a reload, and sen
   const read = async () => JSON.stringify(await a.run('{ documents(collection: "things") { nodes { value } } }'));
   // The page waits up to ten seconds before each attempt, and the first may go to the replica that is still away.
   await expect.poll(read, { timeout: 100_000 }).toContain('{"_id":"milk","hits":3}');
-  expect(await read()).toContain('"bread"');
-  expect(await read()).toContain('"tea"');
-  expect(await shown(left)).toEqual(wanted);
+  await expect.poll(read).toContain('"bread"');
+  await expect.poll(read).toContain('"tea"');
+  await expect.poll(() => shown(left)).toEqual(wanted);
   const third = await openTab();
   await expect.poll(() => shown(third), within).toEqual(wanted);
 }, 180_000);

@@ -109,9 +109,9 @@ describe('Apollo Client', () => {
         }
       }
     });
-    await vi.waitFor(() => expect(isWatching).toBe(true), 5_000);
+    await expect.poll(() => isWatching).toBe(true);
     await server.run('mutation { remove(collection: "people", id: "Cid") { ids } }');
-    await vi.waitFor(() => expect(namesIn(cache)).toEqual(['Ann', 'Bob']), 5_000);
+    await expect.poll(() => namesIn(cache)).toEqual(['Ann', 'Bob']);
     expect(Object.keys(cache.extract())).not.toContain(`Person:${id}`);
     watching.unsubscribe();
   });
@@ -138,13 +138,13 @@ describe('urql with graphcache', () => {
     const list = urqlGql<People>(listQuery);
     const shown: (readonly string[] | undefined)[] = [];
     const watching = client.query(list, {}).subscribe(({ data }) => shown.push(namesOf(data)));
-    await vi.waitFor(() => expect(shown.at(-1)).toEqual(['Ann', 'Bob', 'Cid']), 5_000);
+    await expect.poll(() => shown.at(-1)).toEqual(['Ann', 'Bob', 'Cid']);
     const people = client.readQuery(list, {})?.data?.people.nodes ?? [];
     const id = people.find(({ name }) => name === 'Ann')?.id;
     expect(id).toEqual(expect.any(String));
 
     await client.mutation(urqlGql(removeMutation), { id }).toPromise();
-    await vi.waitFor(() => expect(shown.at(-1)).toEqual(['Bob', 'Cid']), 5_000);
+    await expect.poll(() => shown.at(-1)).toEqual(['Bob', 'Cid']);
     watching.unsubscribe();
   });
 });

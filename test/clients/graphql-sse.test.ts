@@ -1,6 +1,6 @@
 /** GraphQL over server-sent events, in distinct connections mode, as its own client speaks it. */
 import { request } from 'node:http';
-import { createClient } from 'graphql-sse';
+import { createClient, NetworkError } from 'graphql-sse';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type EmbeddedServer, openServer, startServer } from '../servers/tideline.ts';
 
@@ -156,7 +156,7 @@ describe('a client over server-sent events', () => {
     const cut = events.next();
     cut.catch(() => undefined);
     expect(await stopping.stop()).toBe(0);
-    await expect(cut).rejects.toThrow();
+    await expect(cut).rejects.toThrow(NetworkError);
     client.dispose();
   });
 });

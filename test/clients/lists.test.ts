@@ -84,7 +84,7 @@ describe.each(Object.entries(recipes))('a list in the cache of %s', (_, open) =>
     const kept = open((made) => {
       lose = made;
     });
-    const follows = () => vi.waitFor(async () => expect(await kept.read()).toEqual(await fresh()), 5_000);
+    const follows = () => fresh().then((wanted) => expect.poll(() => kept.read()).toEqual(wanted));
     await follows();
     for (const [id, visits] of [
       ['NOR', 1],

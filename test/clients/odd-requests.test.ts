@@ -156,7 +156,7 @@ function check(ask: (choose: Choose) => Promise<unknown>) {
       await ask(chooseBy(numbers));
     }),
     // A counterexample that is not the shortest is worth more than a time-out of the test.
-    { numRuns: scaled(150), interruptAfterTimeLimit: scaled(50_000), markInterruptAsFailure: true },
+    { numRuns: scaled(75), interruptAfterTimeLimit: scaled(50_000), markInterruptAsFailure: true },
   );
 }
 

@@ -10,7 +10,7 @@ import {
   requestSubscription,
   Store,
 } from 'relay-runtime';
-import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { loadDefinitions } from '../../definitions/load.ts';
 import { buildSchema } from '../../schema/schema.ts';
@@ -110,13 +110,13 @@ it('the ids of a live query do the same for documents that others removed, and @
       isWatching = true;
     },
   });
-  await vi.waitFor(() => expect(isWatching).toBe(true), 5_000);
+  await expect.poll(() => isWatching).toBe(true);
   expect(names()).toEqual(['Ann', 'Bob', 'Cid']);
 
   await server.run('mutation { remove(collection: "people", id: "Ann") { ids } }');
-  await vi.waitFor(() => expect(names()).toEqual(['Bob', 'Cid']), 5_000);
+  await expect.poll(() => names()).toEqual(['Bob', 'Cid']);
   expect(status(id)).toBe('NONEXISTENT');
   await upsert('Dan');
-  await vi.waitFor(() => expect(names()).toEqual(['Bob', 'Cid', 'Dan']), 5_000);
+  await expect.poll(() => names()).toEqual(['Bob', 'Cid', 'Dan']);
   watching.dispose();
 });

@@ -1,16 +1,18 @@
-/** The size of the image, as far as it can be known without a container engine. */
+import { lstat, readdir } from 'node:fs/promises';
+import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';
-import { installed, installMilliseconds, run } from './installed.ts';
+import { installed, installMilliseconds } from './installed.ts';
 
 beforeAll(installed, installMilliseconds);
 
-/** A registry counts compressed bytes. node:24-bookworm-slim has less than 85 MB of them, and an image may have 150 MB. */
-const budget = 65_000_000;
+/** It leaves room for the native modules of other platforms, but not for another large dependency. */
+const budgetBytes = 135_000_000;
 
-it('What the image adds to its base leaves it below 150 MB', async () => {
+it('The installed package takes less than 135 MB with its dependencies', async () => {
   const { modules } = await installed();
-  const types = "--exclude='*.map' --exclude='*.d.ts' --exclude='*.d.?ts'";
-  const { stdout } = await run('sh', ['-c', `tar -c ${types} -C "$1" . | gzip | wc -c`, 'sh', modules]);
-  expect(Number(stdout)).toBeGreaterThan(1_000_000);
-  expect(Number(stdout)).toBeLessThan(budget);
+  const names = await readdir(modules, { recursive: true });
+  const entries = await Promise.all(names.map((name) => lstat(join(modules, name))));
+  const bytes = entries.reduce((sum, entry) => sum + (entry.isFile() ? entry.size : 0), 0);
+  expect(bytes).toBeGreaterThan(1_000_000);
+  expect(bytes).toBeLessThan(budgetBytes);
 });

@@ -1,5 +1,6 @@
 /** Two versions on one real Redis. test/simulation/formats.test.ts has more cases over a simulated one. */
 import { expect, it } from 'vitest';
+import { limits } from '../../common/limits.ts';
 import { decodeEntry } from '../../replica/log/entry.ts';
 import { startRedis } from '../servers/redis.ts';
 import { eventually } from '../servers/wait.ts';
@@ -13,16 +14,21 @@ it('P83, P84: a site adopts a new format once all replicas read it, and then ref
 }, async () => {
   await using redis = await startRedis();
   await using folder = await temporaryFolder();
+  // Their clock stands still: after a stall of the machine, a replica would take the others for gone.
+  const begun = Date.now();
   const open = (name: string, reads: typeof newReads, path?: string) =>
-    openOnRedis({ url: redis.url, name, path, timing: fast, reads });
+    openOnRedis({ url: redis.url, name, path, timing: fast, reads, now: () => begun });
   const format = async () => (await redis.client.hget('{test}:log', 'format')) ?? '1';
   {
     await using b = await open('b', formerReads, folder.path);
     await using a = await open('a', newReads);
     await upsert(a, 'cars', { _id: 'one' });
     await upsert(b, 'cars', { _id: 'two' });
-    const beats = a.replica.status.clockMilliseconds + 3_000;
-    await eventually('many heartbeats have passed', () => a.replica.status.clockMilliseconds > beats);
+    let beats = 0;
+    const listener = redis.client.duplicate({ lazyConnect: false }).on('message', () => (beats += 1));
+    await listener.subscribe('{test}:heartbeats');
+    await eventually('both have listened for long enough', () => beats > 3 * limits.formatHeartbeats);
+    listener.disconnect();
     expect(await format()).toBe('1');
   }
   await using a = await open('a', newReads);

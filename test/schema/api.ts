@@ -221,7 +221,7 @@ function dataOf(result: TestAnswer | undefined): unknown {
 function within<Value>(promise: Promise<Value>, what: string): Promise<Value> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new Error(`nothing came within five seconds: ${what}`)), 5_000);
+    timer = setTimeout(() => reject(new Error(`nothing came within 20 seconds: ${what}`)), 20_000);
   });
   return Promise.race([promise, late]).finally(() => clearTimeout(timer));
 }

@@ -44,7 +44,7 @@ it('serves, prints its address, and exits with 0 when npm is told to stop', asyn
   expect((await fetch(`${url}/health/live`)).status).toBe(200);
   child.kill('SIGTERM');
   expect(await ended).toMatchObject({ code: 0 });
-  await expect(fetch(`${url}/health/live`)).rejects.toThrow();
+  await expect(fetch(`${url}/health/live`)).rejects.toThrow('fetch failed');
 });
 
 it('lists the faults of its configuration, and exits with 1', async () => {

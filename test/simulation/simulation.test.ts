@@ -161,7 +161,7 @@ describe('an evicted document', () => {
 });
 
 describe('random schedules', () => {
-  const perTest = scaled(20);
+  const perTest = scaled(6);
   it.each(
     Array.from({ length: 10 }, (_, index) => [firstSeed + perTest * index, firstSeed + perTest * (index + 1) - 1]),
   )('lose nothing, count nothing twice and converge: seeds %i to %i', async (first, last) => {

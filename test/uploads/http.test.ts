@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { connect } from 'node:net';
 import { buffer } from 'node:stream/consumers';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { anonymous } from '../../access/principal.ts';
 import { allRights } from '../../access/rights.ts';
 import type { Replica } from '../../replica/replica.ts';
@@ -340,7 +340,7 @@ describe('GET /attachments/:id', () => {
 
     socket.destroy();
 
-    await vi.waitFor(() => expect(server.handled).toContain(`GET ${url.pathname}`));
+    await expect.poll(() => server.handled).toContain(`GET ${url.pathname}`);
     expect(server.failed).toEqual([]);
     expect((await text(await fetch(url))).length).toBe(9_000_000);
   });

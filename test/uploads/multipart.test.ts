@@ -1,7 +1,7 @@
 import { request as httpRequest, type IncomingMessage, type ServerResponse } from 'node:http';
 import { connect } from 'node:net';
 import { buffer } from 'node:stream/consumers';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { TidelineError } from '../../common/errors.ts';
 import { Holds } from '../../uploads/holds.ts';
 import { type OperationParameters, readMultipartOperation } from '../../uploads/http/multipart.ts';
@@ -232,12 +232,12 @@ describe('a multipart operation', () => {
     socket.write('Content-Type: multipart/form-data; boundary=x\r\n\r\n--x\r\n');
     socket.write('Content-Disposition: form-data; name="0"; filename="a"\r\n\r\n');
     socket.write('y'.repeat(300_000));
-    await vi.waitFor(async () => expect(await server.files()).toHaveLength(1));
+    await expect.poll(() => server.files()).toHaveLength(1);
 
     socket.destroy();
 
-    await vi.waitFor(() => expect(server.failed).toHaveLength(1));
-    await vi.waitFor(async () => expect(await server.files()).toEqual([]));
+    await expect.poll(() => server.failed).toHaveLength(1);
+    await expect.poll(() => server.files()).toEqual([]);
     expect(server.read).toEqual([]);
   });
 

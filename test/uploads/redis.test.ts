@@ -2,7 +2,7 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { limits } from '../../common/limits.ts';
 import { openRedisSite } from '../../replica/redis/site.ts';
 import type { BlobStore } from '../../uploads/blobs/blobs.ts';
@@ -10,6 +10,7 @@ import { type Attachment, attachmentOf, type FetchEvent, UploadedFile } from '..
 import { AttachmentService } from '../../uploads/service.ts';
 import { quiet, timers } from '../replica/replicas.ts';
 import { type RedisServer, startRedis } from '../servers/redis.ts';
+import { eventually } from '../servers/wait.ts';
 import { keepBlob, sha256 } from './blobs/contract.ts';
 import { patterned, temporaryBlobs } from './fixtures.ts';
 
@@ -25,9 +26,9 @@ async function start(redis: RedisServer, id: string, peers: readonly string[], b
   await using _probe = await channel.subscribe(() => {
     isHeard = true;
   });
-  await vi.waitFor(async () => {
-    await channel.send(id, Buffer.of());
-    expect(isHeard).toBe(true);
+  await eventually('it hears itself', async () => {
+    await channel.send(id, Buffer.of()).catch(() => undefined);
+    return isHeard;
   });
   const attachments = new AttachmentService({
     id: () => id,
@@ -103,7 +104,7 @@ describe('attachments of replicas on one Redis', () => {
     expect(await states()).toEqual(['NONE', 'NONE']);
     expect(await fetchUntil(b.attachments, record, ended)).toMatchObject({ status: 'UNAVAILABLE', downloaded: 0 });
     await keepBlob(atA.blobs, content);
-    await vi.waitFor(async () => expect(await states()).toEqual(['LOCAL', 'REMOTE']), 5_000);
+    await expect.poll(() => states()).toEqual(['LOCAL', 'REMOTE']);
     expect(await b.attachments.fetch(record)).toMatchObject({
       status: 'PROGRESS',
       total: content.length,
@@ -115,12 +116,12 @@ describe('attachments of replicas on one Redis', () => {
     });
     expect(sha256(await buffer(await b.attachments.open(record)))).toBe(sha256(content));
     expect(await b.attachments.fetch(record)).toMatchObject({ status: 'COMPLETED', downloaded: content.length });
-    await vi.waitFor(async () => expect(await states()).toEqual(['SYNCED', 'SYNCED']), 5_000);
+    await expect.poll(() => states()).toEqual(['SYNCED', 'SYNCED']);
 
     await a.attachments.evict(record);
-    await vi.waitFor(async () => expect(await a.attachments.state(record)).toBe('REMOTE'), 5_000);
+    await expect.poll(() => a.attachments.state(record)).toBe('REMOTE');
     await b.attachments.evict(record);
-    await vi.waitFor(async () => expect(await states()).toEqual(['NONE', 'NONE']), 5_000);
+    await expect.poll(() => states()).toEqual(['NONE', 'NONE']);
   });
 
   it('T10: are read while they are fetched, but not to the end before their hash is known to be right', async () => {
@@ -163,7 +164,7 @@ describe('attachments of replicas on one Redis', () => {
 
     // On a busy machine, the fetch fails before its first byte is read.
     const read = async () => await buffer(await b.attachments.open(record));
-    await expect(read()).rejects.toThrow();
+    await expect(read()).rejects.toMatchObject({ code: 'ATTACHMENT_UNAVAILABLE' });
   });
 
   it('go on being fetched when Redis was gone for a while', async () => {

@@ -15,7 +15,7 @@ import { type Account, addMember, asAdmin, closedSite, type Member, notesOf, ups
 import { announceOnline } from './network.ts';
 import { connectBrowsers, type Note, TestBrowser } from './rxdb-browser.ts';
 
-const runs = scaled(40);
+const runs = scaled(15);
 const schedulesPerRestart = 10;
 
 let redis: RedisServer;

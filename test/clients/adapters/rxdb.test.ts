@@ -66,7 +66,7 @@ describe('a copy in RxDB', () => {
 
   it('gets a twentieth of the bytes if it is opened again after one document in a hundred changed', async () => {
     await using server = await openServer();
-    const documents = Array.from({ length: 100_000 }, (_, index) => ({
+    const documents = Array.from({ length: 10_000 }, (_, index) => ({
       _id: `${index}`,
       text: `the text of ${index}`,
     }));

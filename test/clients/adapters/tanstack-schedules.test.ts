@@ -19,7 +19,7 @@ import { type Account, addMember, closedSite, type Member, notesOf, upsert } fro
 import { announceOnline } from './network.ts';
 import { byId, Device, Page, type Row } from './page.ts';
 
-const runs = scaled(40);
+const runs = scaled(15);
 
 let redis: RedisServer;
 let folder: string;

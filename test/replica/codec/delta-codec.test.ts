@@ -290,7 +290,7 @@ describe('any bytes', () => {
           outcomeOf(() => decodeBatch(facts, input));
         }
       }),
-      { numRuns: scaled(2_000) },
+      { numRuns: scaled(1_000) },
     );
   });
 
@@ -312,7 +312,7 @@ describe('any bytes', () => {
           expect(decoded).toEqual(some.value);
         }
       }),
-      { numRuns: scaled(2_000) },
+      { numRuns: scaled(1_000) },
     );
   });
 

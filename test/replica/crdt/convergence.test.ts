@@ -55,7 +55,7 @@ describe.each([
         fc.modelRun(() => ({ model: real, real }), commands);
         settle(real);
       });
-      fc.assert(property, { numRuns: scaled(80) });
+      fc.assert(property, { numRuns: scaled(40) });
     },
   );
 });

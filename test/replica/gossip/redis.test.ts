@@ -58,7 +58,7 @@ describe('gossip on Redis', () => {
     await connected(site.log, false);
     await server.client.publish('{test}:heartbeats', 'unheard');
     proxy.heal();
-    await expect.poll(() => heard, { timeout: 5_000 }).toEqual(['interrupted']);
+    await expect.poll(() => heard).toEqual(['interrupted']);
     await server.client.publish('{test}:heartbeats', 'heard');
 
     await expect.poll(() => heard).toEqual(['interrupted', 'heartbeat heard']);
@@ -74,7 +74,7 @@ describe('gossip on Redis', () => {
 
     await server.restart();
 
-    await expect.poll(() => heard, { timeout: 5_000 }).toEqual(['interrupted']);
+    await expect.poll(() => heard).toEqual(['interrupted']);
   });
 
   it('delivers nothing after the subscription is disposed', async () => {

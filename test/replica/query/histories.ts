@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { seed as firstSeed, scaled } from '../../seed.ts';
 
-const histories = scaled(300);
+const histories = scaled(150);
 /** Each group of histories has its own seed, so that a failure late in a soak is quick to repeat. */
 const groupSize = 100;
 

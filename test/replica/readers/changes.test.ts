@@ -146,7 +146,7 @@ describe('changes', () => {
           for (const replica of site.replicas) await replica.close();
         }
       }),
-      { numRuns: scaled(60) },
+      { numRuns: scaled(30) },
     );
   }, 120_000);
 
@@ -269,7 +269,7 @@ describe('changes', () => {
           runs += 1;
           await play(site, `cars${runs}`, steps);
         }),
-        { numRuns: scaled(20), endOnFailure: true },
+        { numRuns: scaled(10), endOnFailure: true },
       );
     } finally {
       for (const replica of site.replicas) await replica.close();

@@ -40,7 +40,7 @@ describe('a token', () => {
     const { site, standing: here, own } = await standing();
     const before = site.published[0]?.before.slice(0, own.mark.length) ?? '';
     expect(here.shows({ ...own, position: 0, mark: before })).toBe(true);
-    expect(() => here.shows({ ...own, position: 0 })).toThrow();
+    expect(() => here.shows({ ...own, position: 0 })).toThrow(/history/);
   });
 
   it.each<[string, (token: Token) => Token]>([

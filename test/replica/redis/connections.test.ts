@@ -139,10 +139,10 @@ describe('a connection to Redis', () => {
     const port = typeof address === 'object' && address !== null ? address.port : 0;
     const { log, problems } = open(`redis://127.0.0.1:${port}`);
     await connected(log);
-    await expect.poll(() => settled.size, { timeout: 10_000 }).toBe(4);
+    await expect.poll(() => settled.size).toBe(4);
     for (const socket of opened) disturbed.add(socket);
-    await expect.poll(() => problems, { timeout: 10_000 }).toContain('the replies of Redis are out of step');
-    await expect.poll(() => opened.length, { timeout: 10_000 }).toBe(8);
+    await expect.poll(() => problems).toContain('the replies of Redis are out of step');
+    await expect.poll(() => opened.length).toBe(8);
     await connected(log);
     await log.create('log', 1_000);
     expect(await log.head()).toMatchObject({ log: 'log', position: 0 });

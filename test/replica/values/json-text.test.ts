@@ -102,7 +102,7 @@ describe('JSON before it is parsed', () => {
         const rest = values - 1 - count(value);
         const text = (more: number) => `[${array('0', rest - 1 + more)},${JSON.stringify(value, undefined, spaces)}]`;
         expect(jsonProblem(text(0))).toBeUndefined();
-        expect(jsonProblem(text(1))).toBeDefined();
+        expect(jsonProblem(text(1))).toContain('values');
       }),
       { numRuns: scaled(10) },
     );

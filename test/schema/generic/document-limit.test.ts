@@ -45,5 +45,6 @@ describe('an operation that writes to more documents than a transaction may have
   it('is not refused if it writes to the same documents several times', async () => {
     const update = 'updateMany(collection: "a", where: {}, all: true, operations: [{ increment: { path: "n" } }])';
     await api.run(`mutation { a: ${update} { __typename } b: ${update} { __typename } c: ${update} { __typename } }`);
+    expect(await api.run('{ document(collection: "a", id: "0") { at(path: "n") } }')).toEqual({ document: { at: 3 } });
   });
 });

@@ -34,7 +34,8 @@ describe('invalid input is refused with the name of the argument', () => {
   });
 
   it('(a collection name of 100 characters is valid, whatever its length in bytes)', async () => {
-    await api.run(upsert, { c: '😀'.repeat(100), d: {} });
+    const written = await api.run(upsert, { c: '😀'.repeat(100), d: { _id: 'a' } });
+    expect(written).toEqual({ upsert: { document: { _id: 'a' } } });
   });
 
   it.each([

@@ -67,5 +67,5 @@ it('a client that has used a tenth of its budget pays for all time', () => {
 it('a client does not pay for the time in which the process waits for a processor', () => {
   const { budget, run } = openSpending();
   run(0.5, 1_000);
-  budget.spend(ada, 1_000);
+  expect(() => budget.spend(ada, 1_000)).not.toThrow();
 });

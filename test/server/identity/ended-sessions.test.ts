@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { type RedisServer, startRedis } from '../../servers/redis.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
-import { eventually } from '../../servers/wait.ts';
+import { eventually, timerMilliseconds } from '../../servers/wait.ts';
 import { adminSecret, bearer, jwtSecret, tokenOf } from './tokens.ts';
 
 let redis: RedisServer;
@@ -49,12 +49,11 @@ describe('ending the sessions of a subject', () => {
     expect(await statusOf(b, ada)).toBe(200);
 
     const { data } = await a.ask(endSessions, { subject: 'ada' }, bearer(adminSecret));
-    const begun = performance.now();
     expect(data).toEqual({ endSessions: true });
     expect(await statusOf(a, ada)).toBe(401);
-    await eventually('it is refused there', async () => (await statusOf(b, ada)) === 401, withinMilliseconds);
-    await eventually('both sockets are closed', () => here.length + there.length === 2, withinMilliseconds);
-    expect(performance.now() - begun).toBeLessThan(withinMilliseconds);
+    const isEnded = async () => (await statusOf(b, ada)) === 401 && here.length + there.length === 2;
+    const ended = eventually('it is refused there, and both sockets are closed', isEnded);
+    expect(await timerMilliseconds(ended)).toBeLessThan(withinMilliseconds);
     expect([here, there, others]).toEqual([[4401], [4401], []]);
     expect(await statusOf(b, bob)).toBe(200);
   });

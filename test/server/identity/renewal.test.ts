@@ -5,13 +5,18 @@ import { join } from 'node:path';
 import { type Client, createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
+import { timers } from '../../../replica/store/machine.ts';
 import { showing } from '../../servers/answers.ts';
+import { there } from '../../servers/there.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
 import { eventually } from '../../servers/wait.ts';
 import { adminSecret, bearer, jwtSecret, tokenOf } from './tokens.ts';
 
 let server: EmbeddedServer;
 let folder: string;
+/** How far the server's clock is ahead: tokens expire when a test says so, however slow the machine is. */
+let skippedSeconds = 0;
+const now = () => Date.now() + skippedSeconds * 1_000;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'tideline-renewal-'));
   const COLLECTIONS = join(folder, 'collections.ts');
@@ -23,14 +28,17 @@ beforeAll(async () => {
     export default defineCollections({ drafts }, ${rules});`,
   );
   const JWT_CLOCK_TOLERANCE = '0';
-  server = await openServer({ JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret, JWT_CLOCK_TOLERANCE, COLLECTIONS });
+  server = await openServer(
+    { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret, JWT_CLOCK_TOLERANCE, COLLECTIONS },
+    { timers: { ...timers, now } },
+  );
 });
 afterAll(async () => {
   await server[Symbol.asyncDispose]();
   await rm(folder, { recursive: true });
 });
 
-const inSeconds = (seconds: number) => Math.floor(Date.now() / 1_000) + seconds;
+const inSeconds = (seconds: number) => Math.floor(now() / 1_000) + seconds;
 const upsert = (collection: string, _id: string) =>
   server.ask(
     'mutation ($collection: String!, $document: JSON!) { upsert(collection: $collection, document: $document) { document { _id } } }',
@@ -72,24 +80,28 @@ describe('an open WebSocket', () => {
     let tokens = 0;
     const { client, closed } = connect(async () => {
       tokens += 1;
-      return bearer(await tokenOf({ sub: 'ada', exp: inSeconds(tokens === 1 ? 2 : 60) }));
+      return bearer(await tokenOf({ sub: 'ada', exp: inSeconds(60) }));
     }, 1);
     const events = client.iterate(watch('expiring'));
     expect((await events.next()).value).toMatchObject({ data: { documents: { initial: true } } });
+    skippedSeconds += 60;
     expect((await events.next()).value).toMatchObject({ data: { documents: { initial: true } } });
     expect([closed, tokens]).toEqual([[4403], 2]);
     await client.dispose();
   });
 
   it('outlives its first token if a ping brings a new one', async () => {
-    const exp = inSeconds(2);
+    const exp = inSeconds(60);
     const { client, renew, pongs, closed } = connect(async () => bearer(await tokenOf({ sub: 'ada', exp })));
     const events = client.iterate(watch('renewed'));
     await events.next();
-    renew(await tokenOf({ sub: 'ada', exp: inSeconds(60) }));
+    const idle = connect(async () => bearer(await tokenOf({ sub: 'ada', exp }))).client.iterate(watch('renewed'));
+    await idle.next();
+    renew(await tokenOf({ sub: 'ada', exp: inSeconds(600) }));
     await eventually('the token is accepted', () => pongs.length === 1);
     expect(pongs).toEqual([{ authorization: 'accepted' }]);
-    await eventually('the first token has expired', () => Date.now() > exp * 1_000 + 1_000);
+    skippedSeconds += 60;
+    await expect(idle.next()).rejects.toMatchObject({ code: 4403 });
     await upsert('renewed', 'a');
     expect((await events.next()).value).toMatchObject({ data: { documents: { inserted: [{ node: { _id: 'a' } }] } } });
     expect(closed).toEqual([]);
@@ -163,7 +175,7 @@ describe('an open WebSocket', () => {
 
 describe('an event stream', () => {
   it('ends when its token expires', async () => {
-    const exp = inSeconds(2);
+    const exp = inSeconds(60);
     const response = await fetch(`${server.url}/graphql`, {
       method: 'POST',
       headers: {
@@ -174,7 +186,16 @@ describe('an event stream', () => {
       body: JSON.stringify(watch('streamed')),
     });
     expect(response.status).toBe(200);
-    await expect(response.text()).rejects.toThrow('terminated');
-    expect(Date.now()).toBeGreaterThanOrEqual(exp * 1_000);
+    const events = there(response.body, 'body').pipeThrough(new TextDecoderStream()).getReader();
+    const readUntil = async (text: string) => {
+      for (let read = ''; !read.includes(text); ) read += there((await events.read()).value, 'event');
+    };
+    await readUntil('data:');
+    await upsert('streamed', 'meanwhile');
+    await readUntil('meanwhile');
+
+    skippedSeconds += 60;
+
+    await expect(readUntil('never')).rejects.toThrow('terminated');
   });
 });

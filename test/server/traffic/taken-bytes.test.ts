@@ -21,7 +21,7 @@ it('the number of received bytes grows within one large chunk while its client r
 
   reader.resume();
   await expect.poll(() => takenBytes(writer)).toBeGreaterThan(before);
-  await expect.poll(() => takenBytes(writer), { timeout: 10_000 }).toBe(size);
+  await expect.poll(() => takenBytes(writer)).toBe(size);
   expect(writer.writableLength).toBe(0);
   reader.destroy();
   writer.destroy();

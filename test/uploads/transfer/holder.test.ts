@@ -1,4 +1,4 @@
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { limits } from '../../../common/limits.ts';
 import { sha256 } from '../blobs/contract.ts';
 import { patterned } from '../fixtures.ts';
@@ -36,7 +36,7 @@ describe('a holder', () => {
     say(simulation, 'b', { kind: 'request', from: 'a', sha256: hash, offset: content.length - 5, length: 6 });
     say(simulation, 'b', { kind: 'request', from: 'a', sha256: missing, offset: 0, length: 1 });
 
-    await vi.waitFor(() => expect(simulation.sentOf('answer')).toHaveLength(2));
+    await expect.poll(() => simulation.sentOf('answer')).toHaveLength(2);
     expect(simulation.sentOf('answer').flatMap(({ holdings }) => holdings)).toEqual([
       { sha256: hash, size: content.length },
       { sha256: missing, size: undefined },

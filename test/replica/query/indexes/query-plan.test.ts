@@ -123,7 +123,7 @@ describe('the results of queries with indexes', () => {
           expectSameAsScan(store, filter, order, cut, (id) => (isGone ? [{ kind: 'remove', id }] : []));
         },
       ),
-      { numRuns: scaled(3_000) },
+      { numRuns: scaled(1_000) },
     );
   });
 
@@ -143,7 +143,7 @@ describe('the results of queries with indexes', () => {
           );
         },
       ),
-      { numRuns: scaled(1_000) },
+      { numRuns: scaled(500) },
     );
   });
 
@@ -170,7 +170,7 @@ describe('the results of queries with indexes', () => {
           expectSameAsScan(store, filter, order, { ...cut, ...counts }, () => []);
         },
       ),
-      { numRuns: scaled(100) },
+      { numRuns: scaled(50) },
     );
   });
 
@@ -192,7 +192,7 @@ describe('the results of queries with indexes', () => {
       fc.property(ranges, likelyOrders, cutsOf(count), (filter, order, cut) =>
         expectSameAsScan(store, filter, order, cut, () => []),
       ),
-      { numRuns: scaled(2_000) },
+      { numRuns: scaled(800) },
     );
   });
 

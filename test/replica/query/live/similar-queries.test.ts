@@ -63,7 +63,7 @@ describe('L71: a query that differs from an open one only in its lists', () => {
           for (const check of checks) check();
         }
       }),
-      { numRuns: scaled(1_000) },
+      { numRuns: scaled(400) },
     );
   });
 

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { ConfigurationError } from '../../../../common/errors.ts';
 import { describeAddress, parseRedisUrl } from '../../../../replica/redis/connection/address.ts';
 
 const nobody = { username: undefined, password: undefined };
@@ -62,7 +63,7 @@ describe('the URL of a Redis', () => {
       database: 3,
     });
     for (const url of ['redis+unix://host/run/redis.sock', 'redis+unix:///run/redis.sock?database=3', 'redis+unix://'])
-      expect(() => parseRedisUrl(url)).toThrow();
+      expect(() => parseRedisUrl(url)).toThrow(ConfigurationError);
   });
 
   it('names nodes of a cluster', () => {

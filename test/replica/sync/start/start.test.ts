@@ -6,7 +6,13 @@ import { readableFormats } from '../../../../replica/log/formats.ts';
 import type { CleanMark } from '../../../../replica/log/journal.ts';
 import { Prefix } from '../../../../replica/state/prefix/prefix.ts';
 import { PrefixDocuments } from '../../../../replica/state/prefix/prefix-documents.ts';
-import { chooseOrigin, openPrefix, type StartOptions, unsentOf } from '../../../../replica/sync/start/start.ts';
+import {
+  chooseOrigin,
+  openPrefix,
+  StartAborted,
+  type StartOptions,
+  unsentOf,
+} from '../../../../replica/sync/start/start.ts';
 import { TableWriter } from '../../../../replica/sync/table-writer.ts';
 import { inMemory } from '../../prefixes.ts';
 import { quiet } from '../../replicas.ts';
@@ -141,7 +147,7 @@ describe('a replica that starts', () => {
     await expect.poll(() => site.timers.pending).toBe(1);
     closes.abort();
     site.timers.advance(100);
-    await expect(opened).rejects.toThrow();
+    await expect(opened).rejects.toThrow(StartAborted);
     expect(site.timers.pending).toBe(0);
   });
 });
