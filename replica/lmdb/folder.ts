@@ -12,7 +12,7 @@ import type { Journal } from '../log/journal.ts';
 import type { EmbeddedSite, Log } from '../log/log.ts';
 import type { Tables } from '../table/table.ts';
 import { identityOfFile } from './file-identity.ts';
-import { dropFormerStates, takeFormerStates } from './former-states.ts';
+import { upgradeFormat1 } from './folder-format-1.ts';
 import { holdFolder } from './holder.ts';
 import { LmdbJournal } from './journal.ts';
 import { LmdbLog } from './log.ts';
@@ -20,7 +20,7 @@ import { Store, storeFile, type Table } from './store.ts';
 import { LmdbTables } from './tables.ts';
 import { TooLateFile } from './too-late.ts';
 
-/** Those that this version reads, the last of which it writes. Format 1 of an embedded site has its documents beside the log. */
+/** Those that this version reads, the last of which it writes. */
 const formats = { EMBEDDED: [1, 2], REPLICA: [1, 1] } as const;
 const identityKey = Buffer.from('folder');
 
@@ -75,10 +75,9 @@ export async function openDataFolder(options: DataFolderOptions): Promise<DataFo
         found === 'EMBEDDED'
           ? new LmdbLog(store, meta, options.embeddedLogBytes ?? limits.embeddedLogBytes, tables)
           : undefined;
-      if (log !== undefined && format < formats.EMBEDDED[1]) {
-        await takeFormerStates(store, log, tables);
-        await store.commit([[meta, identityKey, identityOf('EMBEDDED', options.namespace)]]);
-        await dropFormerStates(store);
+      if (log !== undefined && format === 1) {
+        const identity = identityOf('EMBEDDED', options.namespace);
+        await upgradeFormat1(store, log, tables, () => store.commit([[meta, identityKey, identity]]));
       }
       const moves = log !== undefined && options.kind === 'REPLICA';
       const journalBytes = options.journalBytes ?? limits.journalBytes;

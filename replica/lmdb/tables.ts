@@ -1,7 +1,7 @@
 /**
- * The tables of a data folder, on LMDB: documents, origins, removed documents and entries of the log, and one record that says
- * up to which position they are complete. The record exists only while they are. There are two places for a table: one
- * is written beside the whole one, and replaces it in one transaction. docs/internals/protocol.md, P33.
+ * The tables of a data folder, on LMDB: documents, origins, removed documents and entries of the log, and one record
+ * that says up to which position they are complete. The record exists only while they are. There are two places for a
+ * table: one is written beside the whole one, and replaces it in one transaction. docs/internals/protocol.md, P33.
  */
 import { crc32 } from 'node:zlib';
 import { MalformedBytesError, StoreUnavailableError } from '../../common/errors.ts';
@@ -304,7 +304,7 @@ function decodeRemoval(bytes: Uint8Array, collection: string, id: string): Remov
   return { collection, id, position, time };
 }
 
-/** P86. The first byte of a record with a checksum. Records without one, of earlier versions, begin with a format of documents. */
+/** P86. The first byte of a record with a checksum. */
 const sealedFormat = 4;
 const checksumAt = 1;
 const contentAt = 5;
@@ -337,11 +337,15 @@ function unsealRecord(bytes: Uint8Array, nameOf: () => string): Uint8Array {
   return content;
 }
 
+/** P86. States of document formats 1 to 3 may be stored as they are, without a checksum. */
+const isOfFormats1To3 = (format: number): boolean => format > 0 && format < sealedFormat;
+
 function unsealState(bytes: Uint8Array, collection: string, id: string): Uint8Array {
   const format = bytes.length === 0 ? 0 : (bytes[0] ?? 0);
-  // If the checksum is right behind another first byte, that byte is damaged. Otherwise a later version may have written the record.
-  const isOther = format > sealedFormat && checkedContent(bytes) === undefined;
-  if ((format > 0 && format < sealedFormat) || isOther) return viewFrom(bytes, 0);
+  // If the checksum is right behind another first byte, that byte is damaged. Otherwise a later version may have
+  // written the record.
+  const isOfLaterFormat = format > sealedFormat && checkedContent(bytes) === undefined;
+  if (isOfFormats1To3(format) || isOfLaterFormat) return viewFrom(bytes, 0);
   const what = () => `the state of document ${JSON.stringify(id)} of collection ${JSON.stringify(collection)}`;
   return unsealRecord(bytes, what);
 }

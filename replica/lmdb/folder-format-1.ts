@@ -15,10 +15,16 @@ import type { Store, Table } from './store.ts';
 const nothing: TableChange = { documents: [], origins: new Map(), runs: [], whole: undefined };
 
 /**
- * Copies the documents to the table. Can be repeated if it was interrupted.
+ * Moves the documents to the table. Can be repeated if it was interrupted.
+ * @param recordFormat stores that the folder is of the present format
  * @throws {MalformedBytesError} a record does not decode @throws {StoreUnavailableError}
  */
-export async function takeFormerStates(store: Store, log: Log, tables: Tables): Promise<void> {
+export async function upgradeFormat1(
+  store: Store,
+  log: Log,
+  tables: Tables,
+  recordFormat: () => Promise<void>,
+): Promise<void> {
   const states = store.table('states');
   const removed = store.table('removed');
   const head = await log.head();
@@ -31,6 +37,9 @@ export async function takeFormerStates(store: Store, log: Log, tables: Tables): 
     const whole = { head, closedLogs: [], skipped: [], keptFrom: head.position };
     await table.write({ ...nothing, origins: await log.origins(), whole });
   }
+  // Until then, the next start would read the old records again.
+  await recordFormat();
+  for (const old of [states, removed]) await old.clearAsync();
 }
 
 /** @throws {MalformedBytesError} @throws {UnknownFormatError} */
@@ -44,11 +53,6 @@ function check(key: Buffer, value: Buffer): void {
     const why = error instanceof MalformedBytesError ? `: ${error.message}` : '';
     throw new MalformedBytesError(`${what} does not decode${why}`, { cause: error });
   }
-}
-
-/** Deletes the old records. Must be called only once the folder records that the table has them. */
-export async function dropFormerStates(store: Store): Promise<void> {
-  for (const name of ['states', 'removed']) await store.table(name).clearAsync();
 }
 
 async function copy(table: DocumentTable, documents: Iterable<TableDocument>): Promise<void> {
