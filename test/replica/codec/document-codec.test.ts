@@ -58,7 +58,7 @@ describe('documents', () => {
   it('keep the order of their keys', () => {
     const state = stateOf(1, [assign('z'), assign('a'), assign('m')]);
     const decoded = decodeDocument(encodeDocument(state));
-    expect([...(decoded.root.map?.children.keys() ?? [])]).toEqual(['z', 'a', 'm']);
+    expect([...(decoded.root.map?.keys() ?? [])]).toEqual(['z', 'a', 'm']);
   });
 
   it('that end with the shortest possible cell are decoded', () => {

@@ -42,7 +42,7 @@ describe('entries', () => {
   it('M16: leave nothing in the document once they are removed', () => {
     expect(car.by('Bob', 20, (pen) => pen.removeAll()).state).toBeUndefined();
     const counted = car.by('Bob', 20, (pen) => pen.increment('km', 7)).by('Ann', 30, (pen) => pen.remove('km'));
-    expect([...(counted.state?.root.map?.children.keys() ?? [])]).toEqual(['name', 'wheels', 'owner']);
+    expect([...(counted.state?.root.map?.keys() ?? [])]).toEqual(['name', 'wheels', 'owner']);
     const gone = car.by('Bob', 20, (pen) => pen.remove('owner'));
     expect(gone.and(car.by('Cyd', 20, (pen) => pen.remove('owner'))).json).toEqual({ name: 'Beetle', wheels: 4 });
   });
@@ -50,7 +50,7 @@ describe('entries', () => {
   it('M16: leave nothing in the document if two concurrent writers remove them', () => {
     const bob = car.by('Bob', 20, (pen) => pen.remove('name'));
     const both = bob.and(car.by('Cyd', 20, (pen) => pen.remove('name')));
-    expect([...(both.state?.root.map?.children.keys() ?? [])]).toEqual(['wheels', 'owner']);
+    expect([...(both.state?.root.map?.keys() ?? [])]).toEqual(['wheels', 'owner']);
   });
 });
 

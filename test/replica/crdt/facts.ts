@@ -44,7 +44,7 @@ function collect({ registers, map, counter }: DocumentNode, path: Path, into: st
   for (const { stamp, value } of counter?.bases ?? []) into.push(`${at} base ${value} ${nameOf(stamp)}`);
   const counted = counter ? counterValue({ ...counter, bases: [] }) : 0;
   if (counted !== 0) into.push(`${at} counted ${counted}`);
-  for (const [key, child] of map?.children ?? []) collect(child, [...path, key], into);
+  for (const [key, child] of map ?? []) collect(child, [...path, key], into);
 }
 
 const nameOf = ({ origin, number, time }: Stamp): string => `${origin}#${number}@${time}`;

@@ -84,7 +84,7 @@ function plainNode({ registers, map, counter }: DocumentNode): unknown {
   return {
     registers: some(registers.map(({ stamp, value }) => [plainStamp(stamp), plainValue(value)])),
     presence: some((map?.presence ?? []).map(plainStamp)),
-    children: some([...(map?.children ?? [])].map(([key, child]) => [key, plainNode(child)])),
+    children: some([...(map ?? [])].map(([key, child]) => [key, plainNode(child)])),
     counterPresence: some(presence.map(plainStamp)),
     bases: some(bases.map(({ stamp, value }) => [plainStamp(stamp), value])),
     cells: some(cells.map(plainCell)),
@@ -100,7 +100,7 @@ function plainCell({ origin, birth, up, down, upFloor, downFloor, voided }: Cell
 
 const hasVoids = ({ map, counter }: DocumentNode): boolean =>
   (counter?.cells ?? []).some(({ voided }) => voided !== undefined) ||
-  [...(map?.children ?? [])].some(([, child]) => hasVoids(child));
+  [...(map ?? [])].some(([, child]) => hasVoids(child));
 
 const plainState = ({ root, lastStamp }: DocumentState) => ({
   root: plainNode(root),

@@ -55,7 +55,7 @@ const steps = fc.oneof(
 
 function expectSame(map: MapNode, model: ReadonlyMap<string, DocumentNode>): void {
   expect([...map]).toEqual([...model]);
-  expect([...map.children.keys()]).toEqual([...model.keys()]);
+  expect([...map.keys()]).toEqual([...model.keys()]);
   expect(map.size).toBe(model.size);
   const liveness = [...model.values()].map(livenessOf);
   expect(map.liveChildren).toBe(liveness.filter((live) => live > 0).length);
