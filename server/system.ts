@@ -1,11 +1,12 @@
 /** The clock, randomness and log of this machine, created here and passed to everything that needs them. */
 import { type Logger as PinoLogger, pino } from 'pino';
+import { heapBytes } from '../common/heap.ts';
 import type { Logger } from '../common/logger.ts';
 import type { Timers } from '../replica/environment/timers.ts';
 import type { Turns } from '../replica/environment/turns.ts';
 import type { FormatRange } from '../replica/log/formats.ts';
 import type { ReplicaTiming } from '../replica/options.ts';
-import { heapBytes, random, timers } from '../replica/store/machine.ts';
+import { random, timers } from '../replica/store/machine.ts';
 import type { LogLevel } from './config/configuration.ts';
 import { readableLine } from './telemetry/log-lines.ts';
 import type { ByteBudget } from './traffic/byte-budget.ts';
@@ -64,7 +65,7 @@ export function openSystem(logLevel: LogLevel): System & { readonly logger: Pino
     random,
     elapsed: () => performance.now(),
     processorTime,
-    heapBytes: heapBytes(),
+    heapBytes,
     logger: pino({ level: logLevel, base: null, serializers }, openLog()),
   };
 }

@@ -288,7 +288,7 @@ function readFrame(
   before: number,
 ): Delta {
   const outer = reader.enter(reader.count(1));
-  reader.allow(transactionRoomBytes());
+  reader.allow(transactionRoomBytes);
   const has = reader.byte();
   if (has > base.allFlags) throw reader.malformed(`a delta has the unknown flags ${has}`);
   const time = sum(reader, base.time, reader.varint());

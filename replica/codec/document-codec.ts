@@ -81,7 +81,7 @@ export function writeDocument(writer: ByteWriter, stamps: StampWriter, { lastSta
 }
 
 export function readDocument(reader: ByteReader, stamps: StampReader): DocumentState {
-  reader.allow(documentRoomBytes());
+  reader.allow(documentRoomBytes);
   const has = reader.byte();
   if (has === 0) throw reader.malformed('a node is empty');
   if ((has & ~partsOfMaps) !== 0) throw reader.malformed('a root is not a map');

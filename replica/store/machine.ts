@@ -1,6 +1,5 @@
 /** The clock, event loop, randomness and memory of this machine, for replicas that run on it. */
 import { randomBytes } from 'node:crypto';
-import { getHeapStatistics } from 'node:v8';
 import { limits } from '../../common/limits.ts';
 import type { Random } from '../environment/random.ts';
 import type { Timers } from '../environment/timers.ts';
@@ -23,9 +22,6 @@ export const turns = new Turns({
 });
 
 export const random: Random = (bytes) => randomBytes(bytes);
-
-/** V8's limit of the heap, in bytes: `--max-old-space-size`, or what Node derives from the machine's memory. */
-export const heapBytes = (): number => getHeapStatistics().heap_size_limit;
 
 /** The share of a heap for documents that did not change since they were written to the table. */
 export function recentDocumentBytesIn(heapBytes: number): number {

@@ -1,7 +1,7 @@
 /** The document store: a replica with its adapters, in a data folder, on Redis, or both. */
 import { ConfigurationError } from '../../common/errors.ts';
+import { heapBytes } from '../../common/heap.ts';
 import type { Logger } from '../../common/logger.ts';
-import { decodeWithin } from '../codec/memory-room.ts';
 import type { Channel } from '../gossip/channel.ts';
 import { inProcessGossip } from '../gossip/in-process.ts';
 import { type DataFolder, openDataFolder } from '../lmdb/folder.ts';
@@ -13,7 +13,7 @@ import { moveIn } from '../running/move-in.ts';
 import { openReplica } from '../running/running-replica.ts';
 import { memoryTables } from '../table/memory.ts';
 import { openParts } from './closers.ts';
-import { heapBytes, turns as processTurns, random, recentDocumentBytesIn, timers } from './machine.ts';
+import { turns as processTurns, random, recentDocumentBytesIn, timers } from './machine.ts';
 
 /** Beside its place, a store takes the options of a replica. By default, it has the clock and the memory of this machine, and logs nothing. */
 export interface StoreOptions
@@ -56,7 +56,6 @@ export function openStore(options: StoreOptions): Promise<Store> {
   return openParts(async (closers) => {
     const { folder: path, redisUrl: url, namespace = 'tideline', name = 'replica', logger = silent } = options;
     const { turns = processTurns } = options;
-    decodeWithin(heapBytes());
     const kind = url === undefined ? 'EMBEDDED' : 'REPLICA';
     const folder = path === undefined ? undefined : await openDataFolder({ path, kind, namespace, turns });
     if (folder !== undefined) closers.push(() => folder.close());
@@ -64,7 +63,7 @@ export function openStore(options: StoreOptions): Promise<Store> {
     if (warning !== undefined) logger.warn({}, warning);
     const site = url === undefined ? undefined : openRedisSite({ url, namespace, logger });
     if (site !== undefined) closers.push(() => site.close());
-    const recentDocumentBytes = recentDocumentBytesIn(heapBytes());
+    const recentDocumentBytes = recentDocumentBytesIn(heapBytes);
     const common = { timers, random, recentDocumentBytes, indexes: [], ...options, name, logger, turns };
     if (folder?.embedded && site) {
       await moveIn({ ...common, ...site, embedded: folder.embedded, tables: folder.tables });

@@ -4,6 +4,7 @@
  */
 import { constants, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
+import { heapBytes } from '../../common/heap.ts';
 import { limits } from '../../common/limits.ts';
 
 const mebibyte = 1024 * 1024;
@@ -12,7 +13,7 @@ const youngBytes = 48 * mebibyte;
 
 export class HeapWatch implements Disposable {
   readonly #observer: PerformanceObserver;
-  readonly #limitBytes = getHeapStatistics().heap_size_limit - youngBytes;
+  readonly #limitBytes = heapBytes - youngBytes;
   #usedBytes = 0;
 
   constructor() {

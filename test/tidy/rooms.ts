@@ -23,7 +23,8 @@ export const rooms: readonly Room[] = [
     packages: ['graphql', 'graphql-ws', '@tanstack/db', '@tanstack/react-query', 'rxdb', 'rxjs'],
     seenBy: nothing,
   },
-  { path: 'common/', packages: nothing },
+  // node:v8 for the limit of the heap, a constant of the process.
+  { path: 'common/', packages: ['node:v8'] },
   { path: 'common/http/', seenBy: ['uploads/', 'server/'] },
   { path: 'replica/environment/', packages: nothing },
   { path: 'replica/values/', packages: nothing },
@@ -60,7 +61,7 @@ export const rooms: readonly Room[] = [
   { path: 'replica/redis/connection/', seenBy: ['replica/redis/', 'server/', 'cli/site/'] },
   { path: 'replica/redis/', seenBy: ['replica/store/', 'server/', 'cli/site/'] },
   { path: 'replica/lmdb/', seenBy: ['replica/store/', 'server/', 'cli/site/'] },
-  { path: 'replica/store/', packages: ['node:crypto', 'node:v8'] },
+  { path: 'replica/store/', packages: ['node:crypto'] },
   { path: 'replica/contracts/', packages: [...hashing, 'vitest'], seenBy: nothing },
   { path: 'definitions/' },
   { path: 'access/', packages: [...hashing, 'lru-cache'] },

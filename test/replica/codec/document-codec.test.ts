@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { MalformedBytesError, UnknownFormatError } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
 import { type ChunkRecord, decodeChunk, encodeChunk } from '../../../replica/codec/chunk-codec.ts';
@@ -15,6 +15,9 @@ import { damaged, damages, outcomeOf } from '../crdt/damage.ts';
 import { factsOfState } from '../crdt/facts.ts';
 import { states } from '../crdt/wire.ts';
 import { encodeDelta } from '../encoders.ts';
+
+// With a small heap, decoding has the least room.
+vi.mock('../../../common/heap.ts', () => ({ heapBytes: 0 }));
 
 const records: fc.Arbitrary<ChunkRecord[]> = fc.array(
   fc.record({ collection: fc.constantFrom('cars', 'people'), id: fc.string({ unit: 'grapheme' }), state: states }),
@@ -193,6 +196,14 @@ describe('B1: a value that would take much more memory than any replica writes',
     const state = stateOf(1, [objects(limits.mergedMemoryFactor * limits.documentMemoryBytes)]);
     expect(() => decodeDocument(encodeDocument(state))).toThrow(MalformedBytesError);
     expect(() => decodeChunk(encodeChunk([{ collection: 'c', id: 'd', state }]))).toThrow(/more memory/);
+  });
+
+  it('is decoded by any process with a large heap, even by one that opens no store, as for a backup', async () => {
+    vi.resetModules();
+    vi.doMock('../../../common/heap.ts', () => ({ heapBytes: 2 ** 31 }));
+    const codec = await import('../../../replica/codec/document-codec.ts');
+    const state = stateOf(1, [objects(limits.mergedMemoryFactor * limits.documentMemoryBytes)]);
+    expect(codec.decodeDocument(encodeDocument(state)).lastWriter).toEqual({ origin: 'x', number: 1 });
   });
 
   it('is refused as a transaction', () => {
