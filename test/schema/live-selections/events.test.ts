@@ -141,10 +141,12 @@ describe('L64: a document of a live query is updated', () => {
     const subscribe = () => new Client(api).subscribe(ann, query);
     for (const former of [await subscribe(), await subscribe()]) former[Symbol.dispose]();
     using client = await subscribe();
+    const counts = async () => (await client.events()).map((event) => at(event, 'live.nodes.0.tasks.totalCount'));
+    expect(await counts()).toEqual([1]);
 
     await write(api, ['tasks', 'a']);
 
-    expect((await client.events()).map((event) => at(event, 'live.nodes.0.tasks.totalCount'))).toEqual([1, 0]);
+    expect(await counts()).toEqual([0]);
   });
 
   it('L75: when a document changes after an own field has read it, and before that field has its value', async () => {
