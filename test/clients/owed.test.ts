@@ -51,6 +51,10 @@ describe('L43: a client that never reads', () => {
   it('is cut off by a ping that is longer than any ping needs to be', async () => {
     const socket = await openAcknowledged();
     await writeOften(socket, ping(mebibyte), 100);
+    let received = '';
+    socket.on('data', (bytes) => (received += bytes)).resume();
+    await expect.poll(() => received).toContain(`may have at most ${limits.plainMessageCharacters} characters`);
+    expect(received).not.toContain('pong');
     socket.destroy();
     expect(await server.run('{ __typename }')).toEqual({ __typename: 'Query' });
   });
