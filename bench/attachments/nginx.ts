@@ -3,6 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Child, startChild } from '../../test/servers/child.ts';
 import { freePort } from '../../test/servers/free-port.ts';
+import { program } from '../../test/servers/programs.ts';
 import { eventually } from '../../test/servers/wait.ts';
 
 export interface Nginx extends AsyncDisposable {
@@ -35,7 +36,7 @@ http {
 }
 `,
   );
-  const child: Child = startChild('nginx', ['-e', join(folder, 'error.log'), '-c', settings]);
+  const child: Child = startChild(program('nginx'), ['-e', join(folder, 'error.log'), '-c', settings]);
   await eventually('nginx serves', async () => (await fetch(`http://127.0.0.1:${port}/`)).status > 0);
   return { port, processId: child.process.pid ?? 0, [Symbol.asyncDispose]: () => child[Symbol.asyncDispose]() };
 }
