@@ -90,7 +90,8 @@ export const live = (_: unknown, args: LiveAggregateArguments, context: Context)
 
 /**
  * @throws {BadUserInputError} if `after` is not a token, or there are too many groups @throws {ReplicaBehindError}
- * @throws {PayloadTooLargeError} it would take too much memory, or too many documents match a filter that follows references
+ * @throws {PayloadTooLargeError} it would take too much memory, or too many documents match a filter that follows
+ * references
  */
 export async function openLiveAggregate(
   { replica, turns }: Pick<Context, 'replica' | 'turns'>,
@@ -129,10 +130,8 @@ export async function openLiveAggregate(
 
 export const shownGroups = ({ change, query }: LiveAggregateShape): readonly Group[] =>
   groupsIn(change.after, query.first);
-export const changedGroups = ({ change }: LiveAggregateShape): readonly Group[] => change.changed;
-export const removedGroups = ({ change }: LiveAggregateShape): readonly Group[] => change.removed;
 export const removedKeys = (event: LiveAggregateShape): readonly (readonly Json[])[] =>
-  removedGroups(event).map(groupKey);
+  event.change.removed.map(groupKey);
 
 /** @throws {BadUserInputError} */
 function checkGrouping({ groupBy, compute }: AggregateArguments, scope: Scope): GroupingDefinition {

@@ -7,7 +7,6 @@ import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import type { MaybePromise, Steps } from '../../replica/environment/turns.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import type { LiveQueryDefinition } from '../../replica/query/live/result-change.ts';
-import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { Path } from '../../replica/values/keypath.ts';
 import { checkPage, checkPageSize, type PageArguments } from '../arguments.ts';
 import type { Context } from '../context.ts';
@@ -47,7 +46,6 @@ export interface TypedLiveDocumentArguments {
 /** The resolvers of a collection's root fields for queries and subscriptions. */
 export function typedReads(definition: CollectionDefinition) {
   const { name: collection } = definition;
-  const typed = (document: StoredDocument): TypedDocument => ({ definition, document });
   function* query({ where, orderBy }: TypedQueryArguments, sight: Sight) {
     return { collection, filter: yield* typedFilter(definition, where, sight), order: typedOrder(definition, orderBy) };
   }
@@ -66,13 +64,12 @@ export function typedReads(definition: CollectionDefinition) {
     return yield* countedPage(context, isCount ? { ...request, first: 0, last: undefined } : request, info);
   }
   return {
-    typed,
     query,
 
     one(_: unknown, { id }: { readonly id: string }, context: Context): TypedDocument | undefined {
       const { reader } = context;
       const document = reader.get(collection, namedId(reader, checkName(context, collection, id)));
-      return document && typed(document);
+      return document && { definition, document };
     },
 
     page(

@@ -13,9 +13,9 @@ import type { AggregateShape, ComputationInput, LiveAggregateShape } from '../..
 import type { ChangesShape, RemovedDocumentShape } from '../../resolvers/changes.ts';
 import type { Context } from '../../resolvers/context.ts';
 import type { ConflictShape, VariantShape } from '../../resolvers/document.ts';
-import type { CollectionShape, Connection, Edge } from '../../resolvers/documents.ts';
+import type { CollectionShape, Connection } from '../../resolvers/documents.ts';
 import type { FilterInput, OrderInput } from '../../resolvers/filters.ts';
-import type { LiveInsertionShape, LiveMoveShape, LiveRemovalShape, LiveResult } from '../../resolvers/live.ts';
+import type { LiveMoveShape, LiveRemovalShape } from '../../resolvers/live.ts';
 import type { Node } from '../../resolvers/nodes.ts';
 import type { UpdateOperationInput } from '../../resolvers/operations.ts';
 import type { FieldOfGroup } from '../../resolvers/typed/aggregates.ts';
@@ -57,7 +57,6 @@ export interface ApiTypes {
   Interfaces: { Node: Node };
   Objects: {
     Document: StoredDocument;
-    DocumentEdge: Edge;
     DocumentConnection: Connection;
     PageInfo: Connection;
     Collection: CollectionShape;
@@ -72,14 +71,10 @@ export interface ApiTypes {
     Peer: PeerStatus;
     Replica: ReplicaStatus;
     Viewer: Principal;
-    LiveInsertion: LiveInsertionShape;
-    LiveUpdate: LiveInsertionShape;
     LiveRemoval: LiveRemovalShape;
     LiveMove: LiveMoveShape;
-    LiveDocuments: LiveResult;
     Changes: ChangesShape;
     RemovedDocument: RemovedDocumentShape;
-    LiveDocument: LiveResult;
     Change: LoggedChange;
     TransactionEvent: LoggedTransaction;
     AggregateGroup: Group;
@@ -99,3 +94,7 @@ export interface ApiTypes {
 export const createBuilder = () => new SchemaBuilder<ApiTypes>({ defaultFieldNullability: false });
 
 export type Builder = ReturnType<typeof createBuilder>;
+
+export type ObjectFields<Parent> = PothosSchemaTypes.ObjectFieldBuilder<Builder['$inferSchemaTypes'], Parent>;
+
+export type InputFields = PothosSchemaTypes.InputFieldBuilder<Builder['$inferSchemaTypes'], 'InputObject'>;

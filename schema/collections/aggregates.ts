@@ -1,13 +1,7 @@
 /** Adds `notesAggregate` and its types. */
 import type { CollectionDefinition, FieldDefinition } from '../../definitions/definitions.ts';
 import { shownNames } from '../../definitions/names.ts';
-import {
-  type AggregateShape,
-  changedGroups,
-  type LiveAggregateShape,
-  removedGroups,
-  shownGroups,
-} from '../../resolvers/aggregates.ts';
+import { type AggregateShape, type LiveAggregateShape, shownGroups } from '../../resolvers/aggregates.ts';
 import {
   isExact,
   isGroupable,
@@ -20,7 +14,7 @@ import {
 import { type Arguments, argumentDescriptions, resumeArgument } from '../builder/arguments.ts';
 import type { Builder } from '../builder/builder.ts';
 import { aggregateDescriptions } from '../types/aggregate.ts';
-import { eventTokenDescription, initialDescription, mergedDescription } from '../types/live.ts';
+import { eventFields, eventToken } from '../types/live-events.ts';
 import { fieldValues } from './document.ts';
 import { fieldDescription } from './field-descriptions.ts';
 import type { SharedTypes } from './shared-types.ts';
@@ -53,8 +47,7 @@ export function addTypedAggregates(builder: Builder, definition: CollectionDefin
   const live = builder.objectRef<LiveAggregateShape>(names.liveAggregate).implement({
     description: aggregateDescriptions.live,
     fields: (t) => ({
-      initial: t.exposeBoolean('initial', { description: initialDescription }),
-      merged: t.exposeInt('merged', { description: mergedDescription }),
+      ...eventFields(t),
       groups: t.field({
         type: [group],
         description: aggregateDescriptions.groupsAfter,
@@ -63,14 +56,14 @@ export function addTypedAggregates(builder: Builder, definition: CollectionDefin
       changed: t.field({
         type: [group],
         description: aggregateDescriptions.changed,
-        resolve: (event) => typedGroups(changedGroups(event), event.query.definition),
+        resolve: (event) => typedGroups(event.change.changed, event.query.definition),
       }),
       removed: t.field({
         type: [group],
         description: 'Groups that are gone, as they were.',
-        resolve: (event) => typedGroups(removedGroups(event), event.query.definition),
+        resolve: (event) => typedGroups(event.change.removed, event.query.definition),
       }),
-      token: t.expose('token', { type: 'CausalToken', description: eventTokenDescription }),
+      token: eventToken(t),
     }),
   });
 

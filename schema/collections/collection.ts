@@ -1,16 +1,16 @@
 /** Adds a defined collection to the schema: its types and its root fields. */
 import type { CollectionDefinition, Definitions } from '../../definitions/definitions.ts';
-import { singularField } from '../../definitions/names.ts';
+import { liveCollectionType, singularField } from '../../definitions/names.ts';
 import { typedReads } from '../../resolvers/typed/documents.ts';
 import { documentIdArgument, liveArguments, pageArguments, resumeArgument } from '../builder/arguments.ts';
 import type { Builder } from '../builder/builder.ts';
 import { afterDescription } from '../types/live.ts';
+import { addListChanges, addLiveDocument, addLiveList } from '../types/live-events.ts';
+import { addConnection } from '../types/page.ts';
 import { addTypedAggregates } from './aggregates.ts';
 import { addFieldEnum, addTypedDocument } from './document.ts';
 import { addFilter, addOrder } from './inputs.ts';
-import { addTypedLive } from './live.ts';
 import { addMutations } from './mutations.ts';
-import { addTypedPage } from './page.ts';
 import { queryArguments } from './references.ts';
 import type { SharedTypes } from './shared-types.ts';
 
@@ -28,7 +28,7 @@ export function addCollection(
   addTypedDocument(builder, definition, definitions, fieldEnum, types);
   addFilter(builder, definition, types);
   addOrder(builder, definition, types);
-  addTypedPage(builder, definition, own);
+  addConnection(builder, own.shown, `${type}Edge`, own.connection);
 
   builder.queryFields((t) => ({
     [singular]: t.field({
@@ -52,17 +52,19 @@ export function addCollection(
   addMutations(builder, definition, fieldEnum, types);
   addTypedAggregates(builder, definition, types);
 
-  const live = addTypedLive(builder, definition, own);
+  const changes = addListChanges(builder, own.shown, `Live${type}`);
+  const liveList = addLiveList(builder, own.shown, liveCollectionType(definition), changes);
+  const liveOne = addLiveDocument(builder, own.shown, `Live${type}`, singular);
   builder.subscriptionFields((t) => ({
     [singular]: t.field({
-      type: live.document,
+      type: liveOne,
       description: `Watches one document of the collection \`${name}\`.`,
       args: { id: documentIdArgument(t.arg), after: resumeArgument(t.arg) },
       subscribe: reads.liveOne,
       resolve: (event) => event,
     }),
     [plural]: t.field({
-      type: live.documents,
+      type: liveList,
       description: afterDescription,
       args: {
         ...queryArguments(t.arg, own),

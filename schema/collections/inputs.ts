@@ -7,12 +7,11 @@ import { type ComparedType, testsOf, typesByKind } from '../../definitions/compa
 import type { CollectionDefinition, FieldDefinition } from '../../definitions/definitions.ts';
 import { idField, nestedType, shownNames } from '../../definitions/names.ts';
 import { filterDescriptions } from '../builder/arguments.ts';
-import type { Builder } from '../builder/builder.ts';
+import type { Builder, InputFields } from '../builder/builder.ts';
 import { fieldDescription } from './field-descriptions.ts';
 import type { SharedTypes } from './shared-types.ts';
 
 type Fields = Readonly<Record<string, FieldDefinition>>;
-type InputFields = PothosSchemaTypes.InputFieldBuilder<Builder['$inferSchemaTypes'], 'InputObject'>;
 type InputType = ComparedType | 'JSON' | 'Direction' | InputRefShape<NonNullable<unknown>>;
 
 interface InputField {

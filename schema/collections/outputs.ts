@@ -8,13 +8,11 @@ import type { Value } from '../../replica/values/value.ts';
 import type { Context } from '../../resolvers/context.ts';
 import { contextAt, readsOthers } from '../../resolvers/recording.ts';
 import { type MapInDocument, memberField, shownText, shownValue } from '../../resolvers/typed/values.ts';
-import type { Builder } from '../builder/builder.ts';
+import type { Builder, ObjectFields } from '../builder/builder.ts';
 import { fieldDescription } from './field-descriptions.ts';
 import type { SharedTypes } from './shared-types.ts';
 
-type Types = Builder['$inferSchemaTypes'];
 type NamedType = ComparedType | 'JSON' | 'Attachment' | OutputRefShape<unknown>;
-type ObjectFields<Parent extends object> = PothosSchemaTypes.ObjectFieldBuilder<Types, Parent>;
 
 interface OutputField {
   readonly name: string;

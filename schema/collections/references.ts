@@ -6,10 +6,8 @@ import type { TypedDocument } from '../../resolvers/nodes.ts';
 import { contextAt, readsOthers } from '../../resolvers/recording.ts';
 import { typedReads } from '../../resolvers/typed/documents.ts';
 import { type Arguments, argumentDescriptions, pageArguments } from '../builder/arguments.ts';
-import type { Builder } from '../builder/builder.ts';
+import type { ObjectFields } from '../builder/builder.ts';
 import type { CollectionTypes, SharedTypes } from './shared-types.ts';
-
-type Types = Builder['$inferSchemaTypes'];
 
 /** `where` and `orderBy` of a collection. */
 export const queryArguments = (arg: Arguments, { filter, order }: CollectionTypes) => ({
@@ -18,7 +16,7 @@ export const queryArguments = (arg: Arguments, { filter, order }: CollectionType
 });
 
 export const reverseFields = (
-  t: PothosSchemaTypes.ObjectFieldBuilder<Types, TypedDocument>,
+  t: ObjectFields<TypedDocument>,
   { referencedBy = [] }: CollectionDefinition,
   definitions: Definitions,
   types: SharedTypes,

@@ -1,6 +1,6 @@
 /**
- * GraphQL types that several collections use: those of each collection, which others may refer to, filters of single values,
- * and enumerations.
+ * GraphQL types that several collections use: those of each collection, which others may refer to, filters of single
+ * values, and enumerations.
  */
 import type { EnumRef, InputFieldMap, InputRefShape } from '@pothos/core';
 import { invariant } from '../../common/invariant.ts';
@@ -17,11 +17,11 @@ import { filterType, listFilterType, mapFilterType } from '../../definitions/nam
 import type { Connection } from '../../resolvers/documents.ts';
 import type { TypedDocument } from '../../resolvers/nodes.ts';
 import type { TypedInput } from '../../resolvers/typed/filters.ts';
-import type { Builder } from '../builder/builder.ts';
+import type { Builder, InputFields } from '../builder/builder.ts';
+import type { Shown } from '../builder/shown.ts';
 
 type FilterRef = InputRefShape<NonNullable<unknown>>;
 type Enumeration = EnumRef<Builder['$inferSchemaTypes'], string, string>;
-type InputFields = PothosSchemaTypes.InputFieldBuilder<Builder['$inferSchemaTypes'], 'InputObject'>;
 
 interface Filters {
   readonly value: FilterRef;
@@ -57,13 +57,23 @@ const descriptions = {
 };
 
 /** The types of a collection that others may use before they are added to the schema. */
-const typesOf = (builder: Builder, { name, type }: CollectionDefinition, names: ApiNames) => ({
-  names: names.derived(name),
-  document: builder.objectRef<TypedDocument>(type),
-  connection: builder.objectRef<Connection>(`${type}Connection`),
-  filter: builder.inputRef<TypedInput>(`${type}Filter`),
-  order: builder.inputRef<TypedInput>(`${type}Order`),
-});
+function typesOf(builder: Builder, definition: CollectionDefinition, names: ApiNames) {
+  const { name, type } = definition;
+  const document = builder.objectRef<TypedDocument>(type);
+  const shown: Shown = {
+    view: 'typed',
+    type: document,
+    of: (stored): TypedDocument => ({ definition, document: stored }),
+  };
+  return {
+    names: names.derived(name),
+    document,
+    shown,
+    connection: builder.objectRef<Connection>(`${type}Connection`),
+    filter: builder.inputRef<TypedInput>(`${type}Filter`),
+    order: builder.inputRef<TypedInput>(`${type}Order`),
+  };
+}
 
 export type CollectionTypes = ReturnType<typeof typesOf>;
 

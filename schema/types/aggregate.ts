@@ -3,7 +3,7 @@ import * as aggregates from '../../resolvers/aggregates.ts';
 import { computed, decimalOf, floatOf } from '../../resolvers/typed/aggregates.ts';
 import { type Arguments, argumentDescriptions, collectionArgument, resumeArgument } from '../builder/arguments.ts';
 import type { Builder } from '../builder/builder.ts';
-import { eventTokenDescription, initialDescription, mergedDescription } from './live.ts';
+import { eventFields, eventToken } from './live-events.ts';
 
 export const aggregateDescriptions = {
   groupBy: 'Documents with the same values there are one group. Without any, all documents are.',
@@ -96,8 +96,7 @@ export function addAggregates(builder: Builder): void {
   builder.objectType('LiveAggregate', {
     description: aggregateDescriptions.live,
     fields: (t) => ({
-      initial: t.exposeBoolean('initial', { description: initialDescription }),
-      merged: t.exposeInt('merged', { description: mergedDescription }),
+      ...eventFields(t),
       groups: t.field({
         type: ['AggregateGroup'],
         description: aggregateDescriptions.groupsAfter,
@@ -106,14 +105,14 @@ export function addAggregates(builder: Builder): void {
       changed: t.field({
         type: ['AggregateGroup'],
         description: aggregateDescriptions.changed,
-        resolve: aggregates.changedGroups,
+        resolve: ({ change }) => change.changed,
       }),
       removed: t.field({
         type: t.listRef(t.listRef('JSON', { nullable: true })),
         description: 'Keys of groups that are gone.',
         resolve: aggregates.removedKeys,
       }),
-      token: t.expose('token', { type: 'CausalToken', description: eventTokenDescription }),
+      token: eventToken(t),
     }),
   });
 

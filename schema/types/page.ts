@@ -1,16 +1,7 @@
 /** Adds pages of documents to the schema, as Relay's connections. */
 import * as documents from '../../resolvers/documents.ts';
 import type { Builder } from '../builder/builder.ts';
-
-export const pageDescriptions = {
-  connection: "A page of documents, as one of Relay's connections.",
-  edge: 'A document of a page, with its cursor.',
-  cursor: 'A cursor for `after` and `before`.',
-  node: 'The document.',
-  edges: 'The documents of the page with their cursors.',
-  nodes: 'The documents of the page.',
-  pageInfo: 'The place of the page in the result.',
-} as const;
+import { generic, type Shown } from '../builder/shown.ts';
 
 export function addPage(builder: Builder): void {
   builder.objectType('PageInfo', {
@@ -36,25 +27,42 @@ export function addPage(builder: Builder): void {
       }),
     }),
   });
+  addConnection(builder, generic, 'DocumentEdge', builder.objectRef('DocumentConnection'));
+}
 
-  builder.objectType('DocumentEdge', {
-    description: pageDescriptions.edge,
+/** Adds the type of a page, and that of its edges. */
+export function addConnection(
+  builder: Builder,
+  { type, of }: Shown,
+  edgeName: string,
+  connection: ReturnType<typeof builder.objectRef<documents.Connection>>,
+): void {
+  const edge = builder.objectRef<documents.Edge>(edgeName).implement({
+    description: 'A document of a page, with its cursor.',
     fields: (t) => ({
-      cursor: t.string({ description: pageDescriptions.cursor, resolve: documents.cursor }),
-      node: t.expose('document', { type: 'Document', description: pageDescriptions.node }),
+      cursor: t.string({ description: 'A cursor for `after` and `before`.', resolve: documents.cursor }),
+      node: t.field({ type, description: 'The document.', resolve: ({ document }) => of(document) }),
     }),
   });
-
-  builder.objectType('DocumentConnection', {
-    description: pageDescriptions.connection,
+  connection.implement({
+    description: "A page of documents, as one of Relay's connections.",
     fields: (t) => ({
-      edges: t.field({ type: ['DocumentEdge'], description: pageDescriptions.edges, resolve: documents.edges }),
-      nodes: t.expose('documents', { type: ['Document'], description: pageDescriptions.nodes }),
-      pageInfo: t.field({ type: 'PageInfo', description: pageDescriptions.pageInfo, resolve: (page) => page }),
-      totalCount: t.int({
-        description: 'How many documents match, whatever the page.',
-        resolve: documents.totalCount,
+      edges: t.field({
+        type: [edge],
+        description: 'The documents of the page with their cursors.',
+        resolve: documents.edges,
       }),
+      nodes: t.field({
+        type: [type],
+        description: 'The documents of the page.',
+        resolve: (page) => page.documents.map(of),
+      }),
+      pageInfo: t.field({
+        type: 'PageInfo',
+        description: 'The place of the page in the result.',
+        resolve: (page) => page,
+      }),
+      totalCount: t.int({ description: 'How many documents match, whatever the page.', resolve: documents.totalCount }),
     }),
   });
 }

@@ -3,7 +3,7 @@ import { globalId } from '../../resolvers/document.ts';
 import * as transactions from '../../resolvers/transactions.ts';
 import { argumentDescriptions, resumeArgument } from '../builder/arguments.ts';
 import type { Builder } from '../builder/builder.ts';
-import { eventTokenDescription } from './live.ts';
+import { eventToken } from './live-events.ts';
 
 export function addTransaction(builder: Builder): void {
   builder.enumType('ChangeKind', {
@@ -42,7 +42,7 @@ export function addTransaction(builder: Builder): void {
         description: "When its replica committed it, by that replica's clock.",
       }),
       changes: t.expose('changes', { type: ['Change'], description: 'Its changes, one for each document.' }),
-      token: t.expose('token', { type: 'CausalToken', description: eventTokenDescription }),
+      token: eventToken(t),
     }),
   });
 
