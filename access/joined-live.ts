@@ -1,15 +1,17 @@
 /**
- * Live queries whose definition depends on other documents, because a filter or a rule follows references.
- * The definition has lists of ids that were read at one version. Live queries over the documents that they were read from
+ * Live queries whose definition depends on other documents, because a filter or a rule follows references. The
+ * definition has lists of ids that were read at one version. Live queries over the documents that they were read from
  * say when to read them again.
  * L63. After each transaction the result equals that of a fresh query, and the transaction is one event, also if it
- *      changes documents on both sides of a reference. All results have reached the new version before the first of them
- *      notifies (L12), so whoever hears of it first can look at all.
+ *      changes documents on both sides of a reference. All results have reached the new version before the first of
+ *      them notifies (L12), so whoever hears of it first can look at all.
  */
+
 import { limits } from '../common/limits.ts';
 import type { Steps } from '../replica/environment/turns.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import type { LiveQueryDefinition } from '../replica/query/live/result-change.ts';
+import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { LiveEvent, OpenLiveQuery } from '../replica/replica.ts';
 
 /** The documents that a list of ids was read from. */
@@ -25,6 +27,21 @@ export const watching = (source: ReadFrom): LiveQueryDefinition => ({
   first: undefined,
   most: limits.liveDocuments,
 });
+
+interface LiveQueries {
+  live(definition: LiveQueryDefinition, next: () => void, ended: () => void): OpenLiveQuery;
+}
+
+const ignore = () => {};
+
+/**
+ * The documents of a source at the present version. This reads nothing, or little, if an open live query is equal to
+ * its own, or differs only in its lists of ids (L71).
+ */
+export function watchedDocuments(replica: LiveQueries, source: ReadFrom): readonly StoredDocument[] {
+  using live = replica.live(watching(source), ignore, ignore);
+  return [...live.first().change.after];
+}
 
 /** Keeps a prepared live result open. */
 export type Keep = (prepared: Disposable) => void;
@@ -57,7 +74,10 @@ export interface JoinedDefinition<Definition> {
 }
 
 export interface JoinedOptions<Definition, Change> {
-  /** Reads the definition at the present version. @throws {BadUserInputError} too many documents match behind a reference */
+  /**
+   * Reads the definition at the present version.
+   * @throws {BadUserInputError} too many documents match behind a reference
+   */
   readonly read: () => JoinedDefinition<Definition>;
   readonly open: (definition: Definition, notify: () => void) => OpenLiveQuery<Change>;
   /** Watches the documents that the definition was read from. */

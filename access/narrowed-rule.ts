@@ -1,7 +1,8 @@
 /**
- * A page of the documents that refer to one other needs only that id of a rule's list. With the whole list, each project in
- * `projects { nodes { tasks { totalCount } } }` would cost as much as all that the reader sees.
+ * A page of the documents that refer to one other needs only that id of a rule's list. With the whole list, each
+ * project in `projects { nodes { tasks { totalCount } } }` would cost as much as all that the reader sees.
  */
+import { memoized } from '../common/memoized.ts';
 import type { Steps } from '../replica/environment/turns.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import { unsettledPath } from '../replica/query/filters/merge-paths.ts';
@@ -14,7 +15,7 @@ import type { ReadFrom } from './joined-live.ts';
 const longList = 8;
 const unsettled: Filter = { kind: 'eq', path: unsettledPath, value: true };
 /** All pages of an operation have the same lists. */
-const sets = new WeakMap<readonly Value[], ReadonlySet<Value>>();
+const setOf = memoized((values: readonly Value[]) => new Set(values));
 
 /** A filter that holds for the same matches of the query as the rule does. @param rule with its lists of ids */
 export function* narrowedRule(reader: DocumentReader, { collection, filter }: ReadFrom, rule: Filter): Steps<Filter> {
@@ -48,7 +49,5 @@ function withOnly(ids: ReadonlyMap<string, Value>, rule: Filter): Filter {
   }
   const id = ids.get(JSON.stringify(rule.path));
   if (rule.kind !== 'in' || id === undefined || rule.values.length <= longList) return rule;
-  const values = sets.get(rule.values) ?? new Set(rule.values);
-  sets.set(rule.values, values);
-  return { ...rule, values: values.has(id) ? [id] : [] };
+  return { ...rule, values: setOf(rule.values).has(id) ? [id] : [] };
 }

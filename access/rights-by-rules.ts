@@ -2,7 +2,6 @@
 
 import { ForbiddenError } from '../common/errors.ts';
 import type { Definitions } from '../definitions/definitions.ts';
-import { type DefinedField, definedFields } from '../definitions/misfits.ts';
 import {
   type AccessRules,
   type AllowedOperations,
@@ -12,6 +11,7 @@ import {
   type Rule,
   type RulePath,
 } from '../definitions/rules.ts';
+import { type DefinedField, definedFields } from '../definitions/values.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, type Path } from '../replica/values/keypath.ts';

@@ -2,6 +2,7 @@
 
 import { LRUCache } from 'lru-cache';
 import { limits } from '../common/limits.ts';
+import { memoized } from '../common/memoized.ts';
 import { claimAt } from '../definitions/claims.ts';
 import type { Definitions, FieldDefinition, FieldDefinitions } from '../definitions/definitions.ts';
 import { waysBack } from '../definitions/rule-reach.ts';
@@ -34,16 +35,8 @@ export function rightsByRules(definitions: Definitions): (principal: Principal) 
     known.set(name, rights);
     return rights;
   };
-  /** A principal is one object for as long as its token is cached or its connection is open. */
-  const found = new WeakMap<Principal, Rights>();
-  return (principal) => {
-    let rights = found.get(principal);
-    if (rights === undefined) {
-      rights = find(principal);
-      found.set(principal, rights);
-    }
-    return rights;
-  };
+  // A principal is one object for as long as its token is cached or its connection is open.
+  return memoized(find);
 }
 
 /** The rights of the admin, and of everybody on an open server. */

@@ -1,5 +1,7 @@
 /** Applies the rights to read: which documents a principal sees, and which fields of them. */
+
 import { BadUserInputError } from '../common/errors.ts';
+import { memoized } from '../common/memoized.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import { storedPath } from '../replica/query/filters/fields.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
@@ -10,18 +12,10 @@ import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, type Path } from '../replica/values/keypath.ts';
 import { isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
 import type { Rights } from './rights.ts';
-import { compileRule, type Referred, type RuleFilter, type RulePredicate } from './rule-filter.ts';
+import { compileRule, type Referred, type RuleFilter } from './rule-filter.ts';
 
 /** Rights return the same filter for each call, so it is compiled once. */
-const predicates = new WeakMap<RuleFilter, RulePredicate>();
-
-function predicateOf(filter: RuleFilter): RulePredicate {
-  const known = predicates.get(filter);
-  if (known !== undefined) return known;
-  const made = compileRule(filter);
-  predicates.set(filter, made);
-  return made;
-}
+const predicateOf = memoized((filter: RuleFilter) => compileRule(filter));
 
 export function isVisible(rights: Rights, document: StoredDocument, referred: Referred): boolean {
   const visible = rights.visible(document.collection);

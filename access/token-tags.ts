@@ -1,21 +1,15 @@
 /**
- * A7. Tags on causality tokens: a short hash of the rights of the principal who receives the token. A client that returns a
- * token with another tag, or with none, gets everything again, as the rules, the claims or the definitions may have
- * changed.
+ * A7. Tags on causality tokens: a short hash of the rights of the principal who receives the token. A client that
+ * returns a token with another tag, or with none, gets everything again, as the rules, the claims or the definitions
+ * may have changed.
  */
+
 import { createHash } from 'node:crypto';
+import { memoized } from '../common/memoized.ts';
 import { tagOf, withTag } from '../replica/token.ts';
 import type { Rights } from './rights.ts';
 
-const tags = new WeakMap<Rights, string>();
-
-function tagFor(rights: Rights): string {
-  const known = tags.get(rights);
-  if (known !== undefined) return known;
-  const made = createHash('sha256').update(rights.key).digest('base64url').slice(0, 8);
-  tags.set(rights, made);
-  return made;
-}
+const tagFor = memoized(({ key }: Rights) => createHash('sha256').update(key).digest('base64url').slice(0, 8));
 
 export const taggedFor = (rights: Rights, token: string): string => withTag(token, tagFor(rights));
 

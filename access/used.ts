@@ -2,16 +2,11 @@
  * Finds the roles and claims that the rules of a definitions file use. Principals with the same ones have the same
  * rights.
  */
+
 import type { Definitions } from '../definitions/definitions.ts';
-import { definedFields } from '../definitions/misfits.ts';
-import {
-  type AccessRules,
-  ClaimReference,
-  type Condition,
-  type Grantee,
-  noRules,
-  type RulePath,
-} from '../definitions/rules.ts';
+import { conditionsIn } from '../definitions/rule-reach.ts';
+import { type AccessRules, ClaimReference, type Grantee, noRules } from '../definitions/rules.ts';
+import { definedFields } from '../definitions/values.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { Principal } from './principal.ts';
 
@@ -49,40 +44,12 @@ export function withoutUnused(definitions: Definitions): (principal: Principal) 
 
 /** Whether a rule of any collection follows a reference. */
 export const followsReferences = ({ collections }: Definitions): boolean =>
-  collections.some(({ access }) =>
-    Object.values(access ?? noRules)
-      .flat()
-      .some((rule) => Object.values(rule).some(hasReference)),
-  );
-
-const hasReference = (condition: unknown): boolean =>
-  typeof condition === 'object' &&
-  condition !== null &&
-  (('kind' in condition && condition.kind === 'is') || Object.values(condition).some(hasReference));
+  collections.some(({ access }) => conditionsIn(access ?? noRules).some(({ kind }) => kind === 'is'));
 
 const rolesOf = (grantee: Grantee | undefined): readonly string[] => (grantee?.to === 'roles' ? grantee.roles : []);
 
-function* claimsIn({ read, create, update, remove }: AccessRules): Generator<ClaimReference> {
-  for (const { where } of [...read, ...create, ...remove]) yield* claimsOfCondition(where);
-  for (const { before, after, only } of update) {
-    yield* claimsOfCondition(before);
-    yield* claimsOfCondition(after);
-    for (const paths of Object.values(only ?? {})) for (const path of paths) yield* claimsOfPath(path);
-  }
-}
-
-function* claimsOfCondition(condition: Condition | undefined): Generator<ClaimReference> {
-  if (condition === undefined) return;
-  if (condition.kind === 'not' || condition.kind === 'is') yield* claimsOfCondition(condition.condition);
-  else if ('conditions' in condition) for (const member of condition.conditions) yield* claimsOfCondition(member);
-  else {
-    yield* claimsOfPath(condition.path);
-    for (const item of Array.isArray(condition.operand) ? condition.operand : [condition.operand]) {
-      if (item instanceof ClaimReference) yield item;
-    }
-  }
-}
-
-function* claimsOfPath(path: RulePath): Generator<ClaimReference> {
-  for (const key of path) if (key instanceof ClaimReference) yield key;
+function claimsIn(rules: AccessRules): readonly ClaimReference[] {
+  const compared = conditionsIn(rules).flatMap((one): unknown[] => (one.kind === 'is' ? [] : [one.path, one.operand]));
+  const allowed = rules.update.flatMap(({ only }) => Object.values(only ?? {}).flat());
+  return [...compared, ...allowed].flat().filter((part) => part instanceof ClaimReference);
 }

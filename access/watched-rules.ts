@@ -6,7 +6,7 @@
 import { PayloadTooLargeError } from '../common/errors.ts';
 import { atOnce, done, type Steps } from '../replica/environment/turns.ts';
 import type { Replica } from '../replica/replica.ts';
-import { type JoinedFilter, type Keep, type ReadFrom, watching } from './joined-live.ts';
+import { type JoinedFilter, type Keep, type ReadFrom, watchedDocuments, watching } from './joined-live.ts';
 import { filterOfRule, isPlain, type RuleFilter, tooManyBehind } from './rule-filter.ts';
 
 /**
@@ -37,7 +37,5 @@ export function presentFilter(replica: Replica, rule: RuleFilter | undefined): J
   return { filter: atOnce(filterOfRule(rule, findIds)), sources };
 }
 
-function presentIds(replica: Replica, source: ReadFrom): readonly string[] {
-  using live = replica.live(watching(source), () => {});
-  return Array.from(live.first().change.after, ({ id }) => id);
-}
+const presentIds = (replica: Replica, source: ReadFrom): readonly string[] =>
+  watchedDocuments(replica, source).map(({ id }) => id);

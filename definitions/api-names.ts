@@ -1,10 +1,12 @@
 /**
- * Who gets a name that several want. docs/guide/upgrades.md, "Names". A release adds built-in and derived names, so these give
- * way: the names of the definitions and of own code come first, then the derived ones, then the built-in ones.
+ * Who gets a name that several want. docs/guide/upgrades.md, "Names". A release adds built-in and derived names, so
+ * these give way: the names of the definitions and of own code come first, then the derived ones, then the built-in
+ * ones.
  */
 import { invariant } from '../common/invariant.ts';
 import type { CollectionDefinition } from './definitions.ts';
 import {
+  capitalised,
   type DerivedNames,
   derivedNames,
   enumerationsIn,
@@ -16,7 +18,9 @@ import {
   typeNames,
 } from './names.ts';
 
-/** Built-in names that keep their place, as clients used them beside definitions from which later releases derive them. */
+/**
+ * Built-in names that keep their place, as clients used them beside definitions from which later releases derive them.
+ */
 const olderThanDerived: ReadonlySet<string> = new Set([
   'FieldConflict',
   'IdsPayload',
@@ -27,7 +31,6 @@ const olderThanDerived: ReadonlySet<string> = new Set([
 
 /** `BuiltInOrder` for `Order`, `builtInChanges` for `changes`. */
 export function otherName(prefix: 'builtIn' | 'derived', name: string): string {
-  const capitalised = (word: string) => word.charAt(0).toUpperCase() + word.slice(1);
   return `${name === capitalised(name) ? capitalised(prefix) : prefix}${capitalised(name)}`;
 }
 

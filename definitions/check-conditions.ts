@@ -7,10 +7,9 @@ import { claimAs, parseClaimPath } from './claims.ts';
 import { testsByType, testsOf } from './comparisons.ts';
 import type { FieldDefinition, FieldDefinitions } from './definitions.ts';
 import { readAs } from './kinds.ts';
-import { definedFields } from './misfits.ts';
 import { referenceShownBy, storedKey } from './names.ts';
 import { ClaimReference, type Comparison, type Condition, type RulePath } from './rules.ts';
-import { fieldAt, kindName } from './values.ts';
+import { definedFields, fieldAt, kindName } from './values.ts';
 
 type Test = Comparison['kind'];
 
@@ -18,7 +17,7 @@ const testsOfPaths: readonly Test[] = ['eq', 'ne', 'gt', 'gte', 'lt', 'lte', 'in
 
 const idField: FieldDefinition = { kind: 'id' };
 
-type Members = Readonly<Record<string, unknown>>;
+export type Members = Readonly<Record<string, unknown>>;
 
 export const isRecord = (value: unknown): value is Members =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
@@ -173,12 +172,19 @@ const equalities: ReadonlySet<Test> = new Set(['eq', 'ne', 'in']);
 /** A claim, or a value in the form in which the field stores it. @throws {DefinitionError} */
 function singleOperand(source: unknown, field: FieldDefinition | undefined, place: string, mayBeNull: boolean) {
   if (source === null && !mayBeNull) throw new DefinitionError(`${place} cannot be null`);
-  try {
+  return asDefinition(() => {
     if (isClaim(source)) return claimOf(source);
     const value = valueFromJson(source, place);
     const read = field === undefined ? { value } : readAs(field, value);
     if ('value' in read) return read.value;
     throw new DefinitionError(`${[place, ...read.at].join('.')}: ${read.problem}`);
+  });
+}
+
+/** Turns an error about an argument into one about a definition. */
+export function asDefinition<Result>(check: () => Result): Result {
+  try {
+    return check();
   } catch (cause) {
     if (cause instanceof BadUserInputError) throw new DefinitionError(cause.message, { cause });
     throw cause;

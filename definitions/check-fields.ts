@@ -1,9 +1,9 @@
 /** Checks the fields of a collection definition. */
-import { BadUserInputError, DefinitionError } from '../common/errors.ts';
+import { DefinitionError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
 import { valueFromJson } from '../replica/values/json.ts';
 import type { Value } from '../replica/values/value.ts';
-import { isRecord, suggestion } from './check-conditions.ts';
+import { asDefinition, isRecord, type Members, suggestion } from './check-conditions.ts';
 import { checkGrantee } from './check-rules.ts';
 import type {
   FieldDefinition,
@@ -19,7 +19,10 @@ import { compareNumbers } from './value-checks.ts';
 import { described, kindName } from './values.ts';
 import { checkValue } from './written-values.ts';
 
-export const graphqlName = /^[_A-Za-z][_0-9A-Za-z]*$/;
+/** GraphQL reserves the names that begin with two underscores. */
+export const isGraphqlName = (name: string): boolean => /^(?!__)[_A-Za-z][_0-9A-Za-z]*$/.test(name);
+
+export const isTypeName = (name: unknown): name is string => typeof name === 'string' && /^[A-Z]\w*$/.test(name);
 
 /** `and`, `or`, `not` are members of filters; the enum of field names cannot contain `true`, `false`, `null`. */
 export const reservedFields = new Set(['_id', 'id', 'document', 'and', 'or', 'not', 'true', 'false', 'null']);
@@ -76,8 +79,6 @@ const structureByKind: Partial<Record<FieldDefinition['kind'], readonly string[]
 const isKind = (kind: unknown): kind is FieldDefinition['kind'] =>
   typeof kind === 'string' && Object.hasOwn(optionsByKind, kind);
 
-type Source = Readonly<Record<string, unknown>>;
-
 /** The place of a field definition in a collection; `inValue` is true inside a list or a mapOf. */
 interface Place {
   readonly path: readonly string[];
@@ -85,7 +86,10 @@ interface Place {
   readonly fault: (path: readonly string[], problem: string) => void;
 }
 
-/** Undefined if there are no fields. Leaves out faulty ones. @returns the fields by the keys under which documents store them */
+/**
+ * Undefined if there are no fields. Leaves out faulty ones.
+ * @returns the fields by the keys under which documents store them
+ */
 export function checkFieldsOf(source: unknown, place: Place): FieldDefinitions | undefined {
   if (!isRecord(source) || Object.keys(source).length === 0) return undefined;
   const fields: Record<string, FieldDefinition> = Object.create(null);
@@ -113,7 +117,7 @@ export function checkFieldsOf(source: unknown, place: Place): FieldDefinitions |
 }
 
 function problemOfName(name: string, { path }: Place): string | undefined {
-  if (!graphqlName.test(name) || name.startsWith('__'))
+  if (!isGraphqlName(name))
     return 'its name must be a GraphQL name: letters, digits and _, not beginning with a digit or __';
   return path.length === 0 && reservedFields.has(name)
     ? `the name ${name} is reserved by the API: choose another`
@@ -171,7 +175,7 @@ function fieldOf(source: unknown, place: Place): FieldDefinition | undefined {
 }
 
 /** @throws {DefinitionError} the kind of field does not have the option, or not at this place */
-function checkOptions(source: Source, kind: FieldDefinition['kind'], inValue: boolean): void {
+function checkOptions(source: Members, kind: FieldDefinition['kind'], inValue: boolean): void {
   if (source.unique !== undefined) throw new DefinitionError(notUnique);
   const known = [...everywhere, ...optionsByKind[kind]];
   if (source.index && !known.includes('index'))
@@ -188,20 +192,20 @@ function checkOptions(source: Source, kind: FieldDefinition['kind'], inValue: bo
   }
 }
 
-function optionalText(source: Source, name: string): string | undefined {
+function optionalText(source: Members, name: string): string | undefined {
   const text = source[name];
   if (text === undefined || typeof text === 'string') return text;
   throw new DefinitionError(`its ${name} must be a string`);
 }
 
-function flagOf(source: Source, name: string): boolean | undefined {
+function flagOf(source: Members, name: string): boolean | undefined {
   const flag = source[name];
   if (flag === undefined || typeof flag === 'boolean') return flag;
   throw new DefinitionError(`its ${name} must be true or false`);
 }
 
 /** The field with its default, which must pass its checks. */
-function withDefault<Field extends FieldDefinition>(field: Field, source: Source): Field {
+function withDefault<Field extends FieldDefinition>(field: Field, source: Members): Field {
   if (source.default === undefined) return field;
   if (source.default === null) throw new DefinitionError('its default cannot be null: leave it out');
   return {
@@ -211,7 +215,7 @@ function withDefault<Field extends FieldDefinition>(field: Field, source: Source
 }
 
 /** @throws {DefinitionError} @throws {BadUserInputError} */
-function fixedValue(source: Source, name: 'default' | 'min' | 'max'): Value {
+function fixedValue(source: Members, name: 'default' | 'min' | 'max'): Value {
   const given = source[name];
   if ([given].flat().some((one) => isRecord(one) && '$claim' in one))
     throw new DefinitionError(
@@ -220,17 +224,7 @@ function fixedValue(source: Source, name: 'default' | 'min' | 'max'): Value {
   return valueFromJson(given, name);
 }
 
-/** Turns an error about an argument into one about a definition. */
-function asDefinition<Result>(check: () => Result): Result {
-  try {
-    return check();
-  } catch (cause) {
-    if (cause instanceof BadUserInputError) throw new DefinitionError(cause.message, { cause });
-    throw cause;
-  }
-}
-
-function granteeOf(source: Source, name: string): Grantee | undefined {
+function granteeOf(source: Members, name: string): Grantee | undefined {
   if (source[name] === undefined) return undefined;
   try {
     return checkGrantee(source[name]);
@@ -240,14 +234,14 @@ function granteeOf(source: Source, name: string): Grantee | undefined {
   }
 }
 
-function enumerationOf({ name, values }: Source): { readonly name: string; readonly values: readonly string[] } {
-  if (typeof name !== 'string' || !graphqlName.test(name) || !/^[A-Z]/.test(name))
+function enumerationOf({ name, values }: Members): { readonly name: string; readonly values: readonly string[] } {
+  if (!isTypeName(name))
     throw new DefinitionError('the name of its enumeration must be a GraphQL name with a capital first letter');
   const texts = Array.isArray(values) ? values.filter((value) => typeof value === 'string') : [];
   if (!Array.isArray(values) || values.length === 0 || texts.length < values.length)
     throw new DefinitionError(`the enumeration ${name} needs a list of names, such as ['DRAFT', 'PUBLISHED']`);
   for (const [index, value] of texts.entries()) {
-    if (!graphqlName.test(value) || value.startsWith('__') || ['true', 'false', 'null'].includes(value))
+    if (!isGraphqlName(value) || ['true', 'false', 'null'].includes(value))
       throw new DefinitionError(
         `${JSON.stringify(value)} cannot be a value of an enumeration: GraphQL allows letters, digits and _`,
       );
@@ -256,7 +250,7 @@ function enumerationOf({ name, values }: Source): { readonly name: string; reado
   return { name, values: texts };
 }
 
-function referenceOf(source: Source, inValue: boolean): Omit<ReferenceDefinition, 'kind'> {
+function referenceOf(source: Members, inValue: boolean): Omit<ReferenceDefinition, 'kind'> {
   const { to, reverse, onRemove, required } = source;
   if (inValue) throw new DefinitionError('a reference cannot be inside a list or a mapOf: give it a field of its own');
   if (typeof to !== 'string')
@@ -275,7 +269,7 @@ function referenceOf(source: Source, inValue: boolean): Omit<ReferenceDefinition
 }
 
 /** @param field the field, whose kind the limits must have */
-function checksOf(source: Source, field: ScalarDefinition): ValueChecks {
+function checksOf(source: Members, field: ScalarDefinition): ValueChecks {
   const { format, pattern } = source;
   const checks = {
     min: limitOf(source, 'min', field),
@@ -295,7 +289,7 @@ function checksOf(source: Source, field: ScalarDefinition): ValueChecks {
   return { ...checks, pattern, format };
 }
 
-function limitOf(source: Source, name: 'min' | 'max', field: ScalarDefinition): Value | undefined {
+function limitOf(source: Members, name: 'min' | 'max', field: ScalarDefinition): Value | undefined {
   if (source[name] === undefined) return undefined;
   const value = asDefinition(() => fixedValue(source, name));
   const read = readAs(field, value);
@@ -303,7 +297,7 @@ function limitOf(source: Source, name: 'min' | 'max', field: ScalarDefinition): 
   throw new DefinitionError(`its ${name} is ${described(value)}, and the field ${kindName(field)}`);
 }
 
-function lengthOf(source: Source, name: 'minLength' | 'maxLength'): number | undefined {
+function lengthOf(source: Members, name: 'minLength' | 'maxLength'): number | undefined {
   const length = source[name];
   if (length === undefined || (typeof length === 'number' && Number.isSafeInteger(length) && length >= 0))
     return length;

@@ -1,10 +1,12 @@
 /** Checks the rules of a collection, and those of a field. */
-import { BadUserInputError, DefinitionError } from '../common/errors.ts';
+import { DefinitionError } from '../common/errors.ts';
 import { parseKeypath } from '../replica/values/keypath.ts';
 import {
+  asDefinition,
   checkCondition,
   checkRulePath,
   isRecord,
+  type Members,
   nameOf,
   type Scope,
   storedPlace,
@@ -49,8 +51,6 @@ export function checkAccess(source: unknown, scope: Scope, fault: (problem: stri
     remove: rulesOf('remove', check),
   };
 }
-
-type Members = Readonly<Record<string, unknown>>;
 
 const grantees = "anyone, signedIn or role('name')";
 
@@ -147,10 +147,5 @@ function checkOnly(source: unknown, fields: FieldDefinitions | undefined): Allow
 function writtenPath(source: unknown, place: string): RulePath {
   if (isRecord(source)) return checkRulePath(source.$path);
   if (typeof source !== 'string') throw new DefinitionError(`${place} must name fields`);
-  try {
-    return parseKeypath(source, place);
-  } catch (cause) {
-    if (cause instanceof BadUserInputError) throw new DefinitionError(cause.message, { cause });
-    throw cause;
-  }
+  return asDefinition(() => parseKeypath(source, place));
 }

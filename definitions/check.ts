@@ -1,12 +1,18 @@
 /** Checks the export of a definitions file. It is user code, so it may export anything. */
 import { DefinitionError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
-import type { Path } from '../replica/values/keypath.ts';
 import { isRecord, suggestion } from './check-conditions.ts';
-import { checkFieldsOf, graphqlName } from './check-fields.ts';
+import { checkFieldsOf, isGraphqlName, isTypeName } from './check-fields.ts';
 import { checkNames } from './check-names.ts';
 import { checkAccess } from './check-rules.ts';
-import type { CollectionDefinition, Definitions, Extension, FieldDefinition, Judge } from './definitions.ts';
+import type {
+  CollectionDefinition,
+  Definitions,
+  Extension,
+  FieldDefinition,
+  IndexDefinition,
+  Judge,
+} from './definitions.ts';
 import { sortedPath } from './field-comparison.ts';
 import { singularField } from './names.ts';
 import { connectReferences } from './references.ts';
@@ -15,7 +21,7 @@ import { withIndexesOfRules } from './rule-reach.ts';
 import { noRules } from './rules.ts';
 import { siteOptions } from './site-options.ts';
 import { checkOperation } from './updates.ts';
-import { fieldAt } from './values.ts';
+import { definedFields, fieldAt, fieldBelow, rootOf } from './values.ts';
 import { checkFields } from './written-values.ts';
 
 /**
@@ -87,7 +93,7 @@ function checkCollection(name: string, source: unknown, faults: string[]): Colle
   const fault = (problem: string): undefined => {
     faults.push(`collection ${JSON.stringify(name)}: ${problem}`);
   };
-  if (!graphqlName.test(name) || name.startsWith('__')) {
+  if (!isGraphqlName(name)) {
     return fault('its name must be a GraphQL name: letters, digits and _, not beginning with a digit or __');
   }
   if (name.length > limits.collectionCharacters) {
@@ -97,13 +103,13 @@ function checkCollection(name: string, source: unknown, faults: string[]): Colle
   const { type, fields: givenFields, ...options } = source;
   unknownOptions(options, collectionOptionNames, 'a collection').forEach(fault);
   const { description, plural = name, beforeCommit } = options;
-  if (typeof type !== 'string' || !graphqlName.test(type) || !/^[A-Z]/.test(type)) {
+  if (!isTypeName(type)) {
     return fault('its type must be a GraphQL name with a capital first letter, such as Person');
   }
   if (reservedSingulars.has(singularField(type)))
     return fault(`the type name ${type} is reserved by the API: choose another`);
   if (description !== undefined && typeof description !== 'string') return fault('its description must be a string');
-  if (typeof plural !== 'string' || !graphqlName.test(plural) || plural.startsWith('__')) {
+  if (typeof plural !== 'string' || !isGraphqlName(plural)) {
     return fault('its plural, the name of the field that reads many, must be a GraphQL name, such as allSheep');
   }
   if (plural === singularField(type)) {
@@ -137,10 +143,7 @@ function definitionsOf(collections: readonly CollectionDefinition[], options: Ch
   const byName = new Map(collections.map((definition) => [definition.name, definition]));
   return {
     collections,
-    indexes: withIndexesOfRules(
-      collections,
-      collections.flatMap(({ name, fields }) => indexedPaths(fields).map((path) => ({ collection: name, path }))),
-    ),
+    indexes: withIndexesOfRules(collections, collections.flatMap(indexesOf)),
     get: (name) => byName.get(name),
     ...options,
     isDefined(name, path) {
@@ -152,15 +155,7 @@ function definitionsOf(collections: readonly CollectionDefinition[], options: Ch
       }
       return field !== undefined;
     },
-    isCounter(name, path) {
-      let fields = byName.get(name)?.fields;
-      let field: FieldDefinition | undefined;
-      for (const key of path) {
-        field = fields && fieldAt(fields, key);
-        fields = field?.kind === 'map' ? field.fields : undefined;
-      }
-      return field?.kind === 'counter';
-    },
+    isCounter: (name, path) => fieldBelow(rootOf(byName.get(name)), path)?.kind === 'counter',
     checkDocument(name, values, argument) {
       const definition = byName.get(name);
       return definition === undefined ? values : checkFields(definition.fields, values, argument);
@@ -172,9 +167,7 @@ function definitionsOf(collections: readonly CollectionDefinition[], options: Ch
   };
 }
 
-function indexedPaths(fields: Readonly<Record<string, FieldDefinition>>): readonly Path[] {
-  return Object.entries(fields).flatMap(([name, field]): readonly Path[] => {
-    if (field.kind === 'map') return indexedPaths(field.fields).map((path) => [name, ...path]);
-    return field.kind !== 'list' && field.kind !== 'mapOf' && field.index ? [sortedPath([name], field.kind)] : [];
-  });
-}
+const indexesOf = (definition: CollectionDefinition): readonly IndexDefinition[] =>
+  definedFields(definition)
+    .filter(({ field }) => 'index' in field && field.index)
+    .map(({ path, field }) => ({ collection: definition.name, path: sortedPath(path, field.kind) }));

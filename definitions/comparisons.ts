@@ -42,7 +42,7 @@ export const isComparedKind = (kind: FieldDefinition['kind']): kind is keyof typ
   Object.hasOwn(typesByKind, kind);
 
 export const testsOfEnumerations: readonly Test[] = equality;
-export const testsOfLists: readonly Test[] = ['contains', 'exists'];
+const testsOfLists: readonly Test[] = ['contains', 'exists'];
 
 /** Undefined if the field has no typed filter. */
 export function testsOf(field: FieldDefinition): readonly Test[] | undefined {

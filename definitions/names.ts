@@ -2,7 +2,7 @@
 import { testsByType } from './comparisons.ts';
 import type { CollectionDefinition, EnumerationDefinition, FieldDefinition, FieldDefinitions } from './definitions.ts';
 
-const capitalised = (name: string): string => name.charAt(0).toUpperCase() + name.slice(1);
+export const capitalised = (name: string): string => name.charAt(0).toUpperCase() + name.slice(1);
 
 /** `person` for `Person`: the field that reads one document. */
 export const singularField = (type: string): string => type.charAt(0).toLowerCase() + type.slice(1);
@@ -47,7 +47,8 @@ export const referenceShownBy = (fields: FieldDefinitions, name: string): string
 export type Root = 'query' | 'mutation' | 'subscription';
 
 /**
- * The names that are derived from a collection's own, and give way to those of other definitions: a release may add to them.
+ * The names that are derived from a collection's own, and give way to those of other definitions: a release may add to
+ * them.
  * @param free returns the name to be used; it gets the root types of a root field
  */
 export function derivedNames(
@@ -77,7 +78,10 @@ export type DerivedNames = ReturnType<typeof derivedNames>;
 /** `PersonAddress`: the type of a map in `Person`. */
 export const nestedType = (type: string, field: string): string => `${type}${capitalised(field)}`;
 
-/** Each of a collection's own type names, with the field that it comes from (`address.city`; empty for the collection itself). */
+/**
+ * Each of a collection's own type names, with the field that it comes from (`address.city`; empty for the collection
+ * itself).
+ */
 export function* typeNames(definition: CollectionDefinition): Generator<readonly [string, string]> {
   const { type, fields } = definition;
   for (const suffix of ['', 'Edge', 'Connection', 'Filter', 'Order', 'Input', 'Increment', 'Field', 'Payload']) {

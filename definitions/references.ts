@@ -1,18 +1,9 @@
 /** References: fields with the `_id` of a document of another collection. */
-import type { Path } from '../replica/values/keypath.ts';
 import { suggestion } from './check-conditions.ts';
-import { graphqlName, reservedFields } from './check-fields.ts';
-import type { CollectionDefinition, FieldDefinitions, ReferenceDefinition } from './definitions.ts';
+import { isGraphqlName, reservedFields } from './check-fields.ts';
+import type { CollectionDefinition } from './definitions.ts';
 import { referenceShownBy, storedKey } from './names.ts';
-
-/** All references of a collection, also those within maps. */
-function* referencesIn(fields: FieldDefinitions, above: Path = []): Generator<readonly [Path, ReferenceDefinition]> {
-  for (const [name, field] of Object.entries(fields)) {
-    const path = [...above, name];
-    if (field.kind === 'reference') yield [path, field];
-    if (field.kind === 'map') yield* referencesIn(field.fields, path);
-  }
-}
+import { definedFields } from './values.ts';
 
 /** @returns the definitions, each with the references that lead to its documents */
 export function connectReferences(
@@ -22,7 +13,9 @@ export function connectReferences(
   const names = collections.map(({ name }) => name);
   const connected = new Map(collections.map((definition) => [definition.name, definition]));
   for (const { name: collection, fields } of collections) {
-    for (const [path, { to, reverse, onRemove }] of referencesIn(fields)) {
+    for (const { path, field } of definedFields({ fields })) {
+      if (field.kind !== 'reference') continue;
+      const { to, reverse, onRemove } = field;
       const fault = (problem: string) =>
         faults.push(`collection ${JSON.stringify(collection)}, field ${path.join('.')}: ${problem}`);
       const target = connected.get(to);
@@ -45,7 +38,7 @@ export function connectReferences(
 
 /** Why the documents of a collection cannot have a reverse field of this name. */
 function problemOf(reverse: string, { name, fields, referencedBy = [] }: CollectionDefinition): string | undefined {
-  if (!graphqlName.test(reverse) || reverse.startsWith('__') || reservedFields.has(reverse))
+  if (!isGraphqlName(reverse) || reservedFields.has(reverse))
     return `its reverse, ${reverse}, cannot be the name of a field`;
   const isTaken =
     Object.hasOwn(fields, storedKey(fields, reverse)) ||

@@ -4,9 +4,11 @@ import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import { isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
 import type { CollectionDefinition, FieldDefinition, FieldDefinitions } from './definitions.ts';
+import { definedFields } from './values.ts';
 
 /**
- * The defaults of a new document; undefined if there are none. They create a map only if that gives it all its required fields.
+ * The defaults of a new document; undefined if there are none. They create a map only if that gives it all its required
+ * fields.
  * @param given the fields that its writer gives
  */
 export function defaultsOf(fields: FieldDefinitions, given?: Value): ValueObject | undefined {
@@ -35,16 +37,13 @@ const defaultOf = (field: FieldDefinition): Value | undefined => ('default' in f
 
 /** The keypaths of required fields; undefined if there are none. */
 export function requiredPaths(fields: FieldDefinitions): readonly Path[] | undefined {
-  const paths = Object.entries(fields).flatMap(([name, field]): readonly Path[] => {
-    const within = field.kind === 'map' ? (requiredPaths(field.fields) ?? []) : [];
-    return [...(field.required ? [[name]] : []), ...within.map((path) => [name, ...path])];
-  });
+  const paths = definedFields({ fields }).flatMap(({ path, field }) => (field.required ? [path] : []));
   return paths.length === 0 ? undefined : paths;
 }
 
 /**
- * A required field that a write leaves without a value. Documents that lack it already, because another definition was in
- * force, may still be changed.
+ * A required field that a write leaves without a value. Documents that lack it already, because another definition was
+ * in force, may still be changed.
  * @param before undefined if the write created the document
  * @param after as its writer sees it: a field that is absent, and has a default, is hidden from the writer
  */

@@ -3,7 +3,7 @@ import { unsettledPath } from '../replica/query/filters/merge-paths.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { CollectionDefinition, IndexDefinition } from './definitions.ts';
 import { sortedPath } from './field-comparison.ts';
-import type { Comparison, Condition } from './rules.ts';
+import type { AccessRules, Comparison, Condition } from './rules.ts';
 
 /** A reference of the documents of a collection. */
 export interface Link {
@@ -11,14 +11,16 @@ export interface Link {
   readonly path: Path;
 }
 
-/** A condition of one field, and the references by which its rule got to that field's collection: the last one first. */
-export interface Reached {
+/**
+ * A condition of one field, and the references by which its rule got to that field's collection: the last one first.
+ */
+interface Reached {
   readonly condition: Comparison | Extract<Condition, { readonly kind: 'is' }>;
   readonly collection: string;
   readonly through: readonly Link[];
 }
 
-export function* reachedBy(
+function* reachedBy(
   condition: Condition | undefined,
   collection: string,
   through: readonly Link[] = [],
@@ -31,6 +33,13 @@ export function* reachedBy(
   if (condition.kind === 'is')
     yield* reachedBy(condition.condition, condition.collection, [{ collection, path: condition.path }, ...through]);
 }
+
+/** The conditions of single fields in all the rules. */
+export const conditionsIn = ({ read, create, update, remove }: AccessRules): readonly Reached['condition'][] =>
+  [
+    ...[...read, ...create, ...remove].map(({ where }) => where),
+    ...update.flatMap(({ before, after }) => [before, after]),
+  ].flatMap((whole) => Array.from(reachedBy(whole, ''), ({ condition }) => condition));
 
 const reachedByReads = (collections: readonly CollectionDefinition[]): readonly Reached[] =>
   collections.flatMap(({ name, access }) => (access?.read ?? []).flatMap(({ where }) => [...reachedBy(where, name)]));
@@ -47,8 +56,8 @@ export function waysBack(collections: readonly CollectionDefinition[]): Readonly
 }
 
 /**
- * The declared indexes, and those of the rules: one for each reference that a read rule follows (R3), and one of the unsettled
- * documents wherever an index serves a read rule (R1, R2).
+ * The declared indexes, and those of the rules: one for each reference that a read rule follows (R3), and one of the
+ * unsettled documents wherever an index serves a read rule (R1, R2).
  */
 export function withIndexesOfRules(
   collections: readonly CollectionDefinition[],

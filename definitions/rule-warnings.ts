@@ -1,7 +1,7 @@
 /** Rules that are valid, and most likely allow more than their author means. */
 import { nameOf } from './check-conditions.ts';
 import type { Definitions } from './definitions.ts';
-import { reachedBy } from './rule-reach.ts';
+import { conditionsIn } from './rule-reach.ts';
 import { type AccessRules, ClaimReference, type Comparison } from './rules.ts';
 
 /** One sentence for each cause, with its remedy. */
@@ -14,14 +14,10 @@ export function ruleWarnings({ collections, otherRules }: Definitions): readonly
   ];
 }
 
-function warningsOf({ read, create, update, remove }: AccessRules): readonly string[] {
-  const conditions = [
-    ...[...read, ...create, ...remove].map(({ where }) => where),
-    ...update.flatMap(({ before, after }) => [before, after]),
-  ];
-  const warnings = conditions
-    .flatMap((condition) => [...reachedBy(condition, '')])
-    .flatMap(({ condition }) => (condition.kind === 'exists' ? (keptMember(condition) ?? []) : []));
+function warningsOf(rules: AccessRules): readonly string[] {
+  const warnings = conditionsIn(rules).flatMap((condition) =>
+    condition.kind === 'exists' ? (keptMember(condition) ?? []) : [],
+  );
   return [...new Set(warnings)];
 }
 

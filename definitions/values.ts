@@ -1,5 +1,6 @@
 /** Checks values against the definitions of their fields. Null is a value that fits every field. */
 import { isDecimal } from '../replica/values/decimal.ts';
+import type { Path } from '../replica/values/keypath.ts';
 import { dayFrom, instantFrom } from '../replica/values/times.ts';
 import {
   AttachmentToken,
@@ -33,11 +34,26 @@ export function fieldBelow(
   }, top);
 }
 
+export interface DefinedField {
+  readonly path: Path;
+  readonly field: FieldDefinition;
+}
+
+/** All fields of a collection that have their own keypath, including those inside maps. */
+export const definedFields = ({ fields }: Pick<CollectionDefinition, 'fields'>, above: Path = []): DefinedField[] =>
+  Object.entries(fields).flatMap(([name, field]) => {
+    const path = [...above, name];
+    const within = field.kind === 'map' ? definedFields(field, path) : [];
+    return [{ path, field }, ...within];
+  });
+
 /** A whole document as a field; undefined without a definition. */
 export const rootOf = (definition: CollectionDefinition | undefined): FieldDefinition | undefined =>
   definition && { kind: 'map', fields: definition.fields };
 
-/** Whether a value is in the stored form of the field's kind. Items of a list are checked too, members of a map are not. */
+/**
+ * Whether a value is in the stored form of the field's kind. Items of a list are checked too, members of a map are not.
+ */
 export function fitsField(field: FieldDefinition, value: Value): boolean {
   if (value === null) return true;
   switch (field.kind) {

@@ -91,7 +91,7 @@ export const preparedWith = (
   });
 
 /** Opens a live query as it is. */
-export const opening =
+const opening =
   ({ replica }: Pick<Context, 'replica'>, definition: LiveQueryDefinition): OpenLive =>
   (next, ended) =>
     replica.live(definition, next, ended);

@@ -1,4 +1,5 @@
 /** Tables of who may do what, in YAML. docs/guide/access.md describes the format. */
+
 import { isMap, isNode, isPair, isScalar, LineCounter, parseDocument } from 'yaml';
 import { z } from 'zod';
 import { anonymous, type Principal } from '../../access/principal.ts';
@@ -10,6 +11,7 @@ import type { UpdateOperation } from '../../replica/crdt/writes.ts';
 import { objectFromJson, valueFromJson } from '../../replica/values/json.ts';
 import { formatKeypath, parseKeypath } from '../../replica/values/keypath.ts';
 import { maximumUint64, minimumInt64, type Value, type ValueObject } from '../../replica/values/value.ts';
+import { shownEncoding } from '../formats/decoding.ts';
 import { type Action, allowingRule, refusalOf, SampleDocuments, type Trial } from './access-trial.ts';
 
 /** A line of the table that the rules contradict, or that is malformed. */
@@ -78,10 +80,7 @@ const tableType = z.strictObject({
 type Place = readonly PropertyKey[];
 
 /** The text of a table's file. Windows PowerShell saves UTF-16, with a byte order mark. */
-export function tableText(bytes: Buffer): string {
-  const mark = bytes.toString('hex', 0, 2);
-  return new TextDecoder(mark === 'fffe' ? 'utf-16le' : mark === 'feff' ? 'utf-16be' : 'utf-8').decode(bytes);
-}
+export const tableText = (bytes: Buffer): string => new TextDecoder(shownEncoding(bytes)).decode(bytes);
 
 export function checkTable(text: string, definitions: Definitions): Outcome {
   const lines = new LineCounter();
@@ -174,8 +173,8 @@ function principalOf(as: z.output<typeof tableType>['tests'][number]['as']): Pri
 }
 
 /**
- * Fields must be defined if their collection is, and a collection without rules must be defined: a misspelt name would make
- * a test meaningless.
+ * Fields must be defined if their collection is, and a collection without rules must be defined: a misspelt name would
+ * make a test meaningless.
  */
 function fieldsOf(source: unknown, collection: string, definitions: Definitions): ValueObject {
   const { collections, otherRules } = definitions;

@@ -1,7 +1,10 @@
-/** Looks for values in the documents of a running server that new definitions would show in another way, or not at all. */
+/**
+ * Looks for values in the documents of a running server that new definitions would show in another way, or not at all.
+ */
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
-import { definedFields, fitsWhole } from '../../definitions/misfits.ts';
+import { fitsWhole } from '../../definitions/misfits.ts';
 import { memberAt } from '../../definitions/required.ts';
+import { definedFields } from '../../definitions/values.ts';
 import { objectFromJson } from '../../replica/values/json.ts';
 import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
 import { isValueObject, type ValueObject } from '../../replica/values/value.ts';

@@ -2,27 +2,29 @@
 import { isUtf8 } from 'node:buffer';
 import { type Notation, shown } from '../client/notation.ts';
 
-/**
- * The encoding that the first bytes show, by a byte order mark or by the zeros of UTF-16.
- * @throws {Error} the file is not text
- */
+/** The encoding that the first bytes show, by a byte order mark or by the zeros of UTF-16. */
+export function shownEncoding(head: Buffer): string | undefined {
+  const start = head.toString('latin1', 0, 4);
+  if (start.startsWith('\xef\xbb\xbf')) return 'utf-8';
+  if (start.startsWith('\xff\xfe') || /^(?:[^\0]\0){2}/.test(start)) return 'utf-16le';
+  return start.startsWith('\xfe\xff') || /^(?:\0[^\0]){2}/.test(start) ? 'utf-16be' : undefined;
+}
+
+/** Like `shownEncoding`, for a file to import. @throws {Error} the file is not text */
 export function encodingOf(head: Buffer): string | undefined {
   const start = head.toString('latin1', 0, 4);
   if (start === 'PK\x03\x04' || start === '\xd0\xcf\x11\xe0') {
     throw new Error('the file is a workbook or an archive: save the sheet as CSV, or unpack the archive');
   }
   if (start === '\xff\xfe\0\0' || start === '\0\0\xfe\xff') throw new Error('the file is UTF-32: save it as UTF-8');
-  if (start.startsWith('\xef\xbb\xbf')) return 'utf-8';
-  if (start.startsWith('\xff\xfe') || /^(?:[^\0]\0){2}/.test(start)) return 'utf-16le';
-  if (start.startsWith('\xfe\xff') || /^(?:\0[^\0]){2}/.test(start)) return 'utf-16be';
-  if (head.subarray(0, 64).includes(0))
-    throw new Error('the file is not text: import reads JSON, JSON Lines, CSV and TSV');
-  return undefined;
+  const encoding = shownEncoding(head);
+  if (encoding !== undefined || !head.subarray(0, 64).includes(0)) return encoding;
+  throw new Error('the file is not text: import reads JSON, JSON Lines, CSV and TSV');
 }
 
 /**
- * Excel saves CSV in Windows-1252 in western countries, and marks it in no way. A file with much valid UTF-8 is damaged, and one
- * with whole words of other bytes has another alphabet: these stay UTF-8, and fail to decode.
+ * Excel saves CSV in Windows-1252 in western countries, and marks it in no way. A file with much valid UTF-8 is
+ * damaged, and one with whole words of other bytes has another alphabet: these stay UTF-8, and fail to decode.
  */
 export async function guessEncoding(chunks: AsyncIterable<Buffer>, { warn }: Notation): Promise<string> {
   let [valid, invalid] = [0, 0];

@@ -3,11 +3,9 @@
  * L63. Live queries watch the documents behind the references. The filter is read again from their results, so that a
  *      change of one document causes no search among all.
  */
-import type { GuardedReplica } from '../../access/guarded-replica.ts';
-import { type JoinedFilter, type ReadFrom, watching } from '../../access/joined-live.ts';
+import { type JoinedFilter, type ReadFrom, watchedDocuments } from '../../access/joined-live.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { atOnce, type Steps } from '../../replica/environment/turns.ts';
-import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { Context } from '../context.ts';
 import { type Sight, type TypedInput, typedFilter } from './filters.ts';
 
@@ -32,12 +30,4 @@ export function* followedFilter(
     watchedDocuments(replica, { collection, filter }),
   ];
   return { ...first, readFilter: first.sources.length === 0 ? undefined : () => atOnce(filterIn({ matching })) };
-}
-
-const ignore = () => {};
-
-/** An open live query is equal to this one, or differs only in its lists of ids (L71): so this one reads nothing, or little. */
-function watchedDocuments(replica: GuardedReplica, source: ReadFrom): readonly StoredDocument[] {
-  using live = replica.live(watching(source), ignore, ignore);
-  return [...live.first().change.after];
 }

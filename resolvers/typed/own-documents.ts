@@ -1,4 +1,5 @@
 /** Documents as own code sees them: the fields of their definition are properties. */
+import { memoized } from '../../common/memoized.ts';
 import type { CollectionDefinition, FieldDefinition } from '../../definitions/definitions.ts';
 import { readStored } from '../../definitions/kinds.ts';
 import { jsonFromValue } from '../../replica/values/json.ts';
@@ -37,13 +38,7 @@ export class OwnDocument {
 const nameOf = ([key, { renamed }]: readonly [string, FieldDefinition]): string => renamed ?? key;
 
 /** One class for each definition: properties of a class cost nothing until they are read. */
-const classes = new WeakMap<CollectionDefinition, typeof OwnDocument>();
-
-export const ownDocument = (typed: TypedDocument): OwnDocument => new (classOf(typed.definition))(typed);
-
-function classOf(definition: CollectionDefinition): typeof OwnDocument {
-  const known = classes.get(definition);
-  if (known !== undefined) return known;
+const classOf = memoized((definition: CollectionDefinition): typeof OwnDocument => {
   const made = class extends OwnDocument {};
   for (const [key, field] of Object.entries(definition.fields)) {
     Object.defineProperty(made.prototype, nameOf([key, field]), {
@@ -52,9 +47,10 @@ function classOf(definition: CollectionDefinition): typeof OwnDocument {
       },
     });
   }
-  classes.set(definition, made);
   return made;
-}
+});
+
+export const ownDocument = (typed: TypedDocument): OwnDocument => new (classOf(typed.definition))(typed);
 
 const memberOf = (map: ValueObject, key: string): Value | undefined => (Object.hasOwn(map, key) ? map[key] : undefined);
 

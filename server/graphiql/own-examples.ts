@@ -1,6 +1,6 @@
 /** Examples for GraphiQL that read, write and watch a collection of the user's definitions. */
 import type { CollectionDefinition, FieldDefinition, FieldDefinitions } from '../../definitions/definitions.ts';
-import { idField, singularField } from '../../definitions/names.ts';
+import { capitalised, idField, singularField } from '../../definitions/names.ts';
 import { failureOf } from '../../definitions/value-checks.ts';
 import type { Value } from '../../replica/values/value.ts';
 import type { Example } from './examples.ts';
@@ -18,7 +18,7 @@ export function ownExamples(collections: readonly CollectionDefinition[]): reado
   const [input, singular] = [inputOf(fields), singularField(type)];
   const write =
     input === undefined ? undefined : { field: `upsert${type}(\n    ${singular}: ${input}\n  )`, result: singular };
-  return tabs(plural.charAt(0).toUpperCase() + plural.slice(1), `${plural}(first: 10)`, selection, write);
+  return tabs(capitalised(plural), `${plural}(first: 10)`, selection, write);
 }
 
 interface Write {

@@ -94,7 +94,7 @@ function isHostAllowed(host: string | undefined, { loopback, publicUrl, corsOrig
 }
 
 /** Headers that make a browser send a preflight before a cross-site request; any value will do. */
-export const preflightedHeaders = ['x-graphql-yoga-csrf', 'apollo-require-preflight', 'x-requested-with'] as const;
+const preflightedHeaders = ['x-graphql-yoga-csrf', 'apollo-require-preflight', 'x-requested-with'] as const;
 
 export interface Refusal {
   /** The message for the client and the operator: the received values, and the setting that would allow them. */
@@ -150,8 +150,8 @@ export function crossSiteRefusal(request: IncomingMessage, policy: AccessPolicy)
 const quoted = (text: string | undefined): string => JSON.stringify((text ?? '').slice(0, 300));
 
 /**
- * The `Authorization` header of a request. A password that a browser sends by itself (HTTP Basic) counts only for pages of this
- * server: other pages could use the rights of the admin whose browser shows them.
+ * The `Authorization` header of a request. A password that a browser sends by itself (HTTP Basic) counts only for pages
+ * of this server: other pages could use the rights of the admin whose browser shows them.
  */
 export function authorizationOf(request: IncomingMessage): string | undefined {
   const { authorization, origin, host, 'sec-fetch-site': site } = request.headers;

@@ -1,4 +1,4 @@
-/** Idempotency keys of requests. docs/guide/clients.md, "Send a write again" */
+/** Idempotency keys of requests. docs/guide/retries.md */
 import { createHash } from 'node:crypto';
 import { authorOf } from '../../access/author.ts';
 import { BadUserInputError } from '../../common/errors.ts';
@@ -31,7 +31,10 @@ export function idempotencyKeyOf(request: OperationRequest): IdempotencyKey | un
   };
 }
 
-/** The text of a quoted string (RFC 8941, section 3.3.3), as the IETF's draft writes the header; undefined if it is none. */
+/**
+ * The text of a quoted string (RFC 8941, section 3.3.3), as the IETF's draft writes the header; undefined if it is
+ * none.
+ */
 const unquoted = (text: string): string | undefined =>
   /^"((?:[^"\\]|\\["\\])+)"$/.exec(text)?.[1]?.replace(/\\(.)/g, '$1');
 

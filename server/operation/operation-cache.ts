@@ -1,4 +1,5 @@
 /** Caches parsed and validated queries by their text, and finds the requested operation in them. */
+
 import {
   type ASTNode,
   assertValidSchema,
@@ -23,6 +24,7 @@ import { withoutStack } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import { withBuiltInNames } from '../../schema/built-in-names.ts';
 import { isOwnField } from '../../schema/extension.ts';
+import { fragmentsOf } from './fragments.ts';
 import { clientError, requestError } from './graphql-errors.ts';
 import { OperationCost } from './operation-cost.ts';
 import { Repetition } from './plans/repetition.ts';
@@ -207,6 +209,7 @@ const isList = (node: ASTNode | readonly ASTNode[] | undefined): boolean =>
   node !== undefined && 'kind' in node && node.kind === Kind.LIST;
 
 function isIntrospection({ operation, selectionSet }: OperationDefinitionNode, document: DocumentNode): boolean {
+  const fragments = fragmentsOf(document);
   const spread = new Set<string>();
   const isMeta = ({ selections }: SelectionSetNode): boolean =>
     selections.every((selection) => {
@@ -215,12 +218,8 @@ function isIntrospection({ operation, selectionSet }: OperationDefinitionNode, d
       const name = selection.name.value;
       if (spread.has(name)) return true;
       spread.add(name);
-      return document.definitions.every(
-        (definition) =>
-          definition.kind !== Kind.FRAGMENT_DEFINITION ||
-          definition.name.value !== name ||
-          isMeta(definition.selectionSet),
-      );
+      const fragment = fragments.get(name);
+      return fragment === undefined || isMeta(fragment.selectionSet);
     });
   return operation === 'query' && isMeta(selectionSet);
 }

@@ -5,6 +5,7 @@
  * of a scan, so clients also pay for the time of long operations. Source: IBM, GraphQL Cost Directives (slicing
  * arguments and sized fields).
  */
+
 import {
   type ArgumentNode,
   type DocumentNode,
@@ -23,6 +24,7 @@ import {
   type ValueNode,
 } from 'graphql';
 import { limits } from '../../common/limits.ts';
+import { fragmentsOf } from './fragments.ts';
 
 /** The smallest operation takes as long as ten objects of a page. */
 const baseCost = 10;
@@ -91,7 +93,7 @@ class Estimator {
   readonly #schema: GraphQLSchema;
   readonly #definition: OperationDefinitionNode;
   readonly #variables: Variables;
-  readonly #fragments = new Map<string, FragmentDefinitionNode>();
+  readonly #fragments: ReadonlyMap<string, FragmentDefinitionNode>;
   /** Each fragment is estimated only once, because nested fragments can stand for exponentially many fields. */
   readonly #objectsByFragment = new Map<string, Objects>();
   readonly #sizes = new Map<string, number | undefined>();
@@ -105,9 +107,7 @@ class Estimator {
     this.#schema = schema;
     this.#definition = definition;
     this.#variables = variables;
-    for (const part of document.definitions) {
-      if (part.kind === Kind.FRAGMENT_DEFINITION) this.#fragments.set(part.name.value, part);
-    }
+    this.#fragments = fragmentsOf(document);
   }
 
   estimate(): Estimate {

@@ -1,5 +1,7 @@
 /** Measures how deep a query is nested, before any recursive code walks it. */
+
 import { type DocumentNode, Kind, Lexer, type SelectionSetNode, Source, TokenKind } from 'graphql';
+import { fragmentsOf } from './fragments.ts';
 
 /** The maximum depth of nested brackets of any kind. @throws {GraphQLError} if the text cannot be split into tokens */
 export function nestingOf(query: string): number {
@@ -26,17 +28,14 @@ export function nestingOf(query: string): number {
 
 /** The longest path from an operation's root to a field, with fragments expanded. */
 export function depthOf(document: DocumentNode): number {
-  const fragments = new Map<string, SelectionSetNode>();
-  for (const definition of document.definitions) {
-    if (definition.kind === Kind.FRAGMENT_DEFINITION) fragments.set(definition.name.value, definition.selectionSet);
-  }
+  const fragments = fragmentsOf(document);
   // A fragment counts 0 while it is being measured: validation reports fragments that spread themselves.
   const depthByFragment = new Map<string, number>();
   const ofFragment = (name: string): number => {
     const known = depthByFragment.get(name);
     if (known !== undefined) return known;
     depthByFragment.set(name, 0);
-    const selectionSet = fragments.get(name);
+    const selectionSet = fragments.get(name)?.selectionSet;
     const depth = selectionSet === undefined ? 0 : ofSelections(selectionSet);
     depthByFragment.set(name, depth);
     return depth;

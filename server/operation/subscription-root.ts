@@ -1,14 +1,15 @@
 /** Validates the root selection of a subscription. */
+
 import {
   type DirectiveNode,
   type DocumentNode,
-  type FragmentDefinitionNode,
   GraphQLError,
   Kind,
   OperationTypeNode,
   type SelectionSetNode,
 } from 'graphql';
 import { withoutStack } from '../../common/errors.ts';
+import { fragmentsOf } from './fragments.ts';
 
 const conditions: ReadonlySet<string> = new Set(['skip', 'include']);
 
@@ -18,10 +19,7 @@ const conditions: ReadonlySet<string> = new Set(['skip', 'include']);
  * operations.
  */
 export function conditionsAtRoot(document: DocumentNode): readonly GraphQLError[] {
-  const fragments = new Map<string, FragmentDefinitionNode>();
-  for (const definition of document.definitions) {
-    if (definition.kind === Kind.FRAGMENT_DEFINITION) fragments.set(definition.name.value, definition);
-  }
+  const fragments = fragmentsOf(document);
   const errors: GraphQLError[] = [];
   const looked = new Set<SelectionSetNode>();
   const look = (selectionSet: SelectionSetNode | undefined) => {

@@ -1,6 +1,6 @@
 /**
- * The requests and answers of the API without GraphQL. Requests are checked by these definitions, and the OpenAPI document
- * shows them.
+ * The requests and answers of the API without GraphQL. Requests are checked by these definitions, and the OpenAPI
+ * document shows them.
  */
 import { z } from 'zod';
 import { BadUserInputError } from '../../common/errors.ts';
@@ -22,7 +22,7 @@ const keypath = z.string().meta({ description: 'A keypath, such as `address.city
 const collection = z.string().meta({ description: 'The name of a collection.', examples: ['countries'] });
 const id = z.string().meta({ description: 'The `_id` of a document.', examples: ['ISL'] });
 
-export const documentSchema = z
+const documentSchema = z
   .unknown()
   .refine(isObject, 'must be a JSON object')
   .meta({ type: 'object', description: 'A document as JSON, with its `_id`.' })

@@ -4,14 +4,15 @@
  *      both do not. The token of a subscriber that resumes does not matter: it only says where its events start.
  * A8. Readers with other rights never share an execution.
  */
+
 import { type FieldNode, type FragmentDefinitionNode, Kind, type OperationDefinitionNode, visit } from 'graphql';
 import type { Rights } from '../../access/rights.ts';
+import { memoized } from '../../common/memoized.ts';
 import { canonicalJson } from '../../replica/values/canonical-json.ts';
 import { isTokenAsked } from '../operation/causality.ts';
+import { fragmentsOf } from '../operation/fragments.ts';
 import type { Operation } from '../operation/operation-cache.ts';
 import type { OperationRequest } from '../operation/request.ts';
-
-const tokenVariables = new WeakMap<OperationDefinitionNode, { readonly name: string | undefined }>();
 
 /**
  * Matches queries that may ask for the URL of an attachment, which is signed for one principal. If the word has another
@@ -28,22 +29,16 @@ export function sharingKey(operation: Operation, request: OperationRequest, righ
   const person = operation.runsOwnCode ? principal : (principal.subject ?? null);
   const readers = isPersonal ? [rights.key, person] : rights.key;
   const shared: Record<string, unknown> = { ...variables };
-  const token = tokenVariableOf(operation);
+  const token = tokenVariableOf(operation).name;
   if (token !== undefined) delete shared[token];
   return canonicalJson([readers, isTokenAsked(request), operationName ?? null, shared, query]);
 }
 
 /** The variable that is used only as the root field's `after`. */
-function tokenVariableOf({ definition, document }: Operation): string | undefined {
-  const known = tokenVariables.get(definition);
-  if (known !== undefined) return known.name;
-  const fragments = document.definitions.filter((node) => node.kind === Kind.FRAGMENT_DEFINITION);
+const tokenVariableOf = memoized(({ definition, document }: Operation): { readonly name?: string } => {
   const name = variableOf(definition);
-  const uses = name === undefined ? 0 : usesOf(name, [definition, ...fragments]);
-  const found = { name: uses === 1 ? name : undefined };
-  tokenVariables.set(definition, found);
-  return found.name;
-}
+  return name !== undefined && usesOf(name, [definition, ...fragmentsOf(document).values()]) === 1 ? { name } : {};
+});
 
 function variableOf({ selectionSet }: OperationDefinitionNode): string | undefined {
   const [field] = selectionSet.selections.filter((selection): selection is FieldNode => selection.kind === Kind.FIELD);
