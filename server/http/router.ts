@@ -33,6 +33,7 @@ import {
   refusal,
   setHeaders,
 } from './origin-policy.ts';
+import { closeWithConnection } from './pipelining.ts';
 import { pathOf, resolveTarget } from './request-target.ts';
 import { type Handlers, hasPath, type IdentifiedRoute, matches, notFound, type Route, routesOf } from './routes.ts';
 
@@ -110,6 +111,7 @@ export class Router {
       this.#leastRate.end(exchange);
       metrics.requested(route.label, response.statusCode, elapsed() - begun);
     });
+    closeWithConnection(response);
     // A response may be written to after its client has disconnected.
     response.on('error', destroy);
     const failed = (err: unknown) => {
