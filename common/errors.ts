@@ -196,6 +196,15 @@ export class UnauthenticatedError extends TidelineError {
 /** The rules of the collection, or of a field, do not allow the request. */
 export class ForbiddenError extends TidelineError {
   readonly code = 'FORBIDDEN';
+  readonly #argument: string | undefined;
+  /** @param options `argument` says which of several documents is refused */
+  constructor(message: string, options?: ErrorOptions & { readonly argument?: string }) {
+    super(message, options);
+    this.#argument = options?.argument;
+  }
+  override get details() {
+    return this.#argument === undefined ? {} : { argument: this.#argument };
+  }
 }
 
 /** The principal has used up a budget. */

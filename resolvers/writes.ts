@@ -5,7 +5,7 @@
 
 import type { GuardedReader } from '../access/guarded-reader.ts';
 import type { GuardedTransaction, GuardedWriter } from '../access/guarded-writer.ts';
-import { TypeMismatchError } from '../common/errors.ts';
+import { ForbiddenError, TypeMismatchError } from '../common/errors.ts';
 import { takesDigitsIn } from '../definitions/kinds.ts';
 import { rootOf } from '../definitions/values.ts';
 import type { WriteStrategy } from '../replica/crdt/writes.ts';
@@ -128,11 +128,12 @@ export function upsertMany(
   return context.turns.run(converted(upserted, (documents) => ({ documents })));
 }
 
-/** Adds the index of the document to a type mismatch in one of many. */
+/** Adds the index of the document to a type mismatch or a refusal in one of many. */
 function namingMember<Result>(member: string, write: () => Result): Result {
   try {
     return write();
   } catch (error) {
+    if (error instanceof ForbiddenError) throw new ForbiddenError(error.message, { argument: member });
     if (!(error instanceof TypeMismatchError)) throw error;
     throw new TypeMismatchError(`${member}.${error.path}`, error.message.slice(`${error.path}: `.length));
   }

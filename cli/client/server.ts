@@ -7,7 +7,7 @@ import { withNumbersUnmarked } from './exact-json.ts';
 /** The server processed the request and refused it. */
 export class RefusedError extends Error {
   readonly code: string;
-  /** The refused argument, from `extensions.argument`. */
+  /** The refused argument: `extensions.argument`, or the `extensions.path` of a type mismatch. */
   readonly argument: string | undefined;
   constructor(code: string, message: string, argument: string | undefined) {
     super(message);
@@ -189,7 +189,7 @@ function firstRefusal(errors: unknown): RefusedError | undefined {
   if (!Array.isArray(errors) || errors.length === 0) return undefined;
   const error: unknown = errors[0];
   const { message, extensions } = isRecord(error) ? error : {};
-  const { code, argument } = isRecord(extensions) ? extensions : {};
+  const { code, path, argument = path } = isRecord(extensions) ? extensions : {};
   return new RefusedError(
     typeof code === 'string' ? code : 'UNKNOWN',
     typeof message === 'string' ? printable(message) : 'the server gave no reason',

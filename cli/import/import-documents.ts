@@ -140,7 +140,9 @@ async function* batchesOf(work: Import): AsyncGenerator<Batch, void> {
   yield batch;
 }
 
-/** A user pays for each document that is sent, so the parts shrink where many are refused, and grow again where none is. */
+/**
+ * A user pays for each document that is sent, so the parts shrink where many are refused, and grow again where none is.
+ */
 async function upsert(work: Import, progress: Progress, batch: readonly Numbered[]): Promise<void> {
   for (let start = 0, size = batch.length; start < batch.length; ) {
     const part = batch.slice(start, start + size);
@@ -151,11 +153,11 @@ async function upsert(work: Import, progress: Progress, batch: readonly Numbered
       start += part.length;
       continue;
     }
-    const at = part.length === 1 ? 0 : indexIn(error, part);
+    const at = part.length === 1 ? 0 : indexIn(error);
     const refused = part[at];
     if (refused === undefined) continue;
     const { number, document } = refused;
-    reject(work, progress, { number, id: idOf(document), code: error.code, message: ofDocument(error.message) });
+    reject(work, progress, { number, id: idOf(document), code: error.code, message: problemOf(error) });
     await upsert(work, progress, part.slice(0, at));
     start += at + 1;
     size = Math.min(size, at + 1);
@@ -199,26 +201,19 @@ function reject({ onRejected }: Import, progress: Progress, rejection: Rejection
   onRejected(rejection);
 }
 
-/** The place of the refused document, by an argument such as `documents.17.name` or the `_id` in a rule's refusal; -1 if unknown. */
-function indexIn({ argument = '', code, message }: RefusedError, part: readonly Numbered[]): number {
-  const [, index] = /^documents\.(\d+)(?:\.|$)/.exec(argument) ?? [];
-  if (index !== undefined) return Number(index);
-  const isNamed = ({ document }: Numbered) => message.includes(` document ${JSON.stringify(document._id)} of `);
-  const first = code === 'FORBIDDEN' ? part.findIndex(isNamed) : -1;
-  // Of several lines with one `_id`, any may be the refused one.
-  return first === part.findLastIndex(isNamed) ? first : -1;
-}
+/** The place of the refused document, by an argument such as `documents.17.name`; -1 if the server names none. */
+const indexIn = ({ argument = '' }: RefusedError): number =>
+  Number(/^documents\.(\d+)(?:\.|$)/.exec(argument)?.[1] ?? -1);
 
-/** Removes the place in the batch, which means nothing to people: the message is preceded by the line number. */
-const ofDocument = (message: string): string =>
-  message
+/** An upsert has only this kind of type mismatch (M20). */
+const movedCounter = 'is a counter with another value: give --keep-counters to write the other fields';
+
+/** Without the place in the batch, which means nothing to people: the message is preceded by the line number. */
+const problemOf = ({ code, argument, message }: RefusedError): string =>
+  (code === 'TYPE_MISMATCH' ? `${argument}: ${movedCounter}` : message)
     .replace(/\bdocuments\.\d+\./, '')
     .replace(/\bdocuments\.\d+: /, '')
-    .replace(/\bdocuments\.\d+\b/, 'the document')
-    .replace(
-      /is a counter: change it .*/,
-      'is a counter with another value: give --keep-counters to write the other fields',
-    );
+    .replace(/\bdocuments\.\d+\b/, 'the document');
 
 const idOf = ({ _id }: Document): string | undefined => (typeof _id === 'string' ? _id : undefined);
 
