@@ -24,6 +24,8 @@ export class ShownIndexes {
   readonly #state: State;
   /** By collection, then by keypath as text; only where there are any. */
   readonly #overlays = new Map<string, Map<string, IndexOverlay>>();
+  /** By collection, the evicted documents that the overlays do not know of yet. */
+  readonly #hidden = new Map<string, string[]>();
   /** The attachments that readers see and the prefix lacks. */
   readonly #attachments = new KeptIndex();
   /** Its entries, by the document's key as text. */
@@ -36,7 +38,7 @@ export class ShownIndexes {
   /** Undefined if there is no such index, or it is not whole. */
   get(collection: string, path: Path): SortedIndex | undefined {
     const index = this.#state.prefix.documents.indexes.get(collection, path);
-    return index && (this.#overlays.get(collection)?.get(JSON.stringify(path))?.over(index) ?? index);
+    return index && (this.#overlaysOf(collection)?.get(JSON.stringify(path))?.over(index) ?? index);
   }
 
   /** @see DocumentReader.documentsWith */
@@ -70,17 +72,27 @@ export class ShownIndexes {
   /** Like `settle` for a document that was evicted, but leaves the work to `refresh`, or to a query that comes before it. */
   hide(collection: string, id: string): void {
     this.#settleAttachments({ collection, id }, undefined, undefined);
-    const overlays = this.#overlays.get(collection) ?? this.#addOverlays(collection);
-    for (const overlay of overlays.values()) overlay.markStale(id);
+    const ids = this.#hidden.get(collection);
+    if (ids) ids.push(id);
+    else this.#hidden.set(collection, [id]);
   }
 
-  /** Does the work that `hide` has left for these documents. */
-  *refresh(hidden: readonly DocumentKey[]): Steps<void> {
-    for (const collection of new Set(hidden.map((key) => key.collection)))
-      for (const overlay of this.#overlays.get(collection)?.values() ?? []) {
-        yield;
-        yield* overlay.refresh();
-      }
+  /** Does the work that `hide` has left. */
+  *refresh(): Steps<void> {
+    for (const collection of [...this.#hidden.keys()]) {
+      yield;
+      for (const overlay of this.#overlaysOf(collection)?.values() ?? []) yield* overlay.refresh();
+    }
+  }
+
+  /** The overlays of a collection, which know of all its evicted documents. */
+  #overlaysOf(collection: string): ReadonlyMap<string, IndexOverlay> | undefined {
+    const ids = this.#hidden.get(collection);
+    if (ids === undefined) return this.#overlays.get(collection);
+    this.#hidden.delete(collection);
+    const overlays = this.#overlays.get(collection) ?? this.#addOverlays(collection);
+    for (const overlay of overlays.values()) for (const id of ids) overlay.markStale(id);
+    return overlays;
   }
 
   #addOverlays(collection: string): ReadonlyMap<string, IndexOverlay> {

@@ -324,7 +324,7 @@ export class ReplicaState implements LogPlace, Shown {
     if (valid.length === 0) return;
     this.staging.willChange(valid);
     this.#change(valid, this.prefix.head, () => this.#evictions.add(valid), true);
-    yield* this.#indexes.refresh(valid);
+    yield* this.#indexes.refresh();
   }
 
   #change(keys: readonly DocumentKey[], at: Head, make: () => void, evicted = false): void {
