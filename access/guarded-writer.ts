@@ -139,8 +139,8 @@ export class GuardedWriter extends GuardedReader {
   }
 
   /**
-   * Adds the record of an attachment to a system collection, and notes that the principal uploaded it. An equal upload is written
-   * like the first one, so that nothing tells whether somebody was faster.
+   * Adds the record of an attachment to a system collection, and notes that the principal uploaded it. An equal upload
+   * is written like the first one, so that nothing tells whether somebody was faster.
    * @throws {UnauthenticatedError} nobody is signed in
    */
   addUpload(collection: string, attachment: string, record: ValueObject): void {

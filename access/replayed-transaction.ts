@@ -1,4 +1,4 @@
-/** The transaction of a mutation that was carried out before, and whose client sent it again with its idempotency key. */
+/** The transaction of a mutation that was carried out, and that its client sent again with the same key. */
 import { DocumentNotFoundError, ResultNotKeptError } from '../common/errors.ts';
 import type { RecordedResult } from '../replica/crdt/delta.ts';
 import { RecordedTransaction } from '../replica/recorded-transaction.ts';

@@ -23,7 +23,7 @@ export const limits = {
   transactionBytes: 32 * mebibyte,
   /** Documents that one transaction writes to. To put them in place takes one turn, of some tens of milliseconds. */
   transactionDocuments: 10_000,
-  /** P93, P97. The most documents that are committed or applied in one turn, which takes some ten milliseconds with a few indexes. */
+  /** P93, P97. The most documents that are committed or applied without a pause: some ten milliseconds. */
   appliedDocuments: 1_000,
   /**
    * P95. The most documents that a swap of the state lists as changes. They take one turn, of up to half a second, and some 40 MB; a
@@ -353,13 +353,13 @@ export const limits = {
   freeHeapBytes: 48 * mebibyte,
   /** What pages of indexes may take in memory, as a part of what documents may. */
   recentIndexShare: 0.25,
-  /** How long large reads go on in one turn of the event loop: other requests wait so long at most, and hardly slow them down. */
+  /** L76. The time for all long work in one turn of the event loop: small requests wait about so long. */
   turnMilliseconds: 5,
   /** L70. Items of lists that all operations together have promised for later turns; each takes some two kilobytes. */
   promisedItems: 25_000,
-  /** Document keys visited per turn of the event loop when all are walked through. */
+  /** Keys or records that one step reads, writes or deletes when all are walked through. */
   keysPerTurn: 2_000,
-  /** What is encoded for the disk in one turn: some hundred small log entries or documents, or one large one. */
+  /** Entries of the log that are encoded for the disk in one step: some hundred small ones, or one large one. */
   entryBytesPerTurn: 128 * kibibyte,
   /** Chunks requested at once while a snapshot is loaded. */
   chunksAtOnce: 8,

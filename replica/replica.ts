@@ -21,7 +21,8 @@ export interface WriteRange {
 export interface OpenLiveQuery<Change = ResultChange> extends Disposable {
   /**
    * The first event for a reader that joins now: the change from a token's version to now (`initial` false) if the
-   * recent history reaches back to it; otherwise the whole result, as a change from nothing. The reader gets all events after it.
+   * recent history reaches back to it; otherwise the whole result, as a change from nothing. The reader gets all events
+   * after it.
    * @param after a token
    */
   first(after?: string): LiveEvent<Change>;
@@ -127,8 +128,8 @@ export interface Replica {
   /** @throws {StoreUnavailableError} before it is ready */
   begin(): Transaction;
   /**
-   * Begins a transaction that counts once. If one with this key counts already, returns its results instead. If one runs
-   * here, waits for it.
+   * Begins a transaction that counts once. If one with this key counts already, returns its results instead. If one
+   * runs here, waits for it.
    * @throws {IdempotencyMismatchError} the key belongs to another request
    * @throws {OutcomeUnknownError} one may have counted @throws {StoreUnavailableError}
    */
@@ -160,7 +161,8 @@ export interface Replica {
 
   /**
    * Reads the result of a live query beforehand: `live` has it at once until the returned object is disposed of.
-   * @throws {BadUserInputError} if `first` is below 0 @throws {PayloadTooLargeError} too many documents would be in memory
+   * @throws {BadUserInputError} if `first` is below 0
+   * @throws {PayloadTooLargeError} too many documents would be in memory
    * @throws {HistoryUnavailableError} it took too long
    */
   prepareLive(definition: LiveQueryDefinition): Steps<Disposable>;

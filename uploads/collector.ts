@@ -1,9 +1,9 @@
 /**
  * Removes unused attachments, and bytes that no attachment has.
- * U5. Bytes are deleted once no attachment has had them for a month. So an upload in progress is safe, and so are uploads that
- *      another replica has not delivered yet.
- * U6. A replica decides nothing while it is cut off from its site, while documents are evicted on it, or while the index of
- *      attachments is not whole: it cannot know then what documents contain.
+ * U5. Bytes are deleted once no attachment has had them for a month. So an upload in progress is safe, and so are
+ *      uploads that another replica has not delivered yet.
+ * U6. A replica decides nothing while it is cut off from its site, while documents are evicted on it, or while the
+ *      index of attachments is not whole: it cannot know then what documents contain.
  */
 import { uploadsCollection } from '../access/attachments.ts';
 import { unusedCollection } from '../access/unused.ts';
@@ -93,7 +93,8 @@ export class Collector implements AsyncDisposable {
 
   /**
    * Changes documents of a system collection, a transaction a page.
-   * @param change decides anew what is due, as documents may have changed meanwhile; returns the ids of removed attachments
+   * @param change decides anew what is due, as documents may have changed meanwhile; returns the ids of removed
+   * attachments
    */
   async #change(
     collection: string,

@@ -99,8 +99,9 @@ export interface TurnsOptions {
 }
 
 /**
- * Where work waits for a turn. The replica's own work waits in the background: commits, entries of the log, checkpoints,
- * snapshots, loads and index builds. L76. The two lines alternate, so neither starves the other, however long it is.
+ * Where work waits for a turn. The replica's own work waits in the background: commits, entries of the log,
+ * checkpoints, snapshots, loads and index builds.
+ * L76. The two lines alternate, so neither starves the other.
  */
 export type Line = 'requests' | 'background';
 

@@ -1,4 +1,6 @@
-/** Copies the store of a data folder, also while a process uses it, and reads such a copy without starting a replica. */
+/**
+ * Copies the store of a data folder, also while a process uses it, and reads such a copy without starting a replica.
+ */
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -48,8 +50,8 @@ export interface CopyContents extends FolderSummary {
 }
 
 /**
- * Compares all documents of a copy with their checksums, and reads one field of a collection as a replica would show it: from the
- * table, the rest of the log, and the journal.
+ * Compares all documents of a copy with their checksums, and reads one field of a collection as a replica would show
+ * it: from the table, the rest of the log, and the journal.
  * @param field has the same value in all writes of a document, so that nothing needs merging
  */
 export async function readCopy(folder: string, collection: string, field: string, turns: Turns): Promise<CopyContents> {

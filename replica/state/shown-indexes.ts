@@ -1,6 +1,6 @@
 /**
- * The indexes as readers see the documents: those of the prefix, and laid over them the documents that readers see otherwise,
- * because of journaled transactions and evictions. Its memory depends only on the number of these.
+ * The indexes as readers see the documents: those of the prefix, and laid over them the documents that readers see
+ * otherwise, because of journaled transactions and evictions. Its memory depends only on the number of these.
  */
 import type { DocumentState } from '../crdt/document-node.ts';
 import type { Steps } from '../environment/turns.ts';
@@ -48,7 +48,10 @@ export class ShownIndexes {
     return joined(documentsIn(this.#attachments, attachment), logged);
   }
 
-  /** Must be called whenever readers or the prefix may have another document than before. @param shown what readers see */
+  /**
+   * Must be called whenever readers or the prefix may have another document than before.
+   * @param shown what readers see
+   */
   settle(collection: string, id: string, shown: StoredDocument | undefined): void {
     const { prefix } = this.#state;
     const state = prefix.state(collection, id);
@@ -69,7 +72,7 @@ export class ShownIndexes {
     if (isEmpty) this.#overlays.delete(collection);
   }
 
-  /** Like `settle` for a document that was evicted, but leaves the work to `refresh`, or to a query that comes before it. */
+  /** Like `settle` for an evicted document, but leaves the work to `refresh`, or to a query that comes first. */
   hide(collection: string, id: string): void {
     this.#settleAttachments({ collection, id }, undefined, undefined);
     const ids = this.#hidden.get(collection);

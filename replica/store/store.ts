@@ -15,7 +15,10 @@ import { memoryTables } from '../table/memory.ts';
 import { openParts } from './closers.ts';
 import { turns as processTurns, random, recentDocumentBytesIn, timers } from './machine.ts';
 
-/** Beside its place, a store takes the options of a replica. By default, it has the clock and the memory of this machine, and logs nothing. */
+/**
+ * Beside its place, a store takes the options of a replica. By default, it has the clock and the memory of this
+ * machine, and logs nothing.
+ */
 export interface StoreOptions
   extends Partial<Omit<ReplicaOptions, 'log' | 'snapshots' | 'gossip' | 'journal' | 'tables'>> {
   /** The data folder, which is created if necessary; undefined for no disk, with `redisUrl`. */

@@ -22,7 +22,10 @@ import type { Link } from './link.ts';
 /** Applies the entry after the head. */
 export interface EntryApplier {
   apply(entry: LogEntry, deltas: readonly Delta[]): void;
-  /** Does in steps what can be done before readers see anything of the entry. What it returns is good until the head moves. */
+  /**
+   * Does in steps what can be done before readers see anything of the entry. What it returns is good until the head
+   * moves.
+   */
   prepare(entry: LogEntry, deltas: readonly Delta[]): Steps<PreparedEntry>;
   show(prepared: PreparedEntry): void;
 }
@@ -60,8 +63,8 @@ export interface FollowerOptions {
 export class Follower {
   readonly #options: FollowerOptions;
   /**
-   * Entries that arrived before their predecessors, by the position of their first transaction. The one after the head waits
-   * only if it is too large for one turn.
+   * Entries that arrived before their predecessors, by the position of their first transaction. The one after the head
+   * waits only if it is too large for one turn.
    */
   readonly #early = new Map<Position, Waiting>();
   #reading: Promise<void> | undefined;

@@ -1,9 +1,9 @@
 /**
- * Writes the prefix to its table, in the background and always a little behind: what was put in place since the last time goes
- * with the head that it belongs to, in one step; and the newest entries of the log with it, so that what was applied can still
- * be handed on after a restart. docs/internals/protocol.md, P33.
- * A prefix that was loaded from the site comes in parts first, and counts only with the last of them; until then the table before it
- * does.
+ * Writes the prefix to its table, in the background and always a little behind: what was put in place since the last
+ * time goes with the head that it belongs to, in one step; and the newest entries of the log with it, so that what was
+ * applied can still be handed on after a restart. docs/internals/protocol.md, P33.
+ * A prefix that was loaded from the site comes in parts first, and counts only with the last of them; until then the
+ * table before it does.
  */
 import { limits } from '../../common/limits.ts';
 import type { Logger } from '../../common/logger.ts';
@@ -63,7 +63,10 @@ export class TableWriter {
     this.indexBuilder = new IndexBuilder(options.turns, options.logger, options.indexed);
   }
 
-  /** Writes this prefix from now on. @param isWhole whether its table is whole, and lacks only what changed in it since */
+  /**
+   * Writes this prefix from now on.
+   * @param isWhole whether its table is whole, and lacks only what changed in it since
+   */
   begin(prefix: Prefix, isWhole: boolean): void {
     this.#watch?.[Symbol.dispose]();
     this.#again?.[Symbol.dispose]();
@@ -93,7 +96,9 @@ export class TableWriter {
     this.#onceKept.push(work);
   }
 
-  /** Settles once what is applied now is in the table, if all before it is. Never rejects: the disk may take nothing. */
+  /**
+   * Settles once what is applied now is in the table, if all before it is. Never rejects: the disk may take nothing.
+   */
   async flush(): Promise<void> {
     if (this.#isWhole) await this.#inTurn(() => this.#writeChanged());
   }
@@ -269,8 +274,8 @@ const keysIn = ({ idempotencyKeys: keys }: Prefix, from: number, limit?: number)
 const nothingBeside: Omit<TableChange, 'documents'> = { origins: new Map(), runs: [], whole: undefined };
 
 /**
- * Writes some of the documents that changed, to a table that is not whole. Their indexes change all over with each: the more of a
- * page has changed before it is written, the better.
+ * Writes some of the documents that changed, to a table that is not whole. Their indexes change all over with each: the
+ * more of a page has changed before it is written, the better.
  * @param records the records of indexes that are written, too; as many as there are too many in memory, unless given
  * @throws {StoreUnavailableError}
  */

@@ -1,6 +1,7 @@
 /**
  * The requests of a transaction. They run over a private view, and perhaps once more at commit.
- * L66. The documents that a filter selects are found in steps. The run at commit looks only at these, and at what changed since.
+ * L66. The documents that a filter selects are found in steps. The run at commit looks only at these, and at what
+ * changed since.
  */
 import { showsSame } from '../crdt/document.ts';
 import { atOnce, done, each, type Steps } from '../environment/turns.ts';

@@ -1,6 +1,6 @@
 /**
- * The tools that own code reads and writes with. Own code is not compiled with the server, so that only its own types hold it to
- * theirs: definitions/extension.ts.
+ * The tools that own code reads and writes with. Own code is not compiled with the server, so that only its own types
+ * hold it to theirs: definitions/extension.ts.
  */
 import type { GuardedWriter } from '../../access/guarded-writer.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';

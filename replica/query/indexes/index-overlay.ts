@@ -1,6 +1,6 @@
 /**
- * L20. What one reader sees otherwise than an index has it. The overlay follows the documents that change, so each change costs once,
- * however many queries follow.
+ * L20. What one reader sees otherwise than an index has it. The overlay follows the documents that change, so each
+ * change costs once, however many queries follow.
  */
 import { each, type Steps } from '../../environment/turns.ts';
 import { equalValues } from '../../values/value.ts';

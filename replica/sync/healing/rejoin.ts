@@ -44,7 +44,10 @@ export interface RejoinHost {
   goOn(): void;
   /** P95. Prepares a swap without a list of the documents that differ. */
   prepareSwap(prefix: Prefix): Steps<void>;
-  /** Replaces the prefix, and follows the log again. @param changed documents that differ; undefined after `prepareSwap` */
+  /**
+   * Replaces the prefix, and follows the log again.
+   * @param changed documents that differ; undefined after `prepareSwap`
+   */
   swap(prefix: Prefix, changed: readonly Key[] | undefined, lacking: readonly KeptTransaction[]): void;
   /** The replica can neither load nor heal now. It keeps looking. */
   stopped(problem: string): void;
@@ -176,7 +179,10 @@ export class Rejoin {
     return (await log.head())?.mark === head.mark ? { head, origins } : undefined;
   }
 
-  /** Whether the log continues at a head: the next entry `follows`, or is `undecodable`; `none` if the log is another one. */
+  /**
+   * Whether the log continues at a head: the next entry `follows`, or is `undecodable`; `none` if the log is another
+   * one.
+   */
   async #next({ log: id, position, mark }: Head): Promise<'follows' | 'undecodable' | 'none'> {
     const { log } = this.#options;
     try {
@@ -230,8 +236,8 @@ const isPassing = (error: unknown): boolean =>
   error instanceof LoadInterrupted || error instanceof LogUnavailableError || error instanceof LogReplacedError;
 
 /**
- * Documents that differ between two prefixes; undefined if they are more than `most`. Neither prefix changes meanwhile, so the search
- * may take many turns.
+ * Documents that differ between two prefixes; undefined if they are more than `most`. Neither prefix changes meanwhile,
+ * so the search may take many turns.
  */
 function* differences(before: Prefix, after: Prefix, most: number): Steps<readonly Key[] | undefined> {
   const changed: Key[] = [];

@@ -318,8 +318,8 @@ export class Outbox implements LinkWatcher {
   }
 
   /**
-   * P10. Reads the log to its end, and then tries an append. Appends have a connection of their own, which may come back
-   * later than the one for reads: the replica stays cut off until both are there.
+   * P10. Reads the log to its end, and then tries an append. Appends have a connection of their own, which may come
+   * back later than the one for reads: the replica stays cut off until both are there.
    */
   #tryAgain(): void {
     this.#options.follower.catchUp().then(

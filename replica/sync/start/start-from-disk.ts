@@ -84,7 +84,8 @@ export async function startFromDisk(parts: DiskStartParts): Promise<LoadedPrefix
 
 /**
  * Opens the checkpoint. If it is damaged, the replica loads its state from the site.
- * @param mayCheckLater whether documents that decoded when they were written need not be compared with their checksums now
+ * @param mayCheckLater whether documents that decoded when they were written need not be compared with their checksums
+ * now
  * @throws {UnknownFormatError} another version wrote the checkpoint: replacing it could delete the only copy
  */
 export async function loadKept(
