@@ -49,7 +49,7 @@ const defaultTiming: ReplicaTiming = {
   siteMilliseconds: limits.siteMilliseconds,
 };
 
-export class RunningReplica implements Replica {
+class RunningReplica implements Replica {
   readonly ready: Promise<void>;
   readonly turns: Turns;
   readonly #options: RunningOptions;
