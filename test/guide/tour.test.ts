@@ -5,31 +5,21 @@ import { basename, join } from 'node:path';
 import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
-import { importFile } from '../../cli/import/import-file.ts';
+import packageFile from '../../package.json' with { type: 'json' };
 import { bearer, tokenOf } from '../server/identity/tokens.ts';
-import { openServer, type TestServer } from '../servers/tideline.ts';
+import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
 import { root } from '../tidy/source-files.ts';
+import { importSample } from './running-page.ts';
 
 const page = readFileSync(join(root, 'docs/guide/tour.md'), 'utf8');
 const blocks = (language: string) =>
   [...page.matchAll(new RegExp(`^\`\`\`${language}\\n([\\s\\S]*?)^\`\`\`$`, 'gm'))].map((match) => match[1] ?? '');
 const operations = new Map(blocks('graphql').map((text) => [/^\w+ (\w+)/.exec(text)?.[1] ?? '', text]));
 
-let server: TestServer;
+let server: EmbeddedServer;
 beforeAll(async () => {
   server = await openServer();
-  const path = join(root, 'node_modules/world-countries/countries.json');
-  const stopped = new AbortController().signal;
-  const work = {
-    collection: 'countries',
-    path,
-    url: `${server.url}/graphql`,
-    idField: 'cca3',
-    batchDocuments: 500,
-    from: 1,
-    stopped,
-  };
-  expect(await importFile({ ...work, commandFrom: String })).toBe(0);
+  await importSample(server);
 });
 afterAll(async () => {
   await server[Symbol.asyncDispose]();
@@ -38,6 +28,11 @@ afterAll(async () => {
 const show = (name: string) => server.run(operations.get(name) ?? '');
 
 describe('docs/guide/tour.md', () => {
+  it('loads the definitions and the data that these tests use', () => {
+    expect(packageFile.files).toContain(/^cp node_modules\/tideline\/(\S+) \.$/m.exec(page)?.[1]);
+    expect(page).toContain(`npm install world-countries@${packageFile.devDependencies['world-countries']}\n`);
+  });
+
   it('has these operations', () => {
     expect([...operations.keys()]).toEqual([
       'Largest',
