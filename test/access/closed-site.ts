@@ -7,7 +7,7 @@ import { createClient } from 'graphql-ws';
 import { WebSocket } from 'ws';
 import { adminSecret, bearer, jwtSecret, tokenOf } from '../server/identity/tokens.ts';
 import { startProxy } from '../servers/proxy.ts';
-import { startRedis } from '../servers/redis.ts';
+import { startRedisWithLog } from '../servers/redis-with-log.ts';
 import { type Answer, type EmbeddedServer, openServer } from '../servers/tideline.ts';
 import { eventually } from '../servers/wait.ts';
 
@@ -21,7 +21,7 @@ export interface ClosedSite extends AsyncDisposable {
 }
 
 export async function openClosedSite(): Promise<ClosedSite> {
-  const redis = await startRedis();
+  const redis = await startRedisWithLog();
   const proxy = await startProxy(redis);
   const folder = await mkdtemp(join(tmpdir(), 'tideline-rules-'));
   const servers: EmbeddedServer[] = [];

@@ -2,7 +2,7 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { startProxy } from '../servers/proxy.ts';
-import { startRedis } from '../servers/redis.ts';
+import { startRedisWithLog } from '../servers/redis-with-log.ts';
 import { openServer } from '../servers/tideline.ts';
 import { type Browser, openBrowser } from './browser.ts';
 import { type ServedPage, servePage } from './bundled-page.ts';
@@ -40,7 +40,7 @@ const unsent = (page: Page) =>
   );
 
 it('shows the writes of all tabs without a network, also after a reload, and sends them to another replica', async () => {
-  await using redis = await startRedis();
+  await using redis = await startRedisWithLog();
   await using a = await openServer({ REDIS_URL: redis.url, REPLICA_ID: 'a' });
   await using b = await openServer({ REDIS_URL: redis.url, REPLICA_ID: 'b' });
   await using toA = await startProxy({ port: Number(new URL(a.url).port) });

@@ -2,7 +2,7 @@
 import { createClient } from 'graphql-ws';
 import { describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
-import { startRedis } from '../servers/redis.ts';
+import { startRedisWithLog } from '../servers/redis-with-log.ts';
 import { openServer, type TestServer } from '../servers/tideline.ts';
 
 interface Placed {
@@ -129,7 +129,7 @@ describe('a client that is cut off while others write', () => {
   });
 
   it('L36: loses nothing if it reconnects to another replica each time, even to one that is behind', async () => {
-    await using redis = await startRedis();
+    await using redis = await startRedisWithLog();
     await using a = await openServer({ REDIS_URL: redis.url, REPLICA_ID: 'a' });
     await using b = await openServer({ REDIS_URL: redis.url, REPLICA_ID: 'b' });
     let connections = 0;

@@ -3,7 +3,8 @@ import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
 import { limits } from '../../common/limits.ts';
-import { type RedisServer, startRedis } from '../servers/redis.ts';
+import type { RedisServer } from '../servers/redis.ts';
+import { startRedisWithLog } from '../servers/redis-with-log.ts';
 import { type EmbeddedServer, openServer, type TestServer } from '../servers/tideline.ts';
 import { eventually } from '../servers/wait.ts';
 import { adminSecret, bearer, jwtSecret, tokenOf } from './identity/tokens.ts';
@@ -18,7 +19,7 @@ let redis: RedisServer;
 let a: EmbeddedServer;
 let b: EmbeddedServer;
 beforeAll(async () => {
-  redis = await startRedis();
+  redis = await startRedisWithLog();
   const settings = {
     REDIS_URL: redis.url,
     JWT_SECRET: jwtSecret,

@@ -6,7 +6,8 @@ import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { showing } from '../servers/answers.ts';
-import { type RedisServer, startRedis } from '../servers/redis.ts';
+import type { RedisServer } from '../servers/redis.ts';
+import { startRedisWithLog } from '../servers/redis-with-log.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
 import { adminSecret, bearer, jwtSecret, tokenOf } from './identity/tokens.ts';
 
@@ -28,7 +29,7 @@ beforeAll(async () => {
     const access = { read: own, create: signedIn, update: own, remove: own };
     export default defineCollections({}, { otherCollections: { access } });`,
   );
-  redis = await startRedis();
+  redis = await startRedisWithLog();
   const environment = { REDIS_URL: redis.url, COLLECTIONS, JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret };
   a = await openServer({ ...environment, REPLICA_ID: 'a' });
   b = await openServer({ ...environment, REPLICA_ID: 'b' });

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { startRedis } from '../servers/redis.ts';
+import { startRedisWithLog } from '../servers/redis-with-log.ts';
 import { type Environment, openServer, type ServerProcess, startServer, type TestServer } from '../servers/tideline.ts';
 
 const write = `mutation ($id: ID!, $document: JSON!) {
@@ -94,7 +94,7 @@ describe('kill -9 of a server', { timeout: 180_000 }, () => {
 
   it('loses no answered write from Redis, or from the journal while Redis was away', () =>
     withFolder(async (environment) => {
-      await using redis = await startRedis();
+      await using redis = await startRedisWithLog();
       const onRedis = { ...environment, REDIS_URL: redis.url };
       const answered: string[] = [];
       let sent = 0;

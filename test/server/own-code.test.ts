@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { blockOf } from '../guide/pages.ts';
-import { type RedisServer, startRedis } from '../servers/redis.ts';
+import type { RedisServer } from '../servers/redis.ts';
+import { startRedisWithLog } from '../servers/redis-with-log.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
 import { eventually } from '../servers/wait.ts';
 
@@ -23,7 +24,7 @@ beforeAll(async () => {
   const manifest = join(folder, 'documents.json');
   await writeFile(COLLECTIONS, blockOf('docs/guide/custom-resolvers.md', 'ts', 'collections').text);
   await writeFile(manifest, JSON.stringify({ buy }));
-  redis = await startRedis();
+  redis = await startRedisWithLog();
   const settings = { REDIS_URL: redis.url, COLLECTIONS };
   a = await openServer({ ...settings, REPLICA_ID: 'a', AUDIT_LOG: auditLog, TRUSTED_DOCUMENTS: manifest });
   b = await openServer({ ...settings, REPLICA_ID: 'b' });

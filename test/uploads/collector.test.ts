@@ -8,7 +8,7 @@ import { openFolderBlobs } from '../../uploads/blobs/folder.ts';
 import { Collector } from '../../uploads/collector.ts';
 import { timers as realTimers } from '../replica/replicas.ts';
 import { startProxy } from '../servers/proxy.ts';
-import { startRedis } from '../servers/redis.ts';
+import { startRedisWithLog } from '../servers/redis-with-log.ts';
 import { silentLogger } from '../servers/silent-logger.ts';
 import { type EmbeddedServer, type Environment, openServer } from '../servers/tideline.ts';
 import { eventually } from '../servers/wait.ts';
@@ -105,7 +105,7 @@ describe('an attachment', () => {
 
   it('U1: stays as long as a conflict of a document contains it', async () => {
     const clock = new Clock();
-    await using redis = await startRedis({ appendOnly: false });
+    await using redis = await startRedisWithLog({ appendOnly: false });
     await using proxy = await startProxy(redis);
     await using a = await open(clock, { REDIS_URL: redis.url, REPLICA_ID: 'a' });
     await using b = await open(clock, { REDIS_URL: `redis://127.0.0.1:${proxy.port}`, REPLICA_ID: 'b' });
@@ -161,7 +161,7 @@ describe('an attachment', () => {
 
   it('U4: outlives its expiry if a replica that was cut off brings a document with it', async () => {
     const clock = new Clock();
-    await using redis = await startRedis({ appendOnly: false });
+    await using redis = await startRedisWithLog({ appendOnly: false });
     await using proxy = await startProxy(redis);
     await using a = await open(clock, { REDIS_URL: redis.url, REPLICA_ID: 'a' });
     await using b = await open(clock, { REDIS_URL: `redis://127.0.0.1:${proxy.port}`, REPLICA_ID: 'b' });

@@ -2,7 +2,8 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { type BucketServer, startBucket } from '../servers/bucket.ts';
 import { type Proxy as Network, startProxy } from '../servers/proxy.ts';
-import { type RedisServer, startRedis } from '../servers/redis.ts';
+import type { RedisServer } from '../servers/redis.ts';
+import { startRedisWithLog } from '../servers/redis-with-log.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
 import { eventually } from '../servers/wait.ts';
 
@@ -13,7 +14,7 @@ let network: Network;
 let a: EmbeddedServer;
 let b: EmbeddedServer;
 beforeAll(async () => {
-  redis = await startRedis({ appendOnly: false });
+  redis = await startRedisWithLog({ appendOnly: false });
   bucket = await startBucket();
   for (const [name, value] of Object.entries(bucket.environment)) vi.stubEnv(name, value);
   network = await startProxy(bucket);

@@ -7,7 +7,8 @@ import { WebSocket } from 'ws';
 import { temporaryFolder } from '../replica/replicas.ts';
 import { textAt } from '../schema/api.ts';
 import { adminSecret, bearer, jwtSecret, tokenOf } from '../server/identity/tokens.ts';
-import { type RedisServer, startRedis } from '../servers/redis.ts';
+import type { RedisServer } from '../servers/redis.ts';
+import { startRedisWithLog } from '../servers/redis-with-log.ts';
 import { type EmbeddedServer, openServer, type TestServer } from '../servers/tideline.ts';
 import { eventually } from '../servers/wait.ts';
 import { type Person, person, personWith } from './people.ts';
@@ -173,7 +174,7 @@ describe('on another replica of the site', () => {
   let a: EmbeddedServer;
   let b: EmbeddedServer;
   beforeAll(async () => {
-    redis = await startRedis();
+    redis = await startRedisWithLog();
     a = await openServer({ REDIS_URL: redis.url, REPLICA_ID: 'a', ...keys });
     b = await openServer({ REDIS_URL: redis.url, REPLICA_ID: 'b', ...keys });
   });

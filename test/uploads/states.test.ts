@@ -1,11 +1,11 @@
 /** The state of an attachment at one server after another, a process of its own, was killed. */
 import { it } from 'vitest';
-import { startRedis } from '../servers/redis.ts';
+import { startRedisWithLog } from '../servers/redis-with-log.ts';
 import { openServer, startServer } from '../servers/tideline.ts';
 import { eventually } from '../servers/wait.ts';
 
 it('an attachment has the state NONE after the only replica with its bytes was killed', async () => {
-  await using redis = await startRedis();
+  await using redis = await startRedisWithLog();
   await using a = await startServer({ REDIS_URL: redis.url, REPLICA_ID: 'a' });
   await using b = await openServer({ REDIS_URL: redis.url, REPLICA_ID: 'b' });
   const form = new FormData();

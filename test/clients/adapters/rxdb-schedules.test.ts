@@ -7,7 +7,8 @@ import { inspect, isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { seed as firstSeed, scaled } from '../../seed.ts';
 import { freePort } from '../../servers/free-port.ts';
-import { type RedisServer, startRedis } from '../../servers/redis.ts';
+import type { RedisServer } from '../../servers/redis.ts';
+import { startRedisWithLog } from '../../servers/redis-with-log.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
 import { eventually } from '../../servers/wait.ts';
 import { Random } from '../../simulation/random.ts';
@@ -25,7 +26,7 @@ let port: string;
 const openB = () => openServer({ ...closedSite, REDIS_URL: redis.url, REPLICA_ID: 'b', PORT: port });
 beforeAll(async () => {
   connectBrowsers();
-  redis = await startRedis();
+  redis = await startRedisWithLog();
   port = String(await freePort());
   a = await openServer({ ...closedSite, REDIS_URL: redis.url, REPLICA_ID: 'a' });
   b = await openB();

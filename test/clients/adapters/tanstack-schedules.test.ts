@@ -12,7 +12,8 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { scaled } from '../../seed.ts';
 import { freePort } from '../../servers/free-port.ts';
-import { type RedisServer, startRedis } from '../../servers/redis.ts';
+import type { RedisServer } from '../../servers/redis.ts';
+import { startRedisWithLog } from '../../servers/redis-with-log.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
 import { eventually } from '../../servers/wait.ts';
 import { type Account, addMember, closedSite, type Member, notesOf, upsert } from './members.ts';
@@ -37,7 +38,7 @@ const open = async (replica: number) => {
   });
 };
 beforeAll(async () => {
-  redis = await startRedis();
+  redis = await startRedisWithLog();
   folder = await mkdtemp(join(tmpdir(), 'tideline-schedules-'));
   for (const replica of [0, 1]) {
     ports.push(await freePort());

@@ -4,7 +4,7 @@ import { createClient } from 'graphql-ws';
 import { expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { adminSecret, bearer, jwtSecret, tokenOf as signed } from '../../server/identity/tokens.ts';
-import { startRedis } from '../../servers/redis.ts';
+import { startRedisWithLog } from '../../servers/redis-with-log.ts';
 import { openServer, type TestServer } from '../../servers/tideline.ts';
 import { changesWith, folded, tokenOf } from './site.ts';
 
@@ -16,7 +16,7 @@ const tasksIn = (...names: readonly string[]) => [
 ];
 
 it('L64, L73: a member follows writes to another replica behind references, and resumes there', async () => {
-  await using redis = await startRedis();
+  await using redis = await startRedisWithLog();
   const COLLECTIONS = fileURLToPath(new URL('tracker.ts', import.meta.url));
   const settings = { REDIS_URL: redis.url, JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret, COLLECTIONS };
   await using a = await openServer({ ...settings, REPLICA_ID: 'a' });

@@ -2,7 +2,8 @@
 import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
-import { type RedisServer, startRedis } from '../../servers/redis.ts';
+import type { RedisServer } from '../../servers/redis.ts';
+import { startRedisWithLog } from '../../servers/redis-with-log.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
 import { eventually, timerMilliseconds } from '../../servers/wait.ts';
 import { adminSecret, bearer, jwtSecret, tokenOf } from './tokens.ts';
@@ -12,7 +13,7 @@ let a: EmbeddedServer;
 let b: EmbeddedServer;
 const keys = { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret };
 beforeAll(async () => {
-  redis = await startRedis();
+  redis = await startRedisWithLog();
   a = await openServer({ REDIS_URL: redis.url, REPLICA_ID: 'a', ...keys });
   b = await openServer({ REDIS_URL: redis.url, REPLICA_ID: 'b', ...keys });
 });
