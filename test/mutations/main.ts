@@ -102,7 +102,7 @@ class Copy implements Disposable {
         stdio: 'ignore',
         timeout: longestMilliseconds,
         killSignal: 'SIGKILL',
-        env: { ...process.env, TEST_TIMES: '1.25' },
+        env: { ...process.env, TEST_TIMES: '2.5' },
       }).on('exit', resolve);
     });
     if (code === 0) return undefined;
