@@ -1,10 +1,10 @@
 /** Finds the route of each HTTP request, refuses those that may not pass, and lets the others finish on shutdown. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { getHeapStatistics } from 'node:v8';
 import type { GraphQLSchema } from 'graphql';
 import { anonymous, type Principal } from '../../access/principal.ts';
 import { hiddenMessage, StoreUnavailableError, TidelineError, UnauthenticatedError } from '../../common/errors.ts';
+import { heapBytes } from '../../common/heap.ts';
 import { answerError, answerThrown } from '../../common/http/answers.ts';
 import { limits } from '../../common/limits.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
@@ -254,8 +254,7 @@ export class Router {
   }
 }
 
-const bufferedBytesAllowed = () =>
-  Math.min(limits.socketsBufferedBytes, getHeapStatistics().heap_size_limit * limits.socketsBufferedHeapShare);
+const bufferedBytesAllowed = () => Math.min(limits.socketsBufferedBytes, heapBytes * limits.socketsBufferedHeapShare);
 
 const unresolved = "the request's target must be a path or an http URL";
 
