@@ -45,7 +45,7 @@ defines, if there is one, with the data in ./data. Settings are environment vari
   npx tideline import notes notes.ndjson             fill a collection
   npx tideline watch notes                           see it change
 
-The guide is in node_modules/tideline/docs/guide; operations.md there lists all settings.`,
+\`tideline serve --help\` lists all settings. The guide is in node_modules/tideline/docs/guide.`,
   );
 
 const given = process.argv.slice(2);

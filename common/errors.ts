@@ -278,13 +278,31 @@ export class LogUnavailableError extends TidelineError {
   }
 }
 
+/** Names a setting, with a value if one is given: as a variable, or as an option of `createTideline`. */
+export type SettingName = (variable: string, value?: string) => string;
+
+export const asVariable: SettingName = (variable, value) => (value === undefined ? variable : `${variable}=${value}`);
+
+/** A text for operators. One that mentions settings is a function, so that each reader sees the names that they use. */
+export type Wording = string | ((name: SettingName) => string);
+
+export const worded = (text: Wording, name: SettingName): string => (typeof text === 'string' ? text : text(name));
+
 /** Faults of the environment or the data folder that prevent the start, all in one error. */
 export class ConfigurationError extends TidelineError {
   readonly code = 'CONFIGURATION';
   readonly faults: readonly string[];
-  constructor(faults: readonly string[]) {
+  readonly #wordings: readonly Wording[];
+  constructor(wordings: readonly Wording[]) {
+    const faults = wordings.map((text) => worded(text, asVariable));
     super(faults.join('\n'));
     this.faults = faults;
+    this.#wordings = wordings;
+  }
+
+  /** The same error with other names for the settings. */
+  naming(name: SettingName): ConfigurationError {
+    return new ConfigurationError(this.#wordings.map((text) => worded(text, name)));
   }
 }
 
@@ -295,8 +313,17 @@ export class DefinitionError extends TidelineError {
 
 export class FolderInUseError extends TidelineError {
   readonly code = 'FOLDER_IN_USE';
-  constructor(folder: string, holder: string) {
-    super(`the data folder ${folder} is in use by ${holder}: stop that one, or set another DATA_DIR`);
+  readonly #folder: string;
+  readonly #holder: string;
+  constructor(folder: string, holder: string, name = asVariable) {
+    super(`the data folder ${folder} is in use by ${holder}: stop that one, or set another ${name('DATA_DIR')}`);
+    this.#folder = folder;
+    this.#holder = holder;
+  }
+
+  /** The same error with another name for the setting. */
+  naming(name: SettingName): FolderInUseError {
+    return new FolderInUseError(this.#folder, this.#holder, name);
   }
 }
 

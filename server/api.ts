@@ -12,7 +12,7 @@ import { clientBudgets } from './budgets.ts';
 import type { Configuration } from './config/configuration.ts';
 import { Execution } from './execution/execution.ts';
 import { Spending } from './execution/spending.ts';
-import { type AccessPolicy, clientAddress, isDevelopment, isLoopback } from './http/origin-policy.ts';
+import { type AccessPolicy, clientAddress, isDevelopment } from './http/origin-policy.ts';
 import { Router } from './http/router.ts';
 import type { AuditLog } from './operation/audit-log.ts';
 import type { PersistedDocuments } from './operation/persisted-documents.ts';
@@ -92,6 +92,6 @@ export function createApi(parts: ApiParts): Router {
   });
 }
 
-function policyOf({ host, corsOrigins, publicUrl, trustedHops, certificateFiles }: Configuration): AccessPolicy {
-  return { corsOrigins, publicUrl, trustedHops, hasTls: certificateFiles !== undefined, loopback: isLoopback(host) };
+function policyOf({ corsOrigins, publicUrl, trustedHops, hasTls, isOnLoopback }: Configuration): AccessPolicy {
+  return { corsOrigins, publicUrl, trustedHops, hasTls, loopback: isOnLoopback };
 }

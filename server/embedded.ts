@@ -1,15 +1,24 @@
-/** Tideline within another application, which listens, and ends the process: docs/guide/embedding.md. */
+/** Tideline within another application, which listens, and ends the process: docs/guide/in-your-application.md. */
 import { existsSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
+import { ConfigurationError, FolderInUseError } from '../common/errors.ts';
 import { answerError } from '../common/http/answers.ts';
+import type { Logger } from '../common/logger.ts';
 import { checkDefinitions } from '../definitions/check.ts';
-import { readOptions, type TidelineOptions, withOptionNames } from './config/options.ts';
+import type { CollectionSources } from '../definitions/language.ts';
+import type { SettingOptions } from './config/option-types.ts';
+import { asOption, readOptions } from './config/options.ts';
 import { answerFetch } from './http/fetch.ts';
 import { openSystem } from './system.ts';
 import { openTideline } from './tideline.ts';
 
-export type { TidelineOptions } from './config/options.ts';
+export interface TidelineOptions extends SettingOptions {
+  /** What `defineCollections` returns. */
+  readonly collections: CollectionSources;
+  /** Receives the log, as pino's loggers do; without it, the log goes to standard error. */
+  readonly logger?: Logger | undefined;
+}
 
 export interface EmbeddedTideline {
   /** Answers requests of node:http, and of what is built on it. Nothing may have read their bodies. */
@@ -44,7 +53,7 @@ export async function createTideline({ collections, logger, ...options }: Tideli
     };
     return { handler, upgrade, fetch: answerFetch(handler), ready, close };
   } catch (error) {
-    throw withOptionNames(error);
+    throw error instanceof ConfigurationError || error instanceof FolderInUseError ? error.naming(asOption) : error;
   }
 }
 

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { limits } from '../common/limits.ts';
-import { type Configuration, readConfiguration } from './config/configuration.ts';
+import { type ProcessConfiguration, readConfiguration } from './config/configuration.ts';
 import { checkSettingsFiles } from './config/settings-file.ts';
 import { faultsOf, firstWords } from './process/banner.ts';
 import { faultOfListening, isPortTaken } from './process/listening.ts';
@@ -14,7 +14,7 @@ import { withinTime } from './traffic/within-time.ts';
 /** The part of the shutdown time reserved for the exit itself. */
 const reserveMilliseconds = 250;
 
-function configure(): Configuration {
+function configure(): ProcessConfiguration {
   try {
     checkSettingsFiles(process.execArgv);
     return readConfiguration(process.env, hostname(), process.cwd(), existsSync);
@@ -23,7 +23,7 @@ function configure(): Configuration {
   }
 }
 
-async function start(configuration: Configuration, system: System): Promise<Server> {
+async function start(configuration: ProcessConfiguration, system: System): Promise<Server> {
   const unlistenable = await faultOfListening(configuration);
   // If only the port is taken, the folder may be in use too: after starting a second server by mistake one should see
   // both faults.
@@ -35,7 +35,7 @@ async function start(configuration: Configuration, system: System): Promise<Serv
   }
 }
 
-function fail(error: unknown, configuration?: Configuration, other?: Error): never {
+function fail(error: unknown, configuration?: ProcessConfiguration, other?: Error): never {
   const others = other === undefined ? [] : faultsOf(other, configuration);
   for (const line of new Set([...faultsOf(error, configuration), ...others])) console.error(line);
   process.exit(1);

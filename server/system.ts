@@ -1,5 +1,5 @@
 /** The clock, randomness and log of this machine, created here and passed to everything that needs them. */
-import { type Logger as PinoLogger, pino } from 'pino';
+import { type LevelWithSilent, type Logger as PinoLogger, pino } from 'pino';
 import { heapBytes } from '../common/heap.ts';
 import type { Logger } from '../common/logger.ts';
 import type { Timers } from '../replica/environment/timers.ts';
@@ -7,7 +7,6 @@ import type { Turns } from '../replica/environment/turns.ts';
 import type { FormatRange } from '../replica/log/formats.ts';
 import type { ReplicaTiming } from '../replica/options.ts';
 import { random, timers } from '../replica/store/machine.ts';
-import type { LogLevel } from './config/configuration.ts';
 import { readableLine } from './telemetry/log-lines.ts';
 import type { ByteBudget } from './traffic/byte-budget.ts';
 import type { Pace } from './traffic/least-rate.ts';
@@ -58,7 +57,7 @@ function openLog(): { write(line: string): void } {
  * Logs go to standard error, synchronously, so that the last entry before a crash is not lost. They are readable lines
  * on a terminal, and otherwise lines of JSON.
  */
-export function openSystem(logLevel: LogLevel): System & { readonly logger: PinoLogger } {
+export function openSystem(logLevel: LevelWithSilent): System & { readonly logger: PinoLogger } {
   const serializers = { err: pino.stdSerializers.err, error: pino.stdSerializers.err };
   return {
     timers,

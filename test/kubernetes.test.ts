@@ -8,7 +8,7 @@ import type { Service } from 'kubernetes-types/core/v1.d.ts';
 import { expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { limits } from '../common/limits.ts';
-import { variableNames } from '../server/config/configuration.ts';
+import { variableNames } from '../server/config/settings.ts';
 import { compilerErrors } from './servers/compiler.ts';
 import { there } from './servers/there.ts';
 import { root } from './tidy/source-files.ts';

@@ -14,7 +14,7 @@ import { limits } from '../../common/limits.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
 import { type FolderSummary, readCopy } from '../../replica/lmdb/copy.ts';
 import { turns } from '../../replica/store/machine.ts';
-import type { Configuration } from '../../server/config/configuration.ts';
+import type { ProcessConfiguration } from '../../server/config/configuration.ts';
 import type { System } from '../../server/system.ts';
 import { type BlobStore, isSha256, type Sha256 } from '../../uploads/blobs/blobs.ts';
 import { whereThere } from '../../uploads/blobs/partials.ts';
@@ -55,7 +55,7 @@ export async function readDescription(folder: string): Promise<Description> {
   throw new ConfigurationError([`${folder} has no complete backup that this version can read: see ${descriptionFile}`]);
 }
 
-export async function definitionsKeyOf({ definitionsFile }: Configuration): Promise<string> {
+export async function definitionsKeyOf({ definitionsFile }: ProcessConfiguration): Promise<string> {
   return everyRight(await loadDefinitions(definitionsFile)).key;
 }
 

@@ -8,7 +8,7 @@ import { pause } from '../../replica/environment/timers.ts';
 import { copyStore, type FolderSummary, summaryOf } from '../../replica/lmdb/copy.ts';
 import { storeFile } from '../../replica/lmdb/store.ts';
 import type { Token } from '../../replica/token.ts';
-import type { Configuration } from '../../server/config/configuration.ts';
+import type { ProcessConfiguration } from '../../server/config/configuration.ts';
 import { openFolderBlobs } from '../../uploads/blobs/folder.ts';
 import {
   blobsFolder,
@@ -43,7 +43,11 @@ const refused = 'No backup was written. --allow-incomplete writes one of what th
  * @param target a folder that is created, or empty
  * @throws {ConfigurationError} nothing was written
  */
-export async function backUp(configuration: Configuration, target: string, options: BackupOptions): Promise<BackedUp> {
+export async function backUp(
+  configuration: ProcessConfiguration,
+  target: string,
+  options: BackupOptions,
+): Promise<BackedUp> {
   const { dataFolder, redisUrl, namespace } = configuration;
   if (dataFolder === undefined)
     throw new ConfigurationError(['DATA_DIR: a backup copies the data folder of a replica']);
@@ -69,7 +73,7 @@ export async function backUp(configuration: Configuration, target: string, optio
 }
 
 /** @throws {ConfigurationError} the settings are not those of the folder's server */
-function checkSettings({ dataFolder, redisUrl, namespace }: Configuration, folder: FolderSummary): void {
+function checkSettings({ dataFolder, redisUrl, namespace }: ProcessConfiguration, folder: FolderSummary): void {
   if (folder.namespace !== namespace) {
     throw new ConfigurationError([`NAMESPACE: ${dataFolder} belongs to namespace ${folder.namespace}: set that`]);
   }
@@ -84,7 +88,7 @@ function checkSettings({ dataFolder, redisUrl, namespace }: Configuration, folde
  * @returns a line for each reason why it may lack some
  */
 async function awaitWrites(
-  { redisUrl, namespace }: Configuration,
+  { redisUrl, namespace }: ProcessConfiguration,
   dataFolder: string,
   options: BackupOptions,
 ): Promise<readonly string[]> {

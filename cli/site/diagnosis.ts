@@ -11,7 +11,7 @@ import { describeAddress, parseRedisUrl } from '../../replica/redis/connection/a
 import { Connection } from '../../replica/redis/connection/connection.ts';
 import { serverFaults } from '../../replica/redis/connection/server-faults.ts';
 import { keysOf } from '../../replica/redis/keys.ts';
-import type { Configuration } from '../../server/config/configuration.ts';
+import type { ProcessConfiguration } from '../../server/config/configuration.ts';
 import { isOpen } from '../../server/identity/settings.ts';
 
 export interface Finding {
@@ -31,13 +31,13 @@ const good = (text: string): Finding => ({ kind: 'good', text });
 const advice = (text: string): Finding => ({ kind: 'advice', text });
 const fault = (text: string): Finding => ({ kind: 'fault', text });
 
-export async function* diagnose(configuration: Configuration): AsyncGenerator<Finding, void, undefined> {
+export async function* diagnose(configuration: ProcessConfiguration): AsyncGenerator<Finding, void, undefined> {
   yield* await diagnoseDefinitions(configuration);
   yield* await diagnoseDisk(configuration);
   if (configuration.redisUrl !== undefined) yield* await diagnoseRedis(configuration.redisUrl, configuration.namespace);
 }
 
-async function diagnoseDefinitions({ definitionsFile, identity }: Configuration): Promise<readonly Finding[]> {
+async function diagnoseDefinitions({ definitionsFile, identity }: ProcessConfiguration): Promise<readonly Finding[]> {
   if (definitionsFile === undefined) {
     return [advice('There is no collections.ts: every collection works, but without types, checks and rules')];
   }
@@ -56,7 +56,7 @@ async function diagnoseDefinitions({ definitionsFile, identity }: Configuration)
   return found;
 }
 
-async function diagnoseDisk({ dataFolder }: Configuration): Promise<readonly Finding[]> {
+async function diagnoseDisk({ dataFolder }: ProcessConfiguration): Promise<readonly Finding[]> {
   if (dataFolder === undefined) {
     return [advice('DATA_DIR is empty: while Redis is away, this replica refuses writes')];
   }

@@ -7,7 +7,7 @@ import type { FolderSummary } from '../../replica/lmdb/copy.ts';
 import { storeFile } from '../../replica/lmdb/store.ts';
 import { openParts } from '../../replica/store/closers.ts';
 import { openBlobStore } from '../../server/blob-store.ts';
-import type { Configuration } from '../../server/config/configuration.ts';
+import type { ProcessConfiguration } from '../../server/config/configuration.ts';
 import type { Sha256 } from '../../uploads/blobs/blobs.ts';
 import { blobPath } from '../../uploads/blobs/folder.ts';
 import { whereThere } from '../../uploads/blobs/partials.ts';
@@ -35,7 +35,11 @@ export interface Restored {
  * Copies a backup to where a server with this configuration looks for its data.
  * @throws {ConfigurationError} there is a site already, or the backup is incomplete or damaged; nothing was changed
  */
-export async function restore(configuration: Configuration, source: string, options: CopyOptions): Promise<Restored> {
+export async function restore(
+  configuration: ProcessConfiguration,
+  source: string,
+  options: CopyOptions,
+): Promise<Restored> {
   const { dataFolder, redisUrl, namespace } = configuration;
   if (dataFolder === undefined) throw new ConfigurationError(['DATA_DIR: name the folder to restore into']);
   const description = await readDescription(source);
@@ -77,7 +81,7 @@ async function copyStoreFile(source: string, folder: string, sha256: string, sig
 }
 
 /** @throws {ConfigurationError} a server with these settings would not open the store */
-function checkSettings({ namespace, redisUrl }: Configuration, backup: FolderSummary): void {
+function checkSettings({ namespace, redisUrl }: ProcessConfiguration, backup: FolderSummary): void {
   if (backup.namespace !== namespace) {
     throw new ConfigurationError([`NAMESPACE: the backup is of ${backup.namespace}: set this namespace`]);
   }
@@ -88,7 +92,7 @@ function checkSettings({ namespace, redisUrl }: Configuration, backup: FolderSum
 
 async function copyFiles(
   pathsByFile: ReadonlyMap<Sha256, string>,
-  configuration: Configuration,
+  configuration: ProcessConfiguration,
   { timers, logger, signal }: CopyOptions,
 ): Promise<void> {
   const { blobs, close } = await openParts(async (closers) => ({

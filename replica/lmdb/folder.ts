@@ -114,7 +114,9 @@ async function makeFolder(path: string): Promise<string> {
     await makeFolders(path);
     return await realpath(path);
   } catch (error) {
-    throw new ConfigurationError([`DATA_DIR: ${path} cannot be created (${reasonOf(error)}): set another`]);
+    throw new ConfigurationError([
+      (name) => `${name('DATA_DIR')}: ${path} cannot be created (${reasonOf(error)}): set another`,
+    ]);
   }
 }
 
@@ -137,10 +139,13 @@ async function checkPermissions(folder: string): Promise<void> {
     } catch (error) {
       const code = error instanceof Error && 'code' in error ? error.code : undefined;
       if (code === 'EROFS') {
-        throw new ConfigurationError([`DATA_DIR: ${path} is on a file system that is read-only: set another folder`]);
+        throw new ConfigurationError([
+          (name) => `${name('DATA_DIR')}: ${path} is on a file system that is read-only: set another folder`,
+        ]);
       }
       if (code !== 'EACCES' && code !== 'EPERM') continue;
-      throw new ConfigurationError([await refusalOf(folder, path)]);
+      const refusal = await refusalOf(folder, path);
+      throw new ConfigurationError([(name) => `${name('DATA_DIR')}: ${refusal}`]);
     }
   }
 }
@@ -151,7 +156,7 @@ async function refusalOf(folder: string, path: string): Promise<string> {
     ({ uid }) => uid,
     () => undefined,
   );
-  const refused = `DATA_DIR: this process, of user ${user}, may not read and write ${path}`;
+  const refused = `this process, of user ${user}, may not read and write ${path}`;
   if (owner === user) return `${refused}, although it is the owner: allow it (chmod -R u+rwX ${folder})`;
   const whose = owner === undefined ? '' : `, which belongs to user ${owner}`;
   const remedy = owner === undefined ? '' : `start as user ${owner}, `;
@@ -194,7 +199,8 @@ function openStore(path: string): Store {
     return new Store(path);
   } catch (error) {
     throw new ConfigurationError([
-      `DATA_DIR: the store in ${path} cannot be opened (${reasonOf(error)}): restore it from a backup, or set another`,
+      (name) =>
+        `${name('DATA_DIR')}: the store in ${path} cannot be opened (${reasonOf(error)}): restore it from a backup, or set another`,
     ]);
   }
 }
@@ -225,12 +231,14 @@ function identify(path: string, store: Store, meta: Table, { kind, namespace }: 
   const identity = parseIdentity(path, found);
   if (identity.kind === 'REPLICA' && kind === 'EMBEDDED') {
     throw new ConfigurationError([
-      `DATA_DIR: ${path} belongs to a replica of a Redis, and no REDIS_URL is set: set it, or set another DATA_DIR`,
+      (name) =>
+        `${name('DATA_DIR')}: ${path} belongs to a replica of a Redis, and no ${name('REDIS_URL')} is set: set it, or set another ${name('DATA_DIR')}`,
     ]);
   }
   if (identity.namespace !== namespace) {
     throw new ConfigurationError([
-      `NAMESPACE: ${path} belongs to namespace ${identity.namespace}, not ${namespace}: set that, or another DATA_DIR`,
+      (name) =>
+        `${name('NAMESPACE')}: ${path} belongs to namespace ${identity.namespace}, not ${namespace}: set that, or another ${name('DATA_DIR')}`,
     ]);
   }
   return identity;
@@ -256,7 +264,8 @@ function parseIdentity(path: string, bytes: Buffer): Identity {
     if (kind !== undefined && namespace !== undefined) return { format: value.format, kind, namespace };
   }
   throw new ConfigurationError([
-    `DATA_DIR: the folder's own record in ${path} is damaged: restore the folder from a backup, or set another`,
+    (name) =>
+      `${name('DATA_DIR')}: the folder's own record in ${path} is damaged: restore the folder from a backup, or set another`,
   ]);
 }
 

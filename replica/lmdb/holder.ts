@@ -114,21 +114,24 @@ class SocketFolder {
     }
     const tooLong = Buffer.byteLength(join(folder, 'holder-00000000.sock')) > socketPathBytes;
     if (tooLong && process.platform !== 'linux') {
-      throw new ConfigurationError([`DATA_DIR: the path ${folder} is too long: set one of at most 80 characters`]);
+      throw new ConfigurationError([
+        (name) => `${name('DATA_DIR')}: the path ${folder} is too long: set one of at most 80 characters`,
+      ]);
     }
     this.#descriptor = tooLong ? openSync(folder, 'r') : undefined;
     this.#prefix = this.#descriptor === undefined ? `${folder}/` : `/proc/self/fd/${this.#descriptor}/`;
   }
 
   async listen(name: string): Promise<Server> {
+    const path = this.#prefix + name;
     const server = createServer((socket) => socket.destroy());
     await new Promise<void>((listening, failed) => {
       server.once('error', failed);
-      server.listen(this.#prefix + name, listening);
+      server.listen(path, listening);
     }).catch((error: unknown) => {
       this.close();
       throw new ConfigurationError([
-        `DATA_DIR: no socket can be created at ${this.#prefix}${name} (${String(error)}): set another`,
+        (name) => `${name('DATA_DIR')}: no socket can be created at ${path} (${String(error)}): set another`,
       ]);
     });
     server.on('error', () => undefined);

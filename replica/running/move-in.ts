@@ -64,7 +64,8 @@ async function checkRoom(parts: MoveInParts, own: Head | undefined): Promise<voi
   const manifest = await reached(parts, () => parts.snapshots.manifest());
   if (manifest?.generation.begin.log === there.log && manifest.closedLogs.some(({ log }) => log === own?.log)) return;
   throw new ConfigurationError([
-    'REDIS_URL: that Redis holds another site under this NAMESPACE, and DATA_DIR a site of its own, which moves only into an empty one: take its documents along (start it without REDIS_URL and run npx tideline export; then with REDIS_URL and a fresh DATA_DIR npx tideline import), or set another NAMESPACE',
+    (name) =>
+      `${name('REDIS_URL')}: that Redis holds another site under this ${name('NAMESPACE')}, and ${name('DATA_DIR')} a site of its own, which moves only into an empty one: take its documents along (start it without ${name('REDIS_URL')} and run npx tideline export; then with ${name('REDIS_URL')} and a fresh ${name('DATA_DIR')} npx tideline import), or set another ${name('NAMESPACE')}`,
   ]);
 }
 
@@ -78,7 +79,8 @@ async function reached<Result>({ timers }: MoveInParts, ask: () => Promise<Resul
       if (!(error instanceof LogUnavailableError)) throw error;
       if (timers.now() >= until)
         throw new ConfigurationError([
-          `REDIS_URL: DATA_DIR holds a site of its own, which moves into that Redis only where it can see that no other is there, and it cannot be reached (${error.message}): start Redis first`,
+          (name) =>
+            `${name('REDIS_URL')}: ${name('DATA_DIR')} holds a site of its own, which moves into that Redis only where it can see that no other is there, and it cannot be reached (${error.message}): start Redis first`,
         ]);
     }
     await pause(timers, limits.redisProbeMilliseconds);

@@ -3,51 +3,37 @@
  * programs: so a name that is merely similar counts only where the server would otherwise let in more than was meant.
  */
 import { distance } from 'fastest-levenshtein';
-import { keyVariables } from '../identity/settings.ts';
+import { keyVariables, tokenChecks } from './conflicts.ts';
+import { allSettings, variableNames } from './settings.ts';
+import { isSet, type Source } from './source.ts';
 
-type Environment = Readonly<Record<string, string | undefined>>;
-
-/** Names that other products and conventions have for the same. */
-const otherNames: Readonly<Record<string, RegExp>> = {
-  JWT_SECRET: /^JWT(?:SECRET(?:KEY|FILE|PATH)|(?:SIGNING)?KEY|SIGNINGSECRET)$/,
-  JWT_JWKS_FILE: /^(?:(?:JWT)?JWKS(?:FILE|PATH)|JWTPUB(?:LIC)?KEY(?:FILE|PATH)?)$/,
-  JWT_JWKS_URL: /^(?:JWKSUR[IL]|JWTJWKS)$/,
-  ADMIN_SECRET: /^ADMINSECRET(?:KEY|FILE|PATH)$/,
-  JWT_ISSUER: /^JWT(?:ISS|ISSUERUR[IL])$/,
-  JWT_AUDIENCE: /^JWTAUD$/,
-  JWT_REQUIRED_CLAIMS: /^JWTCLAIMS(?:REQUIRED)?$/,
-};
-
-/** @param settings the names of all settings @returns one line for each fault, with the remedy */
-export function nearMisses(environment: Environment, settings: readonly string[]): readonly string[] {
-  const isSet = (name: string) => (environment[name] ?? '').trim() !== '';
-  const given = Object.keys(environment).filter(isSet);
-  const others = given.filter((name) => !settings.includes(name));
-  const unset = settings.filter((name) => !isSet(name));
-  const damaged = unset.flatMap((setting) => {
-    const name = others.find((other) => isDamaged(other, setting));
-    if (name !== undefined) return [`${setting}: ${damagedName}`];
-    const swallowing = given.find((other) => environment[other]?.includes(`\r${setting}=`));
-    return swallowing === undefined ? [] : [`${setting}: is inside the value of another variable: ${endLines}`];
+/** @returns one line for each fault, with the remedy */
+export function nearMisses(source: Source): readonly string[] {
+  const { environment, name } = source;
+  const has = (variable: string) => isSet(source, variable);
+  const given = Object.keys(environment).filter(has);
+  const others = given.filter((variable) => !variableNames.includes(variable));
+  const damaged = variableNames.flatMap((setting) => {
+    if (has(setting)) return [];
+    if (others.some((other) => isDamaged(other, setting))) return [`${name(setting)}: ${damagedName}`];
+    const isSwallowed = given.some((other) => environment[other]?.includes(`\r${setting}=`));
+    return isSwallowed ? [`${name(setting)}: is inside the value of another variable: ${endLines}`] : [];
   });
   if (damaged.length > 0) return damaged;
-  const similar = (meant: readonly string[], remedy: (setting: string) => string) =>
-    others.flatMap((name) => {
-      const setting = meant.find((one) => isSimilar(name, one));
+  const similar = (meant: readonly string[], ifForeign: (setting: string) => string) =>
+    others.flatMap((other) => {
+      const setting = meant.find((one) => isSimilar(other, one));
       if (setting === undefined) return [];
-      return [`${setting}: is not set, but ${JSON.stringify(name)} is: ${remedy(setting)}`];
+      const remedy = `correct that name; if it is another program's, ${ifForeign(setting)}`;
+      return [`${name(setting)}: is not set, but ${JSON.stringify(name(other))} is: ${remedy}`];
     });
-  if (keyVariables.some(isSet)) {
-    const checks = ['JWT_ISSUER', 'JWT_AUDIENCE', 'JWT_REQUIRED_CLAIMS'].filter(
-      (name) => environment[name] === undefined,
-    );
-    return similar(checks, (setting) => `correct that name; if it is another program's, set ${setting} to nothing`);
+  if (keyVariables.some(has)) {
+    const unset = tokenChecks.filter((variable) => environment[variable] === undefined);
+    return similar(unset, (setting) => `set ${name(setting)} to nothing`);
   }
-  if (isSet('ADMIN_SECRET') || isSet('ACCESS')) return [];
-  return similar(
-    [...keyVariables, 'ADMIN_SECRET'],
-    () => "correct that name; if it is another program's, and everybody may do everything, set ACCESS=open",
-  );
+  if (has('ADMIN_SECRET') || has('ACCESS')) return [];
+  const ifOpen = `and everybody may do everything, set ${name('ACCESS', 'open')}`;
+  return similar([...keyVariables, 'ADMIN_SECRET'], () => ifOpen);
 }
 
 export const endLines = 'end the lines of the settings file with LF or CRLF, not with CR alone';
@@ -68,7 +54,7 @@ const sorted = (letters: string): string => [...letters].sort().join('');
 
 function isSimilar(name: string, setting: string): boolean {
   const [given, meant] = [lettersOf(name).replace(/^TIDELINE/, ''), lettersOf(setting)];
-  if (otherNames[setting]?.test(given)) return true;
+  if (allSettings.find(({ variable }) => variable === setting)?.otherNames?.test(given)) return true;
   // Encrypted tokens are another matter, and a variable behind `#` is a comment.
   if (given.startsWith('JWE') || name.includes('#')) return false;
   const edits = distance(given, meant);

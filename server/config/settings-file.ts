@@ -2,8 +2,8 @@
 import { readFileSync, statSync } from 'node:fs';
 import { parseArgs, parseEnv } from 'node:util';
 import { ConfigurationError } from '../../common/errors.ts';
-import { variableNames } from './configuration.ts';
 import { endLines } from './near-misses.ts';
+import { variableNames } from './settings.ts';
 
 const files = { type: 'string', multiple: true } as const;
 

@@ -5,7 +5,7 @@
 import { readFile } from 'node:fs/promises';
 import type { GraphQLSchema } from 'graphql';
 import { z } from 'zod';
-import { ConfigurationError } from '../../common/errors.ts';
+import { ConfigurationError, type Wording } from '../../common/errors.ts';
 import { checkedDocument } from '../operation/operation-cache.ts';
 import { sha256Of, withoutPrefix } from '../operation/persisted-documents.ts';
 
@@ -22,9 +22,9 @@ export async function readTrustedDocuments(
   schema: GraphQLSchema,
 ): Promise<ReadonlyMap<string, string>> {
   const textsById = new Map<string, string>();
-  const faults: string[] = [];
+  const faults: Wording[] = [];
   for (const file of files) {
-    const addFault = (problem: string) => faults.push(`TRUSTED_DOCUMENTS: ${file}: ${problem}`);
+    const addFault = (problem: string) => faults.push((name) => `${name('TRUSTED_DOCUMENTS')}: ${file}: ${problem}`);
     const manifest = await readManifest(file);
     if (typeof manifest === 'string') {
       addFault(manifest);

@@ -68,7 +68,7 @@ export async function openKeys(source: KeySource, options: KeysOptions): Promise
   const keys = new KeySet(() => readFile(source.path, 'utf8'), limits.keySetPauseMilliseconds, options);
   await keys.refresh();
   const problem = keys.problem ?? (keys.isEmpty ? 'the JWKS has no keys' : undefined);
-  if (problem !== undefined) throw new ConfigurationError([`JWT_JWKS_FILE: ${problem}`]);
+  if (problem !== undefined) throw new ConfigurationError([(name) => `${name('JWT_JWKS_FILE')}: ${problem}`]);
   return keys;
 }
 

@@ -3,33 +3,36 @@
  * secret, each would let everybody sign tokens (RFC 8725, section 2.1).
  */
 import { createPublicKey, X509Certificate } from 'node:crypto';
+import type { SettingName, Wording } from '../../common/errors.ts';
 
-const ofIssuer = 'give the public keys of the issuer as a JWKS, in JWT_JWKS_FILE or JWT_JWKS_URL';
-const keyOrCertificate = `is a key of a pair or a certificate, not a shared secret: ${ofIssuer}`;
+const ofIssuer = (name: SettingName) =>
+  `give the public keys of the issuer as a JWKS, in ${name('JWT_JWKS_FILE')} or ${name('JWT_JWKS_URL')}`;
+const keyOrCertificate: Wording = (name) =>
+  `is a key of a pair or a certificate, not a shared secret: ${ofIssuer(name)}`;
 
 const keyText = /-{4,} ?(?:BEGIN|END) [A-Z0-9 ]*(?:KEY|CERTIFICATE)|^(?:ssh-|ecdsa-sha2-)\S+ AAAA|<RSAKeyValue>/;
 /** Also without its quotes, which a shell removes. */
 const jsonText =
   /^\[?\s*\{\s*\\?["']?(?:type|key|keys|kty|kid|alg|use|jwk_url|[nek])\\?["']?\s*:|^\[?\s*\{\s*".*\}\s*\]?$/s;
 
-const forms: readonly (readonly [RegExp, string])[] = [
+const forms: readonly (readonly [RegExp, Wording])[] = [
   [keyText, keyOrCertificate],
   [/^(["'`]).*\1$|^[“‘].*[”’]$/s, 'has quotes around it, which would be part of the secret: remove them'],
-  [jsonText, `is JSON, as Hasura and PostgREST take it: give a shared secret alone; or ${ofIssuer}`],
-  [/^https?:\/\//i, 'is an address, not a secret: give the address of a JWKS in JWT_JWKS_URL'],
+  [jsonText, (name) => `is JSON, as Hasura and PostgREST take it: give a shared secret alone; or ${ofIssuer(name)}`],
+  [/^https?:\/\//i, (name) => `is an address, not a secret: give the address of a JWKS in ${name('JWT_JWKS_URL')}`],
   [
     /^(?:@|file:)\.{0,2}\/[\w./-]+$|^\/run\/secrets\/|\.(?:pem|pub|key|crt|cer|jwks?|json|txt)$/,
-    'names a file: give the secret itself, or the file of a JWKS in JWT_JWKS_FILE',
+    (name) => `names a file: give the secret itself, or the file of a JWKS in ${name('JWT_JWKS_FILE')}`,
   ],
   [
     /^eyJ[\w-]+\.eyJ[\w-]+\.[\w-]*$|^(?:pk_(?:test|live)|sb_publishable)_/,
-    `is a token or the publishable key of a service: give the secret that signs tokens; or ${ofIssuer}`,
+    (name) => `is a token or the publishable key of a service: give the secret that signs tokens; or ${ofIssuer(name)}`,
   ],
   [/^\$(?:\{.*\}|\(.*\))$/s, 'is a variable or a command that no shell has replaced: give the secret itself'],
 ];
 
 /** @returns why the text is no shared secret, with the remedy; undefined if it may be one */
-export function otherFormOf(secret: string): string | undefined {
+export function otherFormOf(secret: string): Wording | undefined {
   const [, problem] = forms.find(([pattern]) => pattern.test(secret)) ?? [];
   if (problem !== undefined) return problem;
   const encoded = secret.replace(/\\[rn]/g, '');

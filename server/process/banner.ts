@@ -3,19 +3,20 @@
  */
 import { ConfigurationError, TidelineError } from '../../common/errors.ts';
 import { describeAddress, parseRedisUrl } from '../../replica/redis/connection/address.ts';
-import type { Configuration } from '../config/configuration.ts';
+import type { ProcessConfiguration } from '../config/configuration.ts';
 import { isDevelopment } from '../http/origin-policy.ts';
 import { isOpen } from '../identity/settings.ts';
 import type { Server } from './server.ts';
 
-export function firstWords({ url, isLoopback, replica }: Server, configuration: Configuration): readonly string[] {
-  const { dataFolder, redisUrl, namespace, host, publicUrl, identity, isSchemaPublic, definitionsFile } = configuration;
+export function firstWords({ url, replica }: Server, configuration: ProcessConfiguration): readonly string[] {
+  const { host, isOnLoopback, publicUrl, identity, isSchemaPublic } = configuration;
+  const { definitionsFile, dataFolder, redisUrl, namespace } = configuration;
   const words = [`${isSchemaPublic ? 'GraphiQL' : 'GraphQL'} is at ${url}/graphql`];
   if (publicUrl !== undefined) words.push(`Clients reach it at ${publicUrl.href.replace(/\/$/, '')}/graphql`);
-  if (isDevelopment({ loopback: isLoopback, publicUrl })) {
+  if (isDevelopment({ loopback: isOnLoopback, publicUrl })) {
     words.push('Web pages on any port of this machine may use it; for others, set CORS_ORIGINS');
   }
-  if (isLoopback && isOpen(identity)) {
+  if (isOnLoopback && isOpen(identity)) {
     words.push('It has no keys, so everybody may read and write everything; for rules, set JWT_SECRET or JWT_JWKS_URL');
   }
   if (definitionsFile === undefined) {
@@ -34,14 +35,14 @@ export function firstWords({ url, isLoopback, replica }: Server, configuration: 
       `This is replica ${replica.id}; others join with the same REDIS_URL, and their own PORT and DATA_DIR`,
     );
   }
-  if (!isLoopback && isOpen(identity)) {
+  if (!isOnLoopback && isOpen(identity)) {
     words.push(`Listening on ${host}: anyone who can reach it can read and write everything, as ACCESS=open says`);
   }
   return words;
 }
 
 /** The reasons why a server did not start, one line each. */
-export function faultsOf(error: unknown, configuration: Configuration | undefined): readonly string[] {
+export function faultsOf(error: unknown, configuration: ProcessConfiguration | undefined): readonly string[] {
   if (error instanceof ConfigurationError) return error.faults;
   if (error instanceof TidelineError || configuration === undefined) return [messageOf(error)];
   const { port, host } = configuration;

@@ -2,18 +2,15 @@
 import { loadDefinitions } from '../../definitions/load.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { openParts } from '../../replica/store/closers.ts';
-import type { Configuration } from '../config/configuration.ts';
+import type { ProcessConfiguration } from '../config/configuration.ts';
 import { openCertificate } from '../http/certificate.ts';
 import { createListener } from '../http/listener.ts';
-import { isLoopback } from '../http/origin-policy.ts';
 import type { System } from '../system.ts';
 import { openTideline } from '../tideline.ts';
 
 export interface Server {
   /** The URL of the server, without a path. */
   readonly url: string;
-  /** Whether only this machine can reach it. */
-  readonly isLoopback: boolean;
   readonly replica: Replica;
   /** Resolves once the replica serves; until then, only health and status requests are answered. */
   readonly ready: Promise<void>;
@@ -22,7 +19,7 @@ export interface Server {
 }
 
 /** @throws {TidelineError} if the start fails; nothing stays open. @throws {Error} Node's error if it cannot listen */
-export function serve(configuration: Configuration, system: System): Promise<Server> {
+export function serve(configuration: ProcessConfiguration, system: System): Promise<Server> {
   const { host, port, certificateFiles: files, definitionsFile } = configuration;
   return openParts(async (closers) => {
     const definitions = await loadDefinitions(definitionsFile);
@@ -32,6 +29,6 @@ export function serve(configuration: Configuration, system: System): Promise<Ser
     const listener = createListener(tideline, certificate);
     closers.push(() => listener.close(tideline.close));
     const { replica, ready } = tideline;
-    return { url: await listener.listen(host, port), isLoopback: isLoopback(host), replica, ready };
+    return { url: await listener.listen(host, port), replica, ready };
   });
 }

@@ -15,6 +15,8 @@ export function openAuditFile(path: string, logger: Logger): AuditFile {
     destination.on('error', (err: unknown) => logger.error({ err }, 'the audit log cannot be written'));
     return { write: (line) => void destination.write(line), close: () => destination.end() };
   } catch (error) {
-    throw new ConfigurationError([`AUDIT_LOG: ${error instanceof Error ? error.message : String(error)}`]);
+    throw new ConfigurationError([
+      (name) => `${name('AUDIT_LOG')}: ${error instanceof Error ? error.message : String(error)}`,
+    ]);
   }
 }

@@ -42,7 +42,7 @@ it('The help lists the commands, and names a guide that is in the package', asyn
   const { stdout } = await run(process.execPath, ['node_modules/.bin/tideline', '--help'], { cwd: app.path });
   expect(stdout).toMatch(/^ {2}import .*$/m);
   const [guide = ''] = /node_modules\/\S+\/docs\/guide/.exec(stdout) ?? [];
-  expect(await readdir(join(app.path, guide))).toContain('operations.md');
+  expect(await readdir(join(app.path, guide))).toContain('configuration.md');
 });
 
 /** Commits the working tree as it is now to a new repository. */

@@ -21,15 +21,15 @@ export function surfaceOfFiles(root: string): readonly string[] {
     const source = read(built.replace(/^\.\/dist\/(.*)\.js$/, '$1.ts'));
     return exportedNames(source).map((name) => `export ${entry} ${name}`);
   });
-  // test/guide/settings.test.ts holds this table to the code.
-  const guide = existsSync(join(root, 'docs/guide')) ? 'docs/guide' : 'docs';
+  // Releases have these files in different places.
+  const readFirst = (...paths: readonly string[]) => read(paths.find((path) => existsSync(join(root, path))) ?? '');
+  // test/server/config/table.test.ts holds this table to the code.
+  const settings = readFirst('docs/guide/configuration.md', 'docs/guide/operations.md', 'docs/operations.md');
   return [
     ...Object.keys(scripts).flatMap((name) => (name.includes(':') ? [] : [`script ${name}`])),
     ...exported,
-    ...matches(read(`${guide}/operations.md`), /^\| `([A-Z_]+)` /gm).map((name) => `setting ${name}`),
-    ...matches(read(existsSync(join(root, 'common')) ? 'common/errors.ts' : 'errors.ts'), /\bcode = '([A-Z_]+)'/g).map(
-      (code) => `error ${code}`,
-    ),
+    ...matches(settings, /^\| `([A-Z_]+)` /gm).map((name) => `setting ${name}`),
+    ...matches(readFirst('common/errors.ts', 'errors.ts'), /\bcode = '([A-Z_]+)'/g).map((code) => `error ${code}`),
   ];
 }
 

@@ -1,12 +1,11 @@
 /** Tideline within another process: its options, its place in the application, and its end. */
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { mkdtemp, rm } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { collection, defineCollections, string } from '../../definitions/language.ts';
-import { variableNames } from '../../server/config/configuration.ts';
 import { readOptions } from '../../server/config/options.ts';
 import { createTideline, type TidelineOptions } from '../../server/embedded.ts';
 import { showing } from '../servers/answers.ts';
@@ -36,17 +35,6 @@ const post = (url: string, query = '{ notes { totalCount } }') =>
 const none = showing({ notes: { totalCount: 0 } });
 
 describe('the options', () => {
-  it('are the variables of the server in camel case', async () => {
-    const text = await readFile(join(root, 'server/config/options.ts'), 'utf8');
-    const options = [...text.matchAll(/^ {2}readonly (\w+)\?:/gm)].map(([, name = '']) => name);
-    // The application listens, and gives the collections.
-    const others = ['PORT', 'HOST', 'COLLECTIONS', 'TLS_CERT_FILE', 'TLS_KEY_FILE'];
-    const variables = variableNames.filter((name) => !others.includes(name));
-    expect(options.filter((name) => name !== 'logger').sort()).toEqual(
-      variables.map((name) => name.toLowerCase().replace(/_./g, ([, letter = '']) => letter.toUpperCase())).sort(),
-    );
-  });
-
   it('are read as the variables are, and the environment of the process is not, except where a bucket is', () => {
     vi.stubEnv('AWS_ENDPOINT_URL_S3', 'http://localhost:9000');
     vi.stubEnv('REDIS_URL', 'redis://elsewhere');
@@ -80,6 +68,18 @@ describe('the options', () => {
     });
     const invalid: object = { notes: { type: 'Note', fields: { text: { kind: 'words' } } } };
     await expect(open({ collections: { ...invalid } })).rejects.toMatchObject({ code: 'DEFINITION' });
+  });
+
+  it('are named in the faults of later steps too, where paths stay as they are', async () => {
+    const folder = join(dataDir, 'DATA_DIR');
+    await (await open({ dataDir: folder })).close();
+
+    await expect(open({ dataDir: folder, namespace: 'other' })).rejects.toMatchObject({
+      faults: [expect.stringMatching(/^namespace: \S+DATA_DIR belongs to .* or another dataDir$/)],
+    });
+    await expect(open({ access: undefined, jwtSecret: 'https://issuer.example/keys' })).rejects.toMatchObject({
+      faults: [expect.stringMatching(/^jwtSecret: .* in jwtJwksUrl$/)],
+    });
   });
 
   it('open one data folder once, and say so by their names', async () => {

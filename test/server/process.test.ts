@@ -71,10 +71,7 @@ describe('the start of a server', () => {
     const faults = [expect.stringMatching(/^ACCESS: .*ACCESS=open/)];
     expect(() => configurationOf(exposed)).toThrow(expect.objectContaining({ faults }));
     await using server = await openServer();
-    const words = firstWords(
-      { ...server.tideline, isLoopback: false },
-      configurationOf({ ...exposed, ACCESS: 'open' }),
-    );
+    const words = firstWords(server.tideline, configurationOf({ ...exposed, ACCESS: 'open' }));
     expect(words.at(-1)).toContain('Listening on 0.0.0.0: anyone who can reach it can read and write everything');
   });
 

@@ -41,6 +41,8 @@ describe('configuration', () => {
       redirectsToBucket: false,
       port: 4000,
       host: '127.0.0.1',
+      isOnLoopback: true,
+      hasTls: false,
       dataFolder: '/srv/app/data',
       redisUrl: undefined,
       namespace: 'tideline',
@@ -101,6 +103,8 @@ describe('configuration', () => {
     ).toEqual({
       port: 0,
       host: '::1',
+      isOnLoopback: true,
+      hasTls: false,
       dataFolder: '/var/lib/tideline',
       bucket: { name: 'shop-files', prefix: 'tideline/', hasChecksums: true },
       redirectsToBucket: true,

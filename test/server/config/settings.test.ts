@@ -125,7 +125,9 @@ describe('a variable with nearly the name of a setting', () => {
 
   it('stops an embedded server, too', () => {
     const options = { jwtSecret: secret, jwtAudiance: 'shop' };
-    expect(faultsOf(() => readOptions(options, '/srv', () => true))).toEqual([expect.stringMatching(/^JWT_AUDIENCE/)]);
+    expect(faultsOf(() => readOptions(options, '/srv', () => true))).toEqual([
+      expect.stringMatching(/^jwtAudience: is not set, but "jwtAudiance" is/),
+    ]);
   });
 
   it("stops no server if it is another program's", () => {

@@ -1,0 +1,61 @@
+/** The faults that concern several settings together, each with its remedy. */
+import { isSet, type Source } from './source.ts';
+
+export const keyVariables = ['JWT_SECRET', 'JWT_JWKS_FILE', 'JWT_JWKS_URL'];
+/** Each refuses some tokens. */
+export const tokenChecks = ['JWT_ISSUER', 'JWT_AUDIENCE', 'JWT_REQUIRED_CLAIMS'];
+const tokenVariables = [...tokenChecks, 'JWT_ROLES_CLAIM', 'JWT_CLOCK_TOLERANCE'];
+
+interface Switches {
+  readonly trustedDocumentsOnly: boolean;
+  readonly trustedDocumentFiles: readonly string[];
+  readonly redirectsToBucket: boolean;
+}
+
+export function* tlsConflicts(source: Source): Generator<string> {
+  const hasKey = isSet(source, 'TLS_KEY_FILE');
+  if (hasKey === isSet(source, 'TLS_CERT_FILE')) return;
+  const [given, missing] = hasKey ? ['TLS_KEY_FILE', 'TLS_CERT_FILE'] : ['TLS_CERT_FILE', 'TLS_KEY_FILE'];
+  yield `${missing}: is needed with ${given}: set both for TLS, or none`;
+}
+
+/** @param values undefined if some cannot be read @param isExposed whether other machines can reach the server */
+export function* conflicts(source: Source, values: Switches | undefined, isExposed: boolean): Generator<string> {
+  const { name } = source;
+  if (source.environment.DATA_DIR?.trim() === '' && !isSet(source, 'REDIS_URL')) {
+    yield `${name('DATA_DIR')}: is empty, so nothing would be stored: name a folder, or set ${name('REDIS_URL')} as well`;
+  }
+  if (values?.trustedDocumentsOnly && values.trustedDocumentFiles.length === 0) {
+    yield `${name('TRUSTED_DOCUMENTS_ONLY')}: no document would be accepted: name a manifest in ${name('TRUSTED_DOCUMENTS')}`;
+  }
+  if (values?.redirectsToBucket && !isSet(source, 'BLOB_STORE')) {
+    yield `${name('BLOB_REDIRECT')}: there is no bucket to send clients to: name one in ${name('BLOB_STORE')}`;
+  }
+  yield* identityConflicts(source, isExposed);
+}
+
+function* identityConflicts(source: Source, isExposed: boolean): Generator<string> {
+  const { name } = source;
+  const has = (variable: string) => isSet(source, variable);
+  const anyKey = keyVariables.map((variable) => name(variable)).join(', ');
+  const [key, ...otherKeys] = keyVariables.filter(has);
+  if (key === undefined) {
+    for (const variable of tokenVariables.filter(has)) {
+      yield `${name(variable)}: has no effect without a key that verifies tokens: set one of ${anyKey}`;
+    }
+  } else {
+    for (const other of otherKeys) {
+      yield `${name(other)}: ${name(key)} is set as well, but keys can have only one source: unset one`;
+    }
+  }
+  if (has('JWT_JWKS_URL') && !has('JWT_ISSUER')) {
+    yield `${name('JWT_ISSUER')}: is needed with ${name('JWT_JWKS_URL')}, as some services sign the tokens of all their customers with the same keys: give the \`iss\` of your tokens`;
+  }
+  const secret = has('ADMIN_SECRET') ? 'ADMIN_SECRET' : key;
+  if (has('ACCESS') && secret !== undefined) {
+    yield `${name('ACCESS')}: lets everybody do everything, so it cannot be combined with ${name(secret)}: unset one`;
+  }
+  if (isExposed && !has('ACCESS') && secret === undefined) {
+    yield `${name('ACCESS')}: other machines can reach this server, and everybody could read and write everything: set one of ${anyKey} or ${name('ADMIN_SECRET')}; or ${name('ACCESS', 'open')} if you mean it (docs/guide/tokens.md)`;
+  }
+}

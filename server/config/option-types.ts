@@ -1,0 +1,85 @@
+// Generated from settings.ts, which says how: editors show only descriptions that stand in a type.
+
+export interface SettingOptions {
+  /** The data folder, which one process uses alone. Empty for no disk, which needs `redisUrl`. Default: `./data`. */
+  readonly dataDir?: string | undefined;
+  /** A bucket that keeps the bytes of attachments in place of the data folder: `s3://bucket/prefix`. */
+  readonly blobStore?: string | undefined;
+  /**
+   * Whether clients download attachments from the bucket itself, by a redirect to a presigned URL. Default: `false`.
+   */
+  readonly blobRedirect?: boolean | undefined;
+  /**
+   * The Redis that holds the log of a site of several replicas: `redis://host:6379`. Without it, the data folder holds
+   * the log.
+   */
+  readonly redisUrl?: string | undefined;
+  /**
+   * The prefix of all keys and channels, so that several sites can share one Redis: 1 to 64 letters, digits, dots,
+   * underscores and hyphens. Default: `tideline`.
+   */
+  readonly namespace?: string | undefined;
+  /**
+   * A readable name for this replica: 1 to 64 letters, digits, dots, underscores and hyphens. Default: the host's name.
+   */
+  readonly replicaId?: string | undefined;
+  /** A list of JSON files: manifests of the documents that clients may send by their ids. */
+  readonly trustedDocuments?: readonly string[] | undefined;
+  /** Whether the server refuses all documents but the trusted ones. Default: `false`. */
+  readonly trustedDocumentsOnly?: boolean | undefined;
+  /**
+   * Who may read the schema and open GraphiQL: `everyone` or `admin`. Default: `admin` if other machines can reach a
+   * server with keys or an admin secret, otherwise `everyone`.
+   */
+  readonly introspection?: 'everyone' | 'admin' | undefined;
+  /**
+   * A list of other origins whose web pages may call this server: `https://app.example.org`, `http://localhost:*` (any
+   * port), `capacitor://localhost`.
+   */
+  readonly corsOrigins?: readonly string[] | undefined;
+  /**
+   * The address that clients use, as behind a reverse proxy: `https://api.example.org`, or with the path below which
+   * Tideline is mounted: `https://example.org/api`.
+   */
+  readonly publicUrl?: string | undefined;
+  /**
+   * How many proxies stand in front. The server trusts `X-Forwarded-Host`, `-Proto` and `-For` of that many. Default:
+   * `0`.
+   */
+  readonly trustProxy?: number | undefined;
+  /** The size of the largest file, in bytes. Default: 1 GiB. */
+  readonly maxUploadBytes?: number | undefined;
+  /** What the operations of one client may cost in a minute. Default: `60000`. */
+  readonly clientCostPerMinute?: number | undefined;
+  /** How many bytes one client may upload in a day. Default: 10 GiB. */
+  readonly clientUploadBytesPerDay?: number | undefined;
+  /** The secret that signs tokens with HS256, HS384 or HS512: at least 32 characters. */
+  readonly jwtSecret?: string | undefined;
+  /** In place of a secret: a file with the public keys (JWKS) of the issuer of the tokens. */
+  readonly jwtJwksFile?: string | undefined;
+  /** In place of a secret or a file: the address of the issuer's JWKS. It needs `jwtIssuer`. */
+  readonly jwtJwksUrl?: string | undefined;
+  /** The `iss` that tokens must have. Default: any. */
+  readonly jwtIssuer?: string | undefined;
+  /** The `aud` that tokens must have, alone or among others. Default: any. */
+  readonly jwtAudience?: string | undefined;
+  /**
+   * An object of claims, and the values that every token must have in them: `{"is_anonymous":false}`. Default: `{}`.
+   */
+  readonly jwtRequiredClaims?: Readonly<Record<string, unknown>> | string | undefined;
+  /** The claim with the roles, as a keypath: `realm_access.roles`. A URL counts as one name. Default: `roles`. */
+  readonly jwtRolesClaim?: string | undefined;
+  /** The seconds by which the clocks of the server and of the issuer may differ. Default: `5`. */
+  readonly jwtClockTolerance?: number | undefined;
+  /** The secret of operators, who may do everything: at least 32 characters. */
+  readonly adminSecret?: string | undefined;
+  /**
+   * `open` lets everybody read and write everything. A server that other machines can reach needs this, keys, or an
+   * admin secret.
+   */
+  readonly access?: 'open' | undefined;
+  /** The lowest level that is logged: `fatal`, `error`, `warn`, `info`, `debug`, `trace`, `silent`. Default: `info`. */
+  readonly logLevel?: 'fatal' | 'error' | 'warn' | 'info' | 'debug' | 'trace' | 'silent' | undefined;
+  /** A file for the audit log; `/dev/stdout` for standard output. */
+  readonly auditLog?: string | undefined;
+}

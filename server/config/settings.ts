@@ -1,0 +1,276 @@
+/**
+ * The table of settings. From it follow the type `Configuration`, the checks, the near misses, `tideline serve --help`,
+ * the options of `createTideline`, and the table in docs/guide/configuration.md. After a change, run
+ * `npx vitest run test/server/config/table.test.ts --update`, which writes the last two.
+ */
+import type { Wording } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
+import { parseClaimPath } from '../../definitions/claims.ts';
+import { parseRedisUrl } from '../../replica/redis/connection/address.ts';
+import { parseBucketAddress } from '../../uploads/blobs/bucket-address.ts';
+import { Origins } from '../http/origins.ts';
+import { parseRequiredClaims } from '../identity/required-claims.ts';
+import { checkedSharedSecret, isAdminSecret, secretRemedy } from '../identity/settings.ts';
+import {
+  anyPath,
+  anyText,
+  existingFile,
+  existingFiles,
+  type Kind,
+  listType,
+  oneOf,
+  parsedBy,
+  pathOrNone,
+  type Surroundings,
+  textThat,
+  trueOrFalse,
+  webAddress,
+  wholeNumber,
+} from './kinds.ts';
+
+export interface Setting {
+  /** The option of `createTideline` has this name in camel case. */
+  readonly variable: string;
+  readonly kind: Kind<unknown>;
+  /** The text that stands for an unset variable. Without it, the value is undefined. */
+  readonly default?: string | ((surroundings: Surroundings) => string);
+  /** The default in words, where its text says too little. */
+  readonly defaultInWords?: string;
+  readonly help: Wording;
+  /** The page of the guide that says more. */
+  readonly see?: string;
+  /** The names that other products have for it, in letters and digits alone: see near-misses.ts. */
+  readonly otherNames?: RegExp;
+}
+
+export type Settings = Readonly<Record<string, Setting>>;
+
+const nameCharacters = '1 to 64 letters, digits, dots, underscores and hyphens';
+const shortName = textThat((text) => /^[A-Za-z0-9._-]{1,64}$/.test(text), `give ${nameCharacters}`);
+const someBytes = wholeNumber(1, Number.MAX_SAFE_INTEGER, 'give a whole number of bytes above 0');
+const inGibibytes = (bytes: number) => `${bytes / 2 ** 30} GiB`;
+const logLevels = ['fatal', 'error', 'warn', 'info', 'debug', 'trace', 'silent'] as const;
+
+/** Only a server process has these. An application listens by itself, and gives its collections as an object. */
+export const processSettings = {
+  port: {
+    variable: 'PORT',
+    kind: wholeNumber(0, 65_535, 'give a port from 0 (any that is free) to 65535'),
+    default: '4000',
+    help: 'The port to listen on; 0 for any free port.',
+  },
+  host: {
+    variable: 'HOST',
+    kind: textThat((text) => /^[A-Za-z0-9.:_-]+$/.test(text), 'give a host name or an address to listen on'),
+    default: '127.0.0.1',
+    help: 'The address to listen on; `0.0.0.0` for all.',
+    see: 'deploy.md#before-you-begin',
+  },
+  definitionsFile: {
+    variable: 'COLLECTIONS',
+    kind: existingFile('a file of collection definitions'),
+    defaultInWords: '`./collections.ts`, if it exists',
+    help: 'The file of collection definitions, in TypeScript or JavaScript. It needs no build.',
+    see: 'collections.md',
+  },
+  certificate: {
+    variable: 'TLS_CERT_FILE',
+    kind: existingFile('a certificate in PEM form'),
+    help: 'The certificate with its chain, in PEM form. With it, the server speaks TLS.',
+    see: 'deploy.md#tls',
+  },
+  key: {
+    variable: 'TLS_KEY_FILE',
+    kind: existingFile('its private key in PEM form'),
+    help: 'The private key of that certificate.',
+  },
+} satisfies Settings;
+
+/** A process reads these as variables, and `createTideline` as options. */
+export const commonSettings = {
+  dataFolder: {
+    variable: 'DATA_DIR',
+    kind: pathOrNone,
+    default: './data',
+    help: (name) =>
+      `The data folder, which one process uses alone. Empty for no disk, which needs \`${name('REDIS_URL')}\`.`,
+    see: 'storage.md',
+  },
+  bucket: {
+    variable: 'BLOB_STORE',
+    kind: parsedBy((text, { environment }) => parseBucketAddress(text, environment)),
+    help: 'A bucket that keeps the bytes of attachments in place of the data folder: `s3://bucket/prefix`.',
+    see: 'file-storage.md#in-a-bucket',
+  },
+  redirectsToBucket: {
+    variable: 'BLOB_REDIRECT',
+    kind: trueOrFalse,
+    default: 'false',
+    help: 'Whether clients download attachments from the bucket itself, by a redirect to a presigned URL.',
+  },
+  redisUrl: {
+    variable: 'REDIS_URL',
+    kind: parsedBy((text) => parseRedisUrl(text) && text),
+    help: 'The Redis that holds the log of a site of several replicas: `redis://host:6379`. Without it, the data folder holds the log.',
+    see: 'redis.md',
+  },
+  namespace: {
+    variable: 'NAMESPACE',
+    kind: shortName,
+    default: 'tideline',
+    help: `The prefix of all keys and channels, so that several sites can share one Redis: ${nameCharacters}.`,
+  },
+  replicaName: {
+    variable: 'REPLICA_ID',
+    kind: shortName,
+    default: ({ hostName }) => hostName.replace(/[^A-Za-z0-9._-]/g, '-').slice(0, 64) || 'replica',
+    defaultInWords: "the host's name",
+    help: `A readable name for this replica: ${nameCharacters}.`,
+  },
+  trustedDocumentFiles: {
+    variable: 'TRUSTED_DOCUMENTS',
+    kind: existingFiles,
+    default: '',
+    help: 'A list of JSON files: manifests of the documents that clients may send by their ids.',
+    see: 'deploy.md#trusted-documents',
+  },
+  trustedDocumentsOnly: {
+    variable: 'TRUSTED_DOCUMENTS_ONLY',
+    kind: trueOrFalse,
+    default: 'false',
+    help: 'Whether the server refuses all documents but the trusted ones.',
+  },
+  introspection: {
+    variable: 'INTROSPECTION',
+    kind: oneOf(['everyone', 'admin'], 'give everyone or admin'),
+    defaultInWords: '`admin` if other machines can reach a server with keys or an admin secret, otherwise `everyone`',
+    help: 'Who may read the schema and open GraphiQL: `everyone` or `admin`.',
+  },
+  corsOrigins: {
+    variable: 'CORS_ORIGINS',
+    kind: parsedBy((text) => Origins.parse(text), listType),
+    default: '',
+    help: 'A list of other origins whose web pages may call this server: `https://app.example.org`, `http://localhost:*` (any port), `capacitor://localhost`.',
+  },
+  publicUrl: {
+    variable: 'PUBLIC_URL',
+    kind: webAddress(
+      'give the address that clients use, such as https://api.example.org or https://example.org/api',
+      ({ search, hash, username, password }) => `${search}${hash}${username}${password}` === '',
+    ),
+    help: 'The address that clients use, as behind a reverse proxy: `https://api.example.org`, or with the path below which Tideline is mounted: `https://example.org/api`.',
+  },
+  trustedHops: {
+    variable: 'TRUST_PROXY',
+    kind: wholeNumber(0, 10, 'give the number of proxies in front of this server, 0 to 10'),
+    default: '0',
+    help: 'How many proxies stand in front. The server trusts `X-Forwarded-Host`, `-Proto` and `-For` of that many.',
+  },
+  maximumUploadBytes: {
+    variable: 'MAX_UPLOAD_BYTES',
+    kind: someBytes,
+    default: String(limits.uploadBytes),
+    defaultInWords: inGibibytes(limits.uploadBytes),
+    help: 'The size of the largest file, in bytes.',
+  },
+  clientCostPerMinute: {
+    variable: 'CLIENT_COST_PER_MINUTE',
+    kind: wholeNumber(1, Number.MAX_SAFE_INTEGER, 'give a whole number above 0'),
+    default: String(limits.clientCostPerMinute),
+    help: 'What the operations of one client may cost in a minute.',
+    see: 'rate-limits.md',
+  },
+  clientUploadBytesPerDay: {
+    variable: 'CLIENT_UPLOAD_BYTES_PER_DAY',
+    kind: someBytes,
+    default: String(limits.clientUploadBytesPerDay),
+    defaultInWords: inGibibytes(limits.clientUploadBytesPerDay),
+    help: 'How many bytes one client may upload in a day.',
+  },
+  sharedSecret: {
+    variable: 'JWT_SECRET',
+    kind: parsedBy(checkedSharedSecret),
+    help: `The secret that signs tokens with HS256, HS384 or HS512: at least ${limits.secretBytes} characters.`,
+    see: 'tokens.md',
+    otherNames: /^JWT(?:SECRET(?:KEY|FILE|PATH)|(?:SIGNING)?KEY|SIGNINGSECRET)$/,
+  },
+  keysFile: {
+    variable: 'JWT_JWKS_FILE',
+    kind: existingFile('a JWKS'),
+    help: 'In place of a secret: a file with the public keys (JWKS) of the issuer of the tokens.',
+    otherNames: /^(?:(?:JWT)?JWKS(?:FILE|PATH)|JWTPUB(?:LIC)?KEY(?:FILE|PATH)?)$/,
+  },
+  keysUrl: {
+    variable: 'JWT_JWKS_URL',
+    kind: webAddress('give the https: address of a JWKS, such as https://example.org/jwks.json'),
+    help: (name) =>
+      `In place of a secret or a file: the address of the issuer's JWKS. It needs \`${name('JWT_ISSUER')}\`.`,
+    otherNames: /^(?:JWKSUR[IL]|JWTJWKS)$/,
+  },
+  issuer: {
+    variable: 'JWT_ISSUER',
+    kind: anyText,
+    defaultInWords: 'any',
+    help: 'The `iss` that tokens must have.',
+    otherNames: /^JWT(?:ISS|ISSUERUR[IL])$/,
+  },
+  audience: {
+    variable: 'JWT_AUDIENCE',
+    kind: anyText,
+    defaultInWords: 'any',
+    help: 'The `aud` that tokens must have, alone or among others.',
+    otherNames: /^JWTAUD$/,
+  },
+  requiredClaims: {
+    variable: 'JWT_REQUIRED_CLAIMS',
+    kind: parsedBy(parseRequiredClaims, 'Readonly<Record<string, unknown>> | string'),
+    default: '{}',
+    help: 'An object of claims, and the values that every token must have in them: `{"is_anonymous":false}`.',
+    see: 'tokens.md#required-claims',
+    otherNames: /^JWTCLAIMS(?:REQUIRED)?$/,
+  },
+  rolesClaim: {
+    variable: 'JWT_ROLES_CLAIM',
+    kind: parsedBy(parseClaimPath),
+    default: 'roles',
+    help: 'The claim with the roles, as a keypath: `realm_access.roles`. A URL counts as one name.',
+  },
+  clockToleranceSeconds: {
+    variable: 'JWT_CLOCK_TOLERANCE',
+    kind: wholeNumber(0, 300, 'give a number of seconds from 0 to 300'),
+    default: '5',
+    help: 'The seconds by which the clocks of the server and of the issuer may differ.',
+  },
+  adminSecret: {
+    variable: 'ADMIN_SECRET',
+    kind: textThat(isAdminSecret, `${secretRemedy}, and no spaces`),
+    help: `The secret of operators, who may do everything: at least ${limits.secretBytes} characters.`,
+    otherNames: /^ADMINSECRET(?:KEY|FILE|PATH)$/,
+  },
+  access: {
+    variable: 'ACCESS',
+    kind: oneOf(['open'], 'give open, or unset it'),
+    help: '`open` lets everybody read and write everything. A server that other machines can reach needs this, keys, or an admin secret.',
+    see: 'access.md',
+  },
+  logLevel: {
+    variable: 'LOG_LEVEL',
+    kind: oneOf(logLevels, `give one of ${logLevels.join(', ')}`),
+    default: 'info',
+    help: `The lowest level that is logged: ${logLevels.map((level) => `\`${level}\``).join(', ')}.`,
+  },
+  auditFile: {
+    variable: 'AUDIT_LOG',
+    kind: anyPath,
+    help: 'A file for the audit log; `/dev/stdout` for standard output.',
+    see: 'monitoring.md#audit-log',
+  },
+} satisfies Settings;
+
+export const allSettings: readonly Setting[] = Object.values({ ...processSettings, ...commonSettings });
+
+export const variableNames: readonly string[] = allSettings.map(({ variable }) => variable);
+
+/** The default of a setting for readers, in Markdown; undefined if it has none. */
+export const shownDefault = ({ default: text, defaultInWords }: Setting): string | undefined =>
+  defaultInWords ?? (text ? `\`${text}\`` : undefined);
