@@ -13,15 +13,18 @@ export interface ProgressReport extends Disposable {
 /** @param total the final value of `done`; undefined if it is not known */
 export function reportProgress(total: number | undefined): ProgressReport {
   const started = performance.now();
-  const rate = (documents: number) => `${count(perSecond(documents, performance.now() - started))}/s`;
+  const rate = (documents: number) => perSecond(documents, performance.now() - started);
   return process.stderr.isTTY && total !== undefined ? new Bar(total, rate) : new Lines(total, rate);
 }
 
 export const count = (value: number): string => Math.round(value).toLocaleString('en-US');
 
-export function perSecond(documents: number, milliseconds: number): number {
-  return documents / Math.max(milliseconds / 1000, 0.001);
-}
+const perSecond = (documents: number, milliseconds: number): string =>
+  `${count(documents / Math.max(milliseconds / 1000, 0.001))}/s`;
+
+/** @returns "1.5 s, 2,000/s" */
+export const timeAndRate = (documents: number, milliseconds: number): string =>
+  `${(milliseconds / 1000).toFixed(1)} s, ${perSecond(documents, milliseconds)}`;
 
 /** A MultiBar with a single bar, as only a MultiBar can print lines above it. */
 class Bar implements ProgressReport {

@@ -48,9 +48,9 @@ export interface ServerOptions {
   /** A user's token, or the ADMIN_SECRET of the server; undefined to stay anonymous. */
   readonly bearer?: string | undefined;
   /** Ends the waiting for a server that is away. A running request is finished. */
-  readonly stopped: AbortSignal;
-  /** Called once each time the server goes away. */
-  readonly onAway: (problem: string) => void;
+  readonly stopped?: AbortSignal;
+  /** Called once each time the server goes away; prints the problem by default. */
+  readonly onAway?: (problem: string) => void;
   readonly patienceMilliseconds?: number;
 }
 
@@ -97,8 +97,8 @@ export class Server {
   }
 
   async #patiently<Result>(attempt: () => Promise<Result>): Promise<Result> {
-    const { stopped, onAway, url, patienceMilliseconds = limits.clientPatienceMilliseconds } = this.#options;
-    const giveUpAt = Date.now() + patienceMilliseconds;
+    const { url, stopped, onAway = console.error } = this.#options;
+    const giveUpAt = Date.now() + (this.#options.patienceMilliseconds ?? limits.clientPatienceMilliseconds);
     for (let wait = 250, isReported = false; ; wait = Math.min(wait * 2, 5_000)) {
       try {
         return await attempt();
@@ -106,7 +106,7 @@ export class Server {
         if (!(error instanceof AwayError)) throw error;
         const problem = `${url}: ${error.message}`;
         const remedy = error instanceof UnreachableError ? `. ${remedyIfAway}` : '';
-        if (stopped.aborted || Date.now() + wait > giveUpAt) throw new UnusableServerError(`${problem}${remedy}`);
+        if (stopped?.aborted || Date.now() + wait > giveUpAt) throw new UnusableServerError(`${problem}${remedy}`);
         if (!isReported) onAway(`${problem}; trying again${remedy}`);
         isReported = true;
         await sleep(wait, undefined, { signal: stopped }).catch(() => {});
@@ -164,6 +164,21 @@ export class Server {
 
 export function isRecord(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+export const notUnderstood = (): Error =>
+  new UnusableServerError("this is not a response of Tideline's GraphQL API: give the server's address with --url");
+
+/** Reads the data of a query for `documents`. @throws {UnusableServerError} */
+export function pageOf({ documents }: Record<string, unknown>) {
+  if (!isRecord(documents) || !Array.isArray(documents.nodes) || !isRecord(documents.pageInfo)) throw notUnderstood();
+  const { hasNextPage, endCursor } = documents.pageInfo;
+  return {
+    nodes: documents.nodes.map((node: unknown) => (isRecord(node) ? node : {})),
+    total: Number(documents.totalCount),
+    hasNextPage: hasNextPage === true,
+    endCursor: typeof endCursor === 'string' ? endCursor : undefined,
+  };
 }
 
 function parsed(text: string): unknown {

@@ -3,7 +3,7 @@
  * one again changes nothing.
  */
 import type { Document } from './reading.ts';
-import { isRecord, type Server, UnusableServerError } from './server.ts';
+import { isRecord, notUnderstood, pageOf, type Server } from './server.ts';
 
 export interface ManyWrites {
   readonly server: Server;
@@ -72,13 +72,11 @@ export async function countMatches({
 export async function writeMany(work: ManyWrites, progress: Progress): Promise<void> {
   const { server, collection, where, batchDocuments: first, stopped, onProgress } = work;
   while (!progress.isFinished && !stopped.aborted) {
-    const { documents } = await server.ask(pageQuery, { collection, where, first, after: progress.after });
-    if (!isRecord(documents) || !Array.isArray(documents.nodes) || !isRecord(documents.pageInfo)) throw notUnderstood();
-    const ids = documents.nodes.map((node: unknown) => (isRecord(node) ? node._id : undefined));
+    const page = pageOf(await server.ask(pageQuery, { collection, where, first, after: progress.after }));
+    const ids = page.nodes.map(({ _id }) => _id);
     if (ids.length > 0) progress.written += await writeBatch(work, ids);
-    const { hasNextPage, endCursor } = documents.pageInfo;
-    if (typeof endCursor === 'string') progress.after = endCursor;
-    progress.isFinished = hasNextPage !== true;
+    progress.after = page.endCursor ?? progress.after;
+    progress.isFinished = !page.hasNextPage;
     onProgress(progress);
   }
 }
@@ -98,6 +96,3 @@ async function writeBatch({ server, collection, where, set }: ManyWrites, ids: r
 }
 
 const operationsOf = (set: Document) => Object.entries(set).map(([path, value]) => ({ set: { path, value } }));
-
-const notUnderstood = (): Error =>
-  new UnusableServerError("this is not a response of Tideline's GraphQL API: give the server's address with --url");

@@ -1,16 +1,14 @@
 /** `tideline backup`: docs/guide/backup.md. */
-import { existsSync } from 'node:fs';
-import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import { Command } from 'commander';
 import { limits } from '../../common/limits.ts';
-import { readConfiguration } from '../../server/config/configuration.ts';
 import { openSystem } from '../../server/system.ts';
 import { adminSecretIn, quoted, stopOnInterrupt, urlOption, wholeNumber } from '../client/command-line.ts';
 import { count } from '../client/progress.ts';
 import { backUp } from '../site/backup.ts';
 import { linesOf } from '../site/backup-folder.ts';
 import { BackupSource } from '../site/backup-source.ts';
+import { serverConfiguration } from '../site/settings.ts';
 
 interface Flags {
   readonly url: string;
@@ -33,7 +31,7 @@ export const command = new Command('backup')
   .option('--allow-incomplete', 'write the backup even if files or the newest writes are missing', false)
   .action(async (folder: string, { url, wait, allowIncomplete }: Flags) => {
     const target = resolve(folder);
-    const configuration = readConfiguration(process.env, hostname(), process.cwd(), existsSync);
+    const configuration = serverConfiguration();
     const signal = stopOnInterrupt();
     const { files, gaps } = await backUp(configuration, target, {
       ...openSystem('error'),

@@ -5,17 +5,16 @@
 import { Command } from 'commander';
 import { buildClientSchema, type GraphQLSchema, getIntrospectionQuery, type IntrospectionQuery } from 'graphql';
 import type { Definitions } from '../../definitions/definitions.ts';
-import { loadDefinitions } from '../../definitions/load.ts';
 import { ruleWarnings } from '../../definitions/rule-warnings.ts';
 import { parseKeypath } from '../../replica/values/keypath.ts';
 import { buildSchema } from '../../schema/schema.ts';
-import { definitionsFileIn } from '../../server/config/configuration.ts';
 import { type Change, definitionChanges } from '../check/definition-changes.ts';
 import { reportOf } from '../check/definition-report.ts';
 import { type Finding, findingsIn } from '../check/stored-findings.ts';
 import { adminSecretIn, interruptedExitCode, stopOnInterrupt, urlOption } from '../client/command-line.ts';
 import { isRecord, Server, UnusableServerError } from '../client/server.ts';
 import { countMatches } from '../client/write-many.ts';
+import { serverDefinitions } from '../site/settings.ts';
 
 export const command = new Command('check')
   .description(
@@ -24,10 +23,9 @@ export const command = new Command('check')
   .addOption(urlOption())
   .action(async ({ url }: { readonly url: string }) => {
     const stopped = stopOnInterrupt();
-    const onAway = (problem: string) => console.error(problem);
-    const server = new Server({ url, bearer: adminSecretIn(process.env), stopped, onAway });
+    const server = new Server({ url, bearer: adminSecretIn(process.env), stopped });
     try {
-      const definitions = await loadDefinitions(definitionsFileIn(process.env, process.cwd()));
+      const definitions = await serverDefinitions();
       for (const warning of ruleWarnings(definitions)) console.log(`Warning: ${warning}.\n`);
       const changes = definitionChanges(await deployedSchema(server, url), buildSchema(definitions));
       const findings = await allFindings(server, definitions, changes, stopped);

@@ -12,8 +12,8 @@ import { promisify } from 'node:util';
 import { Command } from 'commander';
 import { definitionsFileIn } from '../../server/config/configuration.ts';
 import { onEndingSignal } from '../../server/process/signals.ts';
+import { filesOf } from '../check/imported-files.ts';
 import { schemaChanges } from '../check/schema-changes.ts';
-import { filesOf } from '../import/imported-files.ts';
 
 /** Debounces changes: editors write a file in several steps, and saving all touches many. */
 const settleMilliseconds = 100;

@@ -1,12 +1,10 @@
 /** `tideline doctor`: docs/guide/command-line.md, section "Doctor". */
-import { existsSync } from 'node:fs';
-import { hostname } from 'node:os';
 import { styleText } from 'node:util';
 import { Command } from 'commander';
-import { readConfiguration } from '../../server/config/configuration.ts';
 import { adminSecretIn, urlOption } from '../client/command-line.ts';
 import { isRecord, messageOf, Server } from '../client/server.ts';
 import { counted, diagnose, type Finding } from '../site/diagnosis.ts';
+import { serverConfiguration } from '../site/settings.ts';
 
 const signs = {
   good: styleText('green', '✓'),
@@ -20,7 +18,7 @@ export const command = new Command('doctor')
   )
   .addOption(urlOption())
   .action(async ({ url }: { readonly url: string }) => {
-    const configuration = readConfiguration(process.env, hostname(), process.cwd(), existsSync);
+    const configuration = serverConfiguration();
     console.log(`${signs.good} Node ${process.versions.node}`);
     let faults = 0;
     const show = ({ kind, text }: Finding) => {
@@ -36,13 +34,7 @@ export const command = new Command('doctor')
 const statusQuery = '{ replica { id connected unsent clock peers { id behindBy } } }';
 
 async function diagnoseServer(url: string): Promise<readonly Finding[]> {
-  const server = new Server({
-    url,
-    bearer: adminSecretIn(process.env),
-    stopped: new AbortController().signal,
-    onAway: () => {},
-    patienceMilliseconds: 0,
-  });
+  const server = new Server({ url, bearer: adminSecretIn(process.env), patienceMilliseconds: 0 });
   let status: unknown;
   try {
     ({ replica: status } = await server.ask(statusQuery, {}));

@@ -35,8 +35,7 @@ export const command = new Command('export')
   .addOption(new Option('--format <format>', 'the kind of files').choices(['ndjson', 'csv']).default('ndjson'))
   .action(async (named: readonly string[], { url, output, format }: Options) => {
     const stopped = stopOnInterrupt();
-    const onAway = (problem: string) => console.error(problem);
-    const server = new Server({ url, bearer: bearerIn(process.env), stopped, onAway });
+    const server = new Server({ url, bearer: bearerIn(process.env), stopped });
     try {
       const collections = named.length > 0 ? named : await collectionsOf(server);
       if (output === '-') await toStandardOutput({ server, stopped, format }, collections);

@@ -1,13 +1,11 @@
 /** `tideline restore`: docs/guide/backup.md. */
-import { existsSync } from 'node:fs';
-import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import { Command } from 'commander';
-import { readConfiguration } from '../../server/config/configuration.ts';
 import { openSystem } from '../../server/system.ts';
 import { stopOnInterrupt } from '../client/command-line.ts';
 import { linesOf } from '../site/backup-folder.ts';
 import { restore } from '../site/restore.ts';
+import { serverConfiguration } from '../site/settings.ts';
 
 export const command = new Command('restore')
   .description(
@@ -16,7 +14,7 @@ export const command = new Command('restore')
   .argument('<folder>', 'as tideline backup wrote it')
   .option('--allow-incomplete', 'restore the backup even if files of it are missing or damaged', false)
   .action(async (folder: string, { allowIncomplete }: { readonly allowIncomplete: boolean }) => {
-    const configuration = readConfiguration(process.env, hostname(), process.cwd(), existsSync);
+    const configuration = serverConfiguration();
     const options = { ...openSystem('error'), allowsIncomplete: allowIncomplete, signal: stopOnInterrupt() };
     const { hasSameDefinitions, gaps } = await restore(configuration, resolve(folder), options);
     for (const line of linesOf(gaps)) console.error(line);

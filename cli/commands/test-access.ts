@@ -1,15 +1,14 @@
 /** `tideline test-access`: checks that the rules allow and refuse what access.test.yaml says. docs/guide/access.md */
 import { readFileSync } from 'node:fs';
 import { Command } from 'commander';
-import { loadDefinitions } from '../../definitions/load.ts';
-import { definitionsFileIn } from '../../server/config/configuration.ts';
 import { checkTable, tableText } from '../access/access-table.ts';
+import { serverDefinitions } from '../site/settings.ts';
 
 export const command = new Command('test-access')
   .description('Checks the rules of your collections against a table of who may do what.')
   .argument('[file]', 'the table', 'access.test.yaml')
   .action(async (file: string) => {
-    const definitions = await loadDefinitions(definitionsFileIn(process.env, process.cwd()));
+    const definitions = await serverDefinitions();
     const { expectations, faults } = checkTable(tableText(readFileSync(file)), definitions);
     for (const { line, problem } of faults) console.error(`${file}:${line}: ${problem}`);
     console.log(

@@ -14,7 +14,7 @@ import {
   wholeNumber,
 } from '../client/command-line.ts';
 import { withNumbersUnmarked } from '../client/exact-json.ts';
-import { count, perSecond, reportProgress } from '../client/progress.ts';
+import { count, reportProgress, timeAndRate } from '../client/progress.ts';
 import type { Document } from '../client/reading.ts';
 import { messageOf, RefusedError, Server } from '../client/server.ts';
 import { unknownPathIn } from '../client/unknown-paths.ts';
@@ -64,8 +64,7 @@ async function update(collection: string, options: Options): Promise<void> {
   } catch (error) {
     if (error instanceof RefusedError || !stopped.aborted) console.error(messageOf(error));
   }
-  const milliseconds = performance.now() - started;
-  const rate = `${(milliseconds / 1000).toFixed(1)} s, ${count(perSecond(progress.written, milliseconds))}/s`;
+  const rate = timeAndRate(progress.written, performance.now() - started);
   console.log(`${count(progress.written)} documents of ${collection} ${remove ? 'removed' : 'updated'} (${rate})`);
   if (progress.isFinished) return;
   process.exitCode = stopped.aborted ? interruptedExitCode : 1;
@@ -78,8 +77,7 @@ async function writeAll(
   stopped: AbortSignal,
   progress: Progress,
 ): Promise<void> {
-  const onAway = (problem: string) => console.error(problem);
-  const server = new Server({ url, bearer: bearerIn(process.env), stopped, onAway });
+  const server = new Server({ url, bearer: bearerIn(process.env), stopped });
   const work: Omit<ManyWrites, 'onProgress'> = { server, collection, where, set, batchDocuments: batch, stopped };
   const unknown = after === undefined ? await unknownPathIn(work) : undefined;
   if (unknown !== undefined) command.error(`error: ${unknown}`);

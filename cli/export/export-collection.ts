@@ -2,18 +2,12 @@
 
 import { limits } from '../../common/limits.ts';
 import { stringifyExactly } from '../client/exact-json.ts';
-import { isRecord, type Server, UnusableServerError } from '../client/server.ts';
+import { isRecord, notUnderstood, pageOf, type Server } from '../client/server.ts';
 
 export interface Exported {
   readonly documents: number;
   /** The number of references to attachments, whose bytes are not in the export. */
   readonly attachments: number;
-}
-
-interface Page {
-  readonly values: readonly unknown[];
-  readonly total: number;
-  readonly next: string | undefined;
 }
 
 const collectionsQuery = /* GraphQL */ `
@@ -56,13 +50,13 @@ export async function* exportCollection(
   do {
     const page = pageOf(await server.ask(pageQuery, { collection, first, after }));
     stopped.throwIfAborted();
-    const text = page.values.map((value) => `${stringifyExactly(value)}\n`).join('');
+    const text = page.nodes.map(({ value }) => `${stringifyExactly(value)}\n`).join('');
     yield text;
     const named = text.match(/\{"\$attachment":/g)?.length ?? 0;
-    exported = { documents: exported.documents + page.values.length, attachments: exported.attachments + named };
+    exported = { documents: exported.documents + page.nodes.length, attachments: exported.attachments + named };
     onPage(exported, page.total);
     first = nextPageSize(first, text.length);
-    after = page.next;
+    after = page.hasNextPage ? page.endCursor : undefined;
   } while (after !== undefined);
 }
 
@@ -71,16 +65,3 @@ function nextPageSize(size: number, bytes: number): number {
   const aim = Math.floor((size * limits.exportPageBytes) / Math.max(bytes, 1));
   return Math.min(Math.max(aim, 1), size * 4, limits.pageSize);
 }
-
-function pageOf({ documents }: Record<string, unknown>): Page {
-  if (!isRecord(documents) || !Array.isArray(documents.nodes) || !isRecord(documents.pageInfo)) throw notUnderstood();
-  const { hasNextPage, endCursor } = documents.pageInfo;
-  return {
-    values: documents.nodes.map((node: unknown) => (isRecord(node) ? node.value : undefined)),
-    total: Number(documents.totalCount),
-    next: hasNextPage === true && typeof endCursor === 'string' ? endCursor : undefined,
-  };
-}
-
-const notUnderstood = (): Error =>
-  new UnusableServerError("this is not a response of Tideline's GraphQL API: give the server's address with --url");

@@ -5,7 +5,7 @@
 import { printable } from '../../common/printable.ts';
 import { interruptedExitCode } from '../client/command-line.ts';
 import { definitionOf } from '../client/fields.ts';
-import { count, perSecond, reportProgress } from '../client/progress.ts';
+import { count, reportProgress, timeAndRate } from '../client/progress.ts';
 import type { FileOptions } from '../client/reading.ts';
 import { messageOf, RefusedError, Server, UnusableServerError } from '../client/server.ts';
 import { openSource } from './document-source.ts';
@@ -74,7 +74,7 @@ function conclude(
   milliseconds: number,
   failure: string | undefined,
 ): number {
-  const rate = `${(milliseconds / 1000).toFixed(1)} s, ${count(perSecond(imported, milliseconds))}/s`;
+  const rate = timeAndRate(imported, milliseconds);
   console.log(`${count(imported)} documents imported into ${collection} (${rate}), ${count(rejected)} rejected`);
   if (withNewId > 0) {
     console.log(`${count(withNewId)} had no _id and got a generated one: with --id <field> an import can be repeated`);

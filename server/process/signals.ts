@@ -3,10 +3,10 @@ import { constants } from 'node:os';
 import { limits } from '../../common/limits.ts';
 
 const endingSignals = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
-export type EndingSignal = (typeof endingSignals)[number];
+type EndingSignal = (typeof endingSignals)[number];
 
 /** The exit code by which shells report a process that was ended by a signal. */
-export const exitCodeOf = (signal: EndingSignal): number => 128 + constants.signals[signal];
+const exitCodeOf = (signal: EndingSignal): number => 128 + constants.signals[signal];
 
 /**
  * Under npm, one Ctrl-C arrives twice: the terminal sends it to every foreground process, and npm passes on its own. So
