@@ -22,14 +22,13 @@ import {
   type ByteRange,
   checkedSha256,
   isSha256,
-  type PartialBlob,
   type Presentation,
   type Sha256,
   type StoredBlob,
 } from './blobs.ts';
 import type { BucketAddress } from './bucket-address.ts';
 import { FaultLog } from './fault-log.ts';
-import { Partials } from './partials.ts';
+import { StoreWithPartials } from './partials.ts';
 import { abortAbandoned, type ObjectName, sendToBucket } from './send-parts.ts';
 
 export interface BucketBlobsOptions {
@@ -57,16 +56,16 @@ export async function openBucketBlobs(options: BucketBlobsOptions): Promise<Blob
   return store;
 }
 
-class BucketBlobs implements BlobStore, Disposable {
+class BucketBlobs extends StoreWithPartials implements BlobStore, Disposable {
   readonly isShared = true;
   readonly #address: BucketAddress;
   readonly #redirects: boolean;
   readonly #client: S3Client;
-  readonly #partials: Partials;
   readonly #logger: Logger;
   readonly #faults: FaultLog;
 
   constructor({ address, redirects = false, silenceMilliseconds, partialFolder, logger }: BucketBlobsOptions) {
+    super(partialFolder);
     this.#address = address;
     this.#redirects = redirects;
     this.#logger = logger;
@@ -84,24 +83,11 @@ class BucketBlobs implements BlobStore, Disposable {
         httpsAgent: { maxSockets: limits.bucketSockets },
       },
     });
-    this.#partials = new Partials(partialFolder, (path, sha256) => this.#place(path, sha256));
   }
 
-  async prepare(nowMilliseconds: number): Promise<void> {
-    await this.#partials.prepare(nowMilliseconds);
+  override async prepare(nowMilliseconds: number): Promise<void> {
+    await super.prepare(nowMilliseconds);
     this.#client.send(new HeadBucketCommand({ Bucket: this.#address.name })).catch((error) => this.#logFault(error));
-  }
-
-  createPartial(): Promise<PartialBlob> {
-    return this.#partials.create();
-  }
-
-  openPartial(name: string): Promise<PartialBlob> {
-    return this.#partials.open(name);
-  }
-
-  partialSize(name: string): Promise<number | undefined> {
-    return this.#partials.size(name);
   }
 
   async size(sha256: Sha256): Promise<number | undefined> {
@@ -164,8 +150,8 @@ class BucketBlobs implements BlobStore, Disposable {
     } while (ContinuationToken);
   }
 
-  async prune(now: number): Promise<void> {
-    await this.#partials.prune(now);
+  override async prune(now: number): Promise<void> {
+    await super.prune(now);
     const isBlob = (key: string) => this.#contentAt(key) !== undefined;
     try {
       await abortAbandoned(this.#client, this.#address, isBlob, now - limits.partialKeepMilliseconds);
@@ -179,7 +165,7 @@ class BucketBlobs implements BlobStore, Disposable {
     this.#client.destroy();
   }
 
-  async #place(path: string, sha256: Sha256): Promise<boolean> {
+  protected async place(path: string, sha256: Sha256): Promise<boolean> {
     const found = await this.#head(sha256);
     try {
       // Also if the object is there: it may be damaged, and it gets a new time only when it is written again.

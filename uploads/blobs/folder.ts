@@ -8,18 +8,10 @@ import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { limits } from '../../common/limits.ts';
 import type { Logger } from '../../common/logger.ts';
-import {
-  type BlobStore,
-  type ByteRange,
-  checkedSha256,
-  isSha256,
-  type PartialBlob,
-  type Sha256,
-  type StoredBlob,
-} from './blobs.ts';
+import { type BlobStore, type ByteRange, checkedSha256, isSha256, type Sha256, type StoredBlob } from './blobs.ts';
 import { FileChecks } from './file-checks.ts';
 import { fill } from './fill.ts';
-import { Partials, whereThere } from './partials.ts';
+import { StoreWithPartials, whereThere } from './partials.ts';
 
 /**
  * Creates the folder if necessary, and deletes partials that nobody will continue.
@@ -32,36 +24,23 @@ export async function openFolderBlobs(folder: string, nowMilliseconds: number, l
   return store;
 }
 
-class FolderBlobs implements BlobStore {
+class FolderBlobs extends StoreWithPartials implements BlobStore {
   readonly isShared = false;
   readonly checksHashes = true;
   readonly #folder: string;
-  readonly #partials: Partials;
   readonly #checks: FileChecks;
 
   constructor(folder: string, logger: Logger | undefined) {
+    super(join(folder, 'partial'));
     this.#folder = folder;
     this.#checks = new FileChecks((sha256) => {
       logger?.error({ file: this.#path(sha256) }, 'the file of an attachment is damaged: upload it again');
     });
-    this.#partials = new Partials(join(folder, 'partial'), (path, sha256) => this.#place(path, sha256));
   }
 
-  async prepare(nowMilliseconds: number): Promise<void> {
-    await this.#partials.prepare(nowMilliseconds);
+  override async prepare(nowMilliseconds: number): Promise<void> {
+    await super.prepare(nowMilliseconds);
     await flush(dirname(this.#folder));
-  }
-
-  createPartial(): Promise<PartialBlob> {
-    return this.#partials.create();
-  }
-
-  openPartial(name: string): Promise<PartialBlob> {
-    return this.#partials.open(name);
-  }
-
-  partialSize(name: string): Promise<number | undefined> {
-    return this.#partials.size(name);
   }
 
   async size(sha256: Sha256): Promise<number | undefined> {
@@ -96,10 +75,6 @@ class FolderBlobs implements BlobStore {
     }
   }
 
-  prune(now: number): Promise<void> {
-    return this.#partials.prune(now);
-  }
-
   async #openWhole(sha256: Sha256): Promise<FileHandle | undefined> {
     const file = await whereThere(() => open(this.#path(sha256), 'r'));
     if (file === undefined) return undefined;
@@ -112,7 +87,7 @@ class FolderBlobs implements BlobStore {
     }
   }
 
-  async #place(path: string, sha256: Sha256): Promise<boolean> {
+  protected async place(path: string, sha256: Sha256): Promise<boolean> {
     const target = this.#path(sha256);
     const isNew = (await whereThere(() => stat(target))) === undefined;
     await flush(path);

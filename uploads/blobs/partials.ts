@@ -13,17 +13,19 @@ const uploadSuffix = '.upload';
 /** Of partials that outlive the process. */
 const namedSuffix = '.transfer';
 
-/** Makes the blob of a content from a file, and removes the file. @returns true if the content was not in the store before */
-export type Place = (path: string, sha256: Sha256) => Promise<boolean>;
+type Place = (path: string, sha256: Sha256) => Promise<boolean>;
 
-export class Partials {
+/** The part of BlobStore that all stores have in common. */
+export abstract class StoreWithPartials {
   readonly #folder: string;
-  readonly #place: Place;
+  readonly #place: Place = (path, sha256) => this.place(path, sha256);
 
-  constructor(folder: string, place: Place) {
-    this.#folder = folder;
-    this.#place = place;
+  constructor(partialFolder: string) {
+    this.#folder = partialFolder;
   }
+
+  /** Makes the blob of a content from a file, and removes the file. @returns whether the content is new to the store */
+  protected abstract place(path: string, sha256: Sha256): Promise<boolean>;
 
   /** Creates the folder if necessary, and deletes what a crash left and what nobody will continue. */
   async prepare(now: number): Promise<void> {
@@ -31,10 +33,14 @@ export class Partials {
     for (const name of await readdir(this.#folder)) {
       if (name.endsWith(uploadSuffix)) await rm(join(this.#folder, name), { force: true });
     }
-    await this.prune(now);
+    await this.#prune(now);
   }
 
-  async prune(now: number): Promise<void> {
+  prune(now: number): Promise<void> {
+    return this.#prune(now);
+  }
+
+  async #prune(now: number): Promise<void> {
     for (const name of await readdir(this.#folder)) {
       if (!name.endsWith(namedSuffix)) continue;
       const path = join(this.#folder, name);
@@ -43,12 +49,12 @@ export class Partials {
     }
   }
 
-  async create(): Promise<PartialBlob> {
+  async createPartial(): Promise<PartialBlob> {
     const path = join(this.#folder, `${randomUUID()}${uploadSuffix}`);
     return new FilePartial(await open(path, 'ax'), path, 0, this.#place, true);
   }
 
-  async open(name: string): Promise<PartialBlob> {
+  async openPartial(name: string): Promise<PartialBlob> {
     const path = this.#path(name);
     const file = await open(path, 'a');
     try {
@@ -59,7 +65,7 @@ export class Partials {
     }
   }
 
-  async size(name: string): Promise<number | undefined> {
+  async partialSize(name: string): Promise<number | undefined> {
     return await whereThere(async () => (await stat(this.#path(name))).size);
   }
 

@@ -2,8 +2,10 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import multer from 'multer';
 import { BadUserInputError, PayloadTooLargeError, ServerBusyError, TidelineError } from '../../common/errors.ts';
+import { withoutByteOrderMark } from '../../common/http/byte-order-mark.ts';
 import { askForBody, isBodyHeldBack } from '../../common/http/expectation.ts';
 import { limits } from '../../common/limits.ts';
+import { checkIntegers, jsonProblem } from '../../replica/values/json-text.ts';
 import type { UploadedFile } from '../records/attachments.ts';
 import type { UploadSession } from '../upload-session.ts';
 import { BlobStorageEngine } from './storage-engine.ts';
@@ -65,6 +67,21 @@ export async function readForm(
     }
     throw error;
   }
+}
+
+/** Reads the JSON in a field of a form. @throws {BadUserInputError} */
+export function jsonOfField(field: string, name: string): { readonly text: string; readonly value: unknown } {
+  const text = withoutByteOrderMark(field);
+  const problem = jsonProblem(text);
+  if (problem !== undefined) throw new BadUserInputError(name, problem);
+  let value: unknown;
+  try {
+    value = JSON.parse(text);
+  } catch (error) {
+    throw new BadUserInputError(name, 'is not valid JSON', { cause: error });
+  }
+  checkIntegers(text, name);
+  return { text, value };
 }
 
 function parse(

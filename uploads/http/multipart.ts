@@ -4,12 +4,11 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { BadUserInputError } from '../../common/errors.ts';
-import { withoutByteOrderMark } from '../../common/http/byte-order-mark.ts';
 import { limits } from '../../common/limits.ts';
-import { checkIntegers, jsonProblem, keepDigits } from '../../replica/values/json-text.ts';
+import { keepDigits } from '../../replica/values/json-text.ts';
 import type { UploadedFile } from '../records/attachments.ts';
 import type { UploadSession } from '../upload-session.ts';
-import { type HasRoom, readForm } from './form.ts';
+import { type HasRoom, jsonOfField, readForm } from './form.ts';
 
 /** The parameters of a GraphQL request; files are in `variables`, as instances of UploadedFile. */
 export interface OperationParameters {
@@ -66,16 +65,7 @@ function parsedObject(fieldsByName: ReadonlyMap<string, string>, name: string): 
   const field = fieldsByName.get(name);
   if (field === undefined)
     throw new BadUserInputError(name, 'is missing: see the GraphQL multipart request specification');
-  const text = withoutByteOrderMark(field);
-  const problem = jsonProblem(text);
-  if (problem !== undefined) throw new BadUserInputError(name, problem);
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch (error) {
-    throw new BadUserInputError(name, 'is not valid JSON', { cause: error });
-  }
-  checkIntegers(text, name);
+  const { text, value } = jsonOfField(field, name);
   keepDigits(value, text);
   if (Array.isArray(value) && name === 'operations') {
     throw new BadUserInputError(name, 'must be one operation: batches cannot be sent as multipart');

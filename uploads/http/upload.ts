@@ -5,14 +5,12 @@ import { GuardedTransaction } from '../../access/guarded-writer.ts';
 import type { Principal } from '../../access/principal.ts';
 import { BadUserInputError, OutcomeUnknownError } from '../../common/errors.ts';
 import { answerJson } from '../../common/http/answers.ts';
-import { withoutByteOrderMark } from '../../common/http/byte-order-mark.ts';
 import { limits } from '../../common/limits.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { type Json, jsonFromValue, valueFromJson } from '../../replica/values/json.ts';
-import { checkIntegers, jsonProblem } from '../../replica/values/json-text.ts';
 import { type Attachment, addUpload, type UploadedFile } from '../records/attachments.ts';
 import type { UploadSession } from '../upload-session.ts';
-import { readForm } from './form.ts';
+import { jsonOfField, readForm } from './form.ts';
 import { type AttachmentsHandlerOptions, tokenHeader } from './handler-options.ts';
 
 export async function answerUpload(
@@ -85,18 +83,7 @@ export async function recordUpload(
 
 /** Reads the metadata of an attachment, which a client gave as a text. @throws {BadUserInputError} */
 export function metadataOf(text: string | undefined): Json {
-  if (text === undefined) return {};
-  try {
-    const json = withoutByteOrderMark(text);
-    const problem = jsonProblem(json);
-    if (problem !== undefined) throw new BadUserInputError('metadata', problem);
-    const metadata: unknown = JSON.parse(json);
-    checkIntegers(json, 'metadata');
-    return jsonFromValue(valueFromJson(metadata, 'metadata'));
-  } catch (error) {
-    if (error instanceof SyntaxError) throw new BadUserInputError('metadata', 'is not valid JSON', { cause: error });
-    throw error;
-  }
+  return text === undefined ? {} : jsonFromValue(valueFromJson(jsonOfField(text, 'metadata').value, 'metadata'));
 }
 
 /** Waits until the replica has what the request's causality token names. */
