@@ -34,7 +34,7 @@ export class DownloadHandler {
   }
 
   async answer(request: IncomingMessage, response: ServerResponse, principal: Principal, id: string): Promise<void> {
-    // A response that is queued behind another one gets no event if its client leaves, so its file would stay open.
+    // A client can queue many requests on one connection. Each opens its file only when it can be sent.
     if (response.socket === null) await once(response, 'socket');
     await waitForToken(this.#options.replica, request);
     const parameters = new URLSearchParams(request.url?.split('?', 2)[1]);
