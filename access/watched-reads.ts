@@ -128,7 +128,7 @@ export class WatchedReads<Owner> implements Watcher, Disposable {
     for (const [key, one] of added) if (!one.read.found.isPartial) this.#current.set(key, one);
     if (this.#weight > limits.liveReads) {
       const remedy = 'select less behind references, or give their lists a smaller `first`';
-      const what = 'what a live query shows behind references and through own fields';
+      const what = 'what a live query shows behind references and through custom fields';
       throw new PayloadTooLargeError(what, undefined, limits.liveReads, remedy, 'documents');
     }
     this.#catchUp([...added.values()], view);

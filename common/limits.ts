@@ -68,8 +68,8 @@ export const limits = {
    * need more at once would take the memory of all others.
    */
   operationMemoryBytes: 256 * mebibyte,
-  /** What own code adds to the schema may wait for other services, but no longer than clients wait for an answer. */
-  ownCodeMilliseconds: 30_000,
+  /** A custom resolver may wait for other services, but no longer than clients wait for an answer. */
+  customResolverMilliseconds: 30_000,
   /** `extensions.warnings` of one response: their number, and the documents and names that each looks at and lists. */
   warnings: 10,
   documentsPerWarning: 100,
@@ -292,7 +292,7 @@ export const limits = {
   tokenWaitMilliseconds: 5_000,
   /** A read view that is open longer is ended with an error, as it keeps former states in memory. */
   viewMilliseconds: 60_000,
-  /** The newest entries, kept in memory to append them again if the log goes back: a few minutes of a busy site. */
+  /** The newest entries, kept in memory to append them again if the log is rolled back: a few minutes of a busy site. */
   keptEntryBytes: 32 * mebibyte,
   /** Chain hashes kept in memory to check tokens; older positions count as reached. */
   knownMarks: 100_000,
@@ -306,7 +306,7 @@ export const limits = {
    * find as many behind a reference, as a live query watches them (A14).
    */
   liveDocuments: 100_000,
-  /** Documents and lists that one live query shows behind references or through own code: it keeps them, some 250 MB of small ones. */
+  /** Documents and lists that one live query shows behind references or through custom resolvers: it keeps them, some 250 MB of small ones. */
   liveReads: 250_000,
   /** A live aggregate in memory: it keeps its groups, and all numbers of which it has the least or the greatest, some four million. */
   liveAggregateBytes: 64 * mebibyte,

@@ -1,6 +1,6 @@
 /**
  * Who gets a name that several want. docs/guide/upgrades.md, "Names". A release adds built-in and derived names, so
- * these give way: the names of the definitions and of own code come first, then the derived ones, then the built-in
+ * these rank last: the names of the definitions and of custom resolvers come first, then the derived ones, then the built-in
  * ones.
  */
 import { invariant } from '../common/invariant.ts';
@@ -41,9 +41,9 @@ export class ApiNames {
   readonly #taken: Set<string>;
   readonly #derived = new Map<string, DerivedNames>();
 
-  /** @param ofOwnCode the keys of the types and root fields that own code adds */
-  constructor(collections: readonly CollectionDefinition[], ofOwnCode: Iterable<string>) {
-    this.#taken = new Set([...ofOwnCode, ...collections.flatMap(keysOf)]);
+  /** @param ofCustomResolvers the keys of the types and root fields that custom resolvers add */
+  constructor(collections: readonly CollectionDefinition[], ofCustomResolvers: Iterable<string>) {
+    this.#taken = new Set([...ofCustomResolvers, ...collections.flatMap(keysOf)]);
     // By name, so that the order in the file does not matter.
     for (const definition of collections.toSorted((one, other) => (one.name < other.name ? -1 : 1))) {
       const names = derivedNames(definition, (name, ...roots) => this.#take(name, roots));

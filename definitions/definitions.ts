@@ -131,10 +131,10 @@ export interface CollectionDefinition {
   readonly beforeCommit?: Judge | undefined;
 }
 
-/** Own code. Its documents have the fields of their definition as properties; undefined: there is no document. */
+/** A custom check. Its documents have the fields of their definition as properties; undefined: there is no document. */
 export type Judge = (change: { readonly before: object | undefined; readonly after: object | undefined }) => unknown;
 
-/** Own code of a definitions file, which adds to the schema. */
+/** The function of a definitions file that adds custom resolvers to the schema. */
 export type Extension = (builder: object, tools: object) => void;
 
 /** A keypath with a sorted index. */

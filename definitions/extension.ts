@@ -1,5 +1,5 @@
 /**
- * The types of own code in a definitions file. They follow from the definitions: a collection or field that is not defined is an
+ * The types of custom resolvers in a definitions file. They follow from the definitions: a collection or field that is not defined is an
  * error in the editor.
  */
 import type SchemaBuilder from '@pothos/core';
@@ -224,7 +224,7 @@ interface SchemaTypes<Collections extends Sources> {
   };
 }
 
-/** Adds own fields, queries, mutations and subscriptions to the schema. */
+/** Adds custom fields, queries, mutations and subscriptions to the schema. */
 export type Extend<Collections extends Sources> = (
   builder: InstanceType<typeof SchemaBuilder<SchemaTypes<Collections>>>,
   tools: ExtensionTools<Collections>,

@@ -47,7 +47,7 @@ export const referenceShownBy = (fields: FieldDefinitions, name: string): string
 export type Root = 'query' | 'mutation' | 'subscription';
 
 /**
- * The names that are derived from a collection's own, and give way to those of other definitions: a release may add to
+ * The names that are derived from a collection's own, and yield to those of other definitions: a release may add to
  * them.
  * @param free returns the name to be used; it gets the root types of a root field
  */

@@ -25,7 +25,7 @@ spec:
         # Lets the server write to its volume.
         fsGroup: 1000
         seccompProfile: { type: RuntimeDefault }
-      # The ten seconds of preStop, the five in which the server stops in order, and a reserve.
+      # The ten seconds of preStop, the five in which the server shuts down gracefully, and a reserve.
       terminationGracePeriodSeconds: 30
       affinity:
         podAntiAffinity:

@@ -1,4 +1,4 @@
-/** The interface of a replica of the document store, for the rooms above. */
+/** The interface of a replica of the document store, for the folders above. */
 
 import type { ChangesPage, ChangesRequest } from './changes-page.ts';
 import type { RecordedResult, WireOperation } from './crdt/delta.ts';

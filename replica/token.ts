@@ -59,7 +59,7 @@ function spellProgress({ place, since, begun, time, evictions, process }: CopyPr
 }
 
 /**
- * A tag at the end of a token, after a dot. The rooms above use it to recognise their own tokens; a replica ignores it.
+ * A tag at the end of a token, after a dot. The folders above use it to recognise their own tokens; a replica ignores it.
  */
 const tagged = /^([\w-]*)(?:\.([\w-]{1,32}))?$/;
 

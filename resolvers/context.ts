@@ -31,6 +31,6 @@ export interface Context {
   readonly warnings: Warnings | undefined;
   /** Set in events that record their reads (L64): the context for the field at a place of the response. */
   at?(path: GraphQLResolveInfo['path']): Context;
-  /** The same operation without the limits of its principal, for own code. */
+  /** The same operation without the limits of its principal, for custom resolvers. */
   asAdmin(): Context;
 }

@@ -1,6 +1,6 @@
 /**
  * The turns of one operation. A small one ends in the turn in which it began. One that reads many documents, in whatever fields,
- * gives way to other requests.
+ * yields to other requests.
  */
 import { each, type MaybePromise, type Meter, type Steps, type Turns } from '../replica/environment/turns.ts';
 
@@ -57,7 +57,7 @@ export class PacedList<Item> implements Iterable<Item | Promise<Item>> {
     this.#items = items;
     this.#turns = turns;
     this.#meter = meter;
-    // Own code may return promises, and one may reject before its turn has come.
+    // Custom resolvers may return promises, and one may reject before its turn has come.
     for (const item of items) if (item instanceof Promise) item.catch(ignore);
   }
 

@@ -1,5 +1,5 @@
 /**
- * The fields that own code adds to the schema. They get documents with the fields of their definition as properties, and limited
+ * The fields that custom resolvers add to the schema. They get documents with the fields of their definition as properties, and limited
  * time.
  */
 import {
@@ -19,13 +19,13 @@ import type { LiveResult } from '../resolvers/live.ts';
 import type { TypedDocument } from '../resolvers/nodes.ts';
 import { contextAt, readsOthers } from '../resolvers/recording.ts';
 import { Source } from '../resolvers/streams.ts';
-import { ownEvent } from '../resolvers/typed/extension-tools.ts';
-import { OwnDocument, ownDocument } from '../resolvers/typed/own-documents.ts';
+import { resolverEvent } from '../resolvers/typed/extension-tools.ts';
+import { ResolverDocument, resolverDocument } from '../resolvers/typed/resolver-documents.ts';
 
-const ownMark = 'isOwnCode';
+const customMark = 'isCustom';
 
-/** @param generated the schema without own code */
-export function prepareOwnFields(schema: GraphQLSchema, generated: GraphQLSchema): void {
+/** @param generated the schema without custom resolvers */
+export function prepareCustomFields(schema: GraphQLSchema, generated: GraphQLSchema): void {
   for (const type of Object.values(schema.getTypeMap())) {
     if (isUnionType(type)) prepareUnion(type);
     if (!isObjectType(type) || type.name.startsWith('__')) continue;
@@ -49,7 +49,7 @@ function prepare(field: GraphQLField<unknown, Context>, name: string): void {
       if (!(events instanceof Source)) throw new Error(`${name} must subscribe with live(context, …)`);
       return events;
     };
-  field.extensions = { ...field.extensions, ...readsOthers, [ownMark]: true };
+  field.extensions = { ...field.extensions, ...readsOthers, [customMark]: true };
 }
 
 /** Documents know their type. */
@@ -59,15 +59,15 @@ function prepareUnion(type: GraphQLUnionType): void {
     isTypedDocument(value, context) ? value.definition.type : resolveType?.(value, context, info, union);
 }
 
-export const isOwnField = (field: GraphQLField<unknown, unknown>): boolean => field.extensions[ownMark] === true;
+export const isOwnField = (field: GraphQLField<unknown, unknown>): boolean => field.extensions[customMark] === true;
 
-/** What own code gets for a document, or for an event of a live query. */
+/** What a custom resolver gets for a document, or for an event of a live query. */
 function own(source: unknown, context: Context, info: GraphQLResolveInfo): unknown {
-  if (isTypedDocument(source, context)) return ownDocument(source);
-  return isEvent(source, info) ? ownEvent(source, context) : source;
+  if (isTypedDocument(source, context)) return resolverDocument(source);
+  return isEvent(source, info) ? resolverEvent(source, context) : source;
 }
 
-/** Objects of own code may have members of the same names. */
+/** Objects of custom resolvers may have members of the same names. */
 const isTypedDocument = (value: unknown, { definitions }: Context): value is TypedDocument =>
   typeof value === 'object' &&
   value !== null &&
@@ -87,7 +87,7 @@ function typed(value: unknown, name: string, retain: (items: number) => void): u
     retain(value.length);
     return value.map((item) => typed(item, name, retain));
   }
-  return value instanceof OwnDocument ? OwnDocument.typed(value) : value;
+  return value instanceof ResolverDocument ? ResolverDocument.typed(value) : value;
 }
 
 /**
@@ -97,8 +97,8 @@ function typed(value: unknown, name: string, retain: (items: number) => void): u
 function inTime(work: Promise<unknown>, name: string): Promise<unknown> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {
-    const fail = () => reject(new Error(`${name} has no result after ${limits.ownCodeMilliseconds} ms`));
-    timer = setTimeout(fail, limits.ownCodeMilliseconds).unref();
+    const fail = () => reject(new Error(`${name} has no result after ${limits.customResolverMilliseconds} ms`));
+    timer = setTimeout(fail, limits.customResolverMilliseconds).unref();
   });
   return Promise.race([work, late]).finally(() => clearTimeout(timer));
 }

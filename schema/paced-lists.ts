@@ -1,4 +1,4 @@
-/** Lets every list of the schema give way to other requests: the items of a long one are completed in several turns. */
+/** Lets every list of the schema yield to other requests: the items of a long one are completed in several turns. */
 import {
   defaultFieldResolver,
   type GraphQLFieldResolver,

@@ -1,14 +1,14 @@
-/** Builds the GraphQL schema: the generic API, the typed API generated from collection definitions, and what own code adds. */
+/** Builds the GraphQL schema: the generic API, the typed API generated from collection definitions, and what custom resolvers add. */
 import type { GraphQLSchema } from 'graphql';
 import { DefinitionError } from '../common/errors.ts';
 import { ApiNames } from '../definitions/api-names.ts';
 import type { Definitions, Extension } from '../definitions/definitions.ts';
 import { extensionTools } from '../resolvers/typed/extension-tools.ts';
 import { type Builder, createBuilder } from './builder/builder.ts';
-import { builtInView, collectionsView, runOwnCode } from './builder/views.ts';
+import { builtInView, collectionsView, runExtension } from './builder/views.ts';
 import { addCollection } from './collections/collection.ts';
 import { SharedTypes } from './collections/shared-types.ts';
-import { prepareOwnFields } from './extension.ts';
+import { prepareCustomFields } from './extension.ts';
 import { paceLists } from './paced-lists.ts';
 import { addAggregates } from './types/aggregate.ts';
 import { addAttachment } from './types/attachment.ts';
@@ -30,7 +30,7 @@ const description = `Begin with \`collections\`: it lists the collections that h
 \`countries\` has \`countries\`, \`country\`, \`upsertCountry\`, \`updateCountry\` and \`removeCountry\`. Subscriptions with the same
 names send changes as they happen. \`replica\` shows the state of this server and of the other replicas of its site.`;
 
-/** @throws {DefinitionError} own code does not fit the schema */
+/** @throws {DefinitionError} a custom resolver does not fit the schema */
 export function buildSchema(definitions: Definitions): GraphQLSchema {
   const { collections, extend } = definitions;
   const schema =
@@ -45,12 +45,12 @@ export function buildSchema(definitions: Definitions): GraphQLSchema {
 function extendedBy(extend: Extension, definitions: Definitions): GraphQLSchema {
   try {
     const builder = createBuilder();
-    const own = runOwnCode(builder, (view) => extend(view, extensionTools));
+    const own = runExtension(builder, (view) => extend(view, extensionTools));
     const names = new ApiNames(definitions.collections, own.keys);
     addGenerated(builder, definitions, names);
     own.addRootFields();
     const schema = schemaOf(builder, names);
-    prepareOwnFields(schema, generatedSchema(definitions, names));
+    prepareCustomFields(schema, generatedSchema(definitions, names));
     return schema;
   } catch (cause) {
     throw new DefinitionError(`extend: ${cause instanceof Error ? cause.message : String(cause)}`, { cause });

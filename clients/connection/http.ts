@@ -18,8 +18,8 @@ export interface Post {
 /** How long an answer may take, in milliseconds. Later, the request is sent again. */
 const longestAnswer = 60_000;
 
-/** Codes with which a server turns a request away before it has looked at it. Rules and own code use some of them, too. */
-const doorCodes: ReadonlySet<unknown> = new Set([
+/** Codes with which a server turns a request away before it has looked at it. Rules and custom resolvers use some of them, too. */
+const admissionCodes: ReadonlySet<unknown> = new Set([
   'FORBIDDEN',
   'METHOD_NOT_ALLOWED',
   'NOT_ACCEPTABLE',
@@ -68,9 +68,9 @@ export function parsed<Data>(text: string): (Data & Body) | undefined {
 export function failureOf(url: URL, { ok, status, headers }: Response, body: Body | undefined): Error {
   const errors = Array.isArray(body?.errors) ? body.errors : [];
   if (errors.some((error) => error?.extensions?.retry !== undefined)) {
-    const isAtDoor = ({ path, extensions }: GraphQLAnswerError) =>
-      doorCodes.has(extensions?.code) && path === undefined && extensions?.argument === undefined;
-    const isBlocked = status === 401 || (!ok && body?.data === undefined && errors.every(isAtDoor));
+    const isTurnedAway = ({ path, extensions }: GraphQLAnswerError) =>
+      admissionCodes.has(extensions?.code) && path === undefined && extensions?.argument === undefined;
+    const isBlocked = status === 401 || (!ok && body?.data === undefined && errors.every(isTurnedAway));
     if (!isBlocked) return new RequestError(errors);
     return errors[0]?.extensions?.code === 'NOT_FOUND' ? notReached(url, 'answers 404') : new BlockedError(errors);
   }

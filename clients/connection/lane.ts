@@ -1,5 +1,5 @@
 /**
- * The unsent writes of one user to one collection, in line with those to other collections: a rule, a reference or own code may
+ * The unsent writes of one user to one collection, in line with those to other collections: a rule, a reference or a custom resolver may
  * make one depend on another.
  *
  * W6. A write waits for the older writes of other collections, unless these stand aside, or do not move while the server answers.

@@ -55,7 +55,7 @@ export const notReached = (url: URL, problem: string): BlockedError =>
     ),
   );
 
-/** Whether the server failed at this request. Own code that throws does so each time. */
+/** Whether the server failed at this request. A custom resolver that throws does so each time. */
 export const isServerFault = ({ code }: RequestError): boolean => code === 'INTERNAL_SERVER_ERROR';
 
 /** Whether the server failed at the rows of a push. Nothing was written. */

@@ -1,5 +1,5 @@
 /**
- * Cuts causal contexts for another history. A context names a position in a log. If a log went back, two histories
+ * Cuts causal contexts for another history. A context names a position in a log. If a log was rolled back, two histories
  * share one log id, and the same position means different transactions in each. So a transaction that enters another
  * history gets a new context: the position where the two branch, and by origin the transactions that its writer saw
  * after that. docs/internals/protocol.md, P42.

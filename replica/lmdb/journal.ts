@@ -29,7 +29,7 @@ export class LmdbJournal implements Journal {
   readonly #meta: Table;
   /** By origin and number. Each value has a sequence number, which gives the order of loading. */
   readonly #transactions: Table;
-  /** By last position and chain hash, as after the log went back there may be two histories. */
+  /** By last position and chain hash, as after the log was rolled back there may be two histories. */
   readonly #known: Table;
   readonly #evictions: Table;
   readonly #maximumBytes: number;

@@ -13,7 +13,7 @@ export interface JournaledTransaction extends NumberedTransaction {
   readonly context: Head;
 }
 
-/** A log entry that this replica knew when it journaled. It is needed to cut contexts if the log goes back. */
+/** A log entry that this replica knew when it journaled. It is needed to cut contexts if the log is rolled back. */
 export interface KnownEntry {
   readonly first: Position;
   readonly last: Position;
@@ -30,7 +30,7 @@ export interface KnownBase {
   readonly origins: ReadonlyMap<Origin, number>;
 }
 
-/** The known part of the histories in which a replica made its transactions: several after a log went back. */
+/** The known part of the histories in which a replica made its transactions: several after a log was rolled back. */
 export interface KnownHistory {
   readonly bases: readonly KnownBase[];
   readonly entries: readonly KnownEntry[];

@@ -172,7 +172,7 @@ export class RedisLog implements Log {
   }
 
   /**
-   * P81. Decides whether the log was replaced or went back, or whether only its head is damaged and says so wrongly.
+   * P81. Decides whether the log was replaced or rolled back, or whether only its head is damaged and says so wrongly.
    */
   async #replaced(
     problem: LogReplacedError,

@@ -139,7 +139,7 @@ export class Participation implements PeersHost, LogObserver, RejoinHost, StartH
   beat(): void {
     if (!this.#open) return;
     const { parts, rejoin } = this.#open;
-    // Gossip may lose messages, so read the log at each heartbeat: it may have grown, or gone back.
+    // Gossip may lose messages, so read the log at each heartbeat: it may have grown, or been rolled back.
     parts.follower.readInBackground();
     if (this.#link.kind === 'blocked') rejoin.passBlock();
     else if (this.#link.kind === 'attached') parts.snapshotWriter?.consider();

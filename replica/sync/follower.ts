@@ -38,7 +38,7 @@ interface Waiting {
 
 /** Acts on the follower's findings in the log. */
 export interface LogObserver {
-  /** The log was replaced, went back, or was trimmed past this replica. */
+  /** The log was replaced, rolled back, or trimmed past this replica. */
   logReplaced(problem: string): void;
   /** The next entry does not decode. */
   logBlocked(problem: string): void;

@@ -44,7 +44,7 @@ export type LinkEvent =
   | { readonly kind: 'retriedByWrite' }
   | WithProblem<'entryUndecodable'>
   | { readonly kind: 'entryDecoded' }
-  /** The log was replaced, went back, or was trimmed past this replica. */
+  /** The log was replaced, rolled back, or trimmed past this replica. */
   | WithProblem<'logReplaced'>
   /** The log continues at this replica's head. */
   | { readonly kind: 'rejoined' }

@@ -4,7 +4,7 @@ import type { CollectionDefinition, Definitions } from '../../definitions/defini
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { CommitCheck } from '../../replica/transaction.ts';
 import { isTypedInput } from './filters.ts';
-import { ownDocument } from './own-documents.ts';
+import { resolverDocument } from './resolver-documents.ts';
 
 /** Undefined if no definition judges changes. */
 export function commitCheck(definitions: Definitions): CommitCheck | undefined {
@@ -12,13 +12,13 @@ export function commitCheck(definitions: Definitions): CommitCheck | undefined {
   return ({ collection, before, after }) => {
     const definition = definitions.get(collection);
     if (definition?.beforeCommit === undefined) return;
-    const own = (document: StoredDocument | undefined) => document && ownDocument({ definition, document });
+    const own = (document: StoredDocument | undefined) => document && resolverDocument({ definition, document });
     const refusal = definition.beforeCommit({ before: own(before), after: own(after) });
     if (refusal !== undefined) throw errorFor(refusal, definition);
   };
 }
 
-/** @param refusal what own code returned */
+/** @param refusal what the custom check returned */
 function errorFor(refusal: unknown, { name }: CollectionDefinition): Error {
   const { code, message, field } = isTypedInput(refusal) ? refusal : {};
   if (typeof code !== 'string' || typeof message !== 'string')

@@ -1,6 +1,6 @@
 /**
- * The tools that own code reads and writes with. Own code is not compiled with the server, so that only its own types
- * hold it to theirs: definitions/extension.ts.
+ * The tools that custom resolvers read and write with. Resolvers are not compiled with the server, so only their types
+ * in definitions/extension.ts hold them to these signatures.
  */
 import type { GuardedWriter } from '../../access/guarded-writer.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
@@ -14,36 +14,36 @@ import { withSelection } from '../live-selection.ts';
 import type { Source } from '../streams.ts';
 import { liveBy, type TypedLiveArguments, type TypedQueryArguments, typedReads } from './documents.ts';
 import type { TypedInput } from './filters.ts';
-import { OwnDocument, ownDocument } from './own-documents.ts';
+import { ResolverDocument, resolverDocument } from './resolver-documents.ts';
 import { checkChanges, checkUpsert, type TypedChanges } from './writes.ts';
 
-/** An event of a live query, as own code sees it. */
-interface OwnEvent {
+/** An event of a live query, as a custom resolver sees it. */
+interface ResolverEvent {
   readonly initial: boolean;
-  readonly documents: readonly OwnDocument[];
+  readonly documents: readonly ResolverDocument[];
   readonly token: string;
 }
 
-interface OwnQuery extends TypedQueryArguments {
+interface ResolverQuery extends TypedQueryArguments {
   readonly first?: number | null | undefined;
 }
 
 function definitionOf({ definitions }: Context, collection: string): CollectionDefinition {
   const definition = definitions.get(collection);
-  if (definition === undefined) throw new Error(`own code names the collection ${collection}, which is not defined`);
+  if (definition === undefined) throw new Error(`a custom resolver names the collection ${collection}, which is not defined`);
   return definition;
 }
 
-const shown = (document: StoredDocument, context: Context): OwnDocument =>
-  ownDocument({ definition: definitionOf(context, document.collection), document });
+const shown = (document: StoredDocument, context: Context): ResolverDocument =>
+  resolverDocument({ definition: definitionOf(context, document.collection), document });
 
 const reader = (context: Context) => ({
-  get(collection: string, id: string): OwnDocument | undefined {
+  get(collection: string, id: string): ResolverDocument | undefined {
     const found = typedReads(definitionOf(context, collection)).one(undefined, { id }, context);
-    return found && ownDocument(found);
+    return found && resolverDocument(found);
   },
 
-  async find(collection: string, query: OwnQuery = {}): Promise<readonly OwnDocument[]> {
+  async find(collection: string, query: ResolverQuery = {}): Promise<readonly ResolverDocument[]> {
     const request = await context.turns.run(typedReads(definitionOf(context, collection)).query(query, context));
     const page = context.reader.page({ ...request, ...checkPage({ first: query.first }) });
     return (await context.turns.run(page)).documents.map((document) => shown(document, context));
@@ -54,12 +54,12 @@ const reader = (context: Context) => ({
 const writerOf = (context: Context, writer: GuardedWriter, newId: () => string) => ({
   get: reader(context).get,
 
-  upsert(collection: string, document: TypedInput): OwnDocument {
+  upsert(collection: string, document: TypedInput): ResolverDocument {
     const upsert = checkUpsert(definitionOf(context, collection), document, 'document', 'MERGE', context);
     return shown(upsert(writer, newId), context);
   },
 
-  update(collection: string, id: string, changes: TypedChanges): OwnDocument {
+  update(collection: string, id: string, changes: TypedChanges): ResolverDocument {
     const update = checkChanges(definitionOf(context, collection), changes, context)(writer);
     return shown(update(writableId(writer, checkName(context, collection, id))), context);
   },
@@ -72,13 +72,13 @@ const writerOf = (context: Context, writer: GuardedWriter, newId: () => string) 
 
 function transaction(
   context: Context,
-  run: (writer: ReturnType<typeof writerOf>) => OwnDocument | readonly OwnDocument[],
-): OwnDocument | readonly OwnDocument[] {
-  if (context.transaction === undefined) throw new Error('own code can write in mutations only');
-  const stored = (own: OwnDocument): StoredDocument => OwnDocument.typed(own).document;
+  run: (writer: ReturnType<typeof writerOf>) => ResolverDocument | readonly ResolverDocument[],
+): ResolverDocument | readonly ResolverDocument[] {
+  if (context.transaction === undefined) throw new Error('custom resolvers can write in mutations only');
+  const stored = (own: ResolverDocument): StoredDocument => ResolverDocument.typed(own).document;
   const result = context.transaction.request((writer, newId): StoredDocument | readonly StoredDocument[] => {
     const written = run(writerOf({ ...context, reader: writer }, writer, newId));
-    if (written instanceof OwnDocument) return stored(written);
+    if (written instanceof ResolverDocument) return stored(written);
     if (Array.isArray(written)) return written.map(stored);
     throw new Error('the function of a transaction must return a document or a list of documents, and no promise');
   });
@@ -91,7 +91,7 @@ async function live(context: Context, collection: string, query: TypedLiveArgume
   return openLiveBy(withSelection(context.replica, undefined, open), context, definition, query.after, sources);
 }
 
-export const ownEvent = ({ initial, change, token }: LiveResult, context: Context): OwnEvent => ({
+export const resolverEvent = ({ initial, change, token }: LiveResult, context: Context): ResolverEvent => ({
   initial,
   token,
   documents: Array.from(change.after, (document) => shown(document, context)),

@@ -18,7 +18,7 @@ export interface TypedJson {
 export function typedJson(fields: FieldDefinitions, input: TypedInput): TypedJson {
   const attachments: string[] = [];
   const jsonOf = (field: FieldDefinition | undefined, value: unknown): unknown => {
-    // Clients send text; own code may give a bigint.
+    // Clients send text; a custom resolver may give a bigint.
     if (typeof value === 'bigint') return { [field?.kind === 'uint64' ? '$uint64' : '$int64']: String(value) };
     if (field?.kind === 'attachment' && typeof value === 'string') {
       attachments.push(value);
@@ -30,7 +30,7 @@ export function typedJson(fields: FieldDefinitions, input: TypedInput): TypedJso
   const jsonOfFields = (defined: FieldDefinitions, values: TypedInput) => {
     const json: Record<string, unknown> = Object.create(null);
     for (const [name, value] of Object.entries(values)) {
-      // Only own code gives undefined members.
+      // Only custom resolvers give undefined members.
       if (value === undefined) continue;
       const key = storedKey(defined, name);
       if (key in json) throw new BadUserInputError(name, `is the same field as ${key}, its former name: choose one`);

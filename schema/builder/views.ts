@@ -1,6 +1,6 @@
 /**
  * Views of one Pothos builder. All add to the same schema, and each reads names in its own way: so the code of the API always
- * says `'Order'` for the built-in type, while own code says `'Order'` for the type of its definitions.
+ * says `'Order'` for the built-in type, while a custom resolver says `'Order'` for the type of its definitions.
  */
 import { type FieldMap, MutationRef, QueryRef, SubscriptionRef } from '@pothos/core';
 import { type ApiNames, nameKey } from '../../definitions/api-names.ts';
@@ -44,7 +44,7 @@ export function collectionsView(builder: Builder, names: ApiNames): Builder {
   });
 }
 
-/** For the generic API: besides, the types and root fields that it adds give way to those of the user. */
+/** For the generic API: besides, the types and root fields that it adds yield to those of the user. */
 export function builtInView(builder: Builder, names: ApiNames): Builder {
   const referring = collectionsView(builder, names);
   const store = referring.configStore;
@@ -64,10 +64,10 @@ export function builtInView(builder: Builder, names: ApiNames): Builder {
 }
 
 /**
- * Runs own code before anything else has a name.
+ * Runs the definitions' `extend` before anything else has a name.
  * @returns the keys of its types and root fields, and a function that adds the latter after the others
  */
-export function runOwnCode(builder: Builder, extend: (builder: Builder) => void) {
+export function runExtension(builder: Builder, extend: (builder: Builder) => void) {
   const store = builder.configStore;
   const held: Parameters<Store['addFields']>[] = [];
   extend(

@@ -68,7 +68,7 @@ describe('A14: a rule that follows a reference', () => {
     ['a live aggregate', () => subscribe('notesAggregate { groups { count } }')],
   ] as const;
 
-  it.each(lists)('gives way while it searches behind the reference, for %s', async (_, request) => {
+  it.each(lists)('yields while it searches behind the reference, for %s', async (_, request) => {
     expect(await turnsOfSearch(api, request)).toBeGreaterThan(2);
   });
 
@@ -107,7 +107,7 @@ describe('A14: a rule that follows a reference', () => {
     expect(searches).toBe(0);
   });
 
-  it('gives way while it searches for `changes`, and hides what the user loses meanwhile (A12)', async () => {
+  it('yields while it searches for `changes`, and hides what the user loses meanwhile (A12)', async () => {
     const replica = new GuardedReplica(api.replica, rightsByRules(definitions)(person('user2')));
     const steps = replica.changes({ collection: 'notes', filter: undefined, after: undefined, first: 10 });
     const before = searchesOf(api);

@@ -63,7 +63,7 @@ const leave = (project: string, subject: string) =>
   );
 
 describe('a rule that follows a reference', () => {
-  it('decides what queries find, through every door', async () => {
+  it('decides what every kind of query finds', async () => {
     const query = `{ notes { totalCount nodes { _id project { _id } } } a: note(id: "a") { title } b: note(id: "b") { title }
       project(id: "p") { notes { totalCount } } notesAggregate { groups { count } } documents(collection: "notes") { nodes { _id } } }`;
     expect(await api.as(ann).run(query)).toEqual({

@@ -1,4 +1,4 @@
-/** Random requests of a reader, through every door of the API. */
+/** Random requests of a reader, through every kind of query. */
 import fc from 'fast-check';
 import type { OrderField } from '../../replica/query/filters/order.ts';
 import { photoIds } from './photos.ts';

@@ -97,7 +97,7 @@ it('a change of collections', () => {
   ]);
 });
 
-it('a change of own code', () => {
+it('a change of custom resolvers', () => {
   const withOwn = (name: string) =>
     buildSchema(
       checkDefinitions(

@@ -35,14 +35,14 @@ describe('npm start in a terminal', () => {
     return Number(code);
   }
 
-  it('shuts down in order on Ctrl-C, which npm passes on a second time', async () => {
+  it('shuts down gracefully on Ctrl-C, which npm passes on a second time', async () => {
     await using terminal = start('interrupted');
     expect(await closeCode(terminal, () => terminal.press('Ctrl-C'))).toBe(1001);
     expect(await terminal.ended).toBe(0);
     expect(terminal.output).toMatch(/shutting down/);
   });
 
-  it('shuts down in order on Ctrl-\\, which kills npm itself', async () => {
+  it('shuts down gracefully on Ctrl-\\, which kills npm itself', async () => {
     await using terminal = start('quit');
     expect(await closeCode(terminal, () => terminal.press('Ctrl-\\'))).toBe(1001);
     expect(terminal.output).toMatch(/shutting down/);
@@ -50,7 +50,7 @@ describe('npm start in a terminal', () => {
 
   it('exits at once on a second Ctrl-C that comes too late to be the one that npm passes on', async () => {
     await using terminal = start('impatient');
-    // An unfinished request delays the orderly shutdown.
+    // An unfinished request delays the graceful shutdown.
     const url = await terminal.said(/GraphiQL is at (http:\/\/127\.0\.0\.1:\d+\/graphql)/);
     await terminal.said(/(replica is ready)/);
     const unfinished = request(url, {
@@ -69,7 +69,7 @@ describe('npm start in a terminal', () => {
     await cut;
   });
 
-  it('shuts down in order when its window is closed', async () => {
+  it('shuts down gracefully when its window is closed', async () => {
     await using terminal = start('window');
     expect(await closeCode(terminal, () => terminal.hangUp())).toBe(1001);
   });

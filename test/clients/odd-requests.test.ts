@@ -35,7 +35,7 @@ function checkedIntrospection(data: unknown): IntrospectionQuery {
 }
 
 /** Sends a request over one protocol. @returns the texts of all answers; the last one shows that the server answered */
-type Door = (request: AnyRequest) => Promise<readonly string[]>;
+type Transport = (request: AnyRequest) => Promise<readonly string[]>;
 
 /** Reads the beginning of an answer. For a subscription, that is the first event. */
 async function read(response: Response): Promise<string> {
@@ -53,7 +53,7 @@ async function read(response: Response): Promise<string> {
 }
 
 const post =
-  (accept: string): Door =>
+  (accept: string): Transport =>
   async (request) => {
     const headers = { 'content-type': 'application/json', accept };
     const body = JSON.stringify(request);
@@ -61,7 +61,7 @@ const post =
   };
 
 const get =
-  (accept: string): Door =>
+  (accept: string): Transport =>
   async (request) => {
     const parameters = new URLSearchParams();
     for (const [name, value] of Object.entries(request)) {
@@ -72,7 +72,7 @@ const get =
   };
 
 /** Sends over one WebSocket, and opens another if the server closed it. */
-class WebSocketDoor {
+class WebSocketTransport {
   /** All messages that came over any of its connections. */
   readonly received: string[] = [];
   #socket: WebSocket | undefined;
@@ -169,28 +169,28 @@ describe('random operations with random values', () => {
     ['GET', get('application/json')],
     ['server-sent events', post('text/event-stream')],
     ['server-sent events by GET', get('text/event-stream')],
-  ])('are answered or refused by %s', async (_, door) => {
+  ])('are answered or refused by %s', async (_, transport) => {
     await check(async (choose) => {
       const request = anyRequest(choose, schema);
-      expect([faults(await door(request)), request]).toEqual([[], request]);
+      expect([faults(await transport(request)), request]).toEqual([[], request]);
     });
   });
 
   it('are answered or refused by WebSocket', async () => {
-    const door = new WebSocketDoor();
+    const transport = new WebSocketTransport();
     await check(async (choose) => {
       const request = anyRequest(choose, schema);
-      expect([faults(await door.ask(request)), request]).toEqual([[], request]);
+      expect([faults(await transport.ask(request)), request]).toEqual([[], request]);
     });
     // Includes answers that came after the next operation.
-    expect(faults(door.received)).toEqual([]);
-    door.close();
+    expect(faults(transport.received)).toEqual([]);
+    transport.close();
   });
 });
 
 describe('random messages over a WebSocket', () => {
   it('are answered, or close the connection as the protocol says', async () => {
-    const door = new WebSocketDoor();
+    const transport = new WebSocketTransport();
     await check(async (choose) => {
       const types = [
         'connection_init',
@@ -210,10 +210,10 @@ describe('random messages over a WebSocket', () => {
       };
       const text = JSON.stringify(choose(20) === 0 ? anyJson(choose) : message);
       const sent = choose(20) === 0 ? text.slice(0, choose(text.length)) : text;
-      expect([faults(await door.send(sent)), sent]).toEqual([[], sent]);
+      expect([faults(await transport.send(sent)), sent]).toEqual([[], sent]);
     });
-    expect(faults(door.received)).toEqual([]);
-    door.close();
+    expect(faults(transport.received)).toEqual([]);
+    transport.close();
   });
 
   it.each([
@@ -229,17 +229,17 @@ describe('random messages over a WebSocket', () => {
     ],
     ['a ping that is longer than any needs to be', `{"type":"ping","payload":{"a":"${'x'.repeat(100_000)}"}}`, 4400],
   ])('that are invalid close it with the reason: %s', async (_, message, code) => {
-    const door = new WebSocketDoor();
-    expect(await door.send(message)).toEqual([`closed ${code}`]);
+    const transport = new WebSocketTransport();
+    expect(await transport.send(message)).toEqual([`closed ${code}`]);
   });
 
   it('close it with a shortened reason if an id in use is too long for a close frame', async () => {
-    const door = new WebSocketDoor();
+    const transport = new WebSocketTransport();
     const id = 'ÿ'.repeat(10_000);
     const payload = { query: 'subscription { transactions { token } }' };
     const message = JSON.stringify({ id, type: 'subscribe', payload });
-    expect(faults(await door.send(message))).toEqual([]);
-    expect(await door.send(message)).toEqual(['closed 4409']);
+    expect(faults(await transport.send(message))).toEqual([]);
+    expect(await transport.send(message)).toEqual(['closed 4409']);
   });
 });
 
@@ -257,9 +257,9 @@ describe('a subscription', () => {
     expect((await server.ask(query, { no: false })).errors).toMatchObject([{ extensions: refusal }]);
     const [received] = await post('text/event-stream')(request);
     expect(received).toContain(refusal.code);
-    const door = new WebSocketDoor();
-    expect((await door.ask(request)).join()).toContain(refusal.code);
-    door.close();
+    const transport = new WebSocketTransport();
+    expect((await transport.ask(request)).join()).toContain(refusal.code);
+    transport.close();
   });
 });
 
@@ -278,10 +278,10 @@ describe('JSON that is nested too deeply', () => {
   ]);
 
   it.each(queries)('is refused on every transport: %s', async (query) => {
-    const door = new WebSocketDoor();
+    const transport = new WebSocketTransport();
     for (const value of values) {
       const body = `{"query":${JSON.stringify(query)},"variables":{"v":${value}}}`;
-      const received = [...(await door.send(`{"id":"1","type":"subscribe","payload":${body}}`))];
+      const received = [...(await transport.send(`{"id":"1","type":"subscribe","payload":${body}}`))];
       for (const accept of ['application/json', 'text/event-stream']) {
         const headers = { 'content-type': 'application/json', accept };
         received.push(await read(await fetch(`${server.url}/graphql`, { method: 'POST', headers, body })));
@@ -289,8 +289,8 @@ describe('JSON that is nested too deeply', () => {
       expect(faults(received)).toEqual([]);
       expect(received.slice(-2).every((text) => text.includes('"errors"'))).toBe(true);
     }
-    expect(faults(door.received)).toEqual([]);
-    door.close();
+    expect(faults(transport.received)).toEqual([]);
+    transport.close();
   });
 });
 
@@ -320,20 +320,20 @@ describe('JSON with too many values', () => {
   it.each(['"id":"1","type":"subscribe"', '"type":"subscribe", "id":"1"'])(
     'ends only its own operation over a WebSocket: %s',
     async (head) => {
-      const door = new WebSocketDoor();
-      const [received = ''] = await door.send(`{${head},"payload":${body}}`);
+      const transport = new WebSocketTransport();
+      const [received = ''] = await transport.send(`{${head},"payload":${body}}`);
       expect(JSON.parse(received)).toMatchObject({
         id: '1',
         type: 'error',
         payload: [{ extensions: { code: 'BAD_REQUEST' } }],
       });
-      expect(faults(await door.ask({ query: '{ __typename }' }))).toEqual([]);
-      door.close();
+      expect(faults(await transport.ask({ query: '{ __typename }' }))).toEqual([]);
+      transport.close();
     },
   );
 
   it('closes a WebSocket if the message does not begin with its operation', async () => {
-    const door = new WebSocketDoor();
-    expect(await door.send(`{"payload":${body},"id":"1","type":"subscribe"}`)).toEqual(['closed 4400']);
+    const transport = new WebSocketTransport();
+    expect(await transport.send(`{"payload":${body},"id":"1","type":"subscribe"}`)).toEqual(['closed 4400']);
   });
 });

@@ -13,7 +13,7 @@ const products = collection('Product', {
 });
 
 // Each line marked here is an error in an editor, too: the compiler complains about a mark without one.
-it('own code that names a field or a collection that is not defined is an error in the editor', async () => {
+it('a custom resolver that names a field or a collection that is not defined is an error in the editor', async () => {
   const source = defineCollections(
     { products, shelves },
     {
@@ -89,7 +89,7 @@ it('own code that names a field or a collection that is not defined is an error 
   expect(await api.refused('mutation { promised { title } }')).toMatchObject({ message: 'Unexpected error' });
 });
 
-it('own code that does not fit the schema is an error at the start', () => {
+it('a custom resolver that does not fit the schema is an error at the start', () => {
   const source = defineCollections(
     { products, shelves },
     {

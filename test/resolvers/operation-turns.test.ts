@@ -69,7 +69,7 @@ describe('L70: long lists', () => {
 });
 
 describe('L65: a long list', () => {
-  it('gives way between the items that a plan completes, and keeps their order', async () => {
+  it('yields between the items that a plan completes, and keeps their order', async () => {
     const { listOf, completeItem } = lists();
     const list = await listOf(5_000);
     if (!(list instanceof PacedList)) throw new Error('a long list is paced');
@@ -85,7 +85,7 @@ describe('L65: a long list', () => {
     const note = (reason: unknown) => unhandled.push(reason);
     process.on('unhandledRejection', note);
     const turns = new Turns({ elapsed: () => 0, next: setImmediate, milliseconds: 0 });
-    const items = await new OperationTurns(turns).list([...numbersBelow(300), Promise.reject(new Error('own code'))]);
+    const items = await new OperationTurns(turns).list([...numbersBelow(300), Promise.reject(new Error('a custom resolver failed'))]);
     const settled = await Promise.allSettled(items);
     process.off('unhandledRejection', note);
     expect([settled.at(-1)?.status, unhandled]).toEqual(['rejected', []]);

@@ -1,4 +1,4 @@
-/** Shows whether a search behind a reference gives way to other work. */
+/** Shows whether a search behind a reference yields to other work. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Api } from './api.ts';
 

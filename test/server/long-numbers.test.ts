@@ -101,7 +101,7 @@ describe('a JSON number with more digits than a double holds', () => {
     ).toEqual(data);
   });
 
-  it('is a number to own code', async () => {
+  it('is a number to a custom resolver', async () => {
     const query = `query ($json: JSON) { variable: typeOf(json: $json) literal: typeOf(json: { n: ${long} }) }`;
     expect((await ask(query, `{"json":{"n":${long}}}`)).data).toEqual({ variable: 'number', literal: 'number' });
   });

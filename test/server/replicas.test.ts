@@ -54,7 +54,7 @@ describe('two servers of one site', () => {
     expect(answer.errors).toMatchObject([{ extensions: { code: 'REPLICA_BEHIND' } }]);
   });
 
-  it('fetch each other’s attachments, even after an orderly restart', async () => {
+  it('fetch each other’s attachments, even after a graceful restart', async () => {
     await using once = await startServer({ REDIS_URL: redis.url, REPLICA_ID: 'again' });
     const form = new FormData();
     form.set('file', new Blob(['a flag']), 'flag.txt');

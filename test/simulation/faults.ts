@@ -245,11 +245,11 @@ export class Faults {
         return;
       case 'redisWipe':
         // If one of two masters were empty, two sites would begin.
-        if (this.#world.servers.size === 1) this.#world.goBack(emptyServer);
+        if (this.#world.servers.size === 1) this.#world.rollBack(emptyServer);
         return;
       case 'redisRollback': {
         const saved = this.#saved.length > 0 ? random.pick(this.#saved) : undefined;
-        if (saved) this.#world.goBack(saved);
+        if (saved) this.#world.rollBack(saved);
         return;
       }
       case 'redisSplit': {
@@ -267,11 +267,11 @@ export class Faults {
         this.#whole = { machine, saved: server.save(), disk: machine.disk.contents };
         return;
       case 'restoreAll': {
-        // Redis runs on that machine, so it goes back together with the disk.
+        // Redis runs on that machine, so it is rolled back together with the disk.
         if (!this.#whole) return;
         const { machine: restored, saved, disk } = this.#whole;
         this.#world.crash(restored);
-        this.#world.goBack(saved);
+        this.#world.rollBack(saved);
         this.#world.replaceDisk(restored, disk);
         this.#startLater(restored);
       }
@@ -295,7 +295,7 @@ export class Faults {
     this.#world.start(machine);
   }
 
-  /** P98. A copy has no clean mark. If the log cannot go back, P9 alone must suffice: then the copy keeps the mark. */
+  /** P98. A copy has no clean mark. If the log cannot be rolled back, P9 alone must suffice: then the copy keeps the mark. */
   #copyOf(contents: DiskContents): DiskContents {
     return this.#names.includes('redisRollback') ? { ...contents, cleanMark: undefined } : contents;
   }

@@ -163,7 +163,7 @@ describe('a site whose replicas are upgraded to a version with another format', 
     await become(world, a, newReads);
     for (const number of [1, 2, 3]) await a.upsert('cars', { _id: `${number}`, number });
     await world.until(world.stop(b.machine));
-    world.goBack(emptyServer);
+    world.rollBack(emptyServer);
     await world.run(() => world.server.redis.head() !== undefined && a.replica.status.connected, 60_000);
     await a.upsert('cars', { _id: '3', number: 4 });
     const former = await fresh(world, formerReads);
@@ -176,7 +176,7 @@ describe('a site whose replicas are upgraded to a version with another format', 
     for (const one of [a, b]) await become(world, one, newReads);
     await pass(70_000);
     await a.upsert('cars', { _id: 'vw', n: 1 });
-    world.goBack(emptyServer);
+    world.rollBack(emptyServer);
     await pass(70_000);
     await settle();
     expect(world.server.redis.format).toBe(2);

@@ -1,4 +1,4 @@
-/** A simulated site whose log went back: one scenario per test. simulation.test.ts has random schedules. */
+/** A simulated site whose log was rolled back: one scenario per test. simulation.test.ts has random schedules. */
 import { describe, expect, it } from 'vitest';
 import { there } from '../servers/there.ts';
 import { emptySnapshots } from './redis-snapshots.ts';
@@ -10,13 +10,13 @@ const withoutSnapshots = ({ contents, history }: SavedServer): SavedServer => ({
   history,
 });
 
-describe('a log that went back', () => {
+describe('a log that was rolled back', () => {
   it('P47: is restored completely within seconds after Redis was wiped', async () => {
     const { a, b, world, settle } = await simulate({ seed: 1, disks: false });
     await b.waitFor(await a.upsert('cars', { _id: 'vw', doors: 4 }));
     await a.waitFor(await b.increment('cars', 'vw', 5));
 
-    world.goBack(emptyServer);
+    world.rollBack(emptyServer);
     await settle();
 
     const c = await fresh(world);
@@ -27,13 +27,13 @@ describe('a log that went back', () => {
   it('P44: is healed by a replica that has all of it, even if the snapshot that it began with is gone', async () => {
     const { a, b, world, settle } = await simulate({ seed: 5, disks: false });
     await b.waitFor(await a.upsert('cars', { _id: 'vw', doors: 4 }));
-    world.goBack(emptyServer);
+    world.rollBack(emptyServer);
     await settle();
     // The log now grew from another one: nobody can load it without its snapshot.
     const saved = world.server.save();
     await b.waitFor(await a.increment('cars', 'vw', 5));
 
-    world.goBack(withoutSnapshots(saved));
+    world.rollBack(withoutSnapshots(saved));
     await settle();
 
     const c = await fresh(world);
@@ -47,7 +47,7 @@ describe('a log that went back', () => {
     await b.cutOff();
     await a.increment('cars', 'vw', 5);
 
-    world.goBack(saved);
+    world.rollBack(saved);
     const c = await fresh(world);
     await c.increment('cars', 'vw', 10);
     b.mend();
@@ -91,7 +91,7 @@ describe('a log that went back', () => {
     // Replica b has the longer log. Replica a has its write only as a document on its disk, not as a transaction.
     const [, other] = [...world.servers];
     world.unite(there(other, 'other server'));
-    world.goBack(emptyServer);
+    world.rollBack(emptyServer);
     a.start();
     await pass(10_000);
     await settle();
@@ -108,10 +108,10 @@ describe('a log that went back', () => {
     await a.upsert('cars', { _id: 'vw', doors: 4 });
     b.crash();
     // No running replica knows the log of a. The log that a will find grew from another one.
-    world.goBack(emptyServer);
+    world.rollBack(emptyServer);
     const c = await fresh(world);
     await c.upsert('cars', { _id: 'bmw' });
-    world.goBack(emptyServer);
+    world.rollBack(emptyServer);
     await pass(10_000);
     a.mend();
     await pass(5_000);
@@ -128,14 +128,14 @@ describe('a log that went back', () => {
     // Replica b saw the write of a. Then both load a log with both writes, and have nothing to hand on.
     await b.waitFor(await a.upsert('cars', { _id: 'vw', doors: 3 }));
     await a.waitFor(await b.upsert('cars', { _id: 'vw', doors: 5 }));
-    world.goBack(emptyServer);
+    world.rollBack(emptyServer);
     await pass(10_000);
     await a.waitFor(await b.upsert('cars', { _id: 'audi' }));
     // The log that stays grows from the same ancestor, and lacks both writes.
     await c.upsert('cars', { _id: 'bmw' });
     const [, other] = [...world.servers];
     world.server = there(other, 'other server');
-    world.goBack(emptyServer);
+    world.rollBack(emptyServer);
     await pass(10_000);
     world.unite(world.server);
     const shown: unknown[] = [];
@@ -175,11 +175,11 @@ describe('a log that went back', () => {
     copy.start();
     await pass(5_000);
     copy.crash();
-    world.goBack(emptyServer);
+    world.rollBack(emptyServer);
     await pass(10_000);
     // On the one master a new log begins, too, and the write of b is handed on to it.
     world.server = one;
-    world.goBack(emptyServer);
+    world.rollBack(emptyServer);
     await pass(10_000);
     b.mend();
     await pass(5_000);
@@ -198,7 +198,7 @@ describe('a log that went back', () => {
     const token = await a.upsert('cars', { _id: 'vw', doors: 4 });
     await b.waitFor(token);
 
-    world.goBack(emptyServer);
+    world.rollBack(emptyServer);
     await settle();
 
     const c = await fresh(world);
@@ -213,7 +213,7 @@ describe('a log that went back', () => {
     await b.cutOff();
     const token = await a.upsert('cars', { _id: 'vw', doors: 5 });
     a.crash();
-    world.goBack(saved);
+    world.rollBack(saved);
     b.mend();
     await settle();
 
@@ -231,7 +231,7 @@ describe('a log that went back', () => {
       b.mend();
       await settle();
 
-      world.goBack(emptyServer);
+      world.rollBack(emptyServer);
       await world.run(() => a.machine.running?.replica.status.problem !== undefined, 5_000);
       a.machine.running?.process.dieAtCall(calls, calls % 2 === 0);
       await world.run(() => !a.machine.running, 4_000);
@@ -254,7 +254,7 @@ describe('a journal', () => {
     for (const { machine } of [a, b]) world.crash(machine);
 
     // No machine has the first write any more.
-    world.goBack(emptyServer);
+    world.rollBack(emptyServer);
     a.mend();
     a.start();
     await pass(20_000);
@@ -282,7 +282,7 @@ describe('a journal', () => {
       await a.upsert('cars', { _id: 'vw', doors: 5 });
       for (const { machine } of [a, b]) world.crash(machine);
       // Only the disk of b has the first write, and b is away.
-      world.goBack(emptyServer);
+      world.rollBack(emptyServer);
       a.mend();
       a.start();
       await pass(80_000);
@@ -309,7 +309,7 @@ describe('a journal', () => {
     await a.upsert('cars', { _id: 'vw', make: 'VW' });
     world.crash(a.machine);
     await b.cutOff();
-    world.goBack(emptyServer);
+    world.rollBack(emptyServer);
     const c = await fresh(world);
     await c.upsert('cars', { _id: 'bmw' });
     a.mend();
@@ -333,7 +333,7 @@ describe('a journal', () => {
     await a.upsert('cars', { _id: 'vw', make: 'VW' });
     world.crash(a.machine);
     await b.cutOff();
-    world.goBack(emptyServer);
+    world.rollBack(emptyServer);
     c.mend();
     await pass(10_000);
     a.mend();
@@ -385,7 +385,7 @@ describe('a machine that is restored to an older state together with its Redis',
     await b.cutOff();
 
     world.crash(a.machine);
-    world.goBack(saved);
+    world.rollBack(saved);
     world.replaceDisk(a.machine, there(disk, 'disk'));
     a.start();
     await world.run(() => a.machine.serving?.replica.status.connected === true, 20_000);

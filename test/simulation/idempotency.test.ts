@@ -59,7 +59,7 @@ describe('a request with an idempotency key', () => {
     await a.increment('cars', 'vw', 10);
     a.crash();
     // No machine has the first attempt any more.
-    world.goBack(saved);
+    world.rollBack(saved);
     b.mend();
     await world.until(order(b));
     a.mend();

@@ -61,7 +61,7 @@ export class Machine {
   /** Events that replicas on this machine have shown, and must show again after a restart. */
   shown = new Set<string>();
   #evictions = new Map<string, 'sure' | 'perhaps'>();
-  /** Evictions of documents that had another last writer since. They may be gone after the log goes back. */
+  /** Evictions of documents that had another last writer since. They may be gone after the log is rolled back. */
   readonly #overtaken = new Set<string>();
   /** Counts faults and starts, so that the end of an earlier fault does not undo a later one. */
   generation = 0;
@@ -87,15 +87,15 @@ export class Machine {
     if (this.#evictions.get(name) !== 'sure') this.#evictions.set(name, certainty);
   }
 
-  /** @param wentBack whether the log ever went back */
-  eviction(eviction: Eviction, wentBack: boolean): 'sure' | 'perhaps' | 'none' {
+  /** @param wasRolledBack whether the log was ever rolled back */
+  eviction(eviction: Eviction, wasRolledBack: boolean): 'sure' | 'perhaps' | 'none' {
     const name = nameOf(eviction);
     const known = this.#evictions.get(name) ?? 'none';
-    return known === 'sure' && wentBack && this.#overtaken.has(name) ? 'perhaps' : known;
+    return known === 'sure' && wasRolledBack && this.#overtaken.has(name) ? 'perhaps' : known;
   }
 
-  /** Prepares for a log that goes back now, or while this machine is down. @param shown the documents that it shows now */
-  mayGoBack(shown: Iterable<StoredDocument>): void {
+  /** Prepares for a log that is rolled back now, or while this machine is down. @param shown the documents that it shows now */
+  mayRollBack(shown: Iterable<StoredDocument>): void {
     for (const { collection, id, state } of shown) {
       const last = { collection, id, lastWriter: state.lastWriter };
       this.#overtake(last, nameOf(last));

@@ -30,8 +30,8 @@ export interface ObserverParts {
   /** The oracle of the Redis that the machine uses now. */
   readonly oracle: () => Oracle;
   readonly isAlive: () => boolean;
-  /** Whether the log has ever gone back. A replica may then be at a position that the present log never had. */
-  readonly wentBack: () => boolean;
+  /** Whether the log was ever rolled back. A replica may then be at a position that the present log never had. */
+  readonly wasRolledBack: () => boolean;
   /** The last position that was trimmed. */
   readonly trimmedUpTo: () => number;
   /** Whether the machine's clock has jumped. Views, and feeds that read from one, may then end early. */
@@ -96,7 +96,7 @@ export class Observer {
 
   /** @param after a token that this replica has reached; undefined: the feed begins now */
   readFeed(after: string | undefined): void {
-    const { replica, violation, isAlive, wentBack, clockJumped, trimmedUpTo } = this.#parts;
+    const { replica, violation, isAlive, wasRolledBack, clockJumped, trimmedUpTo } = this.#parts;
     const { oracle } = this.#parts;
     using view = replica.read();
     const feed = new FeedReader(decodeToken(after ?? view.token, 'after'), oracle, after !== undefined);
@@ -107,7 +107,7 @@ export class Observer {
         const { log, position, mark } = decodeToken(transaction.token, 'token');
         const isGone = oracle().log !== log || !oracle().markAt(position)?.startsWith(mark);
         if (!isAlive()) return;
-        if (wentBack() && isGone) {
+        if (wasRolledBack() && isGone) {
           feed.takeWhileGone(position, mark);
           return;
         }
@@ -121,7 +121,7 @@ export class Observer {
           code === 'LOG_UNAVAILABLE' ||
           code === 'STORE_UNAVAILABLE' ||
           (code === 'HISTORY_UNAVAILABLE' && (clockJumped() || feed.position < trimmedUpTo()));
-        if (isAlive() && !wentBack() && !mayEnd) violation(`a feed ended: ${error.message}`);
+        if (isAlive() && !wasRolledBack() && !mayEnd) violation(`a feed ended: ${error.message}`);
       },
     });
   }
@@ -183,7 +183,7 @@ export class Observer {
     this.#changed = true;
     this.#advance(token);
     if (collection !== eventCollection || result.definition.filter || result.definition.first !== undefined) return;
-    // M26. The event of a journaled transaction gives way to that of another with its key, which counts.
+    // M26. The event of a journaled transaction is replaced by that of another with its key, which counts.
     const isReplaced = ({ id }: StoredDocument) => ledger.operations.get(id)?.isKeyed === true;
     const updated = change.updated.map(({ document }) => document);
     for (const { id } of [...change.removed, ...updated.filter((document) => !isReplaced(document))]) {
@@ -201,7 +201,7 @@ export class Observer {
   #forget(id: string): void {
     const facts = this.#events.get(id);
     if (!this.#events.delete(id) || !facts) return;
-    // An event that was lost gives way to what it wrote over.
+    // If an event was lost, what it wrote over counts again.
     this.#countSuperseded(facts, -1);
     const { counter, by, serial } = facts;
     if (counter !== undefined) this.#sums.set(counter, (this.#sums.get(counter) ?? 0) - by);
@@ -227,7 +227,7 @@ export class Observer {
     const { log, position, mark } = this.#lastToken.token;
     const furthest = this.#furthest.get(log);
     const oracle = this.#parts.oracle();
-    // After the log went back, two histories may have the same position.
+    // After the log was rolled back, two histories may have the same position.
     const isSame = furthest && oracle.log === log && oracle.markAt(furthest.position)?.startsWith(furthest.mark);
     if (furthest && isSame && position < furthest.position)
       this.#parts.violation(`went back from ${furthest.position} to ${position} of ${log}`);
@@ -272,13 +272,13 @@ export class Observer {
 
   /** Checks the state at the view's position. With journaled writes over that state, the two cannot be compared. */
   #compareWithLog(view: View): void {
-    const { violation, wentBack } = this.#parts;
+    const { violation, wasRolledBack } = this.#parts;
     const oracle = this.#parts.oracle();
     const { log, position, mark, journaled } = decodeToken(view.token, 'token');
     this.#advance(view.token);
     const isOfLog = log === oracle.log && oracle.markAt(position)?.slice(0, mark.length) === mark;
     if (!isOfLog) {
-      if (!wentBack() && (position > 0 || oracle.log !== undefined))
+      if (!wasRolledBack() && (position > 0 || oracle.log !== undefined))
         violation(`stands at ${position} with the mark ${mark}, where the log has ${oracle.markAt(position)}`);
       return;
     }

@@ -82,7 +82,7 @@ export const kinds: readonly Kind[] = [
     interval: [100, 1_000],
   },
   {
-    name: 'the log goes back',
+    name: 'the log is rolled back',
     faults: { redisSave: 3, redisWipe: 1, redisRollback: 2, cut: 2, lossy: 1, gossip: 2, freeze: 1 },
     interval: [200, 2_500],
   },
@@ -97,7 +97,7 @@ export const kinds: readonly Kind[] = [
     interval: [50, 1_000],
   },
   {
-    name: 'the log goes back, and all else',
+    name: 'the log is rolled back, and all else',
     faults: {
       redisSave: 3,
       redisWipe: 2,
@@ -166,7 +166,7 @@ function kindOf(seed: number): Kind {
   return kind;
 }
 
-const canGoBack = ({ faults }: Kind): boolean => Boolean(faults.redisWipe ?? faults.redisRollback ?? faults.redisSplit);
+const canRollBack = ({ faults }: Kind): boolean => Boolean(faults.redisWipe ?? faults.redisRollback ?? faults.redisSplit);
 
 async function run(world: World, kind: Kind): Promise<void> {
   const { random } = world;
@@ -174,7 +174,7 @@ async function run(world: World, kind: Kind): Promise<void> {
   world.isHeavy = random.chance(0.01);
   world.snapshotTiming = {
     // A replica that comes back after a longer time finds a log that began without it, and may not take part.
-    newLogKeepMilliseconds: canGoBack(kind) ? limits.newLogKeepMilliseconds : random.pick([0, 0, 0, 3_000]),
+    newLogKeepMilliseconds: canRollBack(kind) ? limits.newLogKeepMilliseconds : random.pick([0, 0, 0, 3_000]),
     // Some schedules have no snapshots; others have one at each heartbeat.
     snapshotMinimumBytes: random.pick([1, 1, 2_000, 20_000, Number.POSITIVE_INFINITY]),
     leaseMilliseconds: random.pick([500, 2_000]),
@@ -328,10 +328,10 @@ async function checkAtRest(world: World): Promise<void> {
       const { token } = given;
       await world.until(
         replica.waitFor(token, 1_000).catch((error: unknown) => {
-          const isOfAnother = world.wentBack && error instanceof TokenUnreachableError;
-          // P50. If no replica noticed that the log went back past the token's position, the position may still be to come.
+          const isOfAnother = world.wasRolledBack && error instanceof TokenUnreachableError;
+          // P50. If no replica noticed that the log was rolled back past the token's position, the position may still be to come.
           const { log, position } = decodeToken(token, 'token');
-          const isPastEnd = world.wentBack && log === oracle.log && position > oracle.position;
+          const isPastEnd = world.wasRolledBack && log === oracle.log && position > oracle.position;
           const isToCome = isPastEnd && error instanceof ReplicaBehindError;
           if (!isOfAnother && !isToCome) world.violation(name, `cannot reach a token: ${error}`);
         }),

@@ -39,7 +39,7 @@ describe('a replica that has stopped taking part', () => {
     await pass(5_000);
     await b.cutOff();
     await a.upsert('cars', { _id: 'audi' });
-    world.goBack(saved);
+    world.rollBack(saved);
     await world.run(() => a.replica.status.version[0]?.log.endsWith('-grown') === true, 20_000);
     world.unite(world.server);
 
@@ -62,7 +62,7 @@ describe('a replica before an entry that does not decode', () => {
     const { a, b, world, pass, settle } = await simulate({ seed: 7, snapshots: { snapshotMinimumBytes: 1 } });
     await b.waitFor(await a.upsert('cars', { _id: 'vw' }));
     // The log now grew from another one: nobody can load it without a snapshot.
-    world.goBack(emptyServer);
+    world.rollBack(emptyServer);
     await settle();
     // P90. The new head has the first format, in which this version writes no snapshots.
     await world.run(() => world.server.redis.format > firstFormat, 70_000);
@@ -75,12 +75,12 @@ describe('a replica before an entry that does not decode', () => {
     }
     await pass(5_000);
     a.crash();
-    world.goBack(damagedAt(position, world.server.save()));
+    world.rollBack(damagedAt(position, world.server.save()));
     b.mend();
     await pass(5_000);
     const { problem } = b.replica.status;
 
-    world.goBack(emptyServer);
+    world.rollBack(emptyServer);
     await settle();
 
     expect(problem).toMatch(/does not decode: loading the stored state/);

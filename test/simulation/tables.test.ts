@@ -135,7 +135,7 @@ describe('P33: a replica with a disk', () => {
     expect(a.read('cars', 'vw')).toEqual({ doors: 4, make: 'VW' });
   });
 
-  it('P48: appends transactions that it had applied before a crash, if the log went back and was healed meanwhile', async () => {
+  it('P48: appends transactions that it had applied before a crash, if the log was rolled back and was healed meanwhile', async () => {
     const { a, b, world, settle, pass } = await simulate({ seed: 38 });
     await b.waitFor(await a.upsert('cars', { _id: 'vw', doors: 4 }));
     const saved = world.server.save();
@@ -144,11 +144,11 @@ describe('P33: a replica with a disk', () => {
     await b.upsert('cars', { _id: 'bmw' });
     await pass(2_000);
     b.crash();
-    world.goBack(saved);
+    world.rollBack(saved);
     a.mend();
     await a.upsert('cars', { _id: 'vw', doors: 5 });
     // Replica a has the log as it was before the writes of b, and begins another log with that.
-    world.goBack(emptyServer);
+    world.rollBack(emptyServer);
     await world.run(() => a.replica.status.version[0]?.log.endsWith('-grown') === true, 20_000);
 
     b.start();
@@ -208,14 +208,14 @@ describe('P33: a replica with a disk', () => {
     await world.until(a.send(...ids.map((_id) => upserting('cars', { _id }))));
     await settle();
     await pass(2_000);
-    world.goBack(emptyServer);
+    world.rollBack(emptyServer);
     const isWritingAnew = () => a.machine.disk?.contents.keptAnew !== undefined;
     await world.run(isWritingAnew, 30_000);
     expect(isWritingAnew()).toBe(true);
 
     for (const replica of [a, b]) replica.crash();
     world.replaceDisk(b.machine, emptyDisk);
-    world.goBack(emptyServer);
+    world.rollBack(emptyServer);
     for (const replica of [a, b]) replica.start();
     await settle();
 

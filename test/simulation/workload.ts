@@ -155,7 +155,7 @@ export async function followToken(world: World, machine: Machine, running: Runni
   } catch (error) {
     const isLate =
       error instanceof ReplicaBehindError || (error instanceof StoreUnavailableError && running.isStopping);
-    if (process.isAlive && !world.wentBack && !isLate)
+    if (process.isAlive && !world.wasRolledBack && !isLate)
       world.violation(machine.name, `a token cannot be waited for: ${String(error)}`);
     return;
   }
@@ -164,7 +164,7 @@ export async function followToken(world: World, machine: Machine, running: Runni
   const { oracle } = machine.link.server;
   const isOfLog = (token: Token) => oracle.log === token.log && oracle.markAt(token.position)?.startsWith(token.mark);
   using view = replica.read();
-  if (world.wentBack && !(isOfLog(decodeToken(given.token, 'token')) && isOfLog(decodeToken(view.token, 'token'))))
+  if (world.wasRolledBack && !(isOfLog(decodeToken(given.token, 'token')) && isOfLog(decodeToken(view.token, 'token'))))
     return;
   const missing = given.events.find((event) => !observer.shown.has(event) && !ledger.isLost(event));
   if (missing !== undefined) world.violation(machine.name, `has what a token shows, and does not show ${missing}`);

@@ -91,7 +91,7 @@ export class World {
   /** Called in the turn in which a replica becomes ready. */
   onReady: (machine: Machine) => void = () => {};
   /** Whether the log was wiped or set back. */
-  wentBack = false;
+  wasRolledBack = false;
   readonly sizes: Sizes;
   #violations: string[] = [];
 
@@ -159,11 +159,11 @@ export class World {
       ledger,
       oracle: () => link.server.oracle,
       isAlive: () => process.isAlive,
-      wentBack: () => this.wentBack,
+      wasRolledBack: () => this.wasRolledBack,
       trimmedUpTo: () => link.server.redis.trimmedUpTo,
       clockJumped: () => machine.clock.hasJumped,
       eviction: ({ collection, id, state }) =>
-        machine.eviction({ collection, id, lastWriter: state.lastWriter }, this.wentBack),
+        machine.eviction({ collection, id, lastWriter: state.lastWriter }, this.wasRolledBack),
       violation: (problem) => this.violation(machine.name, problem),
     });
     const running: Running = { process, connection, journal, replica, observer, isReady: false, isStopping: false };
@@ -202,10 +202,10 @@ export class World {
   }
 
   /** Sets Redis back to an earlier copy, or to an empty one. */
-  goBack(saved: SavedServer): void {
-    this.wentBack = true;
+  rollBack(saved: SavedServer): void {
+    this.wasRolledBack = true;
     const { head } = saved.contents;
-    this.trace.add('redis', () => (head ? `goes back to ${head.position} of ${head.log}` : 'is empty'));
+    this.trace.add('redis', () => (head ? `is rolled back to ${head.position} of ${head.log}` : 'is empty'));
     this.server.stop();
     this.server.setBack(saved);
     this.#reassess();
@@ -214,7 +214,7 @@ export class World {
 
   /** Splits Redis into two masters with the same contents. @param goes whether a machine uses the new one */
   split(goes: (machine: Machine) => boolean): void {
-    this.wentBack = true;
+    this.wasRolledBack = true;
     const other = this.#newServer('other redis');
     other.setBack(this.server.save());
     for (const machine of this.machines) if (goes(machine)) this.#move(machine, other);
@@ -253,7 +253,7 @@ export class World {
 
   /** Finds the events that no machine has any more, after a log or a disk was lost. */
   #reassess(): void {
-    for (const machine of this.machines) machine.mayGoBack(machine.running?.observer.evicted ?? []);
+    for (const machine of this.machines) machine.mayRollBack(machine.running?.observer.evicted ?? []);
     const onDisks = new Set(this.machines.flatMap(({ disk }) => (disk ? eventsOn(disk.contents) : [])));
     const isShown = (event: string) =>
       this.machines.some(({ running }) => running?.isReady && running.observer.shown.has(event));
@@ -268,7 +268,7 @@ export class World {
     const gone = disk.contents.transactions.filter(({ origin, number }) => !kept.has(`${origin} ${number}`));
     for (const event of this.ledger.lose(gone)) machine.shown.delete(event);
     machine.useDisk(contents);
-    if (this.wentBack) this.#reassess();
+    if (this.wasRolledBack) this.#reassess();
     this.trace.add(machine.name, () =>
       contents === emptyDisk ? 'loses its disk' : 'is given an earlier copy of its disk',
     );
@@ -323,7 +323,7 @@ export class World {
     observer.open(this.queries);
     const missing = [...machine.shown].find((event) => !observer.shown.has(event));
     // A replica that starts without its site may lack newer events.
-    if (missing !== undefined && !this.wentBack && replica.status.connected)
+    if (missing !== undefined && !this.wasRolledBack && replica.status.connected)
       this.violation(machine.name, `showed ${missing} before it was started again, and does not now`);
     this.onReady(machine);
   }
@@ -342,14 +342,14 @@ export class World {
 
   #died(machine: Machine, running: Running): void {
     if (machine.running !== running) return;
-    machine.mayGoBack(running.observer.evicted);
+    machine.mayRollBack(running.observer.evicted);
     machine.running = undefined;
     machine.generation += 1;
     running.connection.close();
     running.journal?.lose();
     for (const event of running.observer.shown.keys()) machine.shown.add(event);
     if (!machine.disk) machine.forgetEvictions();
-    if (this.wentBack) this.#reassess();
+    if (this.wasRolledBack) this.#reassess();
     this.#checkDisks();
     this.trace.add(machine.name, () => 'is gone');
   }

@@ -115,8 +115,8 @@ export const circle: readonly string[] = [
 ];
 
 /**
- * Packages that only one room and the rooms inside it may import, so that a replacement concerns only that room. Own code is given
- * the builder of Pothos, so its types know it, too.
+ * Packages that only one room and the rooms inside it may import, so that a replacement concerns only that room. Custom resolvers are given
+ * the builder of Pothos, so their types know it, too.
  */
 export const keptTo: Readonly<Record<string, readonly string[]>> = {
   ioredis: ['replica/redis/'],

@@ -1,5 +1,5 @@
 /**
- * The reader of documents at one version. Queries read it, views overlay one with another, and the rooms above receive
+ * The reader of documents at one version. Queries read it, views overlay one with another, and the folders above receive
  * it.
  */
 

@@ -95,7 +95,7 @@ export class Prefix implements States, Touched {
   readonly closedLogs: readonly ClosedLog[];
   readonly ancestry: Ancestry;
   readonly history: LogHistory;
-  /** The newest entries. This replica appends them again if the log goes back. */
+  /** The newest entries. This replica appends them again if the log is rolled back. */
   readonly kept: KeptEntries;
   readonly marks: KnownMarks;
   /** The documents that changed lately, with their former states. */

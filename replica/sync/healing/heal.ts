@@ -1,5 +1,5 @@
 /**
- * Healing. If the site's log was lost or went back, a replica begins a new log with its own state, and appends what
+ * Healing. If the site's log was lost or rolled back, a replica begins a new log with its own state, and appends what
  * only the current log has. The healer may die, pause or lose its lease at any step: nobody reads what it wrote before
  * the last step, and that step does nothing if the stored data changed meanwhile. docs/internals/protocol.md, P43, P46
  * and P47.
@@ -100,7 +100,7 @@ class Healing {
         const { log, position } = this.#head;
         logger.warn(
           { closed: this.#prefix.head.log, over: over?.log, log, position },
-          'the log went back: began another',
+          'the log was rolled back: began another',
         );
         return true;
       }

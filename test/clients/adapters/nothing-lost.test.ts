@@ -101,9 +101,9 @@ describe.each(adapters)('%s', (_, open) => {
   const cycle: Record<string, unknown> = {};
   cycle.self = cycle;
   it.each([
-    [{ text: 'NO_STOCK' }, 'NO_STOCK', 'own code refuses it'],
-    [{ text: 'NOT_FOUND' }, 'NOT_FOUND', 'own code refuses it'],
-    [{ text: 'FORBIDDEN' }, 'FORBIDDEN', 'own code refuses it'],
+    [{ text: 'NO_STOCK' }, 'NO_STOCK', 'the custom check refuses it'],
+    [{ text: 'NOT_FOUND' }, 'NOT_FOUND', 'the custom check refuses it'],
+    [{ text: 'FORBIDDEN' }, 'FORBIDDEN', 'the custom check refuses it'],
     [{ tags: { x: Number.NaN } }, 'BAD_USER_INPUT', '.tags.x is NaN'],
     [{ tags: { x: [Number.POSITIVE_INFINITY] } }, 'BAD_USER_INPUT', '.tags.x.0 is Infinity'],
     [{ tags: { x: new Set([1]) } }, 'BAD_USER_INPUT', '.tags.x is of the type Set'],
@@ -149,7 +149,7 @@ describe.each(adapters)('%s', (_, open) => {
     expect(app.reports()).toEqual([]);
   });
 
-  it('keeps a write at which own code fails, and lets the others pass', async () => {
+  it('keeps a write at which a custom check fails, and lets the others pass', async () => {
     vi.stubEnv('FAILING_TEXT', 'fails');
     await using story = await begin<App>(open);
     const { ann, app, note, a } = story;
@@ -164,7 +164,7 @@ describe.each(adapters)('%s', (_, open) => {
     await soon(() => notesOf(server, ann)).toContainEqual(note('a', { text: 'fails', n: 1 }));
   });
 
-  it('stays live while own code fails at writes, until the user mends or removes their documents', async () => {
+  it('stays live while a custom check fails at writes, until the user mends or removes their documents', async () => {
     vi.stubEnv('FAILING_TEXT', 'fails');
     await using story = await begin<App>(open);
     const { ann, app, note } = story;

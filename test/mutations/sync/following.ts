@@ -65,7 +65,7 @@ export const ofFollowing: readonly Mutation[] = [
     },
     {
       rule: 'follower',
-      what: 'a log that went back is not noticed',
+      what: 'a log that was rolled back is not noticed',
       find: '    if (end.position < from.position)\n',
       replacement: '    if (end.position < 0)\n',
     },

@@ -7,16 +7,16 @@ import { World } from './sites.ts';
 import { type Happenings, histories, settle } from './steps.ts';
 
 const worlds = [
-  { name: 'one site with keys', sizes: [[2], [3], [5]], hasBridges: false, goesBack: false, hasKeys: true },
+  { name: 'one site with keys', sizes: [[2], [3], [5]], hasBridges: false, rollsBack: false, hasKeys: true },
   {
-    name: 'one site with keys whose log goes back',
+    name: 'one site with keys whose log is rolled back',
     sizes: [[2], [3], [4]],
     hasBridges: false,
-    goesBack: true,
+    rollsBack: true,
     hasKeys: true,
   },
-  { name: 'one site', sizes: [[2], [3], [5]], hasBridges: false, goesBack: false, hasKeys: false },
-  { name: 'one site whose log goes back', sizes: [[2], [3], [4]], hasBridges: false, goesBack: true, hasKeys: false },
+  { name: 'one site', sizes: [[2], [3], [5]], hasBridges: false, rollsBack: false, hasKeys: false },
+  { name: 'one site whose log is rolled back', sizes: [[2], [3], [4]], hasBridges: false, rollsBack: true, hasKeys: false },
   {
     name: 'two sites',
     sizes: [
@@ -26,18 +26,18 @@ const worlds = [
       [3, 2],
     ],
     hasBridges: true,
-    goesBack: false,
+    rollsBack: false,
     hasKeys: false,
   },
   {
-    name: 'three sites whose logs go back',
+    name: 'three sites whose logs are rolled back',
     sizes: [
       [1, 1, 1],
       [2, 1, 1],
       [2, 2, 1],
     ],
     hasBridges: true,
-    goesBack: true,
+    rollsBack: true,
     hasKeys: false,
   },
 ];

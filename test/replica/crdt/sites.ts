@@ -1,6 +1,6 @@
 /**
  * Sites as far as merging goes: replicas that stage, append, apply, restart over a journal, save and load snapshots chunk by
- * chunk, hand on after their log went back, and bridges between sites. Some documents, in two chunks.
+ * chunk, hand on after their log was rolled back, and bridges between sites. Some documents, in two chunks.
  */
 
 import { TypeMismatchError } from '../../../common/errors.ts';

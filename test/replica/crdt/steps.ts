@@ -145,12 +145,12 @@ const times = <T>(count: number, arbitrary: T): T[] => Array.from({ length: coun
 export interface Happenings {
   readonly request: fc.Arbitrary<Request>;
   readonly hasBridges: boolean;
-  readonly goesBack: boolean;
+  readonly rollsBack: boolean;
   /** Whether some transactions have an idempotency key. */
   readonly hasKeys: boolean;
 }
 
-export const histories = ({ request, hasBridges, goesBack, hasKeys }: Happenings) =>
+export const histories = ({ request, hasBridges, rollsBack, hasKeys }: Happenings) =>
   fc.commands(
     [
       ...times(12, writes(request, hasKeys)),
@@ -160,7 +160,7 @@ export const histories = ({ request, hasBridges, goesBack, hasKeys }: Happenings
       ...times(3, applies),
       ...times(4, syncs),
       ...(hasBridges ? times(8, bridges) : []),
-      ...(goesBack ? [heals] : []),
+      ...(rollsBack ? [heals] : []),
     ],
     { maxCommands: 60, size: 'max' },
   );

@@ -85,7 +85,7 @@ describe('a void transaction', () => {
   });
 });
 
-describe('a void increment that counts after the log went back', () => {
+describe('a void increment that counts after the log was rolled back', () => {
   const increment = (by: number): readonly Write[] => [
     { id: 'a', request: { kind: 'update', operation: { kind: 'increment', path: ['likes'], by } } },
   ];

@@ -87,7 +87,7 @@ describe('a follower that receives entries', () => {
 
   it.each(['rejoining', 'stopped', 'closed'] as const)('applies nothing while its link is %s', async (kind) => {
     const { inside, entry } = behind(1);
-    inside.link.dispatch({ kind: 'logReplaced', problem: 'it went back' });
+    inside.link.dispatch({ kind: 'logReplaced', problem: 'it was rolled back' });
     if (kind === 'stopped') inside.link.dispatch({ kind: 'noWayFound', problem: 'there is none' });
     if (kind === 'closed') inside.link.dispatch({ kind: 'closed' });
     inside.follower.offer(entry(1));
@@ -149,7 +149,7 @@ describe('a follower that reads', () => {
   it.each<[string, (head: Head) => Head | undefined]>([
     ['is gone', () => undefined],
     ['is another one', (head) => ({ ...head, log: 'f'.repeat(32) })],
-    ['went back', (head) => ({ ...head, position: head.position - 1 })],
+    ['was rolled back', (head) => ({ ...head, position: head.position - 1 })],
     ['has another chain hash there', (head) => ({ ...head, mark: 'f'.repeat(40) })],
   ])('reports that the log %s if a read finds nothing after its head', async (_, change) => {
     const { site, inside } = behind(2);
@@ -179,7 +179,7 @@ describe('a follower that reads', () => {
       },
     ],
     [
-      'went back',
+      'was rolled back',
       (site: TestSite) => {
         const { contents } = site.redis;
         const [first] = site.published;

@@ -31,7 +31,7 @@ const events: readonly LinkEvent[] = [
   { kind: 'retriedByWrite' },
   { kind: 'entryUndecodable', problem: 'it does not decode' },
   { kind: 'entryDecoded' },
-  { kind: 'logReplaced', problem: 'it went back' },
+  { kind: 'logReplaced', problem: 'it was rolled back' },
   { kind: 'rejoined' },
   { kind: 'noWayFound', problem: 'there is no way' },
   { kind: 'closed' },

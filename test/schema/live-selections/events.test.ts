@@ -7,7 +7,7 @@ import { operator } from '../../access/rights.ts';
 import type { Api } from '../api.ts';
 import { searchesOf } from '../turns-of-search.ts';
 import { ann, at, Client, openTracker, removeAll, type Write, write } from './site.ts';
-import { ownCode } from './tracker.ts';
+import { customResolver } from './tracker.ts';
 
 let api: Api;
 beforeAll(async () => {
@@ -17,7 +17,7 @@ afterAll(() => api[Symbol.asyncDispose]());
 
 const withAnn = { members: { ann: true } };
 beforeEach(async () => {
-  ownCode.afterReading = nextTurn;
+  customResolver.afterReading = nextTurn;
   await removeAll(api);
   await write(
     api,
@@ -101,7 +101,7 @@ describe('L64: a document of a live query is updated', () => {
     expect(await client.after(['people', 'bob', { name: 'Rob' }])).toEqual([]);
   });
 
-  it('in a subscription of own code', async () => {
+  it('in a subscription of a custom resolver', async () => {
     using client = await watch('board { load lead { name } }');
 
     expect(await client.after(['tasks', 'a', { hours: 5 }])).toMatchObject([[{ load: 5 }, { load: 0 }]]);
@@ -112,10 +112,10 @@ describe('L64: a document of a live query is updated', () => {
 
   it('after an execution that failed', async () => {
     using client = await watch(`projects { ${updates('load lead { name }')} }`);
-    ownCode.afterReading = () => Promise.reject(new Error('a service is down'));
+    customResolver.afterReading = () => Promise.reject(new Error('a service is down'));
     await write(api, ['tasks', 'a', { hours: 2 }], ['tasks', 'b', { project: 'q' }]);
     expect(await client.answers()).toMatchObject([{ errors: [{ path: ['live', 'updated', 0, 'node', 'load'] }] }]);
-    ownCode.afterReading = nextTurn;
+    customResolver.afterReading = nextTurn;
 
     expect(await client.after(['people', 'bob', { name: 'Rob' }])).toEqual(
       updated({ _id: 'p', load: 2, lead: { name: 'Rob' } }),
@@ -149,9 +149,9 @@ describe('L64: a document of a live query is updated', () => {
     expect(await counts()).toEqual([0]);
   });
 
-  it('L75: when a document changes after an own field has read it, and before that field has its value', async () => {
-    ownCode.afterReading = () => {
-      ownCode.afterReading = nextTurn;
+  it('L75: when a document changes after a custom field has read it, and before that field has its value', async () => {
+    customResolver.afterReading = () => {
+      customResolver.afterReading = nextTurn;
       return write(api, ['tasks', 'a', { hours: 7 }]);
     };
 
@@ -191,7 +191,7 @@ describe('behind a reference, a member', () => {
     expect(await client.after(['people', 'bob', { isListed: true }])).toEqual([{ project: { lead: { name: 'Rob' } } }]);
   });
 
-  it('hears of hidden documents that own code reads as the admin', async () => {
+  it('hears of hidden documents that a custom resolver reads as the admin', async () => {
     using client = await watch('person(id: "cy") { person { isBusy } }');
 
     expect(await client.after(['tasks', 'hidden', { assignee: 'cy' }])).toEqual([{ person: { isBusy: true } }]);
@@ -218,13 +218,13 @@ describe('the cost of a change behind a reference', () => {
     expect(await other.events()).toEqual([{ live: events[0] }]);
   });
 
-  it('is one call of an own field', async () => {
+  it('is one call of a custom field', async () => {
     await write(api, ...many(50));
     using client = await watch(`projects { inserted { node { _id load } } ${updates('load')} }`);
-    ownCode.loaded = [];
+    customResolver.loaded = [];
 
     expect(await client.after(['tasks', 'a', { hours: 4 }])).toMatchObject(updated({ _id: 'p', load: 4 }));
-    expect(ownCode.loaded).toEqual(['p']);
+    expect(customResolver.loaded).toEqual(['p']);
   });
 
   it('L74: is limited, and a subscription that reads more ends and leaves nothing behind', async () => {

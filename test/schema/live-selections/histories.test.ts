@@ -185,7 +185,7 @@ function operationsOf({ asked: { name, given, selection }, form }: History) {
 }
 
 let usual: Api;
-/** Gives way wherever it can, so that events are executed after later transactions. */
+/** Yields wherever it can, so that events are executed after later transactions. */
 let hurried: Api;
 beforeAll(async () => {
   [usual, hurried] = await Promise.all([openTracker(), openTracker({ turnMilliseconds: 0 })]);

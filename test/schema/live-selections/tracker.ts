@@ -1,4 +1,4 @@
-/** A tracker with references of every kind, own fields, and rules through one and two references. */
+/** A tracker with references of every kind, custom fields, and rules through one and two references. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import {
   boolean,
@@ -17,8 +17,8 @@ import {
 
 const isMember = path('members', claim('sub')).eq(true);
 
-/** What tests learn from own fields, and make them wait for. */
-export const ownCode: { loaded: string[]; afterReading: () => Promise<unknown> } = {
+/** What tests learn from custom fields, and make them wait for. */
+export const customResolver: { loaded: string[]; afterReading: () => Promise<unknown> } = {
   loaded: [],
   afterReading: nextTurn,
 };
@@ -66,9 +66,9 @@ export default defineCollections(
       builder.objectField('Project', 'load', (t) =>
         t.int({
           async resolve({ _id }, _, context) {
-            ownCode.loaded.push(_id);
+            customResolver.loaded.push(_id);
             const tasks = await reader(context).find('tasks', { where: { projectId: { eq: _id } } });
-            await ownCode.afterReading();
+            await customResolver.afterReading();
             return tasks.reduce((sum, { hours }) => sum + (hours ?? 0), 0);
           },
         }),

@@ -33,7 +33,7 @@ describe('a filter that follows a reference', () => {
     ['a mutation', () => api.run(`mutation { updateNotes(${where}, set: { n: 1 }) { __typename } }`)],
     ['a live query', () => subscribe(`notes(${where}) { nodes { _id } }`)],
     ['a live aggregate', () => subscribe(`notesAggregate(${where}) { groups { count } }`)],
-  ])('L65: gives way while it searches behind the reference, for %s', async (_, request) => {
+  ])('L65: yields while it searches behind the reference, for %s', async (_, request) => {
     expect(await turnsOfSearch(api, request)).toBeGreaterThan(2);
   });
 

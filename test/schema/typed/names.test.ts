@@ -105,7 +105,7 @@ const shop = defineCollections(
 );
 
 describe('a shop with the types Order, Document, Node and Subscription', () => {
-  it('serves its own types and own code under their names, and the built-in ones under the others', async () => {
+  it('serves its own types and custom resolvers under their names, and the built-in ones under the others', async () => {
     await using api = await openApi(checkDefinitions(shop));
     await using events = await api.subscribe('subscription { orders(orderBy: { total: DESC }) { nodes { twice } } }');
     await events.next();

@@ -149,7 +149,7 @@ describe('a removal that takes thousands of documents along', () => {
   it.each([
     ['one document', 'removeProject(id: "p")'],
     ['a filter', 'removeProjects(where: { _id: { eq: "p" } })'],
-  ])('L65: gives way between its searches, and is seen as a whole: %s', async (_, removal) => {
+  ])('L65: yields between its searches, and is seen as a whole: %s', async (_, removal) => {
     await using paused = await openApi(definitions, { turnMilliseconds: 0 });
     const chain = Array.from({ length: count }, (_, n) => ({
       _id: `n${n}`,

@@ -100,7 +100,7 @@ describe('a renamed field', () => {
     expect(await api.run(query)).toEqual({ new: both, old: both });
   });
 
-  it('has its new name in own code', async () => {
+  it('has its new name in custom resolvers', async () => {
     expect(await api.run('mutation { praise(id: "b") { title stars size { width } summary } }')).toEqual({
       praise: { title: 'B', stars: 5, size: null, summary: 'B: 5' },
     });

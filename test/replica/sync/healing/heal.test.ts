@@ -11,7 +11,7 @@ import { Inside, logId, TestSite, write } from '../inside.ts';
 const other = 'b.bbbbbbbb';
 
 /** Opens a replica with two transactions, and sets the log back to the first one. */
-async function wentBack() {
+async function rolledBackSite() {
   const site = new TestSite();
   const inside = new Inside(site).open();
   site.append(write(other, 1));
@@ -44,7 +44,7 @@ const loaded = async (site: TestSite) => {
 
 describe('healing', () => {
   it('P43: begins a log that grew from the healer’s, with all its documents', async () => {
-    const { site, inside, parts } = await wentBack();
+    const { site, inside, parts } = await rolledBackSite();
     expect(await heal(parts, inside.state.prefix, foundIn(site))).toBe(true);
     expect(isGrown(site.head.log)).toBe(true);
     expect(site.redis.snapshots.contents.listed.size).toBe(1);
@@ -57,14 +57,14 @@ describe('healing', () => {
   });
 
   it('begins a log if there is none', async () => {
-    const { site, inside, parts } = await wentBack();
+    const { site, inside, parts } = await rolledBackSite();
     site.redis.setBack({ ...site.redis.contents, head: undefined, stream: [], origins: new Map() });
     expect(await heal(parts, inside.state.prefix, undefined)).toBe(true);
     expect((await loaded(site)).origins).toEqual(new Map([[other, 2]]));
   });
 
   it('P46: appends the entries of the current log, and those that both have only once', async () => {
-    const { site, inside, parts } = await wentBack();
+    const { site, inside, parts } = await rolledBackSite();
     site.append(write('d.dddddddd', 1, { id: 'fiat', position: 1 }));
     const found = foundIn(site);
     // The new log includes transactions that arrive during the healing.
@@ -79,7 +79,7 @@ describe('healing', () => {
   it.each(['heal', 'snapshot'] as const)(
     'P45: does nothing while another replica has the lease to %s',
     async (kind) => {
-      const { site, inside, parts } = await wentBack();
+      const { site, inside, parts } = await rolledBackSite();
       const before = site.head;
       await site.snapshots.takeLease(kind, 'somebody', 60_000);
       expect(await heal(parts, inside.state.prefix, foundIn(site))).toBe(false);
@@ -92,7 +92,7 @@ describe('healing', () => {
   );
 
   it('P47: does nothing to a log that has changed since it was read', async () => {
-    const { site, inside, parts } = await wentBack();
+    const { site, inside, parts } = await rolledBackSite();
     const found = foundIn(site);
     site.redis.setBack({ ...site.redis.contents, head: undefined, stream: [], origins: new Map() });
     site.redis.create('f'.repeat(32), 0);
@@ -104,7 +104,7 @@ describe('healing', () => {
   });
 
   it('releases its leases, even if it fails', async () => {
-    const { site, inside, parts } = await wentBack();
+    const { site, inside, parts } = await rolledBackSite();
     site.redis.isFull = true;
     await expect(heal(parts, inside.state.prefix, foundIn(site))).rejects.toMatchObject({ code: 'LOG_UNAVAILABLE' });
     site.redis.isFull = false;

@@ -162,13 +162,13 @@ describe('a replica that rejoins', () => {
     const before = site.redis.contents;
     site.append(write(other, 2), write(other, 3, { id: 'fiat' }));
     await inside.follower.catchUp();
-    // The log went back and continued with other transactions. A snapshot has those that this replica lacks.
+    // The log was rolled back and continued with other transactions. A snapshot has those that this replica lacks.
     site.redis.setBack(before);
     const elsewhere = new Inside(site, { origin: 'c.cccccccc' }).open();
     site.append(write('d.dddddddd', 1, { id: 'bmw' }));
     await elsewhere.follower.catchUp();
     await snapshot({ site, inside: elsewhere });
-    rejoin.begin('it went back');
+    rejoin.begin('it was rolled back');
     await expect
       .poll(() => {
         site.timers.advance(1);

@@ -1,4 +1,4 @@
-/** Documents as own code sees them: the fields of their definition are properties. */
+/** Documents as custom resolvers see them: the fields of their definition are properties. */
 import { memoized } from '../../common/memoized.ts';
 import type { CollectionDefinition, FieldDefinition } from '../../definitions/definitions.ts';
 import { readStored } from '../../definitions/kinds.ts';
@@ -7,7 +7,7 @@ import { AttachmentToken, isValueObject, type Value, type ValueObject } from '..
 import type { TypedDocument } from '../nodes.ts';
 import { documentField } from './values.ts';
 
-export class OwnDocument {
+export class ResolverDocument {
   readonly #typed: TypedDocument;
 
   constructor(typed: TypedDocument) {
@@ -19,7 +19,7 @@ export class OwnDocument {
   }
 
   /** The document as the other resolvers know it. */
-  static typed(own: OwnDocument): TypedDocument {
+  static typed(own: ResolverDocument): TypedDocument {
     return own.#typed;
   }
 
@@ -34,23 +34,23 @@ export class OwnDocument {
   }
 }
 
-/** Own code is written with the definitions, and so knows only the present name of a renamed field. */
+/** Custom resolvers are written with the definitions, and so know only the present name of a renamed field. */
 const nameOf = ([key, { renamed }]: readonly [string, FieldDefinition]): string => renamed ?? key;
 
 /** One class for each definition: properties of a class cost nothing until they are read. */
-const classOf = memoized((definition: CollectionDefinition): typeof OwnDocument => {
-  const made = class extends OwnDocument {};
+const classOf = memoized((definition: CollectionDefinition): typeof ResolverDocument => {
+  const made = class extends ResolverDocument {};
   for (const [key, field] of Object.entries(definition.fields)) {
     Object.defineProperty(made.prototype, nameOf([key, field]), {
-      get(this: OwnDocument) {
-        return shownTo(field, documentField(OwnDocument.typed(this), key));
+      get(this: ResolverDocument) {
+        return shownTo(field, documentField(ResolverDocument.typed(this), key));
       },
     });
   }
   return made;
 });
 
-export const ownDocument = (typed: TypedDocument): OwnDocument => new (classOf(typed.definition))(typed);
+export const resolverDocument = (typed: TypedDocument): ResolverDocument => new (classOf(typed.definition))(typed);
 
 const memberOf = (map: ValueObject, key: string): Value | undefined => (Object.hasOwn(map, key) ? map[key] : undefined);
 

@@ -18,7 +18,7 @@ let b: EmbeddedServer;
 let auditLog: string;
 let COLLECTIONS: string;
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'tideline-own-code-'));
+  folder = await mkdtemp(join(tmpdir(), 'tideline-custom-resolvers-'));
   auditLog = join(folder, 'audit.log');
   COLLECTIONS = join(folder, 'collections.ts');
   const manifest = join(folder, 'documents.json');
@@ -92,7 +92,7 @@ it('does not hold up the end of the server', async () => {
   );
   const server = await openServer({ COLLECTIONS: file });
   const answered = server.ask('mutation { never }').catch(() => 'no answer');
-  await eventually('own code is waiting', () => 'isWaiting' in globalThis);
+  await eventually('the custom resolver is waiting', () => 'isWaiting' in globalThis);
   await server[Symbol.asyncDispose]();
   expect(await answered).toBe('no answer');
 });

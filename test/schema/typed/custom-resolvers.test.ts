@@ -18,7 +18,7 @@ import {
 } from '../../../definitions/language.ts';
 import { type Api, openApi } from '../api.ts';
 
-/** What the own code of this file waits for. */
+/** What the custom resolvers of this file wait for. */
 let gate: { readonly entered: Promise<void>; enter(): void; readonly opened: Promise<void>; open(): void };
 function closeGate() {
   let [enter, open] = [() => {}, () => {}];
@@ -190,7 +190,7 @@ afterAll(() => api[Symbol.asyncDispose]());
 
 const sell = 'mutation { sell(product: "lamp") { left order { product buyer } } }';
 
-describe('own code', () => {
+describe('a custom resolver', () => {
   it('adds queries, and fields to the types of collections', async () => {
     const query = '{ available(first: 5) { title isInStock } products(first: 1) { nodes { isInStock } } }';
     expect(await api.run(query)).toEqual({
@@ -276,7 +276,7 @@ describe('own code', () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
     try {
       const never = api.refused('{ never }');
-      await vi.advanceTimersByTimeAsync(limits.ownCodeMilliseconds);
+      await vi.advanceTimersByTimeAsync(limits.customResolverMilliseconds);
       expect(await never).toMatchObject({ message: 'Unexpected error' });
     } finally {
       vi.useRealTimers();
@@ -309,7 +309,7 @@ describe('beforeCommit', () => {
     expect(await api.run('{ account(id: "a") { balance } }')).toEqual({ account: { balance: 0 } });
   });
 
-  it('is followed by the first result if own code fails once the mutation is committed', async () => {
+  it('is followed by the first result if a custom resolver fails once the mutation is committed', async () => {
     await api.run(`mutation { ${add(1)} }`);
     const waiting = api.run('mutation { payFirst { balance } wait }');
     await gate.entered;

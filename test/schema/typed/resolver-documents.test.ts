@@ -1,4 +1,4 @@
-/** Documents as own code reads and writes them. */
+/** Documents as custom resolvers read and write them. */
 import { inspect } from 'node:util';
 import { expect, it } from 'vitest';
 import { limits } from '../../../common/limits.ts';
@@ -19,7 +19,7 @@ import {
 import { memoryOf } from '../../../replica/values/memory-costs.ts';
 import { openApi } from '../api.ts';
 
-it('own code reads and writes each kind of field', async () => {
+it('a custom resolver reads and writes each kind of field', async () => {
   const kinds = defineCollections(
     {
       things: collection('Thing', {
@@ -78,7 +78,7 @@ it('own code reads and writes each kind of field', async () => {
   expect(await things.run(copy)).toEqual({ copy: [] });
 });
 
-it('own code can print documents', async () => {
+it('a custom resolver can print documents', async () => {
   const printed: string[] = [];
   const notes = defineCollections(
     { notes: collection('Note', { text: string(), likes: counter() }) },
@@ -102,7 +102,7 @@ it('own code can print documents', async () => {
   expect(printed).toEqual(['{"_id":"a","text":"A","likes":0}', "{ _id: 'a', text: 'A', likes: 0 }"]);
 });
 
-it('lists of own code count against the memory of their operation', async () => {
+it('lists of custom resolvers count against the memory of their operation', async () => {
   const notes = defineCollections(
     { notes: collection('Note', { text: string() }) },
     {
@@ -123,7 +123,7 @@ it('lists of own code count against the memory of their operation', async () => 
   expect((await api.answer(query(3))).errors).toBeUndefined();
 });
 
-it('a long list of own code gives way to other requests', async () => {
+it('a long list of a custom resolver yields to other requests', async () => {
   const numbers = Array.from({ length: 3_000 }, (_, index) => index);
   const nothing = defineCollections(
     {},
