@@ -1,7 +1,7 @@
 /**
- * A10. Decides who may use an attachment, that is, read its bytes and put it into documents. Its id and hash are no secrets,
- * as anyone with an equal file can compute them. So a principal must have uploaded the file, or see a document that
- * contains the attachment now.
+ * A10. Decides who may use an attachment, that is, read its bytes and put it into documents. Its id and hash are no
+ * secrets, as anyone with an equal file can compute them. So a principal must have uploaded the file, or see a document
+ * that contains the attachment now.
  */
 import { UnauthenticatedError } from '../common/errors.ts';
 import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';

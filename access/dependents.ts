@@ -1,7 +1,7 @@
 /**
  * What a removal does to documents that refer to the removed one, as their definitions ask by `onRemove`.
- * The definition decides, and not the rights of whoever removes: whoever may remove a project also removes the notes in it that
- * are hidden. SQL does the same: foreign keys bypass row security.
+ * The definition decides, and not the rights of whoever removes: whoever may remove a project also removes the notes in
+ * it that are hidden. SQL does the same: foreign keys bypass row security.
  */
 import type { Definitions } from '../definitions/definitions.ts';
 import type { Steps } from '../replica/environment/turns.ts';

@@ -1,8 +1,8 @@
 /**
- * Turns the conditions of rules into filters, once the claims are known. A comparison with a claim that the token lacks,
- * or that is no value of the field's kind, is neither true nor false, but unknown. `and`, `or` and `not` follow Kleene's strong logic of three values
- * (Introduction to Metamathematics, 1952), so a document passes only if the condition holds for every possible value of
- * the missing claims.
+ * Turns the conditions of rules into filters, once the claims are known. A comparison with a claim that the token
+ * lacks, or that is no value of the field's kind, is neither true nor false, but unknown. `and`, `or` and `not` follow
+ * Kleene's strong logic of three values (Introduction to Metamathematics, 1952), so a document passes only if the
+ * condition holds for every possible value of the missing claims.
  */
 import { claimAs, claimAt } from '../definitions/claims.ts';
 import { fieldComparison } from '../definitions/field-comparison.ts';
@@ -69,7 +69,10 @@ function joined(kind: 'and' | 'or', filters: readonly RuleFilter[], none: RuleFi
   return others.length === 0 ? only : { kind, filters };
 }
 
-/** Undefined if the comparison is never certain to have that truth: a claim is missing, or is no value of the field's kind. */
+/**
+ * Undefined if the comparison is never certain to have that truth: a claim is missing, or is no value of
+ * the field's kind.
+ */
 function filterOf(truth: boolean, comparison: Comparison, claims: ValueObject): RuleFilter | undefined {
   const { kind, operand, fieldKind, readClaim } = comparison;
   const path = pathOf(comparison.path, claims);

@@ -18,8 +18,8 @@ export interface Found {
   /** A number of documents, or 1 for true. */
   readonly count: number;
   /**
-   * The matches on which it depends: on their `number` alone, or on all that `each` shows, or on what those show for which a
-   * predicate holds.
+   * The matches on which it depends: on their `number` alone, or on all that `each` shows, or on what those show for
+   * which a predicate holds.
    */
   readonly dependsOn: 'number' | 'each' | Predicate;
   /** True if the caller did not read to the end. */

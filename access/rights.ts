@@ -1,6 +1,6 @@
 /**
- * What a principal may see and do. The rules of `collections.ts` are compiled to it once for each set of claims that they
- * use; the documents that an operation reads and writes are then held to it in one place.
+ * What a principal may see and do. The rules of `collections.ts` are compiled to it once for each set of claims that
+ * they use; the documents that an operation reads and writes are then held to it in one place.
  */
 
 import { ForbiddenError } from '../common/errors.ts';
@@ -20,7 +20,10 @@ export interface Former {
   readonly rules: UpdateRules;
 }
 
-/** The argument `referred` reads the documents behind references: before the write for `before`, and after it for `after`. */
+/**
+ * The argument `referred` reads the documents behind references: before the write for `before`, and
+ * after it for `after`.
+ */
 export interface Rights {
   /** Equal for principals who see the same in every collection: their subscriptions share executions. */
   readonly key: string;
@@ -34,12 +37,17 @@ export interface Rights {
   hidden(collection: string): readonly Path[];
   /** R3. The references that lead back from a document of the collection to those whose read rule depends on it. */
   waysBack(collection: string): readonly (readonly Link[])[];
-  /** A13. The rules that allow to update a document as it is. Ask before the write: it may change what they find behind references. */
+  /**
+   * A13. The rules that allow to update a document as it is. Ask before the write: it may change what they find
+   * behind references.
+   */
   updateRulesFor(before: StoredDocument, referred: Referred): UpdateRules;
   /**
-   * Judges a new document by the rules of `create`, and an existing one by the rules of `update` and by the fields that differ.
+   * Judges a new document by the rules of `create`, and an existing one by the rules of `update` and by the
+   * fields that differ.
    * @param former undefined if the upsert creates the document
-   * @param fields the fields that the request gave: judging the difference alone would tell whether a guess at a hidden value is right
+   * @param fields the fields that the request gave: judging the difference alone would tell whether a guess at a
+   *   hidden value is right
    * @throws {ForbiddenError} the rules refuse the write
    * @throws {BadUserInputError} a field is hidden: the answer is that for an unknown field
    */

@@ -1,7 +1,7 @@
 /**
  * The condition of a rule for one principal: a filter that may follow references.
- * A14. One document is judged by reading the documents that it refers to. Only a list needs a search behind the references,
- *      which yields to other work (L65).
+ * A14. One document is judged by reading the documents that it refers to. Only a list needs a search behind the
+ *      references, which yields to other work (L65).
  */
 import { PayloadTooLargeError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';

@@ -1,6 +1,6 @@
 /**
- * L73. A rule that follows references shows and hides documents that do not change themselves. These are found from the changed
- *      documents behind the references, so the cost is that of what comes into sight or leaves it.
+ * L73. A rule that follows references shows and hides documents that do not change themselves. These are found from the
+ *      changed documents behind the references, so the cost is that of what comes into sight or leaves it.
  */
 import { PayloadTooLargeError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
@@ -54,7 +54,10 @@ export function changesOfSight(
   });
 }
 
-/** Holds for the documents that refer to one for which a link's condition began or ceased to hold; undefined if there is none. */
+/**
+ * Holds for the documents that refer to one for which a link's condition began or ceased to hold; undefined
+ * if there is none.
+ */
 export function referringToTurned(links: readonly Link[], touched: Touched): Filter | undefined {
   const filters = links.flatMap((link): readonly Filter[] => {
     const values = turnedIds(link, touched);

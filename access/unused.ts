@@ -22,7 +22,10 @@ export function unusedMark(reader: DocumentReader, attachment: string): UnusedMa
   return { since: typeof since === 'number' ? since : 0, hasExpired: hasExpired === true };
 }
 
-/** U2. A write that puts an attachment into a document ends its mark. @throws {AttachmentNotFoundError} U3. it has expired */
+/**
+ * U2. A write that puts an attachment into a document ends its mark.
+ * @throws {AttachmentNotFoundError} U3. it has expired
+ */
 export function useAttachment(writer: DocumentWriter, attachment: string): void {
   const mark = unusedMark(writer, attachment);
   if (mark?.hasExpired) throw new AttachmentNotFoundError(attachment);

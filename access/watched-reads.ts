@@ -1,7 +1,7 @@
 /**
  * The reads of one live query's executions, and who made them.
- * L72. A read is outdated by a change of a document that matches its filter and that its reader sees, before or after, if the
- *      reader sees a difference. So no event tells of a hidden document or field.
+ * L72. A read is outdated by a change of a document that matches its filter and that its reader sees, before or after,
+ *      if the reader sees a difference. So no event tells of a hidden document or field.
  * L74. The reads of one live query are limited.
  */
 import { PayloadTooLargeError, TidelineError } from '../common/errors.ts';
@@ -106,8 +106,8 @@ export class WatchedReads<Owner> implements Watcher, Disposable {
   }
 
   /**
-   * Watches what owners have read, instead of their former reads. Tells the listener if it is `outdated` already, but does not
-   * call `changed`.
+   * Watches what owners have read, instead of their former reads. Tells the listener if it is `outdated` already, but
+   * does not call `changed`.
    * @param view the version of the reads
    * @param isWhole false if the owners may need their former reads, too
    * @throws {PayloadTooLargeError}

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
- * The command `tideline`. Each subcommand has a file of its own, which is loaded only if it runs: a server needs many packages, and
- * `--help` none of them.
+ * The command `tideline`. Each subcommand has a file of its own, which is loaded only if it runs: a server needs many
+ * packages, and `--help` none of them.
  */
 import { createRequire } from 'node:module';
 import { Command } from 'commander';

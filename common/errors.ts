@@ -334,7 +334,9 @@ export const isUndecodable = (error: unknown): error is MalformedBytesError | Un
 /** The message that clients get in place of an unexpected error's own, which only the log has. */
 export const hiddenMessage = 'Unexpected error';
 
-/** The HTTP status for each code. The codes after the blank line are those of faulty requests, which have no class here. */
+/**
+ * The HTTP status for each code. The codes after the blank line are those of faulty requests, which have no class here.
+ */
 export const statusByCode: Readonly<Record<string, number>> = {
   BAD_USER_INPUT: 400,
   UNAUTHENTICATED: 401,
@@ -363,8 +365,8 @@ export const statusByCode: Readonly<Record<string, number>> = {
 };
 
 /**
- * Whether a client may send a failed request again. `same`: later, with the same idempotency key. `elsewhere`: to another
- * replica at once, or later. `never`: it would fail again, or has to change.
+ * Whether a client may send a failed request again. `same`: later, with the same idempotency key. `elsewhere`: to
+ * another replica at once, or later. `never`: it would fail again, or has to change.
  */
 export type Retry = 'never' | 'same' | 'elsewhere';
 

@@ -26,8 +26,8 @@ export const limits = {
   /** P93, P97. The most documents that are committed or applied without a pause: some ten milliseconds. */
   appliedDocuments: 1_000,
   /**
-   * P95. The most documents that a swap of the state lists as changes. They take one turn, of up to half a second, and some 40 MB; a
-   * swap without such a list ends the operations that are reading.
+   * P95. The most documents that a swap of the state lists as changes. They take one turn, of up to half a second, and
+   * some 40 MB; a swap without such a list ends the operations that are reading.
    */
   swappedDocuments: 20_000,
   /** One transaction in memory, in its wire form: several documents of the maximum size. */
@@ -39,7 +39,10 @@ export const limits = {
   mergedMemoryFactor: 4,
   /** Of the heap beyond fixedHeapBytes, a decoded document or transaction may take this share, if that is more. */
   decodedHeapShare: 2 / 3,
-  /** M25. What one write may add to a document that is above a limit already: enough to change values, which adds stamps. */
+  /**
+   * M25. What one write may add to a document that is above a limit already: enough to change values,
+   * which adds stamps.
+   */
   oversizedGrowthBytes: 4 * kibibyte,
   /** A transaction decoded from bytes: twice what a replica writes, as a later version may estimate differently. */
   foreignTransactionMemoryBytes: 512 * mebibyte,
@@ -48,24 +51,31 @@ export const limits = {
    * merged. All replicas of a site need the same value.
    */
   voidsInCell: 32,
-  /** Idempotency keys: clients that were offline send again within a day. All replicas of a site need the same values. */
+  /**
+   * Idempotency keys: clients that were offline send again within a day. All replicas of a site need the same values.
+   */
   keyMilliseconds: 24 * 60 * 60 * 1_000,
   /** Keys take 64 MiB at most, in blocks that are written to the disk while they fill up. */
   keyBlockBytes: 16 * kibibyte,
   keyBlocks: 4_096,
   /** Ids and collection names that are recorded with a key: enough for the results of ten requests. */
   recordedResultBytes: 256,
-  /** Writes that live events can name to their authors: those that a client may have missed while it connected again. */
+  /**
+   * Writes that live events can name to their authors: those that a client may have missed while it connected again.
+   */
   recentWrites: 1_000,
   /** Compiled rights in the cache: enough for all principals that are active at once, at some kibibytes each. */
   rightsKept: 10_000,
-  /** Conditions in one filter, its depth, and the references that it follows in a row: it must not cost more than reading. */
+  /**
+   * Conditions in one filter, its depth, and the references that it follows in a row: it must not cost
+   * more than reading.
+   */
   filterNodes: 1_000,
   filterDepth: 32,
   referenceDepth: 2,
   /**
-   * The result of one operation in memory, as it is estimated while it is made: a page of 10,000 documents of 25 kB. Requests that
-   * need more at once would take the memory of all others.
+   * The result of one operation in memory, as it is estimated while it is made: a page of 10,000 documents of 25 kB.
+   * Requests that need more at once would take the memory of all others.
    */
   operationMemoryBytes: 256 * mebibyte,
   /** A custom resolver may wait for other services, but no longer than clients wait for an answer. */
@@ -74,7 +84,10 @@ export const limits = {
   warnings: 10,
   documentsPerWarning: 100,
   namesPerWarning: 20,
-  /** Documents of a collection that a start compares with its definition: a tenth of a second. `tideline check` reads all. */
+  /**
+   * Documents of a collection that a start compares with its definition: a tenth of a second.
+   * `tideline check` reads all.
+   */
   documentsCheckedAtStart: 10_000,
   /** The maximum of `first` and `last`, and of what a query gathers: groups, documents behind a reference. */
   pageSize: 10_000,
@@ -105,7 +118,10 @@ export const limits = {
   smallJsonCharacters: 2 * kibibyte,
   /** Operations in one request: what a web page asks for at once. */
   batchedOperations: 10,
-  /** Commands in one request without GraphQL: each becomes a field of one mutation, which must stay within the next limits. */
+  /**
+   * Commands in one request without GraphQL: each becomes a field of one mutation, which must stay within
+   * the next limits.
+   */
   commands: 500,
   /** The characters, depth and tokens of one GraphQL document: more than anyone writes by hand. */
   queryCharacters: 100 * kibibyte,
@@ -115,10 +131,14 @@ export const limits = {
   queryNesting: 256,
   /** Characters of parsed queries in the cache; as syntax trees they take about a hundred times as much memory. */
   cachedQueryCharacters: 512 * kibibyte,
-  /** Characters of the queries that clients store by their hashes, in total and each. An app has some tens of thousands. */
+  /**
+   * Characters of the queries that clients store by their hashes, in total and each. An app has some tens of thousands.
+   */
   storedQueryCharacters: 8 * mebibyte,
   storedQueryCharactersPerClient: 512 * kibibyte,
-  /** An operation with more fields, by fragments used in many places, gets no plan: a planned field takes a kilobyte. */
+  /**
+   * An operation with more fields, by fragments used in many places, gets no plan: a planned field takes a kilobyte.
+   */
   charactersPerPlannedField: 4,
   /**
    * All request bodies until they are answered, and large responses until they are read: fifteen of the largest
@@ -140,7 +160,9 @@ export const limits = {
   verifiedTokens: 20_000,
   /** A longer header is verified each time: few issuers write tokens beyond 4 kB. */
   verifiedTokenCharacters: 8 * kibibyte,
-  /** A secret that signs tokens, or is one: as long as its SHA-256 (RFC 7518, section 3.2), so that nobody can guess it. */
+  /**
+   * A secret that signs tokens, or is one: as long as its SHA-256 (RFC 7518, section 3.2), so that nobody can guess it.
+   */
   secretBytes: 32,
   /** A JWKS: a key takes less than 4 kB, with a certificate, and issuers have a handful. */
   keySetBytes: 256 * kibibyte,
@@ -201,8 +223,8 @@ export const limits = {
   headersMilliseconds: 15_000,
   requestMilliseconds: 3_600_000,
   /**
-   * How long a connection may be idle. Proxies keep theirs for a minute: if the server closed them first, a proxy would send requests on
-   * connections that are just being closed, and answer 502.
+   * How long a connection may be idle. Proxies keep theirs for a minute: if the server closed them first, a proxy would
+   * send requests on connections that are just being closed, and answer 502.
    */
   idleConnectionMilliseconds: 75_000,
   /** Subscriptions in total: about 2 kB of memory each, besides their sockets. */
@@ -238,9 +260,14 @@ export const limits = {
 
   /** The maximum of one append. */
   appendBytes: mebibyte,
-  /** The arguments of one request to Redis. Longer ones go in pieces: an operator or a host may allow as little as 1 MiB. */
+  /**
+   * The arguments of one request to Redis. Longer ones go in pieces: an operator or a host may allow as
+   * little as 1 MiB.
+   */
   redisRequestBytes: 960 * kibibyte,
-  /** Pieces whose sender has ended expire: after more than the largest transaction takes at the deadline of each piece. */
+  /**
+   * Pieces whose sender has ended expire: after more than the largest transaction takes at the deadline of each piece.
+   */
   redisPieceMilliseconds: 5 * 60 * 1_000,
   /** Sentinels that each connection listens to for a new master: deployments have three or five. */
   watchedSentinels: 10,
@@ -292,7 +319,9 @@ export const limits = {
   tokenWaitMilliseconds: 5_000,
   /** A read view that is open longer is ended with an error, as it keeps former states in memory. */
   viewMilliseconds: 60_000,
-  /** The newest entries, kept in memory to append them again if the log is rolled back: a few minutes of a busy site. */
+  /**
+   * The newest entries, kept in memory to append them again if the log is rolled back: a few minutes of a busy site.
+   */
   keptEntryBytes: 32 * mebibyte,
   /** Chain hashes kept in memory to check tokens; older positions count as reached. */
   knownMarks: 100_000,
@@ -302,15 +331,24 @@ export const limits = {
    */
   recentHistory: { records: 100_000, bytes: 64 * mebibyte, collections: 100_000 },
   /**
-   * Documents that a live query may find when it is opened, if it keeps all of them in memory: some 100 MB of small ones. A rule may
-   * find as many behind a reference, as a live query watches them (A14).
+   * Documents that a live query may find when it is opened, if it keeps all of them in memory: some 100 MB of small
+   * ones. A rule may find as many behind a reference, as a live query watches them (A14).
    */
   liveDocuments: 100_000,
-  /** Documents and lists that one live query shows behind references or through custom resolvers: it keeps them, some 250 MB of small ones. */
+  /**
+   * Documents and lists that one live query shows behind references or through custom resolvers: it keeps them, some
+   * 250 MB of small ones.
+   */
   liveReads: 250_000,
-  /** A live aggregate in memory: it keeps its groups, and all numbers of which it has the least or the greatest, some four million. */
+  /**
+   * A live aggregate in memory: it keeps its groups, and all numbers of which it has the least or the greatest,
+   * some four million.
+   */
   liveAggregateBytes: 64 * mebibyte,
-  /** Changes since the token of a reader that resumes, which are applied in one turn. After more, it gets the whole result. */
+  /**
+   * Changes since the token of a reader that resumes, which are applied in one turn. After more, it gets
+   * the whole result.
+   */
   resumedChanges: 4_000,
   /**
    * Closed logs that are not ancestors, in a manifest. No dot refers to one, so old ones can be dropped; a replica that
@@ -341,15 +379,21 @@ export const limits = {
    * decoded again. The other half is for indexes, live queries, requests and garbage.
    */
   recentDocumentShare: 0.5,
-  /** The most for them in a heap of Node's own choice: some 200,000 small ones. Of what an operator adds, they get their share. */
+  /**
+   * The most for them in a heap of Node's own choice: some 200,000 small ones. Of what an operator adds, they
+   * get their share.
+   */
   recentDocumentBytes: 256 * mebibyte,
   largestDefaultHeapBytes: 4_144 * mebibyte,
   /**
-   * The share of V8's heap limit that may be in use after a garbage collection. Above it, writes are refused: with less to spare, V8
-   * spends most of its time on collections, and then ends the process.
+   * The share of V8's heap limit that may be in use after a garbage collection. Above it, writes are refused: with less
+   * to spare, V8 spends most of its time on collections, and then ends the process.
    */
   fullHeapShare: 0.8,
-  /** What stays free of V8's heap at least, however small it is: a mutation that writes 50,000 values takes 30 MiB while it runs. */
+  /**
+   * What stays free of V8's heap at least, however small it is: a mutation that writes 50,000 values takes 30
+   * MiB while it runs.
+   */
   freeHeapBytes: 48 * mebibyte,
   /** What pages of indexes may take in memory, as a part of what documents may. */
   recentIndexShare: 0.25,
@@ -367,7 +411,10 @@ export const limits = {
   chunkKeepMilliseconds: 60 * 60 * 1_000,
   /** The interval of writes of the checkpoint: at most this much of the log is read again when a replica starts. */
   keepMilliseconds: 1_000,
-  /** After so many changed documents it is written sooner. More would save writes of indexes, but block other work for longer. */
+  /**
+   * After so many changed documents it is written sooner. More would save writes of indexes, but block other
+   * work for longer.
+   */
   checkpointDocuments: 4_000,
   /** How long a replica with a checkpoint tries to reach Redis before it serves: longer than connecting takes. */
   siteMilliseconds: 3_000,
@@ -405,7 +452,10 @@ export const limits = {
 
   uploadBytes: 1024 * mebibyte,
   uploadFiles: 16,
-  /** What a resumable upload counts at its start, so that nobody fills a disk with the names of uploads that have no bytes. */
+  /**
+   * What a resumable upload counts at its start, so that nobody fills a disk with the names of uploads
+   * that have no bytes.
+   */
   resumableUploadBytes: 64 * kibibyte,
   attachmentMetadataBytes: 16 * kibibyte,
   /**
@@ -432,7 +482,9 @@ export const limits = {
   checkedFiles: 10_000,
   /** The memory through which a file is hashed. */
   checkedPieceBytes: 512 * kibibyte,
-  /** Ranges in one request for an attachment; more are answered with the whole. Programs for PDF ask for a few at once. */
+  /**
+   * Ranges in one request for an attachment; more are answered with the whole. Programs for PDF ask for a few at once.
+   */
   ranges: 32,
   /** The longest side of a resized image in pixels: that of the largest screens. */
   imageSide: 4_096,
@@ -454,7 +506,10 @@ export const limits = {
   /** The bytes of one chunk of a transfer between replicas, and the chunks requested at once. */
   transferChunkBytes: 256 * kibibyte,
   transferWindow: 8,
-  /** How long ago the last write was when a fetch takes the whole window: each chunk under way delays the writes of others. */
+  /**
+   * How long ago the last write was when a fetch takes the whole window: each chunk under way delays the
+   * writes of others.
+   */
   quietMilliseconds: 1_000,
   /** The pause between two chunks until then: all fetches of a replica together take at most 50 MB a second. */
   transferPauseMilliseconds: 5,
@@ -496,7 +551,10 @@ export const limits = {
   /** Connections to a bucket: each download holds one, as long as its client reads. */
   bucketSockets: 2_000,
   bucketConnectMilliseconds: 5_000,
-  /** A request to a bucket fails after this time without a byte. A client that reads a download too slowly is cut off sooner. */
+  /**
+   * A request to a bucket fails after this time without a byte. A client that reads a download too slowly
+   * is cut off sooner.
+   */
   bucketSilenceMilliseconds: 40_000,
   /** A fault of a bucket or disk meets every request, so each kind of it is logged once in this time. */
   faultLogMilliseconds: 60_000,
@@ -508,11 +566,14 @@ export const limits = {
   /** U2. How long an attachment may be unused before it expires: long enough to undo the removal of a document. */
   unusedMilliseconds: 7 * 24 * 60 * 60 * 1_000,
   /**
-   * U4. How long an expired attachment, and bytes without an attachment, are kept: a replica that was cut off for a month may
-   * still bring documents that use them.
+   * U4. How long an expired attachment, and bytes without an attachment, are kept: a replica that was cut off for a
+   * month may still bring documents that use them.
    */
   expiredKeepMilliseconds: 30 * 24 * 60 * 60 * 1_000,
-  /** How long a backup waits for a replica to have the newest writes on its disk. It takes a second, unless the site heals. */
+  /**
+   * How long a backup waits for a replica to have the newest writes on its disk. It takes a second,
+   * unless the site heals.
+   */
   backupWaitMilliseconds: 30_000,
   backupLookMilliseconds: 50,
   /** The lines that say what a backup lacks; the rest is counted. */
@@ -522,7 +583,9 @@ export const limits = {
 
   // Commands that are clients of a server
 
-  /** Documents, and bytes of JSON, in one request of an import. Each is a transaction, small enough not to block others. */
+  /**
+   * Documents, and bytes of JSON, in one request of an import. Each is a transaction, small enough not to block others.
+   */
   importDocuments: 500,
   importBytes: 4 * mebibyte,
   /** The target size of a page of an export. The server retains the version of its documents meanwhile. */

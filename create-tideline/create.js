@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
- * `create-tideline <folder> <tarball>`: copies the template into a new folder, with the package of the server. npm has another
- * project by the name tideline, so the package comes from the tarball that `npm pack` makes of the repository.
+ * `create-tideline <folder> <tarball>`: copies the template into a new folder, with the package of the server. npm has
+ * another project by the name tideline, so the package comes from the tarball that `npm pack` makes of the repository.
  */
 import { copyFileSync, cpSync, existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { basename, join, relative, resolve } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * The types of custom resolvers in a definitions file. They follow from the definitions: a collection or field that is not defined is an
- * error in the editor.
+ * The types of custom resolvers in a definitions file. They follow from the definitions: a collection or field that is
+ * not defined is an error in the editor.
  */
 import type SchemaBuilder from '@pothos/core';
 import type { Json } from '../replica/values/json.ts';
@@ -182,8 +182,8 @@ export interface ExtensionTools<Collections extends Sources> {
   reader(context: OperationContext): Reader<Collections>;
   /**
    * Writes in the transaction of the operation, which is committed once all its fields have succeeded.
-   * @param run must only read and write through its argument, and returns documents: it runs again at the commit if others wrote
-   * meanwhile
+   * @param run must only read and write through its argument, and returns documents: it runs again at the commit if
+   * others wrote meanwhile
    */
   transaction<Result extends AnyDocument | readonly AnyDocument[]>(
     context: OperationContext,

@@ -36,7 +36,8 @@ export type CollectionOptions<Fields = FieldDefinitions> =
       /** The rules that say who may do what. They apply if the server knows tokens. */
       readonly access?: Access<Fields>;
       /**
-       * Judges each document that a mutation changes, just before the commit, by what this replica knows. Must not have effects.
+       * Judges each document that a mutation changes, just before the commit, by what this replica knows. Must
+       * not have effects.
        */
       readonly beforeCommit?: BeforeCommit<Fields>;
     };
@@ -90,8 +91,8 @@ interface CommonOptions {
   /** What clients should use instead. GraphiQL and code generators then mark the field as deprecated. */
   readonly deprecated?: string | undefined;
   /**
-   * The name under which documents store the field, if it was renamed. Clients may use both names. Keep the option: without it,
-   * the stored values are not found.
+   * The name under which documents store the field, if it was renamed. Clients may use both names. Keep the option:
+   * without it, the stored values are not found.
    */
   readonly was?: string | undefined;
   /** Those who may see the field. For everybody else it does not exist. */
@@ -147,8 +148,8 @@ interface ReferenceOptions {
   /** A field of the other documents that lists the documents that refer to them. It keeps an index. */
   readonly reverse?: string | undefined;
   /**
-   * What happens when the other document is removed, in the same transaction: `clear` removes the reference, `removeDependents`
-   * the document that has it. By default, the reference stays, and reads null. It keeps an index.
+   * What happens when the other document is removed, in the same transaction: `clear` removes the reference,
+   * `removeDependents` the document that has it. By default, the reference stays, and reads null. It keeps an index.
    */
   readonly onRemove?: OnRemove | undefined;
 }
@@ -236,8 +237,8 @@ export const float = (options?: NumberOptions<number>): ScalarField<'float'> => 
 });
 
 /**
- * A decimal number of any precision, such as an amount of money. It is a string, `12.50`, because a float would round it;
- * filters and orders compare its value.
+ * A decimal number of any precision, such as an amount of money. It is a string, `12.50`, because a float would round
+ * it; filters and orders compare its value.
  */
 export const decimal = (options?: NumberOptions<string>): ScalarField<'decimal'> => ({
   kind: 'decimal',

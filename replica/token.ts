@@ -23,8 +23,8 @@ export interface CopyProgress {
   /** Undefined: the client has everything that the token shows. */
   readonly place: { readonly position: Position; readonly id: string } | undefined;
   /**
-   * The position up to which the client had everything before it asked for the first of these pages. Undefined if it began
-   * with nothing, and for readers who see every document.
+   * The position up to which the client had everything before it asked for the first of these pages. Undefined if it
+   * began with nothing, and for readers who see every document.
    */
   readonly since?: Position | undefined;
   /** The position up to which the client started from nothing and knows only what it was sent; 0 if it had a copy. */
@@ -59,7 +59,8 @@ function spellProgress({ place, since, begun, time, evictions, process }: CopyPr
 }
 
 /**
- * A tag at the end of a token, after a dot. The folders above use it to recognise their own tokens; a replica ignores it.
+ * A tag at the end of a token, after a dot. The folders above use it to recognise their own tokens; a
+ * replica ignores it.
  */
 const tagged = /^([\w-]*)(?:\.([\w-]{1,32}))?$/;
 

@@ -1,6 +1,6 @@
 /**
- * The context of all resolvers: one per operation, or per event of a subscription. It shows documents only as far as the
- * principal may see them.
+ * The context of all resolvers: one per operation, or per event of a subscription. It shows documents only as far as
+ * the principal may see them.
  */
 import type { GraphQLResolveInfo } from 'graphql';
 import type { GuardedReader } from '../access/guarded-reader.ts';

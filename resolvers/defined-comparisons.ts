@@ -59,8 +59,8 @@ const period = /^\d{0,4}$|^\d{4}(?:-\d\d){1,2}$/;
 const timeOfDay = /^\d{4}-\d\d-\d\d[T ]/;
 
 /**
- * Whether a value that the field cannot have would decide about documents whose value fits. Otherwise it is compared all
- * the same: it finds what was stored under another definition.
+ * Whether a value that the field cannot have would decide about documents whose value fits. Otherwise it is compared
+ * all the same: it finds what was stored under another definition.
  */
 function misleads(value: Value, comparison: Comparison['kind'], form: Form, isNegated: boolean): boolean {
   const isRange = ['gt', 'gte', 'lt', 'lte'].includes(comparison);

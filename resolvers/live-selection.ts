@@ -1,7 +1,7 @@
 /**
  * Live queries whose selection reads other documents than those of the result.
- * L64. The execution of each event records what it reads for each document of the result. When a change outdates one of these
- *      reads, the document is in `updated`, in the event of the same transaction.
+ * L64. The execution of each event records what it reads for each document of the result. When a change outdates one of
+ *      these reads, the document is in `updated`, in the event of the same transaction.
  */
 import type { GuardedReplica } from '../access/guarded-replica.ts';
 import { afterEvent } from '../access/joined-live.ts';
@@ -100,7 +100,9 @@ class LiveSelection implements OpenLiveQuery {
     this.#follow(this.#last.change);
   }
 
-  /** What the documents of a list showed at the version of a token is not known, so its first event is the whole result. */
+  /**
+   * What the documents of a list showed at the version of a token is not known, so its first event is the whole result.
+   */
   first(after?: string): LiveEvent {
     return this.#numbered(this.#live.first(this.#options.list === undefined ? after : undefined));
   }
@@ -129,7 +131,8 @@ class LiveSelection implements OpenLiveQuery {
     const renewed = [this.#rest, ...listed].flatMap(({ inNodes, inChanges }) => [inNodes, inChanges]);
     const recording = new Recording(execution, this.#reads.known(), renewed);
     const run = (shown: LiveEvent) => recording.run(shown, (path) => this.#ownerAt(path, shown.change));
-    // A client may select in `updated` what `inserted` never reads, or the reverse: an execution that nobody gets reads it.
+    // A client may select in `updated` what `inserted` never reads, or the reverse: an execution that
+    // nobody gets reads it.
     const rehearse = () =>
       list?.hasUnlikeChanges && listed.length > 0 ? run({ ...event, change: swapped(event.change) }) : undefined;
     const watch = () => execution.context.turns.run(this.#watch(recording, event.number, execution.view));

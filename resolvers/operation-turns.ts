@@ -1,6 +1,6 @@
 /**
- * The turns of one operation. A small one ends in the turn in which it began. One that reads many documents, in whatever fields,
- * yields to other requests.
+ * The turns of one operation. A small one ends in the turn in which it began. One that reads many documents, in
+ * whatever fields, yields to other requests.
  */
 import { each, type MaybePromise, type Meter, type Steps, type Turns } from '../replica/environment/turns.ts';
 
@@ -69,7 +69,9 @@ export class PacedList<Item> implements Iterable<Item | Promise<Item>> {
     return running;
   }
 
-  /** For graphql-js, which takes a list at once: the items for which this turn has no time are promised for later ones. */
+  /**
+   * For graphql-js, which takes a list at once: the items for which this turn has no time are promised for later ones.
+   */
   *[Symbol.iterator](): Generator<Item | Promise<Item>> {
     let begun: number | undefined;
     const later = async () => {

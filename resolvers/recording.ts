@@ -10,7 +10,9 @@ import { RequestMemory } from './request-memory.ts';
 
 export type ResponsePath = GraphQLResolveInfo['path'];
 
-/** The `extensions` of a field that may read other documents than its own. Its resolver must read through `contextAt`. */
+/**
+ * The `extensions` of a field that may read other documents than its own. Its resolver must read through `contextAt`.
+ */
 export const readsOthers = { readsOthers: true } as const;
 
 /** The context through which a field reads other documents, so that a live query learns for which document it does. */
@@ -45,7 +47,10 @@ export class Recording<Owner, Result extends Outcome> {
     for (const owner of owners) this.reads.set(owner, new Map());
   }
 
-  /** @param ownerAt for whom a field reads; undefined if that need not be watched. Without a path: for whom all others read */
+  /**
+   * @param ownerAt for whom a field reads; undefined if that need not be watched. Without a path: for
+   *   whom all others read
+   */
   run(event: unknown, ownerAt: (path: ResponsePath | undefined) => Owner | undefined): MaybePromise<Result> {
     const base = { ...this.#execution.context, memory: new RequestMemory() };
     let admin: Context | undefined;

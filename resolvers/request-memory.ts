@@ -1,6 +1,7 @@
 /**
- * Counts what an operation keeps in memory until it is answered, as estimated for this process: an object takes more than its
- * JSON. Otherwise one operation with many aliases, or long pages of large documents, could fill the memory of the server.
+ * Counts what an operation keeps in memory until it is answered, as estimated for this process: an object takes
+ * more than its JSON. Otherwise one operation with many aliases, or long pages of large documents, could fill the
+ * memory of the server.
  */
 import type { GraphQLResolveInfo } from 'graphql';
 import { PayloadTooLargeError } from '../common/errors.ts';

@@ -62,7 +62,10 @@ export function selectsOthers({ schema, operation, fragments }: GraphQLResolveIn
   return isFound;
 }
 
-/** Whether one of a field's names in the API is among those that a client selects. @param key of the field in documents */
+/**
+ * Whether one of a field's names in the API is among those that a client selects.
+ * @param key of the field in documents
+ */
 export const isSelected = (selected: ReadonlySet<string>, key: string, field: FieldDefinition): boolean =>
   shownNames(key, field).some(({ name }) => selected.has(name));
 

@@ -91,7 +91,10 @@ export interface UpsertManyArguments {
   readonly strategy: WriteStrategy;
 }
 
-/** Documents that are upserted in one step: ten milliseconds. Those of an import fit, so that it commits in the turn in which it began. */
+/**
+ * Documents that are upserted in one step: ten milliseconds. Those of an import fit, so that it commits in the turn
+ * in which it began.
+ */
 const upsertedAtOnce = 512;
 
 /** A request that upserts a document. */

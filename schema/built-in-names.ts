@@ -1,12 +1,14 @@
 /**
- * Lets clients of the generic API work with any definitions: they cannot know that a definition took the name of a built-in type
- * or root field. docs/guide/upgrades.md, "Names".
+ * Lets clients of the generic API work with any definitions: they cannot know that a definition took the name of a
+ * built-in type or root field. docs/guide/upgrades.md, "Names".
  */
 import { type DocumentNode, type GraphQLSchema, type NameNode, TypeInfo, visit, visitWithTypeInfo } from 'graphql';
 import { ApiNames } from '../definitions/api-names.ts';
 import type { Root } from '../definitions/names.ts';
 
-/** The document with every name read as the built-in one; undefined if that changes nothing. Answers keep their keys. */
+/**
+ * The document with every name read as the built-in one; undefined if that changes nothing. Answers keep their keys.
+ */
 export function withBuiltInNames(schema: GraphQLSchema, document: DocumentNode): DocumentNode | undefined {
   const { names } = schema.extensions;
   if (!(names instanceof ApiNames)) return undefined;

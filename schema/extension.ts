@@ -1,6 +1,6 @@
 /**
- * The fields that custom resolvers add to the schema. They get documents with the fields of their definition as properties, and limited
- * time.
+ * The fields that custom resolvers add to the schema. They get documents with the fields of their definition as
+ * properties, and limited time.
  */
 import {
   defaultFieldResolver,
@@ -91,7 +91,8 @@ function typed(value: unknown, name: string, retain: (items: number) => void): u
 }
 
 /**
- * An operation without an end would keep its version of all documents in memory, and let others with its idempotency key wait.
+ * An operation without an end would keep its version of all documents in memory, and let others with its
+ * idempotency key wait.
  * @param name of the field
  */
 function inTime(work: Promise<unknown>, name: string): Promise<unknown> {

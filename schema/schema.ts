@@ -1,4 +1,7 @@
-/** Builds the GraphQL schema: the generic API, the typed API generated from collection definitions, and what custom resolvers add. */
+/**
+ * Builds the GraphQL schema: the generic API, the typed API generated from collection definitions, and what
+ * custom resolvers add.
+ */
 import type { GraphQLSchema } from 'graphql';
 import { DefinitionError } from '../common/errors.ts';
 import { ApiNames } from '../definitions/api-names.ts';

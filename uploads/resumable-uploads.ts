@@ -1,7 +1,8 @@
 /**
- * Uploads that outlive their connection, and the process. Each consists of two partials of the blob store: the bytes, and
- * notes: what the client said at the start and, at the end, the attachment. An upload ends in steps that can be repeated:
- * the attachment is recorded, it is noted, and the bytes become a blob. So it ends once, wherever a crash interrupts it.
+ * Uploads that outlive their connection, and the process. Each consists of two partials of the blob store: the
+ * bytes, and notes: what the client said at the start and, at the end, the attachment. An upload ends in steps that
+ * can be repeated: the attachment is recorded, it is noted, and the bytes become a blob. So it ends once, wherever a
+ * crash interrupts it.
  */
 import { createHash } from 'node:crypto';
 import { text } from 'node:stream/consumers';

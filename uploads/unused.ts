@@ -3,8 +3,8 @@
  * U1. An attachment is unused if no document contains it, not even in a conflict.
  * U2. It expires when it was unused for a week. Until then, a document can take it again.
  * U3. Nobody can put an expired attachment into a document, but a new upload of the file ends this.
- * U4. A month after it has expired, its record is removed. By then, replicas that were cut off have delivered the documents
- *      that they wrote before they knew.
+ * U4. A month after it has expired, its record is removed. By then, replicas that were cut off have delivered the
+ *      documents that they wrote before they knew.
  */
 import { uploadsCollection } from '../access/attachments.ts';
 import { type UnusedMark, unusedCollection, unusedMark } from '../access/unused.ts';
@@ -16,7 +16,8 @@ import { attachmentsCollection } from './records/attachments.ts';
 type Step = 'MARK' | 'UNMARK' | 'EXPIRE' | 'REMOVE';
 
 /**
- * What is due for the record of an attachment; undefined if nothing is, or if it is not known yet which documents contain it (U6).
+ * What is due for the record of an attachment; undefined if nothing is, or if it is not known yet which documents
+ * contain it (U6).
  * @param now milliseconds since 1970
  */
 export function dueStep(reader: DocumentReader, attachment: string, now: number): Step | undefined {

@@ -1,6 +1,6 @@
 /**
- * Compares the collections of a deployed schema with those of new definitions, and tells for each change whether clients of the
- * former keep working.
+ * Compares the collections of a deployed schema with those of new definitions, and tells for each change whether
+ * clients of the former keep working.
  */
 import type { GraphQLSchema } from 'graphql';
 import { isFormerName } from '../../definitions/names.ts';
@@ -8,8 +8,8 @@ import { collectionsIn, type ShownCollection, type ShownField } from './shown-co
 
 export interface Change {
   /**
-   * `additive`: clients keep working. `twoSteps`: they do if the change is deployed in the steps. `breaking`: they do not, however
-   * it is deployed.
+   * `additive`: clients keep working. `twoSteps`: they do if the change is deployed in the steps. `breaking`: they do
+   * not, however it is deployed.
    */
   readonly effect: 'additive' | 'twoSteps' | 'breaking';
   /** The plural root field of the collection, in the new schema if it is there. */

@@ -1,4 +1,7 @@
-/** A negated comparison of a misspelt keypath holds for every document, so a command that writes looks for such keypaths first. */
+/**
+ * A negated comparison of a misspelt keypath holds for every document, so a command that writes looks for
+ * such keypaths first.
+ */
 import { idField } from '../../definitions/names.ts';
 import { parseKeypath } from '../../replica/values/keypath.ts';
 import { definitionOf, type Field, memberOf } from './fields.ts';
@@ -7,8 +10,8 @@ import { isRecord } from './server.ts';
 import { countMatches, type ManyWrites } from './write-many.ts';
 
 /**
- * Looks at the keypaths that are not defined, and that no document has. One that is being set is new, unless it is the typed API's
- * name of another field.
+ * Looks at the keypaths that are not defined, and that no document has. One that is being set is new, unless it is the
+ * typed API's name of another field.
  * @returns why the work is refused
  */
 export async function unknownPathIn(work: Omit<ManyWrites, 'onProgress'>): Promise<string | undefined> {

@@ -1,6 +1,6 @@
 /**
- * Updates or removes all documents of a running server that match a filter, in batches. Each batch is one transaction. Sending
- * one again changes nothing.
+ * Updates or removes all documents of a running server that match a filter, in batches. Each batch is one transaction.
+ * Sending one again changes nothing.
  */
 import type { Document } from './reading.ts';
 import { isRecord, notUnderstood, pageOf, type Server } from './server.ts';
@@ -64,8 +64,8 @@ export async function countMatches({
 }
 
 /**
- * Goes through the documents in the order of their `_id`s. A document that no longer matches when its batch is written stays as
- * it is.
+ * Goes through the documents in the order of their `_id`s. A document that no longer matches when its batch is
+ * written stays as it is.
  * @param progress is updated, also if the work fails
  * @throws {RefusedError} @throws {UnusableServerError}
  */

@@ -1,6 +1,6 @@
 /**
- * `tideline check`: says what a deployment of the definitions would change for the clients and the documents of a running server.
- * docs/guide/schema-changes.md, section "Check before you deploy".
+ * `tideline check`: says what a deployment of the definitions would change for the clients and the documents of a
+ * running server. docs/guide/schema-changes.md, section "Check before you deploy".
  */
 import { Command } from 'commander';
 import { buildClientSchema, type GraphQLSchema, getIntrospectionQuery, type IntrospectionQuery } from 'graphql';

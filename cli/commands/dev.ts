@@ -1,7 +1,7 @@
 /**
- * `tideline dev`: runs the server, and restarts it whenever its definitions file or a file imported by it changes. In the repository
- * of the server it also does so when the server's own source changes. Prints how the schema changed. If the definitions file is
- * invalid, the running server stays as it is.
+ * `tideline dev`: runs the server, and restarts it whenever its definitions file or a file imported by it changes. In
+ * the repository of the server it also does so when the server's own source changes. Prints how the schema changed. If
+ * the definitions file is invalid, the running server stays as it is.
  */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,4 +1,6 @@
-/** MongoDB's Extended JSON, canonical and relaxed: https://www.mongodb.com/docs/manual/reference/mongodb-extended-json/ */
+/**
+ * MongoDB's Extended JSON, canonical and relaxed: https://www.mongodb.com/docs/manual/reference/mongodb-extended-json/
+ */
 import { instantFrom } from '../../replica/values/times.ts';
 import { isJsonNumber, JsonProblem } from '../client/exact-json.ts';
 import { shown } from '../client/notation.ts';

@@ -10,7 +10,10 @@ import { ListSplitter } from './json-list.ts';
 import { type Piece, SequenceSplitter } from './json-sequence.ts';
 import { readJson } from './json-values.ts';
 
-/** @param isList whether the text is one array, or `--list` names one @throws {Error} the file cannot be read further */
+/**
+ * @param isList whether the text is one array, or `--list` names one
+ * @throws {Error} the file cannot be read further
+ */
 export async function* jsonDocuments(
   texts: AsyncIterable<string>,
   isList: boolean,
@@ -70,7 +73,10 @@ function memberIn(text: string, reading: Reading): unknown {
   return isRecord(value) ? { _id, ...value } : undefined;
 }
 
-/** Where an object that is not meant as a document has documents. An id or a defined field shows that it is meant as one. */
+/**
+ * Where an object that is not meant as a document has documents. An id or a defined field shows that it
+ * is meant as one.
+ */
 function wrappedIn(object: Document, { definition, idField = '_id' }: Reading): Path | undefined {
   if (Object.hasOwn(object, storedKey(definition, idField))) return undefined;
   const others = Object.entries(object).filter(([key]) => !holdsObjects(memberOf(definition, key)));

@@ -1,6 +1,6 @@
 /**
- * Finds the documents in JSON Lines, and in JSON whose documents follow each other over any number of lines. It only finds their
- * ends: JSON.parse reads them. Unlike a streaming parser, it can go on behind a damaged one.
+ * Finds the documents in JSON Lines, and in JSON whose documents follow each other over any number of lines. It only
+ * finds their ends: JSON.parse reads them. Unlike a streaming parser, it can go on behind a damaged one.
  */
 import { endOfString } from '../client/exact-json.ts';
 
@@ -55,7 +55,9 @@ interface Open {
   depth: number;
   /** The last character so far that is no space. */
   last: string;
-  /** `brace`: its first line has only that. `line`: it has one line with more. `indented`, `flat`: by its other lines. */
+  /**
+   * `brace`: its first line has only that. `line`: it has one line with more. `indented`, `flat`: by its other lines.
+   */
   layout: 'brace' | 'line' | 'indented' | 'flat';
 }
 
@@ -163,7 +165,10 @@ export class SequenceSplitter implements Splitter {
   }
 }
 
-/** Follows the depth of a document through a line. @returns the index behind its last bracket, if that is in the line */
+/**
+ * Follows the depth of a document through a line.
+ * @returns the index behind its last bracket, if that is in the line
+ */
 function endIn(text: string, start: number, open: Open): number | undefined {
   bracket.lastIndex = start;
   for (let match = bracket.exec(text); match !== null; match = bracket.exec(text)) {

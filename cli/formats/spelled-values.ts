@@ -1,6 +1,6 @@
 /**
- * Turns a text of a file into the API's spelling of a value of its field. Whether that value fits is for the server to say, which
- * reads it like any other (definitions/kinds.ts).
+ * Turns a text of a file into the API's spelling of a value of its field. Whether that value fits is for the server to
+ * say, which reads it like any other (definitions/kinds.ts).
  */
 import { type Field, looseName } from '../client/fields.ts';
 import type { Notation } from '../client/notation.ts';

@@ -1,6 +1,6 @@
 /**
- * Finds the attachments of an export whose files were uploaded again, and got other ids. An id covers the media type. The first
- * release takes that from the client; later ones take it from the bytes.
+ * Finds the attachments of an export whose files were uploaded again, and got other ids. An id covers the media type.
+ * The first release takes that from the client; later ones take it from the bytes.
  */
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';

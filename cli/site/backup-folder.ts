@@ -1,6 +1,7 @@
 /**
- * The folder of a backup: the store of a data folder, as of one version; the bytes of all attachments; and a description with the
- * hash of the store. The store says which files belong to the backup, and each file is named by its hash. docs/guide/backup.md.
+ * The folder of a backup: the store of a data folder, as of one version; the bytes of all attachments; and a
+ * description with the hash of the store. The store says which files belong to the backup, and each file is named by
+ * its hash. docs/guide/backup.md.
  */
 
 import { createHash } from 'node:crypto';

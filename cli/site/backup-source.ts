@@ -1,4 +1,7 @@
-/** The running server of which a backup is made. It is asked only what earlier versions answer, too: people back up before they restart. */
+/**
+ * The running server of which a backup is made. It is asked only what earlier versions answer, too: people back up
+ * before they restart.
+ */
 import { z } from 'zod';
 import { ConfigurationError } from '../../common/errors.ts';
 import { printable } from '../../common/printable.ts';
@@ -42,7 +45,11 @@ export class BackupSource {
     throw new ConfigurationError([`--url: ${this.url} cannot be backed up: ${problem}`]);
   }
 
-  /** @param head a version that has the attachment @throws {FileNotSent} @throws {ConfigurationError} the server is away */
+  /**
+   * @param head a version that has the attachment
+   * @throws {FileNotSent}
+   * @throws {ConfigurationError} the server is away
+   */
   async *bytesOf(attachment: string, head: Head): AsyncGenerator<Uint8Array, void, undefined> {
     const response = await this.#fetch(`attachments/${attachment}`, head, {});
     if (response.status === 409) throw new FileNotSent('no replica that answers has it undamaged');

@@ -83,8 +83,9 @@ function checkSettings({ dataFolder, redisUrl, namespace }: ProcessConfiguration
 }
 
 /**
- * Waits until the data folder has all writes that were answered so far. An embedded site has them there before it answers. On
- * Redis they are in the log, or in the journal of a replica that was cut off; the folder follows the log by a second.
+ * Waits until the data folder has all writes that were answered so far. An embedded site has them there before it
+ * answers. On Redis they are in the log, or in the journal of a replica that was cut off; the folder follows the
+ * log by a second.
  * @returns a line for each reason why it may lack some
  */
 async function awaitWrites(

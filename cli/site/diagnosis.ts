@@ -1,6 +1,6 @@
 /**
- * Examines what a server with these settings depends on: definitions and rules, the disk, and Redis. `tideline doctor` prints the
- * findings. Changes nothing.
+ * Examines what a server with these settings depends on: definitions and rules, the disk, and Redis. `tideline doctor`
+ * prints the findings. Changes nothing.
  */
 import { statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';

@@ -13,7 +13,8 @@ const volumeEntries: ReadonlySet<string> = new Set(['lost+found', '.snapshot', '
 /**
  * @param folder an absolute path; the folder is created if necessary
  * @param what names it in errors
- * @param entries what `write` leaves in the folder that it is given, in the order in which they are moved to their place
+ * @param entries what `write` leaves in the folder that it is given, in the order in which they are
+ *   moved to their place
  * @throws {ConfigurationError} the folder is not empty
  */
 export async function fillFolder<Result>(

@@ -7,7 +7,8 @@ import { openRedisSite } from '../../replica/redis/site.ts';
 import type { System } from '../../server/system.ts';
 
 /**
- * The end of the site's log; undefined if Redis has no site. Tries again for a while, because the connection may not be open yet.
+ * The end of the site's log; undefined if Redis has no site. Tries again for a while, because the connection may
+ * not be open yet.
  * @throws {LogUnavailableError}
  */
 export async function siteHead(

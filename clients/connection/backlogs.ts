@@ -1,6 +1,7 @@
 /**
- * How old the unsent writes of each collection are. The collections of a connection tell each other. Those that store their writes
- * also leave a note in `localStorage`, for other tabs and for later pages, which may open them late or never.
+ * How old the unsent writes of each collection are. The collections of a connection tell each other. Those that
+ * store their writes also leave a note in `localStorage`, for other tabs and for later pages, which may open
+ * them late or never.
  */
 import type { User } from './users.ts';
 

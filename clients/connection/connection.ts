@@ -1,6 +1,7 @@
 /**
- * A client's connection to a site: requests over HTTP, and live queries over one WebSocket. Both go on after lost connections and
- * restarts of servers, at any replica. A request is only ever sent with a token of the user who made it.
+ * A client's connection to a site: requests over HTTP, and live queries over one WebSocket. Both go on after
+ * lost connections and restarts of servers, at any replica. A request is only ever sent with a token of the
+ * user who made it.
  */
 import { Endpoint, type Waiting } from './endpoint.ts';
 import { type Answer, exchange, failureOf, parsed, post } from './http.ts';
@@ -14,13 +15,13 @@ export type { Answer } from './http.ts';
 
 export interface ConnectionOptions {
   /**
-   * The address of the GraphQL endpoint, absolute or relative to the page. A function is called again whenever the server at the last
-   * address did not answer, so it may name another replica.
+   * The address of the GraphQL endpoint, absolute or relative to the page. A function is called again whenever the
+   * server at the last address did not answer, so it may name another replica.
    */
   readonly url: string | (() => string);
   /**
-   * Returns the access token of the user. Called before each request and subscription, and about once a second while an adapter
-   * runs, to notice another user.
+   * Returns the access token of the user. Called before each request and subscription, and about once a second while an
+   * adapter runs, to notice another user.
    */
   readonly accessToken?: () => string | undefined | Promise<string | undefined>;
   /** For Node 20, which has no WebSocket: that of the package ws. */
@@ -28,11 +29,15 @@ export interface ConnectionOptions {
 }
 
 export interface FollowOptions {
-  /** Waits while this user is not the one who is signed in. By default, a request is that of the first user whom it meets. */
+  /**
+   * Waits while this user is not the one who is signed in. By default, a request is that of the first
+   * user whom it meets.
+   */
   readonly user?: User | undefined;
   /**
-   * Is told why an attempt failed, unless waiting is all that it takes: the token is refused or missing, the path leads elsewhere,
-   * or the server has a fault. The attempts go on, unless it throws. Without it, a refused token or a wrong path is thrown.
+   * Is told why an attempt failed, unless waiting is all that it takes: the token is refused or missing, the path
+   * leads elsewhere, or the server has a fault. The attempts go on, unless it throws. Without it, a refused token or a
+   * wrong path is thrown.
    */
   readonly waiting?: Waiting | undefined;
 }
@@ -201,9 +206,9 @@ export class Connection {
   }
 
   /**
-   * Resolves once the live queries that `follow` runs for the present user show the state of a token, for example that of a write.
-   * Rule L32 of docs/internals/live-queries.md: all subscriptions of a WebSocket see transactions in the same order. So an event of
-   * one more subscription that shows this state comes after theirs.
+   * Resolves once the live queries that `follow` runs for the present user show the state of a token, for example that
+   * of a write. Rule L32 of docs/internals/live-queries.md: all subscriptions of a WebSocket see transactions in the
+   * same order. So an event of one more subscription that shows this state comes after theirs.
    */
   async shown(token: string, signal?: AbortSignal): Promise<void> {
     const running = () => [...this.#followers].filter(({ user }) => !user || user === this.#users.latest?.user);

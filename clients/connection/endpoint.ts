@@ -45,8 +45,8 @@ export class Endpoint {
   }
 
   /**
-   * A browser does not tell a page why a WebSocket did not open, nor what another origin answered without CORS. If the endpoint
-   * answers both before and after such a failure, the network is not the cause.
+   * A browser does not tell a page why a WebSocket did not open, nor what another origin answered without CORS. If the
+   * endpoint answers both before and after such a failure, the network is not the cause.
    * @returns a function to call after each of these failures
    */
   diagnosis(problem: string, waiting?: Waiting, signal?: AbortSignal): (url: URL, attempt: number) => Promise<void> {

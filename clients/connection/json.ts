@@ -7,8 +7,8 @@ const deepest = 256;
 type Path = readonly string[];
 
 /**
- * Integers beyond 2^53 become `$int64` or `$uint64`, dates and other objects with `toJSON` what that returns, and members that are
- * undefined are left out.
+ * Integers beyond 2^53 become `$int64` or `$uint64`, dates and other objects with `toJSON` what that returns, and
+ * members that are undefined are left out.
  * @param path names the value in the error
  * @throws {RequestError} BAD_USER_INPUT: JSON cannot hold a part of the value
  */

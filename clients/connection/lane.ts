@@ -1,8 +1,9 @@
 /**
- * The unsent writes of one user to one collection, in line with those to other collections: a rule, a reference or a custom resolver may
- * make one depend on another.
+ * The unsent writes of one user to one collection, in line with those to other collections: a rule, a reference or a
+ * custom resolver may make one depend on another.
  *
- * W6. A write waits for the older writes of other collections, unless these stand aside, or do not move while the server answers.
+ * W6. A write waits for the older writes of other collections, unless these stand aside, or do not move while
+ * the server answers.
  * W7. A refusal is not final if the write has passed an older one. The write then stands aside, and is tried again.
  */
 import { type Backlog, Backlogs } from './backlogs.ts';
@@ -28,8 +29,8 @@ export interface LaneOptions {
 }
 
 /**
- * How often the server answers, about a second apart, before a backlog that has not moved is passed. One that runs may be in its
- * longest pause. Another one may be about to be opened.
+ * How often the server answers, about a second apart, before a backlog that has not moved is passed. One that runs may
+ * be in its longest pause. Another one may be about to be opened.
  */
 const patience = { running: 20, other: 5 };
 
@@ -249,8 +250,8 @@ export class Lane {
   }
 
   /**
-   * Whether a write may need another one. Two that contain several edits may need each other. If the server would still refuse the
-   * other one, only their beginnings count, so that they do not wait for ever.
+   * Whether a write may need another one. Two that contain several edits may need each other. If the server would still
+   * refuse the other one, only their beginnings count, so that they do not wait for ever.
    */
   #mayNeed({ first, last }: Made, otherFirst: number, refusedAt: number | undefined): boolean {
     return otherFirst < (refusedAt === this.#backlogs.taken ? first : last);

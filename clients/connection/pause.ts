@@ -1,6 +1,6 @@
 /**
- * Waits before the next attempt: up to a quarter of a second after the first one, twice as long after each further one, and at
- * most ten seconds. Ends at once if the browser is online again, or if one of the signals ends.
+ * Waits before the next attempt: up to a quarter of a second after the first one, twice as long after each further one,
+ * and at most ten seconds. Ends at once if the browser is online again, or if one of the signals ends.
  */
 export function pause(attempt: number, ...signals: readonly (AbortSignal | undefined)[]): Promise<void> {
   return new Promise((resolve) => {

@@ -1,6 +1,7 @@
 /**
- * The documents of an RxDB collection, each with the server's state that its edits are based on. Both are one record of the
- * storage, in whose `_meta` plugins may keep data: no crash can separate them, so an edit is never sent twice and never lost.
+ * The documents of an RxDB collection, each with the server's state that its edits are based on. Both are one
+ * record of the storage, in whose `_meta` plugins may keep data: no crash can separate them, so an edit is never
+ * sent twice and never lost.
  */
 import {
   type BulkWriteRow,
@@ -66,8 +67,8 @@ export class LocalCopy {
   }
 
   /**
-   * Puts each edit into the server's JSON before it is stored, or lets it throw, until the signal ends. Afterwards it may be too
-   * late: the storage for Dexie turns a `Date` or a `Set` into `{}`.
+   * Puts each edit into the server's JSON before it is stored, or lets it throw, until the signal ends. Afterwards it
+   * may be too late: the storage for Dexie turns a `Date` or a `Set` into `{}`.
    */
   convertEdits(closed: AbortSignal): void {
     const convert = (row: Row) => {
@@ -161,7 +162,10 @@ function localOf({ _id, _deleted, _rev, _attachments, _meta, ...fields }: Row): 
 /** RxDB has the time of the last write to a document, `lwt`, which may be a write of the replication. */
 interface Times {
   readonly lwt: number;
-  /** Of the first unsent edit. Null if there is none. Missing if the app has inserted the document, and not changed it since. */
+  /**
+   * Of the first unsent edit. Null if there is none. Missing if the app has inserted the document, and not
+   * changed it since.
+   */
   readonly editedSince?: number | null;
   /** The last write of the replication, and the time of the last edit before it. */
   readonly merged?: { readonly lwt: number; readonly edited: number };

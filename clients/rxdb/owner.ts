@@ -1,7 +1,7 @@
 /**
- * The user to whom the documents of an RxDB collection belong. RxDB shows what it stores to whoever opens the database, so it never
- * has the documents or edits of two users. A replication that starts for another user takes the collection over, unless edits of
- * the former one are unsent. A replication that runs stays with its user.
+ * The user to whom the documents of an RxDB collection belong. RxDB shows what it stores to whoever opens the database,
+ * so it never has the documents or edits of two users. A replication that starts for another user takes the collection
+ * over, unless edits of the former one are unsent. A replication that runs stays with its user.
  */
 import { createRevision, getPrimaryKeyOfInternalDocument, getSingleDocument, now, type RxCollection } from 'rxdb';
 import type { Connection } from '../connection/connection.ts';

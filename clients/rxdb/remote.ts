@@ -43,7 +43,10 @@ const changes = `subscription ($collection: String!, $where: Filter) {
   documents(collection: $collection, where: $where) { token }
 }`;
 
-/** Its requests wait for an answer. They throw a RequestError if the server refuses them, and a BlockedError if the token is not right. */
+/**
+ * Its requests wait for an answer. They throw a RequestError if the server refuses them, and a BlockedError if the
+ * token is not right.
+ */
 export class Remote {
   readonly #options: RemoteOptions;
   readonly #around: Surroundings;
@@ -89,7 +92,10 @@ export class Remote {
     return fields;
   }
 
-  /** @param changed called whenever there may be something to pull @param failed is told why the server sends no changes */
+  /**
+   * @param changed called whenever there may be something to pull
+   * @param failed is told why the server sends no changes
+   */
   async follow(changed: () => void, failed: (error: unknown) => void): Promise<void> {
     const { connection, name: collection, where } = this.#options;
     const { closed, waiting } = this.#around;

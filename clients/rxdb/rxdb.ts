@@ -29,9 +29,10 @@ export interface TidelineReplicationOptions extends Omit<RemoteOptions, 'name'> 
 }
 
 /**
- * The replication is a pull for RxDB: each pull first sends the edits of the app, and then stores what the server has. RxDB gives
- * it leadership among tabs, retries and its state. RxDB's own way of storing what was pulled would not do, as it stores a document
- * and the state that edits are based on one after the other: a tab that is closed in between would send increments twice.
+ * The replication is a pull for RxDB: each pull first sends the edits of the app, and then stores what the server has.
+ * RxDB gives it leadership among tabs, retries and its state. RxDB's own way of storing what was pulled would not do,
+ * as it stores a document and the state that edits are based on one after the other: a tab that is closed in between
+ * would send increments twice.
  */
 export function replicateTideline(options: TidelineReplicationOptions): RxReplicationState<unknown, unknown> {
   const { collection, connection, name = collection.name, where, retryTime = 5_000 } = options;

@@ -1,10 +1,11 @@
 /**
  * One step of the replication: sends the edits of the app, then stores what the server has.
  *
- * Why each edit counts once: a push is stored with its idempotency key before it is sent, and repeated as it is until there is an
- * answer. Only then do the pushed states become the known ones, and later edits are differences from them.
+ * Why each edit counts once: a push is stored with its idempotency key before it is sent, and repeated as it is until
+ * there is an answer. Only then do the pushed states become the known ones, and later edits are differences from them.
  *
- * W5. Only the server's final verdict on a document, given to the user of the copy, takes its edits back. The app is then handed them.
+ * W5. Only the server's final verdict on a document, given to the user of the copy, takes its edits back. The app is
+ * then handed them.
  */
 import { newKey } from '../connection/connection.ts';
 import type { Lane } from '../connection/lane.ts';
@@ -24,7 +25,10 @@ export interface Progress {
   readonly checkpoint: { readonly token: string } | null;
   /** The push that is not done yet. */
   readonly push: Push | null;
-  /** Documents that go unless a pull brings them: new ones that were pushed, and edited ones that the server has taken away. */
+  /**
+   * Documents that go unless a pull brings them: new ones that were pushed, and edited ones that the
+   * server has taken away.
+   */
   readonly created: readonly string[];
   /** A document whose edits the server refused, until it is as the server has it. */
   readonly refused: string | null;
@@ -35,7 +39,10 @@ export interface Progress {
   readonly sentUpTo: unknown;
   /** The causality token of the last push, until a pull has shown it: replicas may be behind each other. */
   readonly written: string | undefined;
-  /** Missing in the first format, which has no owner: until its edits are sent, they may be those of a user who is not signed in. */
+  /**
+   * Missing in the first format, which has no owner: until its edits are sent, they may be those of a user who
+   * is not signed in.
+   */
   readonly hasKnownOwner?: true;
   /** How often the collection had changed hands when this progress began. */
   readonly takeovers?: number;
@@ -89,7 +96,10 @@ export class Synchronization {
     this.#options = options;
   }
 
-  /** @param takeovers how often the collection has changed hands @throws if something is left to do: call it again later */
+  /**
+   * @param takeovers how often the collection has changed hands
+   * @throws if something is left to do: call it again later
+   */
   async run(takeovers: number): Promise<void> {
     // Another tab may have been at work meanwhile.
     const stored = await this.#options.load();
@@ -266,7 +276,8 @@ export class Synchronization {
   }
 
   /**
-   * Stores states of the server under the unsent edits. An edited document that is gone stays until the server has judged the edit.
+   * Stores states of the server under the unsent edits. An edited document that is gone stays until the server has
+   * judged the edit.
    * @returns the ids of these documents
    */
   async #store(newest: ReadonlyMap<string, State>): Promise<Set<string>> {

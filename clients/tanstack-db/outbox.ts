@@ -1,12 +1,12 @@
 /**
- * The writes of an app on their way to the server, one after the other. They are stored until then, so they survive a reload, and
- * a write that was sent but not answered is sent again with the same key.
+ * The writes of an app on their way to the server, one after the other. They are stored until then, so they survive a
+ * reload, and a write that was sent but not answered is sent again with the same key.
  *
- * W5. A write belongs to the user who made it, and waits while that user is away. Only the server's final verdict on the write itself,
- * given to that user, takes it out unsent, and the app is then handed the write.
+ * W5. A write belongs to the user who made it, and waits while that user is away. Only the server's final verdict on
+ * the write itself, given to that user, takes it out unsent, and the app is then handed the write.
  *
- * A write at which the server fails, or whose refusal is not final, steps aside, and is tried again. The next write to one of its
- * documents takes it along in one transaction, as it may mend it.
+ * A write at which the server fails, or whose refusal is not final, steps aside, and is tried again. The next write to
+ * one of its documents takes it along in one transaction, as it may mend it.
  */
 import { type Connection, newKey } from '../connection/connection.ts';
 import type { Waiting } from '../connection/endpoint.ts';

@@ -13,8 +13,8 @@ export interface RefusedRow<Row> {
 
 export interface Listeners<Row> {
   /**
-   * Is told why the collection cannot read or send: the token is refused or missing, the path leads elsewhere, or the server has a
-   * fault. The writes wait, and the attempts go on. By default, `console.error`.
+   * Is told why the collection cannot read or send: the token is refused or missing, the path leads elsewhere, or the
+   * server has a fault. The writes wait, and the attempts go on. By default, `console.error`.
    */
   onError?(error: RequestError): void;
   /** Is handed each write that was refused for good, also one of an earlier page. By default, `console.error`. */

@@ -30,8 +30,8 @@ export interface Selection {
 const longestPage = 10_000;
 
 /**
- * The documents of all selections together contain those of the query, and perhaps more: TanStack DB filters and sorts them
- * again.
+ * The documents of all selections together contain those of the query, and perhaps more: TanStack DB filters and
+ * sorts them again.
  * @param always holds for all documents of the collection
  */
 export function selectionsOf({ where, orderBy, limit, offset = 0 }: LoadSubsetOptions, always?: Filter): Selection[] {
@@ -63,7 +63,10 @@ const allOf = (one: Filter | undefined, other: Filter | undefined): Filter | und
 
 const comparisons: ReadonlySet<string> = new Set(['eq', 'gt', 'gte', 'lt', 'lte', 'in']);
 
-/** @returns a filter that holds for all documents for which the expression does; undefined if only that of all documents is known */
+/**
+ * @returns a filter that holds for all documents for which the expression does; undefined if only that of all
+ *   documents is known
+ */
 function filterOf(expression: IR.BasicExpression): Filter | undefined {
   if (expression.type !== 'func') return undefined;
   const { name, args } = expression;
@@ -90,7 +93,9 @@ const isTranslated = (expression: IR.BasicExpression): boolean =>
 
 const isScalar = (value: unknown) => typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value);
 
-/** JavaScript orders texts by UTF-16 units, the server by code points. They differ only at characters from U+D800 on. */
+/**
+ * JavaScript orders texts by UTF-16 units, the server by code points. They differ only at characters from U+D800 on.
+ */
 const isOrderedAlike = (value: unknown) => typeof value !== 'string' || !/[\ud800-\uffff]/.test(value);
 
 const keypathOf = (path: readonly string[]): string =>

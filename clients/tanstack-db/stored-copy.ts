@@ -1,7 +1,7 @@
 /**
  * What an app keeps in IndexedDB to start without a network: the rows of a collection, how far they are, and the writes
- * that the server has not answered. The tabs of an app share it. One of them stores the rows, which are those of one user. Each
- * write names its own user.
+ * that the server has not answered. The tabs of an app share it. One of them stores the rows, which are those of one
+ * user. Each write names its own user.
  */
 import type { User } from '../connection/users.ts';
 import type { Tokens } from './changes.ts';

@@ -1,6 +1,6 @@
 /**
- * TanStack DB with a collection of a Tideline server. The page shows writes at once, and keeps them while there is no network. The
- * server's version takes their place in the moment in which it has them.
+ * TanStack DB with a collection of a Tideline server. The page shows writes at once, and keeps them while there is no
+ * network. The server's version takes their place in the moment in which it has them.
  */
 import { BasicIndex, type CollectionConfig } from '@tanstack/db';
 import type { Connection } from '../connection/connection.ts';
@@ -24,11 +24,15 @@ export interface TidelineCollection<Row = Identified> extends Listeners<Row> {
   /** Selects the documents that the page has. */
   readonly where?: Filter;
   /**
-   * Stores the rows and unsent writes in IndexedDB under this name, for pages that start or end without a network. Give each
-   * user a name of their own: a page without a token shows the data of the name's user. Each value of `where` needs one, too.
+   * Stores the rows and unsent writes in IndexedDB under this name, for pages that start or end without a network.
+   * Give each user a name of their own: a page without a token shows the data of the name's user. Each value of
+   * `where` needs one, too.
    */
   readonly offline?: string;
-  /** `on-demand` loads only what the page's queries ask for, and stores only unsent writes. By default, all rows are loaded. */
+  /**
+   * `on-demand` loads only what the page's queries ask for, and stores only unsent writes. By default, all
+   * rows are loaded.
+   */
   readonly syncMode?: 'eager' | 'on-demand';
   /** Keypaths of counters that the server's definitions do not name. */
   readonly counters?: readonly string[];

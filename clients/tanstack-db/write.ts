@@ -1,4 +1,7 @@
-/** Writes as they are sent to the replication endpoint: two states of each document. The server merges what differs between them. */
+/**
+ * Writes as they are sent to the replication endpoint: two states of each document. The server merges what
+ * differs between them.
+ */
 import { type Collection, deepEquals, type PendingMutation } from '@tanstack/db';
 import { documentJson } from '../connection/json.ts';
 import type { Made } from '../connection/lane.ts';

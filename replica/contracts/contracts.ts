@@ -1,4 +1,7 @@
-/** What `tideline/replica/contracts` exports: the contract suites of the ports, for the tests of other adapters. They need vitest. */
+/**
+ * What `tideline/replica/contracts` exports: the contract suites of the ports, for the tests of other adapters.
+ * They need vitest.
+ */
 export { describeGossip, type GossipUnderTest } from './gossip.ts';
 export { describeHealing } from './healing.ts';
 export { describeJournal, type JournalUnderTest } from './journal.ts';

@@ -100,7 +100,10 @@ function increment(node: DocumentNode, operation: Of<'increment'>, edit: Edit): 
   });
 }
 
-/** M27. A writer who saw this increment as void may have had no cell of it, and so names no floor when it resets the counter. */
+/**
+ * M27. A writer who saw this increment as void may have had no cell of it, and so names no floor when it
+ * resets the counter.
+ */
 function noteIncrement(
   root: DocumentNode | undefined,
   { path, birth, after }: Of<'increment'>,

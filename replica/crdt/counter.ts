@@ -96,7 +96,8 @@ export function countNothing(cells: readonly Cell[], origin: Origin, birth: numb
 }
 
 /**
- * M26, M27. Notes that writers who had seen a transaction had seen these totals, although they may have had no such cell.
+ * M26, M27. Notes that writers who had seen a transaction had seen these totals, although they may have
+ * had no such cell.
  */
 export function noteSeen(
   cells: readonly Cell[],
@@ -110,8 +111,8 @@ export function noteSeen(
 }
 
 /**
- * M26, M27. Applies a reset by a writer who had seen noted transactions. For that writer the cells did not exist, so the
- * reset has no floors for them.
+ * M26, M27. Applies a reset by a writer who had seen noted transactions. For that writer the cells did not exist, so
+ * the reset has no floors for them.
  */
 export function resetSeen(cells: readonly Cell[], writer: Writer): readonly Cell[] {
   let kept = cells;

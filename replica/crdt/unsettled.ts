@@ -1,6 +1,7 @@
 /**
- * Documents that a merge has made, and that nobody wrote: remnants, and documents with two creators. Only a creation gives
- * the root of a document a presence entry, so these have none, or several. docs/internals/access.md, section "Rules after a merge".
+ * Documents that a merge has made, and that nobody wrote: remnants, and documents with two creators. Only a creation
+ * gives the root of a document a presence entry, so these have none, or several. docs/internals/access.md,
+ * section "Rules after a merge".
  */
 import { emptyObject, equalValues, type Value, type ValueObject } from '../values/value.ts';
 import { counterValue } from './counter.ts';
@@ -21,8 +22,8 @@ const none: readonly never[] = [];
 const rivalsByState = new WeakMap<DocumentState, readonly DocumentState[]>();
 
 /**
- * R2. The document as each of its creators left it, with the later writes; without the states that show what the document shows.
- * Each concurrent value of a field is shown by the document, or by one of these.
+ * R2. The document as each of its creators left it, with the later writes; without the states that show what the
+ * document shows. Each concurrent value of a field is shown by the document, or by one of these.
  */
 export function rivalStates(state: DocumentState): readonly DocumentState[] {
   const creations = creationsOf(state);
@@ -40,7 +41,9 @@ export function rivalStates(state: DocumentState): readonly DocumentState[] {
   return rivals;
 }
 
-/** The fields that a write has changed, among the maps that were divided. Replacing their presence entries unites them. */
+/**
+ * The fields that a write has changed, among the maps that were divided. Replacing their presence entries unites them.
+ */
 export function dividedMapsWritten(before: DocumentState, after: DocumentState): readonly string[] {
   const creations = creationsOf(before);
   if (creations.length === 0) return none;
@@ -76,8 +79,8 @@ function sideOf(creation: Stamp, creations: readonly Stamp[], field: DocumentNod
 }
 
 /**
- * Whether the creators gave a map different members, and nobody who knew both has written to it. Such a writer would have
- * replaced their presence entries.
+ * Whether the creators gave a map different members, and nobody who knew both has written to it. Such a writer would
+ * have replaced their presence entries.
  */
 function isDivided(field: DocumentNode, creations: readonly Stamp[]): boolean {
   if (!field.map?.presence.some((stamp) => isOfCreation(stamp, creations))) return false;

@@ -7,8 +7,8 @@ import type { MapNode } from './map-node.ts';
 import { livenessOf, nodeOf } from './node.ts';
 
 /**
- * The state as if nothing had ever been written at the paths, which may leave it empty. Returns the same state if it has
- * nothing there.
+ * The state as if nothing had ever been written at the paths, which may leave it empty. Returns the same state if it
+ * has nothing there.
  */
 export function withoutFields(state: DocumentState, paths: readonly Path[]): DocumentState {
   const { map } = state.root;

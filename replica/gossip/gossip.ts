@@ -25,8 +25,8 @@ export interface Gossip {
   /** Resolves once the subscription is active: from then on, a missed message is reported by `interrupted`. */
   subscribe(handlers: GossipHandlers): Promise<AsyncDisposable>;
   /**
-   * Sends a heartbeat to all subscribers, this replica included (P83); it may be lost. Never throws. Entries are not sent
-   * here: appending to the log publishes them.
+   * Sends a heartbeat to all subscribers, this replica included (P83); it may be lost. Never throws. Entries are not
+   * sent here: appending to the log publishes them.
    */
   sendHeartbeat(bytes: Uint8Array): void;
 }

@@ -1,8 +1,8 @@
 /**
- * Cuts causal contexts for another history. A context names a position in a log. If a log was rolled back, two histories
- * share one log id, and the same position means different transactions in each. So a transaction that enters another
- * history gets a new context: the position where the two branch, and by origin the transactions that its writer saw
- * after that. docs/internals/protocol.md, P42.
+ * Cuts causal contexts for another history. A context names a position in a log. If a log was rolled back, two
+ * histories share one log id, and the same position means different transactions in each. So a transaction that enters
+ * another history gets a new context: the position where the two branch, and by origin the transactions that its writer
+ * saw after that. docs/internals/protocol.md, P42.
  *
  * This preserves the meaning: a log keeps each origin's transactions in the order of their numbers, so a writer that
  * saw one of them saw all before it.

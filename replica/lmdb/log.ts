@@ -1,6 +1,6 @@
 /**
- * The log of an embedded site on LMDB. docs/internals/protocol.md, P13 and P14. Entries, origins and head are written in one
- * transaction, which is on disk when append resolves.
+ * The log of an embedded site on LMDB. docs/internals/protocol.md, P13 and P14. Entries, origins and head are written
+ * in one transaction, which is on disk when append resolves.
  */
 import { LogUnavailableError, MalformedBytesError, StoreUnavailableError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';

@@ -156,7 +156,10 @@ export class Changes {
     return this.#state.tokenOf({ place, begun: 0, time: removed.newest, evictions, process });
   }
 
-  /** L52. Adds journaled writes and evictions, which the order of the log lacks. @param seen what the client has of the journal */
+  /**
+   * L52. Adds journaled writes and evictions, which the order of the log lacks.
+   * @param seen what the client has of the journal
+   */
   #addUnlogged(page: PageOfChanges, collection: string, evictions: number, seen: Token['journaled']): void {
     const state = this.#state;
     for (const id of [...state.journaledIds(collection), ...state.evictions.addedSince(collection, evictions)]) {
@@ -168,8 +171,8 @@ export class Changes {
   }
 
   /**
-   * L57. Whether the replica can tell what a restricted reader has. Recent history has only the states of the log: it knows
-   * neither how journaled writes looked before they reached the log, nor that a document was evicted.
+   * L57. Whether the replica can tell what a restricted reader has. Recent history has only the states of the log: it
+   * knows neither how journaled writes looked before they reached the log, nor that a document was evicted.
    */
   #knowsCopy(request: ChangesRequest, { journaled, position, evicted, progress }: Token): boolean {
     if (!isRestricted(request)) return true;

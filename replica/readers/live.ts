@@ -140,8 +140,8 @@ function reasons(state: ReplicaState, { collection, visible }: LiveQueryDefiniti
 /**
  * L37. Undefined if the replica does not know what the client saw, or what happened since. The token may be of another
  * history, from a page of `changes` that was not the last, or older than recent history; it may name journaled
- * transactions, or come from a replica that evicted documents. Undefined as well if documents of the collection were touched so often
- * that their changes take longer than a turn may.
+ * transactions, or come from a replica that evicted documents. Undefined as well if documents of the collection were
+ * touched so often that their changes take longer than a turn may.
  */
 function changesSince(
   { state, standing }: Pick<Durable, 'standing' | 'state'>,

@@ -1,6 +1,7 @@
 /**
- * P99. Runs scripts whose arguments are longer than a Redis may accept in one request. A server's limit cannot be relied
- * on: hosts forbid CONFIG GET, a failover may lower it, and a replica that is cut off answers writes without asking.
+ * P99. Runs scripts whose arguments are longer than a Redis may accept in one request. A server's limit
+ * cannot be relied on: hosts forbid CONFIG GET, a failover may lower it, and a replica that is cut off
+ * answers writes without asking.
  */
 import { createHash } from 'node:crypto';
 import type { Redis } from 'ioredis';

@@ -52,8 +52,8 @@ export class Evictions {
   }
 
   /**
-   * Whether the marked write is the last one in any layer. It counts in each of them: the transactions above may be refused,
-   * or come earlier in the log than the marked write.
+   * Whether the marked write is the last one in any layer. It counts in each of them: the transactions above may be
+   * refused, or come earlier in the log than the marked write.
    */
   isCurrent(mark: Eviction): boolean {
     return this.#layers().some((states) => namesLastWrite(mark, states.state(mark.collection, mark.id)));

@@ -18,7 +18,10 @@ export interface LogPlace {
   knownSince(since: Head | undefined): KnownHistory;
 }
 
-/** A prefix that was loaded beside the present one, with the durable transactions that it lacks, and those staged over them. */
+/**
+ * A prefix that was loaded beside the present one, with the durable transactions that it lacks, and those
+ * staged over them.
+ */
 export interface NextState {
   readonly prefix: Prefix;
   readonly journaled: readonly StagedTransaction[];
@@ -57,7 +60,8 @@ export interface StateWatcher {
   /** The durable state changed. `changes` is empty if readers see no difference. */
   changed?(changes: readonly DocumentChange[]): void;
   /**
-   * P95. Another prefix has replaced the former one, and nobody has listed the documents that differ. `changed` follows, without any.
+   * P95. Another prefix has replaced the former one, and nobody has listed the documents that differ. `changed`
+   * follows, without any.
    * @param changes from the new prefix to the durable state
    */
   replaced?(changes: readonly DocumentChange[]): void;

@@ -1,6 +1,6 @@
 /**
- * The port of documents at rest, and of their indexes: the state of a log up to a position, as bytes in a table that a replica
- * reads in the same turn.
+ * The port of documents at rest, and of their indexes: the state of a log up to a position, as bytes in a table that a
+ * replica reads in the same turn.
  * Held by the contract suite replica/contracts/table.ts. docs/internals/protocol.md, P33.
  */
 
@@ -13,21 +13,25 @@ import type { ClosedLog, SkippedNumbers } from '../log/snapshots.ts';
 export interface RecordsByDocument<Content> {
   /** Undefined if the table has none. @throws {MalformedBytesError} the record is damaged */
   get(collection: string, id: string): Content | undefined;
-  /** Ids of a collection's documents that come after an id, by code point, in that order: at most `limit`. @param after '': from the first on */
+  /**
+   * Ids of a collection's documents that come after an id, by code point, in that order: at most `limit`.
+   * @param after '': from the first on
+   */
   ids(collection: string, after: string, limit: number): readonly string[];
   /** The names of all collections that have a record. */
   collections(): readonly string[];
 }
 
 /**
- * Its own records are the states of documents, encoded (codec/document-codec.ts). Reads show every write that has settled. The bytes
- * that `get` and `indexRecord` return are valid until the next read of any table.
+ * Its own records are the states of documents, encoded (codec/document-codec.ts). Reads show every write that has
+ * settled. The bytes that `get` and `indexRecord` return are valid until the next read of any table.
  */
 export interface DocumentTable extends RecordsByDocument<Uint8Array> {
   /** P28. */
   readonly removals: RecordsByDocument<RemovedDocument>;
   /**
-   * States of the documents that come after an id, encoded, in the order of `ids`: so many that they reach a size, if there are.
+   * States of the documents that come after an id, encoded, in the order of `ids`: so many that they reach a
+   * size, if there are.
    * @param bytes the size @throws {MalformedBytesError} a record is damaged
    */
   states(collection: string, after: string, bytes: number): readonly StoredState[];
@@ -55,8 +59,9 @@ export interface Tables {
    */
   load(): Promise<LoadedTable | undefined>;
   /**
-   * An empty table. The whole one stays until a change makes this one whole: then, in the same step, this one takes its place.
-   * Whoever dies meanwhile may be the last who has it. A table that was begun before, and is not whole, is nobody's any more.
+   * An empty table. The whole one stays until a change makes this one whole: then, in the same step, this one takes its
+   * place. Whoever dies meanwhile may be the last who has it. A table that was begun before, and is not whole, is
+   * nobody's any more.
    */
   begin(): DocumentTable;
 }
@@ -123,8 +128,8 @@ export interface TableEnd {
   /** Entries that end at or before this position need not be kept any more. */
   readonly keptFrom: Position;
   /**
-   * P92. The newest format of documents that the writer of the table knows. Undefined if it may have documents that do not decode:
-   * whoever loads it reads all of them first.
+   * P92. The newest format of documents that the writer of the table knows. Undefined if it may have documents that do
+   * not decode: whoever loads it reads all of them first.
    */
   readonly documentFormat?: number | undefined;
   /** P28. The newest time in the log. Earlier versions do not write it. */

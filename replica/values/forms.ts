@@ -28,9 +28,9 @@ function integerFrom(text: string): number | bigint | undefined {
 export const isTime = (form: Form | undefined): boolean => form === 'day' || form === 'instant';
 
 /**
- * A key that is equal for all spellings of a value, and sorts by their meaning; for a list, the keys of its items. Other
- * text is put into a list of its own, so that no range of keys holds it. Only what may be the beginning of a time, such
- * as `2026-03`, keeps its place among times.
+ * A key that is equal for all spellings of a value, and sorts by their meaning; for a list, the keys of its items.
+ * Other text is put into a list of its own, so that no range of keys holds it. Only what may be the beginning of a
+ * time, such as `2026-03`, keeps its place among times.
  */
 export function sortKey(form: Form, value: Value): Value {
   if (Array.isArray(value)) return value.map((item: Value) => sortKey(form, item));

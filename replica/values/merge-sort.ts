@@ -1,5 +1,6 @@
 /**
- * Sorts many items in steps, as a sort of a million of them takes a second. Short runs are sorted by the engine, and then merged.
+ * Sorts many items in steps, as a sort of a million of them takes a second. Short runs are sorted by the engine,
+ * and then merged.
  * Source: merge sort, Knuth, The Art of Computer Programming, volume 3, section 5.2.4.
  */
 import type { Steps } from '../environment/turns.ts';

@@ -1,7 +1,7 @@
 /**
  * The filter of a mutation of many documents, which may follow references.
- * L66. Other commits wait for the run at commit. So that run looks behind a reference only at the documents that the first
- *      run found there, and at what changed since.
+ * L66. Other commits wait for the run at commit. So that run looks behind a reference only at the documents that the
+ *      first run found there, and at what changed since.
  */
 import { asEmptyBatches, type GuardedReader } from '../../access/guarded-reader.ts';
 import type { CollectionDefinition, Definitions } from '../../definitions/definitions.ts';

@@ -29,8 +29,8 @@ export const memberField = ({ map }: MapInDocument, name: string): Value | undef
   Object.hasOwn(map, name) ? map[name] : undefined;
 
 /**
- * The value in the form of its GraphQL type: JSON for `json` and `mapOf`, an Attachment for its token, a MapInDocument for a
- * map.
+ * The value in the form of its GraphQL type: JSON for `json` and `mapOf`, an Attachment for its token, a
+ * MapInDocument for a map.
  */
 export function shownValue(
   field: FieldDefinition,

@@ -1,6 +1,6 @@
 /**
- * Views of one Pothos builder. All add to the same schema, and each reads names in its own way: so the code of the API always
- * says `'Order'` for the built-in type, while a custom resolver says `'Order'` for the type of its definitions.
+ * Views of one Pothos builder. All add to the same schema, and each reads names in its own way: so the code of the API
+ * always says `'Order'` for the built-in type, while a custom resolver says `'Order'` for the type of its definitions.
  */
 import { type FieldMap, MutationRef, QueryRef, SubscriptionRef } from '@pothos/core';
 import { type ApiNames, nameKey } from '../../definitions/api-names.ts';

@@ -79,8 +79,8 @@ export class Identity {
   /**
    * The principal behind an `Authorization` header.
    * A9. Nothing else has tokens: URLs end up in logs.
-   * Rejects with an UnauthenticatedError if the token is wrong or has expired, and with a StoreUnavailableError if its key
-   * cannot be read.
+   * Rejects with an UnauthenticatedError if the token is wrong or has expired, and with a StoreUnavailableError if its
+   * key cannot be read.
    */
   identify(authorization: string | undefined): Principal | Promise<Principal> {
     if (this.isOpen || authorization === undefined || authorization === '') return anonymous;

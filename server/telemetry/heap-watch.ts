@@ -1,6 +1,6 @@
 /**
- * Watches V8's heap, so that the server refuses writes before V8 ends the process. Only after a full garbage collection does the
- * size of the heap say what is in use; V8 collects all the more often the fuller it is.
+ * Watches V8's heap, so that the server refuses writes before V8 ends the process. Only after a full garbage collection
+ * does the size of the heap say what is in use; V8 collects all the more often the fuller it is.
  */
 import { constants, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';

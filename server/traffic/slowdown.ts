@@ -1,8 +1,8 @@
 /**
- * Slows down clients that go on although they were refused. A refusal takes the server as long as a small query, so a client
- * that sends hundreds a second would slow down the others. Each request waits behind the others of its client, but for
- * limits.longestSlowdownMilliseconds at most. Requests go on in batches: a refusal that follows another takes a fraction of
- * the time of one for which the process wakes up.
+ * Slows down clients that go on although they were refused. A refusal takes the server as long as a small query, so a
+ * client that sends hundreds a second would slow down the others. Each request waits behind the others of its client,
+ * but for limits.longestSlowdownMilliseconds at most. Requests go on in batches: a refusal that follows another takes a
+ * fraction of the time of one for which the process wakes up.
  */
 import { limits } from '../../common/limits.ts';
 import type { ClientBudget } from './client-budget.ts';

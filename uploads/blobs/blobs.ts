@@ -10,7 +10,10 @@ export function isSha256(text: string): boolean {
   return sha256Pattern.test(text);
 }
 
-/** Guards the names of files and objects: only hex digits go into them, wherever the hash came from. @throws {RangeError} */
+/**
+ * Guards the names of files and objects: only hex digits go into them, wherever the hash came from.
+ * @throws {RangeError}
+ */
 export function checkedSha256(sha256: Sha256): Sha256 {
   if (!isSha256(sha256)) throw new RangeError(`not a SHA-256 in hex: ${JSON.stringify(sha256)}`);
   return sha256;
@@ -33,7 +36,8 @@ export interface PartialBlob extends AsyncDisposable {
   /**
    * Turns the partial into the blob of this content, whose hash the caller has checked. Resolves once the blob survives
    * a crash. The partial then ends.
-   * A content that was in the store before counts as kept anew, and these bytes replace the former ones, which may be damaged.
+   * A content that was in the store before counts as kept anew, and these bytes replace the former ones,
+   * which may be damaged.
    * @returns true if the content was not in the store before
    */
   keep(sha256: Sha256): Promise<boolean>;
@@ -62,8 +66,9 @@ export interface BlobStore {
   /** Creates an empty partial. Unless it was kept, disposing it deletes it; after a crash, the next start does. */
   createPartial(): Promise<PartialBlob>;
   /**
-   * Opens the partial of this name, with the bytes from before. Disposing closes it and leaves its bytes, also for the next
-   * process. After a crash they may be damaged: check all of them before `keep`. Write to it from one place at a time.
+   * Opens the partial of this name, with the bytes from before. Disposing closes it and leaves its bytes, also for
+   * the next process. After a crash they may be damaged: check all of them before `keep`. Write to it from one
+   * place at a time.
    * @param name 64 hex digits: the hash of a content that is fetched, or the id of an upload that can be resumed
    */
   openPartial(name: string): Promise<PartialBlob>;
@@ -74,8 +79,8 @@ export interface BlobStore {
   /** Undefined if the blob is not here. Deleting a blob does not disturb its open readers. */
   open(sha256: Sha256, range?: ByteRange): Promise<Readable | undefined>;
   /**
-   * A URL of another server, from which anybody can download the blob for limits.signedUrlMilliseconds. Undefined if the blob is
-   * not there, or clients are not to be sent there.
+   * A URL of another server, from which anybody can download the blob for limits.signedUrlMilliseconds. Undefined if
+   * the blob is not there, or clients are not to be sent there.
    */
   directUrl?(sha256: Sha256, presentation: Presentation): Promise<string | undefined>;
   /**
@@ -92,7 +97,8 @@ export interface BlobStore {
   /** All blobs, in arbitrary order. Blobs that are kept or deleted meanwhile may be missing. */
   list(): AsyncIterable<StoredBlob>;
   /**
-   * Deletes what nobody continued for limits.partialKeepMilliseconds: partials of a name, and the rest of an interrupted `keep`.
+   * Deletes what nobody continued for limits.partialKeepMilliseconds: partials of a name, and the rest of an
+   * interrupted `keep`.
    * @param now milliseconds since 1970
    */
   prune(now: number): Promise<void>;

@@ -1,6 +1,7 @@
 /**
- * Blobs as objects in an S3-compatible bucket, which replicas share: `ab/ab12…` by content, as in a folder, so that tools can copy
- * one to the other. Bytes are collected on disk, and sent in parts once their hash is known: a bucket has only complete blobs.
+ * Blobs as objects in an S3-compatible bucket, which replicas share: `ab/ab12…` by content, as in a folder, so that
+ * tools can copy one to the other. Bytes are collected on disk, and sent in parts once their hash is known: a bucket
+ * has only complete blobs.
  */
 import { rm } from 'node:fs/promises';
 import { Readable } from 'node:stream';

@@ -1,7 +1,8 @@
 /**
- * Blobs as files: `ab/ab12…` by content, and `partial/` for partials. A blob is flushed before it is renamed to its
- * place, and its folder is flushed before `keep` resolves, so that after any crash every file under its final name is
- * complete. A file that was damaged afterwards counts as absent once a reader has found that out, and `keep` replaces it.
+ * Blobs as files: `ab/ab12…` by content, and `partial/` for partials. A blob is flushed before it is renamed to
+ * its place, and its folder is flushed before `keep` resolves, so that after any crash every file under its final
+ * name is complete. A file that was damaged afterwards counts as absent once a reader has found that out, and
+ * `keep` replaces it.
  */
 import { type FileHandle, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * Sends a file to a bucket, a large one in parts. All parts go through the same memory: new memory for each would grow faster than it is
- * collected.
+ * Sends a file to a bucket, a large one in parts. All parts go through the same memory: new memory for each would grow
+ * faster than it is collected.
  */
 import { createHash } from 'node:crypto';
 import { type FileHandle, open } from 'node:fs/promises';
@@ -27,7 +27,10 @@ export interface ObjectName {
 /** Amazon S3 takes no more parts of one object. */
 const maximumParts = 10_000;
 
-/** Resolves once the bucket has the whole object. @throws {Error} it does not, and keeps no parts if it can be reached */
+/**
+ * Resolves once the bucket has the whole object.
+ * @throws {Error} it does not, and keeps no parts if it can be reached
+ */
 export async function sendToBucket(client: S3Client, object: ObjectName, path: string): Promise<void> {
   await using file = await open(path, 'r');
   const { size } = await file.stat();

@@ -1,4 +1,7 @@
-/** The body of a download: a whole attachment, a range of it, or several ranges as multipart/byteranges (RFC 9110, section 14.6). */
+/**
+ * The body of a download: a whole attachment, a range of it, or several ranges as multipart/byteranges (RFC
+ * 9110, section 14.6).
+ */
 import { Readable } from 'node:stream';
 import type { ByteRange } from '../blobs/blobs.ts';
 import type { AttachmentRecord } from '../records/attachments.ts';

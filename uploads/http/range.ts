@@ -8,7 +8,8 @@ import type { ByteRange } from '../blobs/blobs.ts';
 
 /**
  * @param header the value of Range
- * @returns undefined if the whole is to be sent: there is no range, not in bytes, a malformed one, or more than the whole
+ * @returns undefined if the whole is to be sent: there is no range, not in bytes, a malformed one, or
+ *   more than the whole
  */
 export function rangesOf(header: string | undefined, size: number): readonly ByteRange[] | 'UNSATISFIABLE' | undefined {
   const [, list] = /^bytes=(.*)$/i.exec(header ?? '') ?? [];

@@ -1,6 +1,6 @@
 /**
- * Resumable uploads over HTTP, by the tus protocol 1.0.0: https://tus.io/protocols/resumable-upload. Beyond the protocol, GET
- * of a finished upload's URL answers with its attachment, as POST /attachments does.
+ * Resumable uploads over HTTP, by the tus protocol 1.0.0: https://tus.io/protocols/resumable-upload. Beyond the
+ * protocol, GET of a finished upload's URL answers with its attachment, as POST /attachments does.
  */
 import { randomBytes } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -193,7 +193,10 @@ class UploadStore extends DataStore {
   }
 }
 
-/** What the metadata of an upload says of the attachment, under the names that clients use: the protocol has none. @throws {BadUserInputError} */
+/**
+ * What the metadata of an upload says of the attachment, under the names that clients use: the protocol has none.
+ * @throws {BadUserInputError}
+ */
 function detailsOf({ metadata }: UploadPlan): {
   readonly filename: string | undefined;
   readonly contentType: string;

@@ -1,4 +1,7 @@
-/** Brings the requests of all tus clients into the form that @tus/server takes, and answers where it departs from the protocol. */
+/**
+ * Brings the requests of all tus clients into the form that @tus/server takes, and answers where it departs
+ * from the protocol.
+ */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { contentTypeOf } from '../records/names.ts';
 

@@ -1,6 +1,7 @@
 /**
- * Media types by what the bytes say. What a client says counts where the bytes do not contradict it. file-type only guesses, from a few
- * bytes, and knows neither text nor what a container holds. No type makes an upload active content: download-http.ts sees to that.
+ * Media types by what the bytes say. What a client says counts where the bytes do not contradict it. file-type only
+ * guesses, from a few bytes, and knows neither text nor what a container holds. No type makes an upload active content:
+ * download-http.ts sees to that.
  */
 import { fileTypeFromBuffer, supportedMimeTypes } from 'file-type';
 import { contentTypeOf, unknownContentType } from './names.ts';
@@ -47,7 +48,9 @@ export async function mediaTypeOf(sample: Uint8Array, claimed: string): Promise<
   return hasSignature && (isText || !withoutSignature.test(claimed)) ? unknownContentType : claimed;
 }
 
-/** Of TIFF and BigTIFF, in both byte orders. file-type also wants the directory, which is mostly at the end of the file. */
+/**
+ * Of TIFF and BigTIFF, in both byte orders. file-type also wants the directory, which is mostly at the end of the file.
+ */
 const tiffSignatures: ReadonlySet<string> = new Set(['49492a00', '4d4d002a', '49492b00', '4d4d002b']);
 
 async function guessOf(sample: Uint8Array): Promise<string | undefined> {

@@ -51,7 +51,10 @@ export class ChunkWindow {
     return added;
   }
 
-  /** Buffers a copy of a chunk. False, without effect, if it was not requested, has arrived already or has the wrong length. */
+  /**
+   * Buffers a copy of a chunk. False, without effect, if it was not requested, has arrived already or has
+   * the wrong length.
+   */
   accept({ offset, bytes }: Chunk): boolean {
     if (this.#wantedByOffset.get(offset)?.length !== bytes.length) return false;
     this.#wantedByOffset.delete(offset);
@@ -61,8 +64,8 @@ export class ChunkWindow {
   }
 
   /**
-   * Removes and returns chunks that have arrived, from this offset on. Their bytes are valid until the window moves past them. They
-   * fill about half of the window at most, so that others are under way while these are written.
+   * Removes and returns chunks that have arrived, from this offset on. Their bytes are valid until the window moves
+   * past them. They fill about half of the window at most, so that others are under way while these are written.
    */
   take(offset: number): Uint8Array | undefined {
     const from = this.#placeOf(offset);

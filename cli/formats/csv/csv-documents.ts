@@ -1,4 +1,7 @@
-/** Reads a table twice: first to learn how it spells its values, then for its documents. So an open question stores nothing. */
+/**
+ * Reads a table twice: first to learn how it spells its values, then for its documents. So an open
+ * question stores nothing.
+ */
 import { limits } from '../../../common/limits.ts';
 import { printable } from '../../../common/printable.ts';
 import { formatKeypath, type Path } from '../../../replica/values/keypath.ts';

@@ -31,7 +31,11 @@ const separators = ['\t', ';', '|', ','];
 /** The separator of a table with one column: ASCII's unit separator, which no text has. */
 export const noSeparator = '\x1f';
 
-/** @param head the beginning of the file @returns undefined if it has no row @throws {Error} no row looks like a header */
+/**
+ * @param head the beginning of the file
+ * @returns undefined if it has no row
+ * @throws {Error} no row looks like a header
+ */
 export function layoutOf(head: string, reading: Reading): Layout | undefined {
   const [declaration, declared] = /^"?sep=(.)"?[^\S\r\n]*[,;]*[\r\n]/i.exec(head) ?? [];
   const given = reading.separator ?? declared;
@@ -53,7 +57,10 @@ export function layoutOf(head: string, reading: Reading): Layout | undefined {
   return best;
 }
 
-/** The share of rows that fit. Any text is an even table of one column, so that reading counts only if no other is plausible. */
+/**
+ * The share of rows that fit. Any text is an even table of one column, so that reading counts only if no
+ * other is plausible.
+ */
 const rank = ({ dialect, titles, below, even }: Candidate): number =>
   dialect.separator === noSeparator ? 0 : (even + 1) / (titles + below.length + 1);
 

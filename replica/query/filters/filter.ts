@@ -95,7 +95,10 @@ export function certain<More extends readonly unknown[]>(
   };
 }
 
-/** A filter that holds for the same settled documents, and for at least the same unsettled ones. The same if it has no `certain`. */
+/**
+ * A filter that holds for the same settled documents, and for at least the same unsettled ones. The same if it
+ * has no `certain`.
+ */
 export function ifSettled(filter: Filter | undefined): Filter | undefined {
   if (filter?.kind === 'certain') return filter.filter;
   if (filter === undefined || !('filters' in filter)) return filter;

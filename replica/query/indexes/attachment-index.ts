@@ -1,6 +1,6 @@
 /**
- * Indexes of documents by the attachments that they contain, at any keypath: sorted indexes with an entry for each attachment of
- * each document. The ids of their entries name documents of all collections.
+ * Indexes of documents by the attachments that they contain, at any keypath: sorted indexes with an entry for each
+ * attachment of each document. The ids of their entries name documents of all collections.
  */
 import { namedAttachments } from '../../crdt/attachments.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';

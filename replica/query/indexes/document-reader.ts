@@ -1,6 +1,6 @@
 /**
- * The reader of documents at one version. Queries read it, views overlay one with another, and the folders above receive
- * it.
+ * The reader of documents at one version. Queries read it, views overlay one with another, and the folders
+ * above receive it.
  */
 
 import type { Path } from '../../values/keypath.ts';
@@ -18,13 +18,14 @@ export interface DocumentReader {
   collections(): Iterable<string>;
   count(collection: string): number;
   /**
-   * The sorted index on a keypath, as of this version; undefined if there is none. It may be read only in the turn in which it was
-   * asked for. In a view, its places are the same in every turn.
+   * The sorted index on a keypath, as of this version; undefined if there is none. It may be read only in the turn in
+   * which it was asked for. In a view, its places are the same in every turn.
    */
   index(collection: string, path: Path): SortedIndex | undefined;
   /**
-   * All documents that contain an attachment in the present version, and perhaps others: the caller checks what it needs to know.
-   * It may be read only in the turn in which it was asked for. Undefined as long as their index is not whole.
+   * All documents that contain an attachment in the present version, and perhaps others: the caller checks what
+   * it needs to know. It may be read only in the turn in which it was asked for. Undefined as long as their
+   * index is not whole.
    */
   documentsWith(attachment: string): Iterable<DocumentKey> | undefined;
   /** Called once per query, for metrics: says whether it used an index or scanned the collection. */

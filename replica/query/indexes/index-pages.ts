@@ -33,8 +33,8 @@ export const countOf = ({ ids, below }: IndexPage): number =>
   below === undefined ? ids.length : below.counts.reduce((sum, count) => sum + count, 0);
 
 /**
- * The place, from `from` on, of the page's first entry that comes after another entry. It is a loop of its own because each write
- * looks for several.
+ * The place, from `from` on, of the page's first entry that comes after another entry. It is a loop of its own because
+ * each write looks for several.
  */
 export function placeAfter(page: IndexPage, entry: IndexEntry, from: number): number {
   const { ids } = page;
@@ -75,8 +75,8 @@ export function growthOf(changes: readonly EntryChange[], from: number, to: numb
 }
 
 /**
- * Merges sorted changes. An addition and a deletion of one entry cancel each other. Two equal changes both stay, so that their leaf
- * refuses them.
+ * Merges sorted changes. An addition and a deletion of one entry cancel each other. Two equal changes both stay, so
+ * that their leaf refuses them.
  */
 export function mergeChanges(older: readonly EntryChange[], newer: readonly EntryChange[]): readonly EntryChange[] {
   if (older.length === 0) return newer;
@@ -172,7 +172,10 @@ export function removeChild(branch: IndexPage, child: number): void {
 const entryBytes = 16;
 const changeBytes = 56;
 
-/** About the memory of a page's entries and buffers. One id stands for all, as a look at each would miss the processor's cache. */
+/**
+ * About the memory of a page's entries and buffers. One id stands for all, as a look at each would miss the
+ * processor's cache.
+ */
 export function bytesOfPage({ ids, keys = [], below }: IndexPage): number {
   const idBytes = bytesOfKey(ids.at(-1));
   let bytes = (entryBytes + idBytes) * ids.length + bytesOfKeys(keys);

@@ -1,11 +1,11 @@
 /**
- * Sorted index in pages: a counted B-epsilon tree whose nodes are read when they are needed, so its memory does not depend on its
- * length. Finding costs the depth.
- * P94. A change waits in a buffer of the root. A branch with too many changes hands its fullest buffer to the page below, so a page
- *      is read and written once for dozens of changes, wherever in the index they are.
+ * Sorted index in pages: a counted B-epsilon tree whose nodes are read when they are needed, so its memory does not
+ * depend on its length. Finding costs the depth.
+ * P94. A change waits in a buffer of the root. A branch with too many changes hands its fullest buffer to the page
+ *      below, so a page is read and written once for dozens of changes, wherever in the index they are.
  * Invariants: each page below a branch begins at the branch's entry for it, or after that; only the first one may begin
- * before. A branch counts the entries below it as they are after the changes in its buffers. Only the root may be empty, and it
- * keeps its number.
+ * before. A branch counts the entries below it as they are after the changes in its buffers. Only the root may be
+ * empty, and it keeps its number.
  * Sources: Brodal and Fagerberg, Lower bounds for external memory dictionaries (SODA 2003); for the counts, as
  * replica/query/structures/counted-list.ts.
  */
@@ -33,9 +33,14 @@ import {
 } from './index-pages.ts';
 import type { IndexEntry, SortedIndex } from './sorted-index.ts';
 
-/** The most entries of a leaf, and the most changes in a branch: with short ids, either fits into a page of the disk. */
+/**
+ * The most entries of a leaf, and the most changes in a branch: with short ids, either fits into a page of the disk.
+ */
 const usualWidth = 160;
-/** The fewer pages a branch has below it, the more changes it hands to each at once. Ten million entries lie six levels deep. */
+/**
+ * The fewer pages a branch has below it, the more changes it hands to each at once. Ten million entries lie
+ * six levels deep.
+ */
 const mostChildren = 16;
 /** The most memory of a page's keys, if it has more than a few: a document may have megabytes in an indexed field. */
 const mostKeyBytes = 64 * 1024;
@@ -68,7 +73,10 @@ interface FoundLeaf {
 export class PagedIndex implements SortedIndex {
   readonly #pages: Pages;
   readonly #width: number;
-  /** Readers mostly ask for neighbours. It holds as long as the root is the same: a draft that changes the index brings another. */
+  /**
+   * Readers mostly ask for neighbours. It holds as long as the root is the same: a draft that changes the
+   * index brings another.
+   */
   readonly #lastFound = new WeakMap<IndexPage, FoundLeaf>();
 
   /** @param width the most entries of a leaf */

@@ -25,7 +25,9 @@ export interface OrderedPlan {
   /** The same entries for a later turn, if the reader is a view. @throws {HistoryUnavailableError} the index is gone */
   readonly entriesNow: () => OrderedEntries;
   readonly isMatch: Predicate | undefined;
-  /** How many entries a page tests at most. From there on it is cheaper to find all matches by the filter's own indexes. */
+  /**
+   * How many entries a page tests at most. From there on it is cheaper to find all matches by the filter's own indexes.
+   */
   readonly longestWalk: number;
 }
 
@@ -35,8 +37,8 @@ const readAtOnce = 256;
 const entriesAtOnce = 256;
 
 /**
- * All matching documents of a collection, in arbitrary order. They come in batches, some of them empty: the caller may pause after
- * each.
+ * All matching documents of a collection, in arbitrary order. They come in batches, some of them empty: the caller may
+ * pause after each.
  */
 export function* matching(
   reader: DocumentReader,
@@ -171,8 +173,8 @@ function indexNow(reader: DocumentReader, collection: string, path: Path): Sorte
 }
 
 /**
- * The matching documents at the places between two in the order of a plan: from the first up to the second, or down to it. They
- * come in batches, some of them empty: the caller may pause after each.
+ * The matching documents at the places between two in the order of a plan: from the first up to the second, or down to
+ * it. They come in batches, some of them empty: the caller may pause after each.
  * @param wanted at most so many documents
  * @param entries those of the plan, if it was made in this turn
  */

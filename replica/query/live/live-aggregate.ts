@@ -1,6 +1,7 @@
 /**
  * Groups that follow the changes of documents.
- * L62. After each turn, the groups equal those of a fresh query. A change has exactly the groups that are new, changed or gone.
+ * L62. After each turn, the groups equal those of a fresh query. A change has exactly the groups that are new,
+ * changed or gone.
  * L68. No document stays in memory: a group is updated from the states of a document before and after its change.
  */
 import { PayloadTooLargeError } from '../../../common/errors.ts';

@@ -1,7 +1,8 @@
 /**
- * L59. The matches of a live query, in its order. If the query has a `first`, and an index has exactly its matches in its order,
- * these are a _window_: the matches up to some place, at least `first` of them. Otherwise they are all matches, also those past
- * `first`: when a document leaves a full result, the next one is known at once. With `first: 0` it only counts.
+ * L59. The matches of a live query, in its order. If the query has a `first`, and an index has exactly its matches in
+ * its order, these are a _window_: the matches up to some place, at least `first` of them. Otherwise they are all
+ * matches, also those past `first`: when a document leaves a full result, the next one is known at once. With
+ * `first: 0` it only counts.
  */
 import { atOnce, mapped, type Steps } from '../../environment/turns.ts';
 import { compileFilter, type Predicate } from '../filters/filter.ts';

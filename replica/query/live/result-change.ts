@@ -13,8 +13,8 @@ export interface Watched {
   readonly collection: string;
   readonly filter: Filter | undefined;
   /**
-   * Given if the filter depends on other documents, so that the query is opened again, in one turn, when these change (L71): how many
-   * documents it may count then, or find by a search.
+   * Given if the filter depends on other documents, so that the query is opened again, in one turn, when these change
+   * (L71): how many documents it may count then, or find by a search.
    */
   readonly most?: number | undefined;
 }
@@ -42,7 +42,8 @@ export interface LiveQuery<Result = DocumentList, Change = ResultChange> {
   /**
    * L71. The same query with other filters; this one stays as it is. It must not be served by an index.
    * @param documents at least those for which one filter holds and the other does not, each once
-   * @throws {PayloadTooLargeError} more documents are counted than the definition allows, or groups take too much memory
+   * @throws {PayloadTooLargeError} more documents are counted than the definition allows, or groups
+   *   take too much memory
    * @throws {BadUserInputError} there are too many groups
    */
   refiltered(filters: Filters, documents: readonly StoredDocument[]): LiveQuery<Result, Change>;
@@ -63,8 +64,8 @@ export interface LiveQueryDefinition extends Watched {
   /** Whether it is a change, too, if only the number of documents past `first` is another one. */
   readonly isCounted?: boolean;
   /**
-   * The condition under which the reader sees a document at all, which `filter` contains: a document that no longer meets
-   * it leaves with ACCESS_LOST.
+   * The condition under which the reader sees a document at all, which `filter` contains: a document that no longer
+   * meets it leaves with ACCESS_LOST.
    */
   readonly visible?: Filter | undefined;
   /** The fields that the reader does not see. The order and the filter of the reader do not name them. */

@@ -1,11 +1,13 @@
 /**
- * Results that follow the changes of documents. Readers of equal definitions share one, and a change is passed only to those that
- * it may concern.
+ * Results that follow the changes of documents. Readers of equal definitions share one, and a change is passed only to
+ * those that it may concern.
  * L12. Readers of equal definitions share one result. Each is notified of every change of it in the turn of `apply`,
  *      after all results have reached the new version; a closed reader is not notified any more, and one that was
  *      opened meanwhile is not notified of changes that its result already shows.
- * L67. A large result is read in several turns, over a view. What changes meanwhile is applied before its first reader gets it.
- * P95. If nobody lists the changes to another state, each result is read from that state beforehand, and takes the place of the present one.
+ * L67. A large result is read in several turns, over a view. What changes meanwhile is applied before its
+ *      first reader gets it.
+ * P95. If nobody lists the changes to another state, each result is read from that state beforehand, and takes the
+ *      place of the present one.
  */
 import { limits } from '../../../common/limits.ts';
 import { atOnce, SharedSteps, type Steps } from '../../environment/turns.ts';
@@ -52,8 +54,8 @@ interface Notification<Result, Change> {
 }
 
 /**
- * Each pass reads the successors of the queries that were opened during the one before. Clients may open queries without end, so those
- * that are opened later are read in the turn of `replace`.
+ * Each pass reads the successors of the queries that were opened during the one before. Clients may open queries
+ * without end, so those that are opened later are read in the turn of `replace`.
  */
 const passes = 4;
 

@@ -1,7 +1,8 @@
 /**
- * Live queries whose filters differ only in their lists of ids, as they do before and after a change behind a reference (L63).
- * L71. A query that is opened in one turn begins with the result of a similar one, if that is cheaper than a search. It then reads
- *      only the documents that have one of the ids in which the lists differ.
+ * Live queries whose filters differ only in their lists of ids, as they do before and after a change behind a
+ * reference (L63).
+ * L71. A query that is opened in one turn begins with the result of a similar one, if that is cheaper than a search. It
+ *      then reads only the documents that have one of the ids in which the lists differ.
  */
 import { PayloadTooLargeError } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';

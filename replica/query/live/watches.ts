@@ -1,4 +1,7 @@
-/** Tells watchers which changes may concern their filters. Unlike a live query, a watch reads nothing and keeps no document. */
+/**
+ * Tells watchers which changes may concern their filters. Unlike a live query, a watch reads nothing and
+ * keeps no document.
+ */
 import type { DocumentReader } from '../indexes/document-reader.ts';
 import { QueryIndex } from './query-index.ts';
 import type { DocumentChange, Watched } from './result-change.ts';
@@ -15,7 +18,10 @@ export interface Touched {
 
 /** Neither method may throw. */
 export interface Watcher {
-  /** Called before any reader of a live query is notified (L12). @param touched undefined if anything may have changed (P95) */
+  /**
+   * Called before any reader of a live query is notified (L12).
+   * @param touched undefined if anything may have changed (P95)
+   */
   judge(touched: Touched | undefined): void;
   /** Called after `judge`, in the same turn, with the readers of live queries. */
   notify(): void;

@@ -4,8 +4,8 @@ import { sorted } from '../../values/merge-sort.ts';
 import type { Ranked } from '../filters/order.ts';
 
 /**
- * The least of many documents, in memory for somewhat more than twice as many as are wanted: whenever it is full it is sorted
- * and halved, and documents greater than the greatest one then kept are skipped. O(n log wanted).
+ * The least of many documents, in memory for somewhat more than twice as many as are wanted: whenever it is full it is
+ * sorted and halved, and documents greater than the greatest one then kept are skipped. O(n log wanted).
  */
 export class Least {
   readonly #wanted: number;

@@ -48,8 +48,9 @@ export function* orderedPage(
 }
 
 /**
- * The matching documents in the order of a plan. These generators must not be closures: V8 gives each new generator function a hidden
- * class in the old generation, which would keep the whole request alive until a full garbage collection.
+ * The matching documents in the order of a plan. These generators must not be closures: V8 gives each new
+ * generator function a hidden class in the old generation, which would keep the whole request alive until a full
+ * garbage collection.
  */
 class OrderedMatches {
   readonly #reader: DocumentReader;
@@ -80,7 +81,10 @@ class OrderedMatches {
     return end === to || found.length === wanted ? found : undefined;
   }
 
-  /** Whether at least `count` documents match between two places. @param question the property of the page that this answers */
+  /**
+   * Whether at least `count` documents match between two places.
+   * @param question the property of the page that this answers
+   */
   *areAtLeast(
     count: number,
     [from, to]: readonly [from: number, to: number],

@@ -3,7 +3,8 @@
  * L9. Pages follow Relay: https://relay.dev/graphql/connections.htm#sec-Pagination-algorithm. The total counts all
  *      matches, whatever the page.
  * L22. If an index has the order, a page costs its length, plus the entries that do not match among as many matches;
- *      but at most twice the documents that the filter's own indexes find. The properties beside the page are computed on demand.
+ *      but at most twice the documents that the filter's own indexes find. The properties beside the page are
+ *      computed on demand.
  */
 
 import { BadUserInputError } from '../../../common/errors.ts';

@@ -1,4 +1,7 @@
-/** What all clients of a Redis deployment share: credentials and TLS; and the plain clients that ask where the master is. */
+/**
+ * What all clients of a Redis deployment share: credentials and TLS; and the plain clients that ask
+ * where the master is.
+ */
 import { isIP } from 'node:net';
 import { type ConnectionOptions, checkServerIdentity } from 'node:tls';
 import { Redis, type RedisOptions } from 'ioredis';

@@ -10,9 +10,9 @@ end
 `;
 
 /**
- * P63, P81. `head_of(log key)` returns id, position, mark and format, empty if the key holds another type. `fits(stream, id,
- * position, mark)` tells whether a head is at the end of the stream of its id; it is also true if the stream cannot
- * tell.
+ * P63, P81. `head_of(log key)` returns id, position, mark and format, empty if the key holds another type.
+ * `fits(stream, id, position, mark)` tells whether a head is at the end of the stream of its id; it is also true if the
+ * stream cannot tell.
  */
 export const headFunctions = `${typeFunctions}
 local function head_of(log_key)
@@ -49,9 +49,9 @@ end
  * P6, in Lua: whether a sender's position is in the log's history. It begins every script that writes to the log, or
  * names or trims a snapshot; docs/internals/protocol.md.
  *
- * `standing(log key, stream, the sender's log, position and mark)` returns nil, and id, position, mark and format of the head;
- * or the script's reply: {'REPLACED', 'UNREADABLE' or 'DAMAGED', reason}. `text` formats numbers that Lua would write
- * as 1e+15. It is slow, so a number that was passed as text is used as it is.
+ * `standing(log key, stream, the sender's log, position and mark)` returns nil, and id, position, mark and format of
+ * the head; or the script's reply: {'REPLACED', 'UNREADABLE' or 'DAMAGED', reason}. `text` formats numbers that Lua
+ * would write as 1e+15. It is slow, so a number that was passed as text is used as it is.
  */
 export const standingFunctions = `
 local function text(number) return string.format('%.0f', number) end

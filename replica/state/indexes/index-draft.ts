@@ -1,13 +1,16 @@
 /**
- * How a transaction changes indexes, worked out before it is applied. Nobody sees it until the indexes take it over, which costs
- * one step for each page that changes.
+ * How a transaction changes indexes, worked out before it is applied. Nobody sees it until the indexes take it over,
+ * which costs one step for each page that changes.
  */
 import type { IndexRecord } from '../../codec/index-codec.ts';
 import type { Records } from './index-records.ts';
 import type { StoredIndex } from './stored-index.ts';
 
 export class IndexDraft implements Records {
-  /** The version of the indexes that it changes, and the one that it leads to: objects that are equal only to themselves. */
+  /**
+   * The version of the indexes that it changes, and the one that it leads to: objects that are equal
+   * only to themselves.
+   */
   readonly from: object;
   readonly to = {};
   readonly #earlier: IndexDraft | undefined;

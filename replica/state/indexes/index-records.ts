@@ -1,6 +1,6 @@
 /**
- * The records of a prefix's indexes. Those that changed since the table was last written are in memory, and a bounded number
- * of those that were read lately; all others are at rest in the table, as documents are (P85).
+ * The records of a prefix's indexes. Those that changed since the table was last written are in memory, and a bounded
+ * number of those that were read lately; all others are at rest in the table, as documents are (P85).
  */
 import { decodeIndexRecord, type IndexRecord, isPage } from '../../codec/index-codec.ts';
 import { bytesOfPage } from '../../query/indexes/index-pages.ts';

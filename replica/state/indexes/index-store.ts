@@ -1,4 +1,6 @@
-/** Keeps the indexes of a prefix in its table: numbers them, deletes the records of dropped ones, and takes over drafts. */
+/**
+ * Keeps the indexes of a prefix in its table: numbers them, deletes the records of dropped ones, and takes over drafts.
+ */
 import { isUndecodable } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
 import { type IndexHeader, isPage } from '../../codec/index-codec.ts';
@@ -116,8 +118,8 @@ export class IndexStore {
   }
 
   /**
-   * Gives records to the table: all that changed, or so many of them. `written` or `notWritten` has to be called before this is
-   * called again.
+   * Gives records to the table: all that changed, or so many of them. `written` or `notWritten` has to be called before
+   * this is called again.
    */
   give(limit = Number.POSITIVE_INFINITY): readonly ChangedRecord[] {
     return [...this.#records.give(limit), ...this.#deletions()];

@@ -1,6 +1,7 @@
 /**
- * The indexes of a prefix: in each collection that on `_id`, and those on the keypaths that definitions ask for; and one of all
- * documents by their attachments. They are at rest in the prefix's table, as of the same position as its documents.
+ * The indexes of a prefix: in each collection that on `_id`, and those on the keypaths that definitions ask for;
+ * and one of all documents by their attachments. They are at rest in the prefix's table, as of the same position
+ * as its documents.
  * P91. An index that the table lacks, or that is damaged, is built in short turns. Nobody gets it before it is whole.
  */
 import type { IndexProgress } from '../../codec/index-codec.ts';
@@ -130,7 +131,8 @@ export class PrefixIndexes {
 
   /**
    * Takes the next documents into indexes that are not whole.
-   * @throws {MalformedBytesError} @throws {UnknownFormatError} a document does not decode: its collection is left as it is
+   * @throws {MalformedBytesError}
+   * @throws {UnknownFormatError} a document does not decode: its collection is left as it is
    */
   build(documents: DocumentsInOrder): void {
     const [collection] = this.#unfinished;

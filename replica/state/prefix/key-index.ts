@@ -1,7 +1,7 @@
 /**
- * Finds places by a hash in about six bytes of memory for each: open addressing with linear probing, in shards, so that no
- * single growth takes long. Deleting moves later places back. Source: Knuth, The Art of Computer Programming, volume 3,
- * section 6.4, Algorithm R.
+ * Finds places by a hash in about six bytes of memory for each: open addressing with linear probing, in shards, so that
+ * no single growth takes long. Deleting moves later places back. Source: Knuth, The Art of Computer Programming, volume
+ * 3, section 6.4, Algorithm R.
  */
 
 /** A place is an integer from 1 to 2^32 - 1. */

@@ -17,12 +17,18 @@ export interface States {
   state(collection: string, id: string): DocumentState | undefined;
   /** All documents of a collection, in arbitrary order, within one turn. */
   states(collection: string): Iterable<readonly [string, DocumentState]>;
-  /** Some documents of a collection. Whoever walks through it in several turns reads one range after the other. @param after '': from the first on */
+  /**
+   * Some documents of a collection. Whoever walks through it in several turns reads one range after the other.
+   * @param after '': from the first on
+   */
   range(collection: string, after: string): StatesRange;
   collections(): Iterable<string>;
 }
 
-/** All documents whose ids come after one, up to another: `last`, or the last one of the collection if that is undefined. */
+/**
+ * All documents whose ids come after one, up to another: `last`, or the last one of the collection if
+ * that is undefined.
+ */
 export interface StatesRange {
   readonly states: readonly (readonly [id: string, state: DocumentState])[];
   readonly last: string | undefined;

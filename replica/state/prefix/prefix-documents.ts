@@ -1,6 +1,6 @@
 /**
- * The documents of a prefix, and their indexes. Those that changed since the table was last written are in memory, and a bounded
- * number of those that were read lately; all others are at rest in the table.
+ * The documents of a prefix, and their indexes. Those that changed since the table was last written are in memory, and
+ * a bounded number of those that were read lately; all others are at rest in the table.
  * P85. A document that is given to the table stays in memory until the table shows it.
  */
 import { MalformedBytesError, UnknownFormatError } from '../../../common/errors.ts';
@@ -80,8 +80,8 @@ export class PrefixDocuments implements States {
   }
 
   /**
-   * The documents of a collection, in any order, within one turn. A collection that fits into memory stays there after it was
-   * scanned once.
+   * The documents of a collection, in any order, within one turn. A collection that fits into memory stays there after
+   * it was scanned once.
    */
   *states(collection: string): Iterable<readonly [string, DocumentState]> {
     const unwritten = new Map([...this.#given.ofCollection(collection), ...this.#changed.ofCollection(collection)]);
@@ -130,7 +130,10 @@ export class PrefixDocuments implements States {
     return unwritten ? unwritten.removed : this.table.removals.get(collection, id);
   }
 
-  /** An iteration that goes on in later turns may miss documents that are removed meanwhile. @throws {MalformedBytesError} */
+  /**
+   * An iteration that goes on in later turns may miss documents that are removed meanwhile.
+   * @throws {MalformedBytesError}
+   */
   *removals(): Generator<RemovedDocument> {
     const { removals } = this.table;
     for (const collection of this.collections(removals))
@@ -171,8 +174,8 @@ export class PrefixDocuments implements States {
   }
 
   /**
-   * In their order; those, too, of which nothing is left, as long as the table may have them. An iteration that goes on in later
-   * turns may miss documents that are added meanwhile.
+   * In their order; those, too, of which nothing is left, as long as the table may have them. An iteration that goes on
+   * in later turns may miss documents that are added meanwhile.
    */
   *ids(collection: string, from = '', records: RecordsByDocument<unknown> = this.table): Generator<string> {
     for (let after: string | undefined = from; after !== undefined; ) {
@@ -206,8 +209,8 @@ export class PrefixDocuments implements States {
   }
 
   /**
-   * Gives documents to the table: all that changed, or so many of them. `written` or `notWritten` has to end before this is
-   * called again.
+   * Gives documents to the table: all that changed, or so many of them. `written` or `notWritten` has to end before
+   * this is called again.
    */
   give(limit = Number.POSITIVE_INFINITY): readonly KeptRecord[] {
     if (limit < this.#changedCount) {
@@ -250,7 +253,10 @@ export class PrefixDocuments implements States {
     return this.#inMemorySince.get(collection) === this.#recent.forgotten;
   }
 
-  /** Like `#idsAfter`, several times as fast; without ids of which nothing is left. Undefined if the index on `_id` is not whole. */
+  /**
+   * Like `#idsAfter`, several times as fast; without ids of which nothing is left. Undefined if the index on
+   * `_id` is not whole.
+   */
   #indexedAfter(collection: string, after: string): SomeIds | undefined {
     const index = this.indexes.get(collection, idPath);
     if (index === undefined) return undefined;

@@ -49,7 +49,10 @@ class Generation {
   }
 }
 
-/** Two generations: once the younger one has half of the limit, it becomes the older one, and what only that one had is forgotten. */
+/**
+ * Two generations: once the younger one has half of the limit, it becomes the older one, and what only that one
+ * had is forgotten.
+ */
 export class RecentDocuments {
   readonly #maximumBytes: number;
   #younger = new Generation();
@@ -81,7 +84,10 @@ export class RecentDocuments {
     this.#keep(collection, id, keptOf(state));
   }
 
-  /** Takes a document that is not here, if there is room: no other one is forgotten for it. @returns whether there was */
+  /**
+   * Takes a document that is not here, if there is room: no other one is forgotten for it.
+   * @returns whether there was
+   */
   fill(collection: string, id: string, state: DocumentState | undefined): boolean {
     const kept = keptOf(state);
     if (this.#youngerBytes + this.#olderBytes + kept.memoryBytes > this.#maximumBytes) return false;

@@ -1,7 +1,7 @@
 /**
  * The removed documents, and the positions of their removals. Merging does not need them; a client that was away for a
- * while gets them. P28. They are kept for limits.removedMilliseconds, at rest like documents. The newest time in the log
- * is the clock, so every replica keeps the same ones.
+ * while gets them. P28. They are kept for limits.removedMilliseconds, at rest like documents. The newest time in the
+ * log is the clock, so every replica keeps the same ones.
  */
 import { limits } from '../../../common/limits.ts';
 import { millisecondsOf } from '../../crdt/clock.ts';

@@ -1,5 +1,6 @@
 /**
- * Decides what a replica does if the log does not continue at its position. Pure. docs/internals/protocol.md, P44 and P45.
+ * Decides what a replica does if the log does not continue at its position. Pure.
+ * docs/internals/protocol.md, P44 and P45.
  */
 
 import type { Head, Origin } from '../../crdt/version.ts';

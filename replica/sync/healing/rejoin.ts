@@ -1,8 +1,8 @@
 /**
- * Brings a running replica back to its log if the log does not continue at its head: the log was trimmed past it, rolled
- * back, or replaced. The same is done if the next entry does not decode, but there is a snapshot past it. Meanwhile
- * the replica follows and appends nothing, and still shows its documents. It loads a state beside its own and swaps
- * them in one turn (P31), or heals the log. docs/internals/protocol.md, P44, P45 and P48.
+ * Brings a running replica back to its log if the log does not continue at its head: the log was trimmed past it,
+ * rolled back, or replaced. The same is done if the next entry does not decode, but there is a snapshot past it.
+ * Meanwhile the replica follows and appends nothing, and still shows its documents. It loads a state beside its own and
+ * swaps them in one turn (P31), or heals the log. docs/internals/protocol.md, P44, P45 and P48.
  */
 import { isUndecodable, LogReplacedError, LogUnavailableError } from '../../../common/errors.ts';
 import { showsSame } from '../../crdt/document.ts';
