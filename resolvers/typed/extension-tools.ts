@@ -30,7 +30,8 @@ interface ResolverQuery extends TypedQueryArguments {
 
 function definitionOf({ definitions }: Context, collection: string): CollectionDefinition {
   const definition = definitions.get(collection);
-  if (definition === undefined) throw new Error(`a custom resolver names the collection ${collection}, which is not defined`);
+  if (definition === undefined)
+    throw new Error(`a custom resolver names the collection ${collection}, which is not defined`);
   return definition;
 }
 

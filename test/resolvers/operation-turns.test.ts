@@ -85,7 +85,10 @@ describe('L65: a long list', () => {
     const note = (reason: unknown) => unhandled.push(reason);
     process.on('unhandledRejection', note);
     const turns = new Turns({ elapsed: () => 0, next: setImmediate, milliseconds: 0 });
-    const items = await new OperationTurns(turns).list([...numbersBelow(300), Promise.reject(new Error('a custom resolver failed'))]);
+    const items = await new OperationTurns(turns).list([
+      ...numbersBelow(300),
+      Promise.reject(new Error('a custom resolver failed')),
+    ]);
     const settled = await Promise.allSettled(items);
     process.off('unhandledRejection', note);
     expect([settled.at(-1)?.status, unhandled]).toEqual(['rejected', []]);

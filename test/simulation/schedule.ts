@@ -166,7 +166,8 @@ function kindOf(seed: number): Kind {
   return kind;
 }
 
-const canRollBack = ({ faults }: Kind): boolean => Boolean(faults.redisWipe ?? faults.redisRollback ?? faults.redisSplit);
+const canRollBack = ({ faults }: Kind): boolean =>
+  Boolean(faults.redisWipe ?? faults.redisRollback ?? faults.redisSplit);
 
 async function run(world: World, kind: Kind): Promise<void> {
   const { random } = world;

@@ -197,19 +197,22 @@ describe.each(openers)('%s', (adapter, openCollection) => {
     expect(app.refused).toEqual([]);
   });
 
-  it.each(['a custom check', 'the network'])('W7: passes a project at which %s fails, and loses nothing', async (cause) => {
-    vi.stubEnv('FAILING_TEXT', 'fails');
-    await using app = await begin();
-    await app.create(cause === 'a custom check' ? 'fails' : '');
-    await app.of('notes').change(app.own, { text: 'passes' });
-    cut.clear();
-    if (cause === 'the network') cut.add('projects');
-    await soon(() => stored('notes', app.own)).toMatchObject({ text: 'passes' });
-    vi.unstubAllEnvs();
-    cut.clear();
-    await soon(() => stored('comments', app.id)).toBeDefined();
-    expect(app.refused).toEqual([]);
-  });
+  it.each(['a custom check', 'the network'])(
+    'W7: passes a project at which %s fails, and loses nothing',
+    async (cause) => {
+      vi.stubEnv('FAILING_TEXT', 'fails');
+      await using app = await begin();
+      await app.create(cause === 'a custom check' ? 'fails' : '');
+      await app.of('notes').change(app.own, { text: 'passes' });
+      cut.clear();
+      if (cause === 'the network') cut.add('projects');
+      await soon(() => stored('notes', app.own)).toMatchObject({ text: 'passes' });
+      vi.unstubAllEnvs();
+      cut.clear();
+      await soon(() => stored('comments', app.id)).toBeDefined();
+      expect(app.refused).toEqual([]);
+    },
+  );
 
   it('keeps a note that is edited, and then moved into a project at which a custom check fails', async () => {
     vi.stubEnv('FAILING_TEXT', 'fails');

@@ -16,7 +16,13 @@ const worlds = [
     hasKeys: true,
   },
   { name: 'one site', sizes: [[2], [3], [5]], hasBridges: false, rollsBack: false, hasKeys: false },
-  { name: 'one site whose log is rolled back', sizes: [[2], [3], [4]], hasBridges: false, rollsBack: true, hasKeys: false },
+  {
+    name: 'one site whose log is rolled back',
+    sizes: [[2], [3], [4]],
+    hasBridges: false,
+    rollsBack: true,
+    hasKeys: false,
+  },
   {
     name: 'two sites',
     sizes: [
