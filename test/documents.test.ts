@@ -9,6 +9,14 @@ const read = (file: string) => readFileSync(join(root, file), 'utf8');
 const allMatches = (text: string, pattern: RegExp) =>
   [...new Set([...text.matchAll(pattern)].map((match) => match[1] ?? ''))].sort();
 
+it('README.md links to every page of docs/, and leaves the decision records to their index', () => {
+  const pages = projectFiles()
+    .map(({ path }) => path)
+    .filter((path) => /^docs\/(?!decisions\/\d).*\.md$/.test(path));
+  expect(pages).toContain('docs/glossary.md');
+  expect(pages.filter((page) => !read('README.md').includes(`](${page})`))).toEqual([]);
+});
+
 it('docs/guide/command-line.md lists exactly the commands of tideline', () => {
   const commands = allMatches(read('cli/main.ts'), /^ {2}'?([a-z-]+)'?: \['/gm);
   expect(commands).toContain('serve');
