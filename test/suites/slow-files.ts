@@ -1,11 +1,14 @@
-/** Test files that need only Node, but take too long for `npm test`: more than about three seconds. */
+/** Test files that need only Node, but take too long for `npm test`: about three seconds or more. */
 export const slowFiles: readonly string[] = [
   'test/access/compiled-rules.test.ts',
   'test/access/large-references.test.ts',
   'test/access/merged-worlds.test.ts',
   'test/access/non-interference.test.ts',
+  'test/access/reference-rules.test.ts',
   'test/cli/access.test.ts',
   'test/cli/check.test.ts',
+  'test/cli/csv.test.ts',
+  'test/cli/definition-changes.test.ts',
   'test/cli/import.test.ts',
   'test/cli/read-documents.test.ts',
   'test/cli/update.test.ts',
@@ -15,10 +18,15 @@ export const slowFiles: readonly string[] = [
   'test/replica/query/indexes/paged-index.test.ts',
   'test/replica/query/indexes/query-plan.test.ts',
   'test/replica/query/live-histories.test.ts',
+  'test/replica/query/live/live-aggregate.test.ts',
   'test/replica/query/live/live-query.test.ts',
   'test/replica/query/live/similar-queries.test.ts',
+  'test/replica/query/live/successors.test.ts',
   'test/replica/state/indexes/prefix-indexes.test.ts',
   'test/replica/state/indexes/touch-indexes.test.ts',
+  'test/replica/state/prefix/idempotency-keys.test.ts',
+  'test/replica/sync/table-writer.test.ts',
+  'test/replica/values/json-text.test.ts',
   'test/resolvers/reference-histories.test.ts',
   'test/schema/absent-variables.test.ts',
   'test/schema/live-selections/histories.test.ts',
@@ -42,4 +50,6 @@ export const slowFiles: readonly string[] = [
   'test/types.test.ts',
   'test/uploads/bucket-client.test.ts',
   'test/uploads/multipart.test.ts',
+  'test/uploads/transfer/download.test.ts',
+  'test/uploads/transfer/three-replicas.test.ts',
 ];
