@@ -41,41 +41,50 @@ const idPattern = /^[A-Za-z0-9._-]{1,128}$/;
 
 /** The offset of a chunk's bytes in its message. */
 export function chunkHeadBytes(from: string): number {
-  return headBytes(from) + hashBytes + 8;
+  return 3 + from.length + hashBytes + 8;
 }
 
 /** @param into the buffer to write to; a chunk's bytes may already be at their offset in it */
-export function encodeMessage(message: Message, into: Buffer = Buffer.allocUnsafe(sizeOf(message))): Uint8Array {
-  const writer = new ByteWriter(into.subarray(0, sizeOf(message)));
-  writer.byte(format);
-  writer.byte(message.kind === 'chunk' && message.hasChecksum ? kinds.checkedChunk : kinds[message.kind]);
-  writer.byte(message.from.length);
-  writer.bytes(Buffer.from(message.from, 'latin1'));
+export function encodeMessage(message: Message, into?: Buffer): Uint8Array {
+  const hasChecksum = message.kind === 'chunk' && message.hasChecksum;
+  const head = Buffer.of(format, hasChecksum ? kinds.checkedChunk : kinds[message.kind], message.from.length);
+  const parts = [head, Buffer.from(message.from, 'latin1'), ...contentOf(message)];
+  const size = parts.reduce((sum, { length }) => sum + length, hasChecksum ? checksumBytes : 0);
+  const frame = into?.subarray(0, size) ?? Buffer.allocUnsafe(size);
+  let end = 0;
+  for (const part of parts) {
+    frame.set(part, end);
+    end += part.length;
+  }
+  if (hasChecksum) frame.writeUInt32BE(crc32(frame.subarray(0, end)), end);
+  return frame;
+}
+
+function contentOf(message: Message): readonly Uint8Array[] {
   switch (message.kind) {
     case 'question':
-      writer.short(message.contents.length);
-      for (const sha256 of message.contents) writer.hash(sha256);
-      break;
+      return [short(message.contents.length), ...message.contents.map(hash)];
     case 'answer':
-      writer.short(message.holdings.length);
-      for (const { sha256, size } of message.holdings) {
-        writer.hash(sha256);
-        writer.long(size === undefined ? notHere : BigInt(size));
-      }
-      break;
+      return [
+        short(message.holdings.length),
+        ...message.holdings.flatMap(({ sha256, size }) => [hash(sha256), long(size ?? notHere)]),
+      ];
     case 'request':
-      writer.hash(message.sha256);
-      writer.long(BigInt(message.offset));
-      writer.long(BigInt(message.length));
-      break;
+      return [hash(message.sha256), long(message.offset), long(message.length)];
     case 'chunk':
-      writer.hash(message.sha256);
-      writer.long(BigInt(message.offset));
-      writer.bytes(message.bytes);
-      if (message.hasChecksum) writer.checksum();
-      break;
+      return [hash(message.sha256), long(message.offset), message.bytes];
   }
-  return writer.buffer;
+}
+
+const hash = (sha256: Sha256): Buffer => Buffer.from(sha256, 'hex');
+
+/** Numbers are big-endian, that is, in network byte order. */
+const short = (value: number): Buffer => Buffer.of(value >> 8, value & 0xff);
+
+function long(value: number | bigint): Buffer {
+  const bytes = Buffer.allocUnsafe(8);
+  bytes.writeBigUInt64BE(BigInt(value));
+  return bytes;
 }
 
 /** @throws {MalformedBytesError} @throws {UnknownFormatError} */
@@ -120,24 +129,6 @@ const readChunk = (reader: ByteReader): Chunk => ({
   bytes: reader.rest(),
 });
 
-function headBytes(from: string): number {
-  return 3 + from.length;
-}
-
-function sizeOf(message: Message): number {
-  const head = headBytes(message.from);
-  switch (message.kind) {
-    case 'question':
-      return head + 2 + message.contents.length * hashBytes;
-    case 'answer':
-      return head + 2 + message.holdings.length * (hashBytes + 8);
-    case 'request':
-      return head + hashBytes + 16;
-    case 'chunk':
-      return chunkHeadBytes(message.from) + message.bytes.length + (message.hasChecksum ? checksumBytes : 0);
-  }
-}
-
 function sizeFrom(reader: ByteReader): number | undefined {
   const size = reader.long();
   return size === notHere ? undefined : safe(size);
@@ -147,42 +138,6 @@ function safe(number: bigint): number {
   if (number > BigInt(Number.MAX_SAFE_INTEGER))
     throw new MalformedBytesError(`it has an impossible size: ${number} bytes`);
   return Number(number);
-}
-
-/** Big-endian, that is, network byte order. */
-class ByteWriter {
-  readonly buffer: Buffer;
-  #offset = 0;
-
-  constructor(buffer: Buffer) {
-    this.buffer = buffer;
-  }
-
-  byte(value: number): void {
-    this.#offset = this.buffer.writeUInt8(value, this.#offset);
-  }
-
-  short(value: number): void {
-    this.#offset = this.buffer.writeUInt16BE(value, this.#offset);
-  }
-
-  long(value: bigint): void {
-    this.#offset = this.buffer.writeBigUInt64BE(value, this.#offset);
-  }
-
-  hash(sha256: Sha256): void {
-    this.#offset += this.buffer.write(sha256, this.#offset, 'hex');
-  }
-
-  /** Writes the checksum of all that was written before. */
-  checksum(): void {
-    this.#offset = this.buffer.writeUInt32BE(crc32(this.buffer.subarray(0, this.#offset)), this.#offset);
-  }
-
-  bytes(bytes: Uint8Array): void {
-    this.buffer.set(bytes, this.#offset);
-    this.#offset += bytes.length;
-  }
 }
 
 class ByteReader {
