@@ -14,7 +14,7 @@ import type { ByteRange, PartialBlob, Sha256 } from '../blobs/blobs.ts';
 import { ChunkWindow, type Wanted } from './chunk-window.ts';
 import { Holders } from './holders.ts';
 import { type Chunk, encodeMessage, type Holding } from './messages.ts';
-import type { Send, TransferCounters, TransferOptions } from './ports.ts';
+import type { TransferContext } from './ports.ts';
 
 export type DownloadStatus = 'PROGRESS' | 'COMPLETED' | 'UNAVAILABLE';
 
@@ -30,16 +30,17 @@ export interface Pace {
   readonly pauseMilliseconds: number;
 }
 
-export type DownloadOptions = Pick<TransferOptions, 'id' | 'blobs' | 'peers' | 'timers' | 'random' | 'logger'>;
+interface DownloadOptions extends TransferContext {
+  /** Asks all replicas which of them have the content. */
+  readonly ask: () => void;
+  /** Says how much the download may take from Redis now. */
+  readonly pace: () => Pace;
+}
 
 export class Download {
   readonly sha256: Sha256;
   readonly size: number;
   readonly #options: DownloadOptions;
-  readonly #send: Send;
-  readonly #ask: () => void;
-  readonly #pace: () => Pace;
-  readonly #counters: TransferCounters;
   readonly #watchers = new Set<(progress: Progress) => void>();
   /** Rises when all bytes are discarded and fetched again. */
   attempt = 0;
@@ -61,26 +62,11 @@ export class Download {
   /** Wakes the writer: a chunk has arrived, a pause is over, or the download is stopped. */
   #wake: () => void = () => {};
 
-  /**
-   * @param ask asks all replicas which of them have the content
-   * @param pace says how much the download may take from Redis now
-   */
-  constructor(
-    content: { readonly sha256: Sha256; readonly size: number },
-    options: DownloadOptions,
-    send: Send,
-    ask: () => void,
-    pace: () => Pace,
-    counters: TransferCounters,
-  ) {
-    this.sha256 = content.sha256;
-    this.size = content.size;
+  constructor(sha256: Sha256, size: number, options: DownloadOptions) {
+    this.sha256 = sha256;
+    this.size = size;
     this.#options = options;
-    this.#send = send;
-    this.#ask = ask;
-    this.#pace = pace;
     this.#holders = new Holders(options.random);
-    this.#counters = counters;
   }
 
   get progress(): Progress {
@@ -155,7 +141,7 @@ export class Download {
     if (this.#window?.accept(chunk) !== true) return;
     this.#hasBegun = true;
     this.#stalls = 0;
-    this.#counters.bytesFetched += chunk.bytes.length;
+    this.#options.counters.bytesFetched += chunk.bytes.length;
     this.#wait(limits.transferRetryMilliseconds);
     this.#wake();
   }
@@ -204,7 +190,7 @@ export class Download {
 
   async #fill(partial: PartialBlob, window: ChunkWindow, hash: Hash): Promise<void> {
     while (partial.size < this.size && !this.#stopped) {
-      const { chunks, pauseMilliseconds } = this.#pace();
+      const { chunks, pauseMilliseconds } = this.#options.pace();
       this.#request(window.advance(partial.size, chunks));
       const bytes = window.take(partial.size);
       if (bytes === undefined) {
@@ -238,7 +224,7 @@ export class Download {
     for (const chunk of wanted) {
       const holder = this.#holders.choose(chunk);
       if (holder === undefined) return;
-      void this.#send(holder, encodeMessage({ kind: 'request', from, sha256, ...chunk }));
+      void this.#options.send(holder, encodeMessage({ kind: 'request', from, sha256, ...chunk }));
       this.#wait(limits.transferRetryMilliseconds);
     }
   }
@@ -261,7 +247,7 @@ export class Download {
       this.stop();
       return;
     }
-    this.#ask();
+    this.#options.ask();
     if (this.#holders.isEmpty) this.#wait(limits.locateMilliseconds);
   }
 
@@ -298,8 +284,8 @@ export class Download {
 
   #end(status: 'COMPLETED' | 'UNAVAILABLE'): void {
     this.#status = status;
-    if (status === 'COMPLETED') this.#counters.fetchesCompleted += 1;
-    else if (!this.#drops) this.#counters.fetchesUnavailable += 1;
+    if (status === 'COMPLETED') this.#options.counters.fetchesCompleted += 1;
+    else if (!this.#drops) this.#options.counters.fetchesUnavailable += 1;
     for (const changed of this.#watchers) changed(this.progress);
     this.#watchers.clear();
   }

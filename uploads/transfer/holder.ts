@@ -8,14 +8,10 @@ import { limits } from '../../common/limits.ts';
 import { firstFormat } from '../../replica/log/formats.ts';
 import type { Sha256 } from '../blobs/blobs.ts';
 import { type ChunkRequest, checksumBytes, chunkHeadBytes, encodeMessage, type Holding } from './messages.ts';
-import type { Send, TransferCounters, TransferOptions } from './ports.ts';
-
-type HolderOptions = Pick<TransferOptions, 'id' | 'blobs' | 'siteFormat' | 'logger'>;
+import type { TransferContext } from './ports.ts';
 
 export class Holder {
-  readonly #options: HolderOptions;
-  readonly #send: Send;
-  readonly #counters: TransferCounters;
+  readonly #options: TransferContext;
   /** By request: one that is repeated while it waits is served once. */
   readonly #waiting = new Map<string, () => Promise<void>>();
   readonly #serving = new Set<Promise<void>>();
@@ -23,10 +19,8 @@ export class Holder {
   readonly #frames: Buffer[] = [];
   #closed = false;
 
-  constructor(options: HolderOptions, send: Send, counters: TransferCounters) {
+  constructor(options: TransferContext) {
     this.#options = options;
-    this.#send = send;
-    this.#counters = counters;
   }
 
   answer(to: string, contents: readonly Sha256[]): void {
@@ -39,20 +33,20 @@ export class Holder {
 
   serve(to: string, { sha256, offset, length }: ChunkRequest): void {
     this.#enqueue(`${to} ${sha256} ${offset} ${length}`, async () => {
-      const { id: from, blobs, siteFormat } = this.#options;
+      const { id: from, blobs, siteFormat, send, counters } = this.#options;
       const head = chunkHeadBytes(from);
       const frame = this.#frames.pop() ?? Buffer.allocUnsafe(head + limits.transferChunkBytes + checksumBytes);
       const bytes = frame.subarray(head, head + length);
       if (await blobs.read(sha256, offset, bytes)) {
         // T11. A site of format 1 may have replicas that would drop a chunk with a checksum.
         const hasChecksum = siteFormat() > firstFormat;
-        const isSent = await this.#send(
+        const isSent = await send(
           to,
           encodeMessage({ kind: 'chunk', from, sha256, offset, bytes, hasChecksum }, frame),
         );
         // A message that could not be handed over may still be in transit: do not reuse its frame.
         if (isSent) this.#frames.push(frame);
-        this.#counters.bytesServed += length;
+        counters.bytesServed += length;
         return;
       }
       this.#frames.push(frame);
@@ -68,13 +62,13 @@ export class Holder {
   }
 
   async #answer(to: string, holdings: readonly Holding[]): Promise<void> {
-    await this.#send(to, encodeMessage({ kind: 'answer', from: this.#options.id, holdings }));
+    await this.#options.send(to, encodeMessage({ kind: 'answer', from: this.#options.id, holdings }));
   }
 
   #enqueue(what: string, serve: () => Promise<void>): void {
     if (this.#closed || this.#waiting.has(what)) return;
     if (this.#waiting.size >= limits.servedWaiting) {
-      this.#counters.requestsDropped += 1;
+      this.#options.counters.requestsDropped += 1;
       return;
     }
     this.#waiting.set(what, serve);

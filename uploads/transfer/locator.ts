@@ -8,7 +8,7 @@
 import { limits } from '../../common/limits.ts';
 import type { Sha256 } from '../blobs/blobs.ts';
 import { encodeMessage, type Holding } from './messages.ts';
-import type { Send, TransferOptions } from './ports.ts';
+import type { TransferContext } from './ports.ts';
 
 interface Question {
   readonly answer: Promise<boolean>;
@@ -17,15 +17,13 @@ interface Question {
 }
 
 export class Locator {
-  readonly #options: Pick<TransferOptions, 'id' | 'peers' | 'timers'>;
-  readonly #send: Send;
+  readonly #options: TransferContext;
   readonly #questionsByContent = new Map<Sha256, Question>();
   #gathered = new Set<Sha256>();
   #closed = false;
 
-  constructor(options: Pick<TransferOptions, 'id' | 'peers' | 'timers'>, send: Send) {
+  constructor(options: TransferContext) {
     this.#options = options;
-    this.#send = send;
   }
 
   /** Whether any other replica has the content. Equal questions share one answer. */
@@ -88,7 +86,7 @@ export class Locator {
     if (this.#closed) return;
     for (let start = 0; start < contents.length; start += limits.locateContents) {
       const some = contents.slice(start, start + limits.locateContents);
-      void this.#send(undefined, encodeMessage({ kind: 'question', from: this.#options.id, contents: some }));
+      void this.#options.send(undefined, encodeMessage({ kind: 'question', from: this.#options.id, contents: some }));
     }
   }
 }

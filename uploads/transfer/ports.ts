@@ -25,7 +25,6 @@ export interface TransferOptions {
 /** Counts since the start. */
 export interface TransferCounters {
   malformedMessages: number;
-  messagesUnsent: number;
   requestsDropped: number;
   bytesServed: number;
   bytesFetched: number;
@@ -33,5 +32,9 @@ export interface TransferCounters {
   fetchesUnavailable: number;
 }
 
-/** Never rejects, as lost messages are requested again. False if the message could not be handed over. */
-export type Send = (to: string | undefined, message: Uint8Array) => Promise<boolean>;
+/** What the parts of a transfer share. */
+export interface TransferContext extends Omit<TransferOptions, 'channel'> {
+  /** Never rejects, as lost messages are requested again. False if the message could not be handed over. */
+  readonly send: (to: string | undefined, message: Uint8Array) => Promise<boolean>;
+  readonly counters: TransferCounters;
+}

@@ -9,7 +9,7 @@ import { Download, type Pace } from './download.ts';
 import { Holder } from './holder.ts';
 import { Locator } from './locator.ts';
 import { decodeMessage, type Message } from './messages.ts';
-import type { Send, TransferCounters, TransferOptions } from './ports.ts';
+import type { TransferContext, TransferCounters, TransferOptions } from './ports.ts';
 
 /** The interval between log lines about malformed messages, as a faulty peer sends many. */
 const malformedLogMilliseconds = 60_000;
@@ -17,7 +17,6 @@ const malformedLogMilliseconds = 60_000;
 export class Transfer {
   readonly counters: TransferCounters = {
     malformedMessages: 0,
-    messagesUnsent: 0,
     requestsDropped: 0,
     bytesServed: 0,
     bytesFetched: 0,
@@ -25,7 +24,7 @@ export class Transfer {
     fetchesUnavailable: 0,
   };
   readonly #options: TransferOptions;
-  readonly #send: Send;
+  readonly #context: TransferContext;
   readonly #locator: Locator;
   readonly #holder: Holder;
   /** All downloads, running and waiting; `#waiting` is a queue. */
@@ -38,17 +37,17 @@ export class Transfer {
 
   constructor(options: TransferOptions) {
     this.#options = options;
-    this.#send = async (to, message) => {
+    const send: TransferContext['send'] = async (to, message) => {
       try {
         await options.channel.send(to, message);
         return true;
       } catch {
-        this.counters.messagesUnsent += 1;
         return false;
       }
     };
-    this.#locator = new Locator(options, this.#send);
-    this.#holder = new Holder(options, this.#send, this.counters);
+    this.#context = { ...options, send, counters: this.counters };
+    this.#locator = new Locator(this.#context);
+    this.#holder = new Holder(this.#context);
   }
 
   /** Starts to answer other replicas and to receive their answers. */
@@ -95,7 +94,7 @@ export class Transfer {
   #newDownload(sha256: Sha256, size: number): Download {
     const ask = () => this.#locator.ask(sha256);
     const pace = () => this.#pace();
-    const download = new Download({ sha256, size }, this.#options, this.#send, ask, pace, this.counters);
+    const download = new Download(sha256, size, { ...this.#context, ask, pace });
     this.#downloads.set(sha256, download);
     this.#waiting.add(download);
     return download;
