@@ -15,7 +15,7 @@ interface Hold {
 export class Holds {
   readonly #blobs: BlobStore;
   readonly #holdsByContent = new Map<Sha256, Hold>();
-  readonly #deletions = new Map<Sha256, Promise<void>>();
+  readonly #deletions = new Map<Sha256, Promise<unknown>>();
 
   constructor(blobs: BlobStore) {
     this.#blobs = blobs;
@@ -33,10 +33,7 @@ export class Holds {
   async delete(sha256: Sha256, keptBefore?: number): Promise<boolean> {
     if (this.#holdsByContent.has(sha256)) return false;
     const deleted = this.#blobs.delete(sha256, keptBefore);
-    const deletion = deleted.then(
-      () => {},
-      () => {},
-    );
+    const deletion = Promise.allSettled([deleted]);
     this.#deletions.set(sha256, deletion);
     void deletion.then(() => this.#deletions.delete(sha256));
     return await deleted;

@@ -91,10 +91,9 @@ export class AttachmentService implements Attachments {
   /** Opens a session for the files of one request. @param charge see UploadSession */
   beginUploads(charge: (bytes: number) => void): UploadSession {
     this.#ready('write');
-    const { blobs, maximumUploadBytes } = this.#options;
-    const session = new UploadSession(blobs, this.#holds, maximumUploadBytes, charge, (error) =>
-      this.#diskFaults.add(error),
-    );
+    const { blobs, maximumUploadBytes: maximumFileBytes } = this.#options;
+    const failed = (error: unknown) => this.#diskFaults.add(error);
+    const session = new UploadSession({ blobs, holds: this.#holds, maximumFileBytes, charge, failed });
     this.#uploads.add(session);
     void session.ended.then(() => this.#uploads.delete(session));
     return session;

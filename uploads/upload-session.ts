@@ -16,6 +16,17 @@ interface ReceivedFile {
   readonly file: UploadedFile;
 }
 
+interface SessionOptions {
+  readonly blobs: BlobStore;
+  readonly holds: Holds;
+  /** The limit for each file. */
+  readonly maximumFileBytes: number;
+  /** Called with the size of each piece before it is stored; throws if the client may not store it. */
+  readonly charge: (bytes: number) => void;
+  /** Hears why the disk took no bytes, which the client is not told. */
+  readonly failed: (error: unknown) => void;
+}
+
 export class UploadSession implements AsyncDisposable {
   readonly maximumFileBytes: number;
   /** Resolves once the session is disposed. */
@@ -23,31 +34,14 @@ export class UploadSession implements AsyncDisposable {
   /** The size of all files received so far. */
   storedBytes = 0;
   #end: () => void = () => {};
-  readonly #charge: (bytes: number) => void;
-  readonly #failed: (error: unknown) => void;
-  readonly #blobs: BlobStore;
-  readonly #holds: Holds;
-  readonly #receiving = new Set<Promise<unknown>>();
+  readonly #options: SessionOptions;
+  readonly #receiving: Promise<unknown>[] = [];
   readonly #received: ReceivedFile[] = [];
   readonly #kept: UploadedFile[] = [];
 
-  /**
-   * @param maximumFileBytes the limit for each file
-   * @param charge called with the size of each piece before it is stored; throws if the client may not store it
-   * @param failed hears why the disk took no bytes, which the client is not told
-   */
-  constructor(
-    blobs: BlobStore,
-    holds: Holds,
-    maximumFileBytes: number,
-    charge: (bytes: number) => void,
-    failed: (error: unknown) => void,
-  ) {
-    this.#failed = failed;
-    this.#charge = charge;
-    this.#blobs = blobs;
-    this.#holds = holds;
-    this.maximumFileBytes = maximumFileBytes;
+  constructor(options: SessionOptions) {
+    this.#options = options;
+    this.maximumFileBytes = options.maximumFileBytes;
     this.ended = new Promise((resolve) => {
       this.#end = resolve;
     });
@@ -61,27 +55,29 @@ export class UploadSession implements AsyncDisposable {
    * @throws {StoreUnavailableError} the file could not be written
    */
   receive(field: string, source: Readable, filename: string | undefined, claimedType: string): Promise<UploadedFile> {
-    const receiving = this.#receive(field, source, filename, claimedType);
-    const settled = receiving.then(
-      () => {},
-      () => {},
+    const receiving = this.#stored(this.#options.blobs.createPartial()).then((partial) =>
+      this.#take(field, partial, filename, claimedType, (examination) =>
+        this.append(partial, field, source, examination).catch((error: unknown) => {
+          source.resume();
+          throw error;
+        }),
+      ),
     );
-    this.#receiving.add(settled);
-    void settled.then(() => this.#receiving.delete(settled));
+    this.#receiving.push(receiving);
     return receiving;
   }
 
   /** Counts bytes as uploaded. @throws {RateLimitedError} the client has uploaded too much */
   spend(bytes: number): void {
-    this.#charge(bytes);
+    this.#options.charge(bytes);
   }
 
   /** Turns all received files into blobs, once the form is known to be complete. @throws {StoreUnavailableError} */
   async keep(): Promise<readonly { readonly field: string; readonly file: UploadedFile }[]> {
     for (const { partial, file } of this.#received) {
       this.#kept.push(file);
-      await this.#holds.take(file.sha256);
-      this.#holds.kept(file.sha256, await this.#stored(partial.keep(file.sha256)));
+      await this.#options.holds.take(file.sha256);
+      this.#options.holds.kept(file.sha256, await this.#stored(partial.keep(file.sha256)));
     }
     return this.#received;
   }
@@ -97,9 +93,9 @@ export class UploadSession implements AsyncDisposable {
   /** Idempotent. */
   async [Symbol.asyncDispose](): Promise<void> {
     try {
-      await Promise.all(this.#receiving);
+      await Promise.allSettled(this.#receiving);
       for (const { partial } of this.#received.splice(0)) await partial[Symbol.asyncDispose]();
-      for (const file of this.#kept.splice(0)) await this.#holds.release(file.sha256, file.isUsed);
+      for (const file of this.#kept.splice(0)) await this.#options.holds.release(file.sha256, file.isUsed);
     } finally {
       this.#end();
     }
@@ -108,73 +104,49 @@ export class UploadSession implements AsyncDisposable {
   /**
    * Appends a stream to a partial. Bytes that came before an error stay.
    * @param field names the file in errors
-   * @param added called with each piece
+   * @param examination sees each piece
    * @throws {PayloadTooLargeError} @throws {RateLimitedError} @throws {StoreUnavailableError}
    */
-  async append(
-    partial: PartialBlob,
-    field: string,
-    source: Readable,
-    added: (bytes: Uint8Array) => void = () => {},
-  ): Promise<void> {
+  async append(partial: PartialBlob, field: string, source: Readable, examination?: Examination): Promise<void> {
     // Do not destroy the source on failure: Node would do so with an error of its own, which multer would report
     // instead.
     for await (const chunk of source.iterator({ destroyOnReturn: false })) {
       if (partial.size + chunk.length > this.maximumFileBytes) {
         throw new PayloadTooLargeError(`the file ${field}`, undefined, this.maximumFileBytes);
       }
-      this.#charge(chunk.length);
-      added(chunk);
+      this.#options.charge(chunk.length);
+      examination?.add(chunk);
       this.storedBytes += chunk.length;
       await this.#stored(partial.append(chunk));
     }
   }
 
   /** Takes a partial that is complete as a received file. `keep` makes a blob of it; otherwise it stays as it is. */
-  async adopt(
-    field: string,
-    partial: PartialBlob,
-    filename: string | undefined,
-    claimedType: string,
-  ): Promise<UploadedFile> {
-    try {
-      const examination = new Examination();
+  adopt(field: string, partial: PartialBlob, filename: string | undefined, claimedType: string): Promise<UploadedFile> {
+    return this.#take(field, partial, filename, claimedType, async (examination) => {
       for await (const bytes of partial.read()) examination.add(bytes);
-      return await this.#examined(field, partial, filename, examination.end(claimedType));
-    } catch (error) {
-      await partial[Symbol.asyncDispose]();
-      throw error;
-    }
+    });
   }
 
-  async #receive(
-    field: string,
-    source: Readable,
-    filename: string | undefined,
-    claimedType: string,
-  ): Promise<UploadedFile> {
-    const partial = await this.#stored(this.#blobs.createPartial());
-    try {
-      const examination = new Examination();
-      await this.append(partial, field, source, (bytes) => examination.add(bytes));
-      return await this.#examined(field, partial, filename, examination.end(claimedType));
-    } catch (error) {
-      source.resume();
-      await partial[Symbol.asyncDispose]();
-      throw error;
-    }
-  }
-
-  async #examined(
+  /** @param show passes all bytes of the file to the examination */
+  async #take(
     field: string,
     partial: PartialBlob,
     filename: string | undefined,
-    examined: ReturnType<Examination['end']>,
+    claimedType: string,
+    show: (examination: Examination) => Promise<void>,
   ): Promise<UploadedFile> {
-    const { sha256, contentType } = await examined;
-    const file = new UploadedFile(sha256, partial.size, filename, contentType);
-    this.#received.push({ field, partial, file });
-    return file;
+    try {
+      const examination = new Examination();
+      await show(examination);
+      const { sha256, contentType } = await examination.end(claimedType);
+      const file = new UploadedFile(sha256, partial.size, filename, contentType);
+      this.#received.push({ field, partial, file });
+      return file;
+    } catch (error) {
+      await partial[Symbol.asyncDispose]();
+      throw error;
+    }
   }
 
   async #stored<Result>(writing: Promise<Result>): Promise<Result> {
@@ -182,7 +154,7 @@ export class UploadSession implements AsyncDisposable {
       return await writing;
     } catch (error) {
       // A bucket reports its own faults.
-      if (!(error instanceof StoreUnavailableError)) this.#failed(error);
+      if (!(error instanceof StoreUnavailableError)) this.#options.failed(error);
       throw new StoreUnavailableError('the file could not be stored', { cause: error });
     }
   }

@@ -20,13 +20,7 @@ async function start(execute: (parameters: OperationParameters) => Promise<void>
   const read: OperationParameters[] = [];
   const failed: unknown[] = [];
   const answerOf = async (request: IncomingMessage, response: ServerResponse): Promise<string> => {
-    await using uploads = new UploadSession(
-      store.blobs,
-      holds,
-      maximumFileBytes,
-      () => undefined,
-      () => undefined,
-    );
+    await using uploads = new UploadSession({ blobs: store.blobs, holds, maximumFileBytes, charge() {}, failed() {} });
     try {
       const parameters = await readMultipartOperation(request, response, { uploads, hasRoom: () => true });
       await execute(parameters);
