@@ -1,5 +1,5 @@
 /** Reports progress on stderr: a bar on a terminal, otherwise a line now and then. */
-import { MultiBar, Presets, type SingleBar } from 'cli-progress';
+import { MultiBar, Presets } from 'cli-progress';
 
 const lineEveryMilliseconds = 2_000;
 
@@ -14,7 +14,7 @@ export interface ProgressReport extends Disposable {
 export function reportProgress(total: number | undefined): ProgressReport {
   const started = performance.now();
   const rate = (documents: number) => perSecond(documents, performance.now() - started);
-  return process.stderr.isTTY && total !== undefined ? new Bar(total, rate) : new Lines(total, rate);
+  return process.stderr.isTTY && total !== undefined ? asBar(total, rate) : asLines(total, rate);
 }
 
 export const count = (value: number): string => Math.round(value).toLocaleString('en-US');
@@ -27,49 +27,31 @@ export const timeAndRate = (documents: number, milliseconds: number): string =>
   `${(milliseconds / 1000).toFixed(1)} s, ${perSecond(documents, milliseconds)}`;
 
 /** A MultiBar with a single bar, as only a MultiBar can print lines above it. */
-class Bar implements ProgressReport {
-  readonly #rate: (documents: number) => string;
-  readonly #bars = new MultiBar(
-    {
-      format: '{bar} {percentage} % | {documents} documents | {rate}',
-      stream: process.stderr,
-      hideCursor: true,
+function asBar(total: number, rate: (documents: number) => string): ProgressReport {
+  const format = '{bar} {percentage} % | {documents} documents | {rate}';
+  const bars = new MultiBar({ format, stream: process.stderr, hideCursor: true }, Presets.shades_classic);
+  const bar = bars.create(total, 0, { documents: '0', rate: rate(0) });
+  return {
+    update: (done, documents) => bar.update(done, { documents: count(documents), rate: rate(documents) }),
+    say: (line) => bars.log(`${line}\n`),
+    [Symbol.dispose]() {
+      bars.update();
+      bars.stop();
     },
-    Presets.shades_classic,
-  );
-  readonly #bar: SingleBar;
-  constructor(total: number, rate: (documents: number) => string) {
-    this.#rate = rate;
-    this.#bar = this.#bars.create(total, 0, { documents: '0', rate: rate(0) });
-  }
-  update(done: number, documents: number): void {
-    this.#bar.update(done, { documents: count(documents), rate: this.#rate(documents) });
-  }
-  say(line: string): void {
-    this.#bars.log(`${line}\n`);
-  }
-  [Symbol.dispose](): void {
-    this.#bars.update();
-    this.#bars.stop();
-  }
+  };
 }
 
-class Lines implements ProgressReport {
-  readonly #total: number | undefined;
-  readonly #rate: (documents: number) => string;
-  #saidAt = performance.now();
-  constructor(total: number | undefined, rate: (documents: number) => string) {
-    this.#total = total;
-    this.#rate = rate;
-  }
-  update(done: number, documents: number): void {
-    if (performance.now() - this.#saidAt < lineEveryMilliseconds) return;
-    this.#saidAt = performance.now();
-    const share = this.#total === undefined ? '' : `${Math.floor((done / Math.max(this.#total, 1)) * 100)} %, `;
-    this.say(`${share}${count(documents)} documents, ${this.#rate(documents)}`);
-  }
-  say(line: string): void {
-    process.stderr.write(`${line}\n`);
-  }
-  [Symbol.dispose](): void {}
+function asLines(total: number | undefined, rate: (documents: number) => string): ProgressReport {
+  const say = (line: string) => process.stderr.write(`${line}\n`);
+  let saidAt = performance.now();
+  return {
+    update(done, documents) {
+      if (performance.now() - saidAt < lineEveryMilliseconds) return;
+      saidAt = performance.now();
+      const share = total === undefined ? '' : `${Math.floor((done / Math.max(total, 1)) * 100)} %, `;
+      say(`${share}${count(documents)} documents, ${rate(documents)}`);
+    },
+    say,
+    [Symbol.dispose]() {},
+  };
 }

@@ -8,7 +8,7 @@ import { limits } from '../../common/limits.ts';
 import { checkIntegers, jsonProblem } from '../../replica/values/json-text.ts';
 import type { UploadedFile } from '../records/attachments.ts';
 import type { UploadSession } from '../upload-session.ts';
-import { BlobStorageEngine } from './storage-engine.ts';
+import { storageEngine } from './storage-engine.ts';
 
 export interface FormLimits {
   readonly files: number;
@@ -93,7 +93,7 @@ function parse(
   return new Promise((resolve, reject) => {
     const form = multer({
       // Multer reports a failure only after it has read the whole body, so the engine reports it directly.
-      storage: new BlobStorageEngine(uploads, reject),
+      storage: storageEngine(uploads, reject),
       defParamCharset: 'utf8',
       limits: {
         files,
