@@ -15,32 +15,28 @@ function serverSentEvent(json: string): ServerSentEvent {
 }
 
 export class Payload {
-  readonly #json: string;
+  readonly json: string;
   #webSocketFrames: WebSocketFrames | undefined;
   #serverSentEvent: ServerSentEvent | undefined;
 
   /** @param json the text of the result, if the caller has it */
   constructor(result: Result, json = JSON.stringify(result)) {
-    this.#json = json;
+    this.json = json;
   }
 
   /** The approximate size in each form. */
   get bytes(): number {
-    return this.#json.length;
+    return this.json.length;
   }
 
   get webSocketFrames(): WebSocketFrames {
-    this.#webSocketFrames ??= new WebSocketFrames(this.#json);
+    this.#webSocketFrames ??= new WebSocketFrames(this.json);
     return this.#webSocketFrames;
   }
 
   get serverSentEvent(): ServerSentEvent {
-    this.#serverSentEvent ??= serverSentEvent(this.#json);
+    this.#serverSentEvent ??= serverSentEvent(this.json);
     return this.#serverSentEvent;
-  }
-
-  get json(): string {
-    return this.#json;
   }
 }
 

@@ -36,19 +36,23 @@ export interface Upgraded {
   readonly authorization: string | undefined;
 }
 
-export interface SessionOptions extends Upgraded {
+/** What all sessions of a server use. */
+export interface SessionServices {
   readonly execution: Execution;
   readonly identity: Identity;
   readonly audit: AuditLog | undefined;
   readonly logger: Logger;
   readonly socketBuffers: SocketBuffers;
   readonly costs: ClientBudget;
-  /** The clients' shares of all sockets. */
-  readonly shares: ClientShares;
-  /** Called when the client is refused because it has its share. */
+  /** Called when a client is refused because it has its share of the sockets. */
   readonly limited: () => void;
   /** A monotonic clock, in milliseconds. */
   readonly elapsed: () => number;
+}
+
+interface SessionOptions extends SessionServices, Upgraded {
+  /** The clients' shares of all sockets. */
+  readonly shares: ClientShares;
   readonly isClosing: () => boolean;
 }
 

@@ -1,5 +1,5 @@
 /** GraphQL over WebSocket (protocol graphql-transport-ws): queries, mutations and subscriptions on one connection. */
-import type { IncomingMessage } from 'node:http';
+import { type IncomingMessage, STATUS_CODES } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { ExecutionArgs, GraphQLSchema } from 'graphql';
@@ -7,34 +7,18 @@ import { CloseCode, handleProtocols, makeServer, type Server } from 'graphql-ws'
 import { type WebSocket, WebSocketServer } from 'ws';
 import { anonymous } from '../../access/principal.ts';
 import { limits } from '../../common/limits.ts';
-import type { Logger } from '../../common/logger.ts';
-import type { Execution } from '../execution/execution.ts';
-import type { Identity } from '../identity/identity.ts';
-import type { AuditLog } from '../operation/audit-log.ts';
 import { Prepared } from '../operation/request.ts';
-import type { ClientBudget } from '../traffic/client-budget.ts';
 import { ClientShares } from '../traffic/client-shares.ts';
 import { clientOf } from '../traffic/clients.ts';
-import type { SocketBuffers } from '../traffic/socket-buffers.ts';
 import { withinTime } from '../traffic/within-time.ts';
-import { type Upgraded, WebSocketSession } from './session.ts';
+import { type SessionServices, type Upgraded, WebSocketSession } from './session.ts';
 
-export interface WebSocketsOptions {
-  readonly execution: Execution;
-  readonly identity: Identity;
-  readonly audit: AuditLog | undefined;
+export interface WebSocketsOptions extends SessionServices {
   readonly schema: GraphQLSchema;
-  readonly logger: Logger;
   /** The maximum for all clients together. */
   readonly maximumSockets: number;
-  readonly socketBuffers: SocketBuffers;
-  readonly costs: ClientBudget;
-  /** A monotonic clock, in milliseconds. */
-  readonly elapsed: () => number;
   /** Called with 1 when a WebSocket opens, and with -1 when it closes. */
   sockets(change: 1 | -1): void;
-  /** Called when a client is refused because it has its share of the sockets. */
-  limited(): void;
 }
 
 /** Close code on shutdown: clients reconnect. */
@@ -162,17 +146,9 @@ export class WebSockets {
   }
 }
 
-const reasons = {
-  400: 'Bad Request',
-  403: 'Forbidden',
-  404: 'Not Found',
-  429: 'Too Many Requests',
-  503: 'Service Unavailable',
-} as const;
-
 /** Answers an upgrade request with an error, and closes the connection. */
-export function refuseUpgrade(socket: Duplex, status: keyof typeof reasons, problem: string): void {
-  const head = `HTTP/1.1 ${status} ${reasons[status]}\r\nConnection: close\r\nContent-Type: text/plain; charset=utf-8\r\n`;
+export function refuseUpgrade(socket: Duplex, status: number, problem: string): void {
+  const head = `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nConnection: close\r\nContent-Type: text/plain; charset=utf-8\r\n`;
   socket.on('error', () => socket.destroy());
   // Otherwise it stays open for as long as the client likes, and Node's server does not close before.
   socket.once('finish', () => socket.destroy());
