@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { startChild } from '../servers/child.ts';
 import { startRedis } from '../servers/redis.ts';
@@ -137,22 +138,17 @@ async function fetched({ url }: Process, id: string, token: string): Promise<voi
   expect(events.at(-1)).toEqual({ status: 'COMPLETED', downloaded: size, attachment: { state: 'SYNCED' } });
 }
 
-/** Reads the resident memory from the metrics, again and again until the work is done. @returns the most in MiB */
+/** Memory that the process has taken stays resident for longer, and more samples would slow down the transfer. */
+const sampleMilliseconds = 250;
+
+/** Samples the resident memory from the metrics until the work is done, and once after it. @returns the most in MiB */
 async function peakDuring({ url }: Process, work: Promise<unknown>): Promise<number> {
-  let isDone = false;
+  const ended = Promise.allSettled([work]).then(() => true);
   let peak = 0;
-  const end = () => {
-    isDone = true;
-  };
-  work.then(end, end);
-  await eventually(
-    'the work is done',
-    async () => {
-      const metrics = await (await fetch(`${url}/metrics`)).text();
-      peak = Math.max(peak, Number(/^process_resident_memory_bytes (\d+)$/m.exec(metrics)?.[1]) / mebibyte);
-      return isDone;
-    },
-    100_000,
-  );
+  for (let isDone = false; !isDone; ) {
+    isDone = await Promise.race([ended, setTimeout(sampleMilliseconds, false)]);
+    const metrics = await (await fetch(`${url}/metrics`)).text();
+    peak = Math.max(peak, Number(/^process_resident_memory_bytes (\d+)$/m.exec(metrics)?.[1]) / mebibyte);
+  }
   return peak;
 }
