@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { roomOf, rooms } from './tidy/rooms.ts';
+import { folderOf, folders } from './tidy/folders.ts';
 import { isCode, isTest, projectFiles, root } from './tidy/source-files.ts';
 
 const read = (file: string) => readFileSync(join(root, file), 'utf8');
@@ -29,10 +29,10 @@ it('docs/guide/monitoring.md lists exactly the metrics of the server', () => {
   expect(allMatches(read('docs/guide/monitoring.md'), /`(tideline_\w+)`/g)).toEqual(measured);
 });
 
-it('docs/internals/architecture.md lists every room in order, with a file to read first', () => {
+it('docs/internals/architecture.md lists every folder in order, with a file to read first', () => {
   const rows = [...read('docs/internals/architecture.md').matchAll(/^\| `([^`]+\/[^`]*)` +\| .* \| `([^`]+)` +\|$/gm)];
-  expect(rows.map((row) => row[1])).toEqual(rooms.map(({ path }) => path));
-  expect(rows.filter(([, room = '', first = '']) => roomOf(first)?.path !== room)).toEqual([]);
+  expect(rows.map((row) => row[1])).toEqual(folders.map(({ path }) => path));
+  expect(rows.filter(([, folder = '', first = '']) => folderOf(first)?.path !== folder)).toEqual([]);
 });
 
 it('docs/glossary.md defines each term once, and its names exist in the code', () => {

@@ -4,7 +4,7 @@ import { isBuiltin } from 'node:module';
 import { dirname, join, normalize } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import packageFile from '../package.json' with { type: 'json' };
-import { circle, circlesIn, isGivenTime, keptTo, roomOf, timeChanceAndIo, whyNot } from './tidy/rooms.ts';
+import { circle, circlesIn, isGivenTime, keptTo, folderOf, timeChanceAndIo, whyNot } from './tidy/folders.ts';
 import {
   commentsOf,
   filesNamedIn,
@@ -28,16 +28,16 @@ const documents = files.filter(({ path }) =>
   /^(docs\/.*|README|CHANGELOG|CONTRIBUTING|SECURITY)\.md$/.test(path),
 );
 
-describe('rooms', () => {
-  it('import only from earlier rooms', () => {
+describe('folders', () => {
+  it('import only from earlier folders', () => {
     const faults = product.flatMap((file) => {
-      const own = roomOf(file.path);
+      const own = folderOf(file.path);
       if (own === undefined) return [];
       return importsOf(file)
         .files.filter((path) => byPath.has(path))
         .flatMap((path) => {
-          const other = roomOf(path);
-          const why = other === undefined ? 'it is in no room' : whyNot(own, other);
+          const other = folderOf(path);
+          const why = other === undefined ? 'it is in no listed folder' : whyNot(own, other);
           return why === undefined
             ? []
             : [`${file.path} imports ${path}: ${why}. Move what it needs down, or hand it in`];
@@ -57,7 +57,7 @@ describe('rooms', () => {
     const faults = product.flatMap((file) => {
       // Benches compare other libraries with ours, and examples are clients.
       if (isBeside(file)) return [];
-      const own = roomOf(file.path);
+      const own = folderOf(file.path);
       return importsOf(file)
         .packages.filter(
           (name) =>
@@ -90,8 +90,8 @@ describe('rooms', () => {
 
   it('contain every file of the product', () => {
     const loose = product
-      .filter(({ path }) => path.includes('/') && !isBeside({ path }) && roomOf(path) === undefined)
-      .map(({ path }) => `${path} is in no room: move it into one, or add its room to test/tidy/rooms.ts`);
+      .filter(({ path }) => path.includes('/') && !isBeside({ path }) && folderOf(path) === undefined)
+      .map(({ path }) => `${path} is in no listed folder: add its folder to test/tidy/folders.ts`);
     expect(loose).toEqual([]);
   });
 });
@@ -141,6 +141,19 @@ describe('files', () => {
           : [`${file.path}:${line} says "${found[0]}": write what is so, and why; history is in git`];
       }),
     );
+    expect(faults).toEqual([]);
+  });
+
+  it('of the product have comments of at most 120 columns, which the formatter does not wrap', () => {
+    const faults = product
+      .filter((file) => !isBeside(file))
+      .flatMap(({ path, text }) =>
+        text
+          .split('\n')
+          .flatMap((line, index) =>
+            line.length > 120 && /^\s*(?:\/\*|\*|\/\/)/.test(line) ? [`${path}:${index + 1}: wrap this comment`] : [],
+          ),
+      );
     expect(faults).toEqual([]);
   });
 
@@ -227,14 +240,14 @@ describe('packages', () => {
       .map(({ path, text }) => [path.slice(0, -'package.json'.length), dependenciesIn(text)]),
   );
   // Examples without a package.json, and the adapters, use the packages of test/clients: scripts/require-packages.js.
-  const folderOf = (path: string) =>
+  const packagePathOf = (path: string) =>
     /^(examples|clients)\//.test(path) && ![...listed.keys()].some((folder) => folder !== '' && path.startsWith(folder))
       ? 'test/clients/'
       : path;
 
   it('are listed in a package.json beside or above the file that imports them', () => {
     const faults = code.flatMap((file) => {
-      const inReach = [...listed].filter(([folder]) => folderOf(file.path).startsWith(folder));
+      const inReach = [...listed].filter(([folder]) => packagePathOf(file.path).startsWith(folder));
       return importsOf(file)
         .packages.filter((name) => !isBuiltin(name) && name !== packageFile.name)
         .filter((name) => !inReach.some(([, versions]) => versions.has(name)))

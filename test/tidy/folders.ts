@@ -1,10 +1,10 @@
-/** The rooms (folders) in one order, which decides who may import whom: a room imports only from rooms before it. */
+/** The folders in one order, which decides who may import whom: a folder imports only from folders before it. */
 
-export interface Room {
+export interface Folder {
   readonly path: string;
-  /** The packages and Node modules that the room may import; undefined allows all that package.json lists. */
+  /** The packages and Node modules that the folder may import; undefined allows all that package.json lists. */
   readonly packages?: readonly string[];
-  /** The beginnings of the paths that may import the room; undefined allows every later room. */
+  /** The beginnings of the paths that may import the folder; undefined allows every later folder. */
   readonly seenBy?: readonly string[];
 }
 
@@ -12,11 +12,11 @@ const nothing: readonly string[] = [];
 /** node:crypto for hashes. `timeChanceAndIo` forbids its random functions. */
 const hashing: readonly string[] = ['node:crypto'];
 
-/** For the rooms inside the replica, which only the replica itself imports. Other rooms use its interfaces. */
+/** For the folders inside the replica, which only the replica itself imports. Other folders use its interfaces. */
 const inside = { packages: nothing, seenBy: ['replica/'] };
 
-/** All rooms from the bottom up. A file belongs to the room with the longest path that its own path begins with. */
-export const rooms: readonly Room[] = [
+/** All folders from the bottom up. A file belongs to the folder with the longest path that its own path begins with. */
+export const folders: readonly Folder[] = [
   // Runs in browsers, so it shares no code with the server.
   {
     path: 'clients/',
@@ -115,7 +115,7 @@ export const circle: readonly string[] = [
 ];
 
 /**
- * Packages that only one room and the rooms inside it may import, so that a replacement concerns only that room. Custom resolvers are given
+ * Packages that only one folder and the folders inside it may import, so that a replacement concerns only that folder. Custom resolvers are given
  * the builder of Pothos, so their types know it, too.
  */
 export const keptTo: Readonly<Record<string, readonly string[]>> = {
@@ -133,18 +133,18 @@ export const isGivenTime = (path: string): boolean =>
 export const timeChanceAndIo =
   /\bDate\.now\b|\bnew Date\(\)|\bMath\.random\b|\bperformance\.|\bset(?:Timeout|Interval|Immediate)\(|\bprocess\.|(?<![.#\w]|async )fetch\(|\brandom(?:Bytes|UUID|Int)\(|\bgetRandomValues\(/;
 
-export function roomOf(path: string): Room | undefined {
-  let found: Room | undefined;
-  for (const room of rooms) {
-    if (path.startsWith(room.path) && room.path.length > (found?.path.length ?? 0)) found = room;
+export function folderOf(path: string): Folder | undefined {
+  let found: Folder | undefined;
+  for (const folder of folders) {
+    if (path.startsWith(folder.path) && folder.path.length > (found?.path.length ?? 0)) found = folder;
   }
   return found;
 }
 
-/** @returns why the first room may not import from the second; undefined if it may */
-export function whyNot(own: Room, other: Room): string | undefined {
+/** @returns why the first folder may not import from the second; undefined if it may */
+export function whyNot(own: Folder, other: Folder): string | undefined {
   if (own === other) return undefined;
-  if (rooms.indexOf(other) > rooms.indexOf(own)) return `${other.path} stands after ${own.path}`;
+  if (folders.indexOf(other) > folders.indexOf(own)) return `${other.path} stands after ${own.path}`;
   const { seenBy } = other;
   const isSeen = seenBy?.some((beginning) => own.path.startsWith(beginning)) ?? true;
   return isSeen ? undefined : `${other.path} is only for ${seenBy?.join(' and ')}`;
