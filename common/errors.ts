@@ -262,7 +262,7 @@ export class UnknownFormatError extends TidelineError {
   }
 }
 
-/** The log is not the expected one any more, or it went back; nothing was done. */
+/** The log is not the expected one any more, or it was rolled back; nothing was done. */
 export class LogReplacedError extends TidelineError {
   readonly code = 'LOG_REPLACED';
 }

@@ -59,7 +59,7 @@ function prepareUnion(type: GraphQLUnionType): void {
     isTypedDocument(value, context) ? value.definition.type : resolveType?.(value, context, info, union);
 }
 
-export const isOwnField = (field: GraphQLField<unknown, unknown>): boolean => field.extensions[customMark] === true;
+export const isCustomField = (field: GraphQLField<unknown, unknown>): boolean => field.extensions[customMark] === true;
 
 /** What a custom resolver gets for a document, or for an event of a live query. */
 function own(source: unknown, context: Context, info: GraphQLResolveInfo): unknown {

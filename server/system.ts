@@ -46,7 +46,7 @@ const standardError = 2;
 /** A destination to which pino writes whole lines. */
 function openLog(): { write(line: string): void } {
   const destination = pino.destination({ dest: standardError, sync: true });
-  // A closed terminal takes no more lines, but the server still has to shut down in order.
+  // A closed terminal takes no more lines, but the server still has to shut down gracefully.
   destination.on('error', () => {});
   if (!process.stderr.isTTY) return destination;
   const isColoured = process.stderr.hasColors();

@@ -23,7 +23,7 @@ import { LRUCache } from 'lru-cache';
 import { withoutStack } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import { withBuiltInNames } from '../../schema/built-in-names.ts';
-import { isOwnField } from '../../schema/extension.ts';
+import { isCustomField } from '../../schema/extension.ts';
 import { fragmentsOf } from './fragments.ts';
 import { clientError, requestError } from './graphql-errors.ts';
 import { OperationCost } from './operation-cost.ts';
@@ -39,8 +39,8 @@ export interface Operation {
   readonly isIntrospection: boolean;
   /** True if its document selects `__schema` or `__type`. */
   readonly readsSchema: boolean;
-  /** True if its document selects fields that own code adds: these may answer each principal differently. */
-  readonly runsOwnCode: boolean;
+  /** True if its document selects fields of custom resolvers: these may answer each principal differently. */
+  readonly runsCustomResolvers: boolean;
   readonly cost: OperationCost;
   /** Executes the operation by a plan once it is repeated. */
   readonly repetition: Repetition;
@@ -50,7 +50,7 @@ export interface Operation {
 interface KnownDocument {
   readonly document: DocumentNode;
   readonly readsSchema: boolean;
-  readonly runsOwnCode: boolean;
+  readonly runsCustomResolvers: boolean;
   readonly operations: Map<OperationDefinitionNode, Operation>;
 }
 
@@ -94,18 +94,18 @@ export class Operations {
 
   #operation(
     definition: OperationDefinitionNode,
-    { document, readsSchema, runsOwnCode }: KnownDocument,
+    { document, readsSchema, runsCustomResolvers }: KnownDocument,
     characters: number,
   ): Operation {
-    // Where a plan fails, the operation starts over: what own code does elsewhere would happen twice.
-    const room = runsOwnCode ? 0 : characters / limits.charactersPerPlannedField;
+    // Where a plan fails, the operation starts over: what a custom resolver does elsewhere would happen twice.
+    const room = runsCustomResolvers ? 0 : characters / limits.charactersPerPlannedField;
     const readsSchemaOnly = isIntrospection(definition, document);
     return {
       document,
       definition,
       isIntrospection: readsSchemaOnly,
       readsSchema,
-      runsOwnCode,
+      runsCustomResolvers,
       cost: new OperationCost(this.#schema, document, definition),
       repetition: new Repetition(this.#schema, document, definition, room, readsSchemaOnly),
     };
@@ -118,18 +118,18 @@ export class Operations {
     const readsSchema =
       /\b__(?:schema|type)\b/.test(query) &&
       validate(this.#schema, document, [NoSchemaIntrospectionCustomRule]).length > 0;
-    const known = { document, readsSchema, runsOwnCode: runsOwnCode(this.#schema, document), operations: new Map() };
+    const known = { document, readsSchema, runsCustomResolvers: runsCustomResolvers(this.#schema, document), operations: new Map() };
     this.#documentsByQuery.set(query, known);
     return known;
   }
 }
 
-function runsOwnCode(schema: GraphQLSchema, document: DocumentNode): boolean {
+function runsCustomResolvers(schema: GraphQLSchema, document: DocumentNode): boolean {
   const types = new TypeInfo(schema);
   let isFound = false;
   const look = () => {
     const field = types.getFieldDef();
-    isFound = field != null && isOwnField(field);
+    isFound = field != null && isCustomField(field);
     return isFound ? BREAK : undefined;
   };
   visit(document, visitWithTypeInfo(types, { Field: look }));

@@ -72,7 +72,7 @@ export const push = (definitions: Definitions): PostEndpoint => ({
       errorFor(error) {
         const command = commandOf(error);
         const { extensions } = error;
-        // Own code may use any code, so `argument` tells a client that the rows were judged, and not its token or its path.
+        // Custom resolvers may use any code, so `argument` tells a client that the rows were judged, and not its token or its path.
         if (command === undefined) {
           if (extensions.code === 'UNTRUSTED_DOCUMENT') return error;
           return clientError(error.message, { extensions: { argument: 'rows', ...extensions } });
