@@ -1,6 +1,6 @@
 /**
- * Builds the package when another project installs it from Git or from a folder: npm then runs `prepare`, but not `prepack`.
- * npm also runs `prepare` for commands in the clone itself, such as `npm ci`, which need no build.
+ * Builds the package when another project installs it from Git or from a folder: npm then runs `prepare`, but not
+ * `prepack`. npm also runs `prepare` for commands in the clone itself, such as `npm ci`, which need no build.
  */
 import { spawnSync } from 'node:child_process';
 import { realpathSync } from 'node:fs';

@@ -1,4 +1,6 @@
-/** Prints `N passed, N failed` for several JSON reports of Vitest together, for those who read only the end of a log. */
+/**
+ * Prints `N passed, N failed` for several JSON reports of Vitest together, for those who read only the end of a log.
+ */
 import { existsSync, readFileSync } from 'node:fs';
 
 let [passed, failed] = [0, 0];

@@ -1,6 +1,6 @@
 /**
- * Requests with idempotency keys: of all with one key, the first transaction in the log counts, and the others are answered
- * with its results. docs/internals/protocol.md, P89.
+ * Requests with idempotency keys: of all with one key, the first transaction in the log counts, and the others are
+ * answered with its results. docs/internals/protocol.md, P89.
  */
 import {
   IdempotencyMismatchError,
@@ -54,7 +54,8 @@ export class IdempotentRequests implements StateWatcher {
 
   /**
    * Waits for another request with the key, if one runs here.
-   * @returns the transaction that counts for the key; if this replica knows none, a claim, which the caller must release
+   * @returns the transaction that counts for the key; if this replica knows none, a claim, which the
+   *   caller must release
    * @throws {IdempotencyMismatchError} @throws {StoreUnavailableError} @throws {OutcomeUnknownError}
    */
   async claim(asked: IdempotencyKey): Promise<KeyedTransaction | Claim> {

@@ -8,7 +8,10 @@ import { memoryOf } from '../values/memory-costs.ts';
 
 const nothing: Size = { memoryBytes: 0, textBytes: 0 };
 
-/** The size that a document may have after a write. Small writes end at twice the limit, or they would add up without end. */
+/**
+ * The size that a document may have after a write. Small writes end at twice the limit, or they would
+ * add up without end.
+ */
 const most = (before: number, limit: number): number =>
   before <= limit ? limit : Math.max(before, Math.min(before + limits.oversizedGrowthBytes, 2 * limit));
 
@@ -17,8 +20,8 @@ export class SizeCheck {
   readonly #tally = new Tally();
 
   /**
-   * M25. Concurrent writes may merge to a document above the limits, and the first release stored such documents. They still
-   * take small writes.
+   * M25. Concurrent writes may merge to a document above the limits, and the first release stored such documents. They
+   * still take small writes.
    * @throws {PayloadTooLargeError}
    */
   add(

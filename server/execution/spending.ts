@@ -18,8 +18,8 @@ export interface SpendingOptions {
 const markMilliseconds = 10;
 
 /**
- * The time of each minute that costs a client nothing. Ordinary operations take some milliseconds each, too, while their code is
- * cold, or if a garbage collection meets them.
+ * The time of each minute that costs a client nothing. Ordinary operations take some milliseconds each, too, while
+ * their code is cold, or if a garbage collection meets them.
  */
 const freeTime = costOfTime(500);
 
@@ -42,8 +42,8 @@ export class Spending {
   }
 
   /**
-   * Measures the turns of an operation, and charges its client for them. A client does not pay for time in which the process
-   * waited for a processor, as on a busy machine or in a container with a limit.
+   * Measures the turns of an operation, and charges its client for them. A client does not pay for time in which the
+   * process waited for a processor, as on a busy machine or in a container with a limit.
    * @returns undefined for a client without limits
    */
   meter({ client }: Pick<OperationRequest, 'client'>): Meter | undefined {

@@ -1,6 +1,7 @@
 /**
- * Answers web-standard requests (https://fetch.spec.whatwg.org), for hosts that have no others. Each passes through Node's own HTTP
- * parser, over a connection in memory: so there is only one handler, and all of it applies, from limits to events.
+ * Answers web-standard requests (https://fetch.spec.whatwg.org), for hosts that have no others. Each passes through
+ * Node's own HTTP parser, over a connection in memory: so there is only one handler, and all of it applies, from
+ * limits to events.
  */
 import { createServer, type IncomingMessage, request as send } from 'node:http';
 import { Duplex, Readable } from 'node:stream';
@@ -57,7 +58,9 @@ function responseOf(message: IncomingMessage, method: string): Response {
   return new Response(body instanceof ReadableStream ? body : null, { status, statusText, headers });
 }
 
-/** One end of a connection in memory: what one end writes, the other reads. It has what Node's HTTP asks of a socket. */
+/**
+ * One end of a connection in memory: what one end writes, the other reads. It has what Node's HTTP asks of a socket.
+ */
 class End extends Duplex {
   #other: End | undefined;
   /** Called once the other end wants more. */

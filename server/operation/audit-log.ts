@@ -1,6 +1,6 @@
 /**
- * The audit log: one line of JSON for each mutation, each upload and each refused request. It says who did what to which
- * documents, and never holds a value: neither variables nor the text of a query. Each line is bounded in length.
+ * The audit log: one line of JSON for each mutation, each upload and each refused request. It says who did what to
+ * which documents, and never holds a value: neither variables nor the text of a query. Each line is bounded in length.
  */
 import type { Principal } from '../../access/principal.ts';
 import { limits } from '../../common/limits.ts';

@@ -11,7 +11,10 @@ const messageCharacters = 1_000;
 const shorten = (message: string) =>
   message.length <= messageCharacters ? message : `${message.slice(0, messageCharacters)}…`;
 
-/** Creates an error that the client may see. Its code decides whether the client may send the request again, unless it says `never`. */
+/**
+ * Creates an error that the client may see. Its code decides whether the client may send the request again, unless
+ * it says `never`.
+ */
 export function clientError(message: string, { extensions, ...options }: GraphQLErrorOptions): GraphQLError {
   const retry = extensions?.retry === 'never' ? 'never' : retryOf(extensions?.code);
   return withoutStack(() => new GraphQLError(message, { ...options, extensions: { ...extensions, retry } }));

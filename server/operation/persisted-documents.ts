@@ -1,6 +1,6 @@
 /**
- * Finds the document that a request names instead of sending it: a trusted one, which the operator has listed in a manifest,
- * or one that a client has stored by its hash.
+ * Finds the document that a request names instead of sending it: a trusted one, which the operator has listed in a
+ * manifest, or one that a client has stored by its hash.
  * Sources: GraphQL over HTTP, appendix "Persisted Documents"; Apollo's automatic persisted queries.
  */
 import { createHash } from 'node:crypto';
@@ -32,9 +32,9 @@ export class PersistedDocuments {
   }
 
   /**
-   * The text of the requested document. For a persisted one it is the same string each time, which has its hash already: the
-   * cache of operations finds it without reading it. If a request names a trusted document, the text beside that is ignored:
-   * some clients send one that is formatted differently.
+   * The text of the requested document. For a persisted one it is the same string each time, which has its hash
+   * already: the cache of operations finds it without reading it. If a request names a trusted document, the text
+   * beside that is ignored: some clients send one that is formatted differently.
    * @throws {GraphQLError}
    */
   textOf(request: OperationRequest): string {

@@ -1,6 +1,6 @@
 /**
- * Turns what RxDB pushes, two states of a document, into commands that write only what differs between them: changes of other
- * fields merge, and a counter gets the difference of its two numbers.
+ * Turns what RxDB pushes, two states of a document, into commands that write only what differs between them: changes of
+ * other fields merge, and a counter gets the difference of its two numbers.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { formatKeypath, type Path } from '../../replica/values/keypath.ts';

@@ -7,9 +7,10 @@ import type { Grantee } from '../../definitions/rules.ts';
 type Sees = (grantee: Grantee) => boolean;
 
 /**
- * Where the schema is closed, a user learns only the fields that they may read, of a collection in which a rule lets them read
- * or write. Any other collection looks like one without a definition.
- * @param access who may ask: whether this principal may read the whole schema, and whether users may send own operations
+ * Where the schema is closed, a user learns only the fields that they may read, of a collection in which a rule lets
+ * them read or write. Any other collection looks like one without a definition.
+ * @param access who may ask: whether this principal may read the whole schema, and whether users may
+ *   send own operations
  */
 export function fieldsAnswer(
   definition: CollectionDefinition | undefined,

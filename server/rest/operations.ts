@@ -21,8 +21,8 @@ interface MutationField {
 type Step = Extract<Command, { method: 'update' }>['value'][number];
 
 /**
- * One mutation for all commands, so that they are one transaction. The same kinds of commands give the same text, which the
- * server then has in its cache.
+ * One mutation for all commands, so that they are one transaction. The same kinds of commands give the same text, which
+ * the server then has in its cache.
  * @throws {BadUserInputError}
  */
 export function mutationOf(commands: readonly Command[]): GraphQLOperation {

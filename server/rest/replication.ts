@@ -1,6 +1,6 @@
 /**
- * The endpoint from which RxDB replicates a collection: `pull` continues from a checkpoint, `push` writes what changed in one
- * transaction, and `stream` tells when there is something to pull.
+ * The endpoint from which RxDB replicates a collection: `pull` continues from a checkpoint, `push` writes what changed
+ * in one transaction, and `stream` tells when there is something to pull.
  */
 import { z } from 'zod';
 import type { Definitions } from '../../definitions/definitions.ts';
@@ -72,7 +72,8 @@ export const push = (definitions: Definitions): PostEndpoint => ({
       errorFor(error) {
         const command = commandOf(error);
         const { extensions } = error;
-        // Custom resolvers may use any code, so `argument` tells a client that the rows were judged, and not its token or its path.
+        // Custom resolvers may use any code, so `argument` tells a client that the rows were judged, and not its
+        // token or its path.
         if (command === undefined) {
           if (extensions.code === 'UNTRUSTED_DOCUMENT') return error;
           return clientError(error.message, { extensions: { argument: 'rows', ...extensions } });

@@ -16,7 +16,10 @@ type Headers = Readonly<Record<string, string>>;
 export interface ClosedSite extends AsyncDisposable {
   /** @param collections the text of the definitions file */
   open(name: string, collections: string): Promise<EmbeddedServer>;
-  /** Makes writes while no server reaches Redis, so that those of different servers are concurrent. Then waits for the merge. */
+  /**
+   * Makes writes while no server reaches Redis, so that those of different servers are concurrent. Then
+   * waits for the merge.
+   */
   apart(writes: () => Promise<unknown>): Promise<void>;
 }
 

@@ -1,7 +1,8 @@
 /**
- * Two worlds, one reader, with two replicas in each world and concurrent writes. Ann shares nothing with the reader, and the
- * worlds differ only in the texts that she writes. So the reader must be told the same in both, at each replica, after each step.
- * The histories leave out the limits that docs/internals/access.md states in the section "Rules after a merge".
+ * Two worlds, one reader, with two replicas in each world and concurrent writes. Ann shares nothing with the reader,
+ * and the worlds differ only in the texts that she writes. So the reader must be told the same in both, at each
+ * replica, after each step. The histories leave out the limits that docs/internals/access.md states in the
+ * section "Rules after a merge".
  */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';

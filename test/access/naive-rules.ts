@@ -1,6 +1,6 @@
 /**
- * A naive reading of the rule language: it judges one plain document at a time, straight from what `collections.ts` says.
- * The compiled rules are compared with it.
+ * A naive reading of the rule language: it judges one plain document at a time, straight from what `collections.ts`
+ * says. The compiled rules are compared with it.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Principal } from '../../access/principal.ts';

@@ -1,6 +1,7 @@
 /**
- * What a reader may not see is as if it were not there: two sites that differ only in that give the reader the same bytes
- * through every kind of query. `npm run test:access-soak` plays more histories; a failure prints the seed that replays it.
+ * What a reader may not see is as if it were not there: two sites that differ only in that give the reader the same
+ * bytes through every kind of query. `npm run test:access-soak` plays more histories; a failure prints the seed
+ * that replays it.
  */
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, it } from 'vitest';

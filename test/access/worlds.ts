@@ -1,7 +1,7 @@
 /**
  * Two sites that differ only in what one reader may not see. They have the same clock and the same chance, and each
- * write happens in both, so whatever the reader is told must be equal to the byte: tokens, cursors, errors and times, too.
- * Only the order of keys is left aside, as that of a document's members tells in which order they were written.
+ * write happens in both, so whatever the reader is told must be equal to the byte: tokens, cursors, errors and times,
+ * too. Only the order of keys is left aside, as that of a document's members tells in which order they were written.
  */
 import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -68,7 +68,8 @@ export class Worlds implements AsyncDisposable {
         random: (bytes) => chance.bytes(bytes),
         rightsOf: rightsOfAll(() => setting.reader.rights),
         warns: true,
-        // A busy machine must not put off an event in one site alone, as it shows what is behind references at that time.
+        // A busy machine must not put off an event in one site alone, as it shows what is behind
+        // references at that time.
         turnMilliseconds: Number.POSITIVE_INFINITY,
         parentFolder,
       });
@@ -302,7 +303,9 @@ function copied(fields: Fields, others: Fields, [key = '', ...below]: Path): Fie
 
 const isFields = (value: unknown): value is Fields => typeof value === 'object' && value !== null;
 
-/** Random bytes that depend on nothing but the seed and what was asked for since. Source: Mulberry32 (Tommy Ettinger). */
+/**
+ * Random bytes that depend on nothing but the seed and what was asked for since. Source: Mulberry32 (Tommy Ettinger).
+ */
 class Chance {
   seed = 1;
 

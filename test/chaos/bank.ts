@@ -1,7 +1,8 @@
 /**
- * The bank: writers that send mutations by HTTP, one at a time, and the ledger of their answers. Each write is one operation. It
- * also writes a document of its own, its *event*, in the same transaction: a reader that sees the event must see the rest. Some
- * writers give each write an idempotency key, and send it again to any replica until it is answered.
+ * The bank: writers that send mutations by HTTP, one at a time, and the ledger of their answers. Each write is
+ * one operation. It also writes a document of its own, its *event*, in the same transaction: a reader that sees
+ * the event must see the rest. Some writers give each write an idempotency key, and send it again to any replica
+ * until it is answered.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Answer } from '../servers/tideline.ts';
@@ -17,7 +18,9 @@ export interface Write {
   readonly sequence: number;
   readonly account: string;
   readonly by: number;
-  /** Whether it is sent again until it is answered. It counts once, or its account shows more than its events add up to. */
+  /**
+   * Whether it is sent again until it is answered. It counts once, or its account shows more than its events add up to.
+   */
   readonly isKeyed: boolean;
   /** The name of a field or document that the write creates. `removes` names one that it removes. */
   readonly makes: string | undefined;
@@ -118,7 +121,8 @@ export class Bank {
   }
 
   /**
-   * Gives up only if the replica refuses it once all faults are over: it may not have an account that was evicted there.
+   * Gives up only if the replica refuses it once all faults are over: it may not have an account that
+   * was evicted there.
    * @returns how often it was sent
    */
   async #writeUntilAnswered(write: Write, first: ReplicaProcess, random: Random): Promise<number> {

@@ -1,6 +1,6 @@
 /**
- * Chaos: a real Redis, three replicas as processes, a network that fails, and a bank with constant writes. The seed decides the
- * faults and their order, but not the exact times.
+ * Chaos: a real Redis, three replicas as processes, a network that fails, and a bank with constant writes. The seed
+ * decides the faults and their order, but not the exact times.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formerReads } from '../replica/former-version.ts';
@@ -19,7 +19,10 @@ export interface ChaosOptions {
   readonly print: (line: string) => void;
   /** Parts of names, separated by commas: only faults with one of them in their name occur. */
   readonly only?: string | undefined;
-  /** Whether the replicas change to a version with another format half-way, one by one. Before that, a restart may be of either version. */
+  /**
+   * Whether the replicas change to a version with another format half-way, one by one. Before that, a restart may be
+   * of either version.
+   */
   readonly formats?: boolean | undefined;
 }
 

@@ -70,7 +70,9 @@ export function differences([first, ...others]: readonly Dump[]): readonly strin
   return problems;
 }
 
-/** The longest time by which a checkpoint is behind: while a new one is written. One of the disks has every older write. */
+/**
+ * The longest time by which a checkpoint is behind: while a new one is written. One of the disks has every older write.
+ */
 const diskBehindMilliseconds = 30_000;
 
 export interface Account {

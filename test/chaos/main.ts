@@ -1,7 +1,7 @@
 /**
  * `npm run test:chaos -- --seed 7 --minutes 10` prints each fault as it begins, and then the outcomes of all writes.
- * `--only 'paused,wiped'` allows only faults with one of these words in their names. `--formats` runs two versions of Tideline, of
- * which one has another format.
+ * `--only 'paused,wiped'` allows only faults with one of these words in their names. `--formats` runs two versions of
+ * Tideline, of which one has another format.
  */
 import { parseArgs } from 'node:util';
 import { runChaos } from './chaos.ts';

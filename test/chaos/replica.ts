@@ -1,6 +1,6 @@
 /**
- * A replica process of a chaos run. It starts as by `npm start`, with two more variables in JSON: TIMING for shorter waits, and READS
- * for the formats that its version reads.
+ * A replica process of a chaos run. It starts as by `npm start`, with two more variables in JSON: TIMING for shorter
+ * waits, and READS for the formats that its version reads.
  */
 import { readConfiguration } from '../../server/config/configuration.ts';
 import { serve } from '../../server/process/server.ts';

@@ -1,11 +1,17 @@
-/** Two versions in one site: replicas change between them at random, and in the end all change to the new one. P83 and P84. */
+/**
+ * Two versions in one site: replicas change between them at random, and in the end all change to the new
+ * one. P83 and P84.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { limits } from '../../common/limits.ts';
 import { formerReads, newReads } from '../replica/former-version.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Site } from './site.ts';
 
-/** The time within which the format must be raised: replicas wait for peers that they have heard, and some seconds come on top. */
+/**
+ * The time within which the format must be raised: replicas wait for peers that they have heard, and some
+ * seconds come on top.
+ */
 const patienceMilliseconds = (2 * limits.formatHeartbeats + 30) * limits.heartbeatMilliseconds;
 
 export class Rollout {
@@ -20,7 +26,11 @@ export class Rollout {
     this.#report = report;
   }
 
-  /** Runs between two faults. @param isDue whether all replicas change to the new version now @returns the problems found */
+  /**
+   * Runs between two faults.
+   * @param isDue whether all replicas change to the new version now
+   * @returns the problems found
+   */
   async step(isDue: boolean): Promise<readonly string[]> {
     if (this.#isComplete) return [];
     const { format } = await this.#site.stored();

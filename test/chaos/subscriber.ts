@@ -1,4 +1,7 @@
-/** The result of a live query at its reader, built only from the changes that the reader received, across lost connections. */
+/**
+ * The result of a live query at its reader, built only from the changes that the reader received, across
+ * lost connections.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { type Client, createClient } from 'graphql-ws';
@@ -117,7 +120,10 @@ export class Subscriber {
   }
 }
 
-/** Applies an event as the API describes: remove the removed and moved nodes by their old indexes, then insert by the new ones. */
+/**
+ * Applies an event as the API describes: remove the removed and moved nodes by their old indexes, then insert
+ * by the new ones.
+ */
 function changed(before: readonly Shown[], { inserted, updated, removed, moved }: LiveEvent): readonly Shown[] {
   const gone = new Set([...removed.map(({ index }) => index), ...moved.map(({ from }) => from)]);
   const after = before.filter((_, index) => !gone.has(index));

@@ -1,4 +1,7 @@
-/** A graphql-ws client that loses its connection in the middle of writes, reconnects by itself, and goes on from its last token. */
+/**
+ * A graphql-ws client that loses its connection in the middle of writes, reconnects by itself, and goes on
+ * from its last token.
+ */
 import { createClient } from 'graphql-ws';
 import { describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';

@@ -1,4 +1,7 @@
-/** Clients that send requests and do not read the answers: the server bounds the unread bytes per connection and in total. */
+/**
+ * Clients that send requests and do not read the answers: the server bounds the unread bytes per
+ * connection and in total.
+ */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { limits } from '../../common/limits.ts';
 import { type ServerProcess, startServer } from '../servers/tideline.ts';

@@ -1,4 +1,7 @@
-/** Relay with the operations of docs/clients/relay.md: its store drops removed records by the ids in the server's answers. */
+/**
+ * Relay with the operations of docs/clients/relay.md: its store drops removed records by the ids in the
+ * server's answers.
+ */
 import { printSchema } from 'graphql';
 import { type Client, createClient } from 'graphql-ws';
 import {

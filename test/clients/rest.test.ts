@@ -1,6 +1,6 @@
 /**
- * The API without GraphQL, used as its OpenAPI document describes it: each request and each answer of these tests fits the
- * document.
+ * The API without GraphQL, used as its OpenAPI document describes it: each request and each answer of these tests
+ * fits the document.
  */
 import { openapiV31 } from '@apidevtools/openapi-schemas';
 import { Ajv2020 } from 'ajv/dist/2020.js';

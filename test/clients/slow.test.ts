@@ -1,4 +1,7 @@
-/** Clients that do not read, over real sockets: the server stores little for them, and sends the newest state once they read. */
+/**
+ * Clients that do not read, over real sockets: the server stores little for them, and sends the newest
+ * state once they read.
+ */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';

@@ -23,7 +23,10 @@ async function startMortalServer() {
   let restarting: Promise<void> = Promise.resolve();
   return {
     endpoint: `${server.url}/attachments/uploads`,
-    /** kill -9, and a start with the same port and folder. A client can report progress while a restart is under way: the next one waits. */
+    /**
+     * kill -9, and a start with the same port and folder. A client can report progress while a restart is under way:
+     * the next one waits.
+     */
     restart() {
       restarting = restarting.then(async () => {
         await server.kill();

@@ -1,4 +1,7 @@
-/** Blocks that test/guide/guide.test.ts does not run, by a part of their text, and the test that runs them or the reason. */
+/**
+ * Blocks that test/guide/guide.test.ts does not run, by a part of their text, and the test that runs
+ * them or the reason.
+ */
 export const elsewhere: readonly (readonly [part: string, reason: string])[] = [
   ['npm ci && npm start', 'test/scripts/start.test.ts starts the server so'],
   ['npm ci && npm test', 'it is this run'],

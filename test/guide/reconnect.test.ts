@@ -1,4 +1,6 @@
-/** The clients of docs/clients outlast an absence of their server. With its default options, graphql-ws would give up. */
+/**
+ * The clients of docs/clients outlast an absence of their server. With its default options, graphql-ws would give up.
+ */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

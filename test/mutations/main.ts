@@ -1,7 +1,7 @@
 /**
  * `npm run test:mutations` breaks each rule in one place of a copy of the code, and expects a test to fail. It writes
- * docs/internals/merge-mutants.md and sync-mutants.md. `--suite merge|sync` runs one suite. `--only TEXT` runs the mutations whose
- * rule or sentence contains the text, and writes no file.
+ * docs/internals/merge-mutants.md and sync-mutants.md. `--suite merge|sync` runs one suite. `--only TEXT` runs the
+ * mutations whose rule or sentence contains the text, and writes no file.
  */
 import { spawn } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';

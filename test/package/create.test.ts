@@ -1,4 +1,6 @@
-/** create-tideline and the package of the server, both from their tarballs, and the page in two tabs of a real browser. */
+/**
+ * create-tideline and the package of the server, both from their tarballs, and the page in two tabs of a real browser.
+ */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';

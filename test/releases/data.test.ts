@@ -67,7 +67,8 @@ describe.each(releases())('what %s stored', (release) => {
     await expect.poll(() => server.run('{ replica { unsent } }')).toEqual({ replica: { unsent: 0 } });
     await using other = await stored.serve({ DATA_DIR: '', REPLICA_ID: 'other' });
     await expectAnswers(other, site);
-    // 7.5, then 100 at each of two replicas that were cut off, and 1,000 in the journal; later releases add 1 with a key.
+    // 7.5, then 100 at each of two replicas that were cut off, and 1,000 in the journal; later releases
+    // add 1 with a key.
     expect([1_207.5, 1_208.5]).toContain(await countAt(other));
   });
 

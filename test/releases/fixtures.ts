@@ -1,4 +1,6 @@
-/** What a release left behind, as files in test/releases/<commit>. make.ts writes them; nobody changes them afterwards. */
+/**
+ * What a release left behind, as files in test/releases/<commit>. make.ts writes them; nobody changes them afterwards.
+ */
 import { readdirSync, readFileSync } from 'node:fs';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';

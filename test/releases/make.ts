@@ -1,6 +1,6 @@
 /**
- * `npm run fixtures -- <commit>`: installs a release in a temporary folder, runs it, and stores what it leaves behind in
- * test/releases/<commit>.
+ * `npm run fixtures -- <commit>`: installs a release in a temporary folder, runs it, and stores what it leaves behind
+ * in test/releases/<commit>.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';

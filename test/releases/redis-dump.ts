@@ -1,4 +1,7 @@
-/** The keys of a Redis as the commands that make them. Every Redis from 6.2 on runs these; an RDB file is tied to a version. */
+/**
+ * The keys of a Redis as the commands that make them. Every Redis from 6.2 on runs these; an RDB file is
+ * tied to a version.
+ */
 import type { Redis } from 'ioredis';
 
 /** Each command with its arguments in base64. */

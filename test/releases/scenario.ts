@@ -1,4 +1,7 @@
-/** What make.ts writes with a release, and asks it. It uses the API of the first release, and more where a release has more. */
+/**
+ * What make.ts writes with a release, and asks it. It uses the API of the first release, and more where a
+ * release has more.
+ */
 import type { TestServer } from '../servers/tideline.ts';
 import type { Files, Request, StoredSite } from './fixtures.ts';
 

@@ -1,4 +1,7 @@
-/** What programs rely on besides the schema, as lines such as `setting PORT`. It is read alike from a release and from this code. */
+/**
+ * What programs rely on besides the schema, as lines such as `setting PORT`. It is read alike from a release
+ * and from this code.
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -48,7 +51,10 @@ export const surfaceOfCommand = (name: string, help: string): readonly string[] 
 
 const pages = ['/', '/graphql?query={__typename}', '/health/live', '/health/ready', '/metrics', '/attachments/unused'];
 
-/** The routes with their answers to an empty request, and the metrics with their types. @param url of a replica on Redis */
+/**
+ * The routes with their answers to an empty request, and the metrics with their types.
+ * @param url of a replica on Redis
+ */
 export async function surfaceOfServer(url: string): Promise<readonly string[]> {
   const described = await fetch(`${url}/api/v1/openapi.json`);
   const { paths = {} }: { readonly paths?: Readonly<Record<string, object>> } = await described.json();

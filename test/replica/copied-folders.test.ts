@@ -1,4 +1,7 @@
-/** A data folder and its copy, both started while Redis has two masters: neither master knows what the other has allowed. */
+/**
+ * A data folder and its copy, both started while Redis has two masters: neither master knows what the
+ * other has allowed.
+ */
 import { cp } from 'node:fs/promises';
 import { describe, expect, it } from 'vitest';
 import { startRedis } from '../servers/redis.ts';

@@ -1,4 +1,7 @@
-/** Random bytes in each key and on each channel of a site. Running replicas drop or repair them, never fail, and never apply them. */
+/**
+ * Random bytes in each key and on each channel of a site. Running replicas drop or repair them, never fail, and
+ * never apply them.
+ */
 import { describe, expect, it } from 'vitest';
 import { seed } from '../seed.ts';
 import { startRedis } from '../servers/redis.ts';

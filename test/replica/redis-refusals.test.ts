@@ -1,4 +1,7 @@
-/** Replicas on a Redis that refuses writes for a while, or loses messages: they still answer, and hand on each write exactly once. */
+/**
+ * Replicas on a Redis that refuses writes for a while, or loses messages: they still answer, and hand on each
+ * write exactly once.
+ */
 import { describe, it } from 'vitest';
 import { freePort } from '../servers/free-port.ts';
 import { type RedisServer, startRedis } from '../servers/redis.ts';

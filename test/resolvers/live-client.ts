@@ -31,7 +31,10 @@ export class LiveClient<Shown, LiveEvent extends Event> {
     this.#shown = followed.nothing;
   }
 
-  /** Connects, perhaps to another replica than before, with the token of the last event. @returns whether it got the whole result */
+  /**
+   * Connects, perhaps to another replica than before, with the token of the last event.
+   * @returns whether it got the whole result
+   */
   async connect(followed: Followed<Shown, LiveEvent>): Promise<boolean> {
     this.#source?.[Symbol.dispose]();
     this.#followed = followed;

@@ -1,4 +1,6 @@
-/** Random filters over two collections that refer to each other, and what they mean, from the words of the API alone. */
+/**
+ * Random filters over two collections that refer to each other, and what they mean, from the words of the API alone.
+ */
 import fc from 'fast-check';
 import { checkDefinitions } from '../../definitions/check.ts';
 import { boolean, collection, defineCollections, float, int, reference, signedIn } from '../../definitions/language.ts';

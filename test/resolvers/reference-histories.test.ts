@@ -1,4 +1,7 @@
-/** Live queries and aggregates over references: random histories of a site, compared with fresh evaluations after every transaction. */
+/**
+ * Live queries and aggregates over references: random histories of a site, compared with fresh evaluations after
+ * every transaction.
+ */
 
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

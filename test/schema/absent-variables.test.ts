@@ -1,6 +1,6 @@
 /**
- * If a variable is absent, graphql-js drops the member of an input object that uses it. A filter would then match more documents than
- * its author meant, so the API refuses it.
+ * If a variable is absent, graphql-js drops the member of an input object that uses it. A filter would then match more
+ * documents than its author meant, so the API refuses it.
  */
 import { type GraphQLInputObjectType, getNamedType, isInputObjectType } from 'graphql';
 import { beforeEach, describe, expect, it } from 'vitest';
@@ -54,7 +54,10 @@ describe('a filter with an absent variable is refused', () => {
   );
 });
 
-/** Every comparison of a filter and of the filters in it: the text of `where` with the variable $x, and the variable's type. */
+/**
+ * Every comparison of a filter and of the filters in it: the text of `where` with the variable $x, and the
+ * variable's type.
+ */
 function* comparisons(filter: GraphQLInputObjectType, depth: number): Generator<readonly [string, string]> {
   // The filter of a map needs a key.
   const { key, ...members } = filter.getFields();

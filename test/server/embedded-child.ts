@@ -1,6 +1,6 @@
 /**
- * Opens and closes Tideline as often as its argument says, in the working directory. Prints the bytes in use after the first
- * tenth and at the end. The process then has to end by itself.
+ * Opens and closes Tideline as often as its argument says, in the working directory. Prints the bytes in use after the
+ * first tenth and at the end. The process then has to end by itself.
  */
 import { invariant } from '../../common/invariant.ts';
 import { createTideline } from '../../server/embedded.ts';

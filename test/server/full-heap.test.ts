@@ -44,7 +44,8 @@ it('a server refuses writes before its heap is full, answers reads, and starts a
     }
     await using server = await startServer({ ...heap, DATA_DIR: folder });
     expect(await server.run(readAll)).toEqual(shown());
-    // The start applies the writes since the last checkpoint. In so small a heap, their garbage may count until the next full collection.
+    // The start applies the writes since the last checkpoint. In so small a heap, their garbage may count until the
+    // next full collection.
     const write = async () => (await server.ask(upsertMany, { d: documents(0) })).errors;
     await expect.poll(write, { timeout: 60_000 }).toEqual([]);
   } finally {

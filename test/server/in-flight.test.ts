@@ -1,4 +1,7 @@
-/** Clients that send slowly or do not read. The memory budget and the time limits are small, so that clients reach them quickly. */
+/**
+ * Clients that send slowly or do not read. The memory budget and the time limits are small, so that clients
+ * reach them quickly.
+ */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';

@@ -35,7 +35,8 @@ async function everything(server: TestServer): Promise<Everything> {
 }
 
 /**
- * Several clients write at once. As soon as `enough` writes are answered, the server is killed, in the middle of others.
+ * Several clients write at once. As soon as `enough` writes are answered, the server is killed, in the
+ * middle of others.
  * @returns the ids of the answered writes, and the number of writes sent
  */
 async function hammer(server: ServerProcess, prefix: string, enough: number) {

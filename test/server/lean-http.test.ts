@@ -1,6 +1,6 @@
 /**
- * GraphQL over HTTP has two implementations: GraphQL Yoga, and a lean one for plain JSON requests. Both must answer alike. The content
- * type application/graphql+json selects Yoga.
+ * GraphQL over HTTP has two implementations: GraphQL Yoga, and a lean one for plain JSON requests. Both must answer
+ * alike. The content type application/graphql+json selects Yoga.
  */
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';

@@ -82,7 +82,9 @@ const argumentsFor = (folder: string, ports: Ports): string[] => [
   ...['-master.peers=none', '-volume.max=100', '-volume.minFreeSpace=0'],
 ];
 
-/** The server answers before its services have found each other. Its second write waits until it has run for 15 seconds. */
+/**
+ * The server answers before its services have found each other. Its second write waits until it has run for 15 seconds.
+ */
 async function storesObjects(client: S3Client): Promise<boolean> {
   const probe = { Bucket, Key: 'probe' };
   // After a first attempt, the bucket may exist.

@@ -28,7 +28,10 @@ export function onPath(command: string): string | undefined {
 
 export interface Child extends AsyncDisposable {
   readonly process: ChildProcess;
-  /** Resolves once the child has printed this text on its standard output. Rejects with its last output if it ends before. */
+  /**
+   * Resolves once the child has printed this text on its standard output. Rejects with its last output
+   * if it ends before.
+   */
   said(text: string): Promise<void>;
   /** The end of its standard output and error. */
   readonly lastWords: string;

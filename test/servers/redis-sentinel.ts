@@ -1,4 +1,6 @@
-/** Real sentinels for tests. They watch a master with one replica, and fail over when the master is away for a second. */
+/**
+ * Real sentinels for tests. They watch a master with one replica, and fail over when the master is away for a second.
+ */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -8,7 +8,11 @@ export interface Terminal extends AsyncDisposable {
   readonly output: string;
   /** Resolves with the exit code of the command. */
   readonly ended: Promise<number | null>;
-  /** Waits until the output matches. @returns the first group @throws {Error} with the output, if the command ends before */
+  /**
+   * Waits until the output matches.
+   * @returns the first group
+   * @throws {Error} with the output, if the command ends before
+   */
   said(pattern: RegExp): Promise<string>;
   /** Types the key: the terminal sends SIGINT (Ctrl-C) or SIGQUIT (Ctrl-\) to all processes in the foreground. */
   press(key: 'Ctrl-C' | 'Ctrl-\\'): void;
@@ -23,7 +27,8 @@ export function openTerminal(
   options: { readonly cwd: string; readonly env: Readonly<Record<string, string>> },
 ): Terminal {
   const isLinux = process.platform === 'linux';
-  // Without `exec`, a shell such as dash stays in the foreground, takes the signals, too, and ends with a code of its own.
+  // Without `exec`, a shell such as dash stays in the foreground, takes the signals, too, and ends with a
+  // code of its own.
   const args = isLinux ? ['-qefc', `exec ${command}`, '/dev/null'] : ['-q', '/dev/null', 'sh', '-c', `exec ${command}`];
   const child: ChildProcess = spawn(program('script'), args, {
     cwd: options.cwd,

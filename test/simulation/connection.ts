@@ -1,6 +1,7 @@
 /**
- * A process's connection to the simulated Redis: it reconnects by itself, and carries requests and messages. It keeps the
- * promise of replica/redis/connection/connection.ts: a refused request did nothing, and the outcome of an unanswered one is unknown.
+ * A process's connection to the simulated Redis: it reconnects by itself, and carries requests and messages. It keeps
+ * the promise of replica/redis/connection/connection.ts: a refused request did nothing, and the outcome of an
+ * unanswered one is unknown.
  */
 import { LogUnavailableError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';

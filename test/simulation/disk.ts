@@ -1,4 +1,7 @@
-/** A machine's disk with its journal and checkpoint. Changes are flushed one after the other, each as a whole or not at all. */
+/**
+ * A machine's disk with its journal and checkpoint. Changes are flushed one after the other, each as a
+ * whole or not at all.
+ */
 import { MalformedBytesError, StoreUnavailableError } from '../../common/errors.ts';
 import type { StoredKeyBlock } from '../../replica/codec/idempotency-codec.ts';
 import type { Origin } from '../../replica/crdt/version.ts';
@@ -82,7 +85,9 @@ export class Disk {
   contents: DiskContents = emptyDisk;
   /** Whether the disk is full or broken: it then refuses every change. */
   isFailing = false;
-  /** Whether it ever refused a change. Transactions that the log has by now may then remain on it until the next start. */
+  /**
+   * Whether it ever refused a change. Transactions that the log has by now may then remain on it until the next start.
+   */
   hasFailed = false;
   flushMilliseconds: Span = [0.2, 4];
 }

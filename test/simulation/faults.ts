@@ -278,7 +278,9 @@ export class Faults {
     }
   }
 
-  /** @param other a machine whose disk and name the new machine may copy, unless a process on another has closed cleanly */
+  /**
+   * @param other a machine whose disk and name the new machine may copy, unless a process on another has closed cleanly
+   */
   #join(other: Machine): void {
     const { machines, trace } = this.#world;
     if (machines.length >= mostMachines) return;
@@ -295,7 +297,10 @@ export class Faults {
     this.#world.start(machine);
   }
 
-  /** P98. A copy has no clean mark. If the log cannot be rolled back, P9 alone must suffice: then the copy keeps the mark. */
+  /**
+   * P98. A copy has no clean mark. If the log cannot be rolled back, P9 alone must suffice: then the
+   * copy keeps the mark.
+   */
   #copyOf(contents: DiskContents): DiskContents {
     return this.#names.includes('redisRollback') ? { ...contents, cleanMark: undefined } : contents;
   }

@@ -7,7 +7,10 @@ export class FeedReader {
   readonly #after: Token;
   readonly #oracle: () => Oracle;
   readonly #mayKnowJournaled: boolean;
-  /** By position: the start of the mark of each transaction that it received while the log lacked it. The log may get it back. */
+  /**
+   * By position: the start of the mark of each transaction that it received while the log lacked it. The log
+   * may get it back.
+   */
   readonly #toldWhileGone = new Map<number, string>();
   position: number;
 

@@ -1,4 +1,7 @@
-/** Requests with idempotency keys, sent again to the same replica or another one. The random schedules have more of them. */
+/**
+ * Requests with idempotency keys, sent again to the same replica or another one. The random schedules
+ * have more of them.
+ */
 import { describe, expect, it } from 'vitest';
 import type { DocumentName } from '../../replica/crdt/delta.ts';
 import type { Committed, IdempotencyKey } from '../../replica/replica.ts';

@@ -1,6 +1,6 @@
 /**
- * Clients that send a request with an idempotency key again after every failure, to any replica, until it is answered; and
- * sometimes once more. Its event, and the counter that it raises, tell whether it counted twice or was lost.
+ * Clients that send a request with an idempotency key again after every failure, to any replica, until it is answered;
+ * and sometimes once more. Its event, and the counter that it raises, tell whether it counted twice or was lost.
  */
 import {
   OutcomeUnknownError,

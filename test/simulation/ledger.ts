@@ -1,6 +1,6 @@
 /**
- * The requests of clients, the answers, and the fate of each write. Each transaction also writes a document of its own, its
- * *event*: a reader that sees the event must see the rest of the transaction, and the other way round.
+ * The requests of clients, the answers, and the fate of each write. Each transaction also writes a document of its own,
+ * its *event*: a reader that sees the event must see the rest of the transaction, and the other way round.
  */
 
 import { decodeDelta } from '../../replica/codec/delta-codec.ts';
@@ -15,8 +15,8 @@ import type { DiskContents } from './disk.ts';
 import { eventCollection, type Oracle } from './oracle.ts';
 
 /**
- * `open`: commit was not called, so nobody may ever see the write. `committing`: no answer yet. `refused`: the answer was that
- * nothing was written. `unknown`: the answer left the outcome open, or the process died before it answered.
+ * `open`: commit was not called, so nobody may ever see the write. `committing`: no answer yet. `refused`: the answer
+ * was that nothing was written. `unknown`: the answer left the outcome open, or the process died before it answered.
  */
 export type Outcome = 'open' | 'committing' | 'answered' | 'refused' | 'unknown';
 
@@ -192,8 +192,8 @@ export class Ledger {
   }
 
   /**
-   * Whether a replica can still reach a token: no journaled transaction that the token names was lost with a disk, or with a
-   * log.
+   * Whether a replica can still reach a token: no journaled transaction that the token names was lost with a
+   * disk, or with a log.
    */
   isReachable({ token, events }: GivenToken): boolean {
     const { journaled } = decodeToken(token, 'token');
@@ -217,7 +217,10 @@ export class Ledger {
     return Math.max(0, ...this.#oracles().map((oracle) => oracle.numberOf(origin)));
   }
 
-  /** Its event is lost as well, unless another attempt of the write counts. @param number above those of the origin in the log */
+  /**
+   * Its event is lost as well, unless another attempt of the write counts.
+   * @param number above those of the origin in the log
+   */
   #lostWithLog(origin: Origin, number: number): boolean {
     const event = this.#byName.get(origin)?.get(number);
     return event !== undefined && (this.isLost(event) || this.isLogged(event));

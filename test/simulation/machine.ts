@@ -94,7 +94,10 @@ export class Machine {
     return known === 'sure' && wasRolledBack && this.#overtaken.has(name) ? 'perhaps' : known;
   }
 
-  /** Prepares for a log that is rolled back now, or while this machine is down. @param shown the documents that it shows now */
+  /**
+   * Prepares for a log that is rolled back now, or while this machine is down.
+   * @param shown the documents that it shows now
+   */
   mayRollBack(shown: Iterable<StoredDocument>): void {
     for (const { collection, id, state } of shown) {
       const last = { collection, id, lastWriter: state.lastWriter };

@@ -1,6 +1,7 @@
 /**
- * `npm run simulate -- --runs 1000` runs 1000 schedules on all processors. `--seed 7` replays one schedule with its trace, or, with
- * `--runs`, begins at that seed. After failures the run continues, lists the failed seeds, and replays the first of them.
+ * `npm run simulate -- --runs 1000` runs 1000 schedules on all processors. `--seed 7` replays one schedule with its
+ * trace, or, with `--runs`, begins at that seed. After failures the run continues, lists the failed seeds, and replays
+ * the first of them.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { availableParallelism } from 'node:os';

@@ -1,7 +1,7 @@
 /**
- * Watches one replica through live queries, views and feeds. It reports a violation if the replica shows half a transaction, an
- * effect before its cause, a counter that is not the sum of its increments, a position before an earlier one, or a state that
- * differs from the log's at the same position.
+ * Watches one replica through live queries, views and feeds. It reports a violation if the replica shows half a
+ * transaction, an effect before its cause, a counter that is not the sum of its increments, a position before an
+ * earlier one, or a state that differs from the log's at the same position.
  */
 
 import { conflictsOf, documentExists, documentValue } from '../../replica/crdt/document.ts';

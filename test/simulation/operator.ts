@@ -1,4 +1,7 @@
-/** The operator of a site. For a replica that has stopped taking part for good, the operator follows the advice in its problem (P44). */
+/**
+ * The operator of a site. For a replica that has stopped taking part for good, the operator follows the advice in
+ * its problem (P44).
+ */
 import { emptyDisk } from './disk.ts';
 import { eventOfTransaction } from './ledger.ts';
 import type { Machine, Running } from './machine.ts';

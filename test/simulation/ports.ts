@@ -51,7 +51,10 @@ export function logOver(connection: Pick<Connection, 'request' | 'watch'>): Log 
   };
 }
 
-/** Each method is one request. Deleting chunks and making them permanent takes one request a chunk, many at a time, as on Redis. */
+/**
+ * Each method is one request. Deleting chunks and making them permanent takes one request a chunk, many at a
+ * time, as on Redis.
+ */
 export function snapshotsOver(connection: Pick<Connection, 'request'>): Snapshots {
   const write = <Answer>(perform: (redis: SimulatedRedis) => Answer) =>
     connection.request(limits.appendDeadlineMilliseconds, perform);
@@ -105,7 +108,10 @@ const formerSnapshots = (snapshots: Snapshots): Snapshots => ({
   readChunk: async (generation, index) => asFormerChunk(await snapshots.readChunk(generation, index)),
 });
 
-/** @param reads the formats that the version reads. A version that reads only the first format does not decode newer entries. */
+/**
+ * @param reads the formats that the version reads. A version that reads only the first format does not
+ *   decode newer entries.
+ */
 export function portsOver(connection: Connection, reads: FormatRange) {
   const [log, snapshots, gossip] = [logOver(connection), snapshotsOver(connection), gossipOver(connection)];
   const isFormer = reads[1] === firstFormat;

@@ -1,7 +1,7 @@
 /**
- * One process of a replica, as its machine sees it. While the process is frozen, everything from outside waits. Once it is dead,
- * nothing goes in or out. It may die in the middle of a turn, at a call of a port: its code then runs on to the next `await`,
- * without any effect outside.
+ * One process of a replica, as its machine sees it. While the process is frozen, everything from outside waits. Once it
+ * is dead, nothing goes in or out. It may die in the middle of a turn, at a call of a port: its code then runs on to
+ * the next `await`, without any effect outside.
  */
 import type { Timers } from '../../replica/environment/timers.ts';
 import type { Turns } from '../../replica/environment/turns.ts';

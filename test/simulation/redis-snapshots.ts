@@ -1,4 +1,6 @@
-/** The snapshots of a site in the simulated Redis: manifest, list of generations, chunks, and leases with their expiry. */
+/**
+ * The snapshots of a site in the simulated Redis: manifest, list of generations, chunks, and leases with their expiry.
+ */
 
 import type { Head, Position } from '../../replica/crdt/version.ts';
 import { decodeManifest, encodeManifest } from '../../replica/log/manifest.ts';

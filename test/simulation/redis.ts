@@ -1,6 +1,6 @@
 /**
- * The simulated Redis: the data of a site, and the effect of the scripts in replica/redis/scripts/. Entries are stored as the real
- * bytes. Each call is atomic.
+ * The simulated Redis: the data of a site, and the effect of the scripts in replica/redis/scripts/. Entries are stored
+ * as the real bytes. Each call is atomic.
  */
 import { LogUnavailableError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';

@@ -1,4 +1,7 @@
-/** Runs one schedule from a seed: a site with clients and faults. Then all faults end, and the site must come to rest without a loss. */
+/**
+ * Runs one schedule from a seed: a site with clients and faults. Then all faults end, and the site must come to
+ * rest without a loss.
+ */
 import { ReplicaBehindError, TokenUnreachableError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import { decodeToken } from '../../replica/token.ts';
@@ -297,7 +300,10 @@ async function comeToRest(world: World, work: Work): Promise<void> {
   await world.run(() => false, 1_500);
 }
 
-/** Writes, and once more if a replica without a disk refuses: it does so while it loads a snapshot, as the log was trimmed past it. */
+/**
+ * Writes, and once more if a replica without a disk refuses: it does so while it loads a snapshot, as the log was
+ * trimmed past it.
+ */
 async function writeOnceServed(world: World, machine: Machine, serving: Running): Promise<Outcome> {
   const outcome = await world.until(write(world, machine, serving, 'plain'));
   if (outcome !== 'refused' || machine.disk) return outcome;
@@ -330,7 +336,8 @@ async function checkAtRest(world: World): Promise<void> {
       await world.until(
         replica.waitFor(token, 1_000).catch((error: unknown) => {
           const isOfAnother = world.wasRolledBack && error instanceof TokenUnreachableError;
-          // P50. If no replica noticed that the log was rolled back past the token's position, the position may still be to come.
+          // P50. If no replica noticed that the log was rolled back past the token's position, the position may
+          // still be to come.
           const { log, position } = decodeToken(token, 'token');
           const isPastEnd = world.wasRolledBack && log === oracle.log && position > oracle.position;
           const isToCome = isPastEnd && error instanceof ReplicaBehindError;

@@ -1,9 +1,10 @@
 /**
- * Virtual time. Events run in the order of their time; events of the same time run in the order of their creation. Before the
- * next event, all promises run until only another event can resume them. So a run depends on nothing but its events.
+ * Virtual time. Events run in the order of their time; events of the same time run in the order of their
+ * creation. Before the next event, all promises run until only another event can resume them. So a run depends on
+ * nothing but its events.
  *
- * The scheduler awaits an immediate between two events: Node runs it only when no microtask is left, and code in a simulation waits
- * only for promises and events.
+ * The scheduler awaits an immediate between two events: Node runs it only when no microtask is left, and code in a
+ * simulation waits only for promises and events.
  */
 
 class Event implements Disposable {
@@ -45,7 +46,10 @@ export class Scheduler {
     return event;
   }
 
-  /** Runs events until `done` returns true, or until the given time has passed. @returns whether `done` returned true */
+  /**
+   * Runs events until `done` returns true, or until the given time has passed.
+   * @returns whether `done` returned true
+   */
   run(done: () => boolean, milliseconds: number): Promise<boolean> {
     const end = this.now + milliseconds;
     return new Promise((resolve, reject) => {

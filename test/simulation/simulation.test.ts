@@ -1,4 +1,6 @@
-/** Whole replicas over a simulated Redis, network, disks and clocks, in virtual time: scenarios, and random schedules. */
+/**
+ * Whole replicas over a simulated Redis, network, disks and clocks, in virtual time: scenarios, and random schedules.
+ */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';

@@ -1,4 +1,6 @@
-/** The sizes of caches, pages and turns in a world. Most are so small that a few documents take the ways of millions. */
+/**
+ * The sizes of caches, pages and turns in a world. Most are so small that a few documents take the ways of millions.
+ */
 import { limits } from '../../common/limits.ts';
 import type { ReplicaOptions, ReplicaTiming } from '../../replica/options.ts';
 

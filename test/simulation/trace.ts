@@ -1,4 +1,6 @@
-/** The trace of a run, a line for each event. It is kept as text for a reader, and as a hash that two equal runs share. */
+/**
+ * The trace of a run, a line for each event. It is kept as text for a reader, and as a hash that two equal runs share.
+ */
 import { createHash } from 'node:crypto';
 
 export class Trace {

@@ -77,7 +77,10 @@ export function randomQueries(random: Random): readonly LiveQueryDefinition[] {
   ];
 }
 
-/** A client sends one mutation to a serving replica. @param kind `plain`: its effect does not depend on existing documents */
+/**
+ * A client sends one mutation to a serving replica.
+ * @param kind `plain`: its effect does not depend on existing documents
+ */
 export async function write(
   world: World,
   machine: Machine,

@@ -115,8 +115,8 @@ export const circle: readonly string[] = [
 ];
 
 /**
- * Packages that only one folder and the folders inside it may import, so that a replacement concerns only that folder. Custom resolvers are given
- * the builder of Pothos, so their types know it, too.
+ * Packages that only one folder and the folders inside it may import, so that a replacement concerns only that folder.
+ * Custom resolvers are given the builder of Pothos, so their types know it, too.
  */
 export const keptTo: Readonly<Record<string, readonly string[]>> = {
   ioredis: ['replica/redis/'],
@@ -126,7 +126,10 @@ export const keptTo: Readonly<Record<string, readonly string[]>> = {
   '@pothos/core': ['schema/', 'definitions/extension.ts'],
 };
 
-/** True for files that receive time, randomness and I/O as arguments. Adapters, and what opens them, may use them directly. */
+/**
+ * True for files that receive time, randomness and I/O as arguments. Adapters, and what opens them, may
+ * use them directly.
+ */
 export const isGivenTime = (path: string): boolean =>
   /^(replica|uploads\/transfer)\//.test(path) && !/^replica\/(redis|lmdb|store)\//.test(path);
 

@@ -1,4 +1,7 @@
-/** A bucket that refuses requests, alters objects, or departs from Amazon's answers: SeaweedFS does none of it on request. */
+/**
+ * A bucket that refuses requests, alters objects, or departs from Amazon's answers: SeaweedFS does none
+ * of it on request.
+ */
 import { createHash } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import { join } from 'node:path';

@@ -2,10 +2,10 @@
  * A plan: the precomputed execution of an operation, with its fields by type, its known arguments and the completion of
  * each value. graphql-js computes this anew for each execution, which takes longer than a small mutation itself.
  *
- * A plan only handles executions that succeed. In any other case (an invalid value, a resolver that throws) it fails, and
- * graphql-js executes the operation from the start, so all errors are graphql-js's own. Resolvers are called in the same
- * order and with the same arguments as by graphql-js. Mutations with promises are left to graphql-js, which awaits one
- * field before it begins the next.
+ * A plan only handles executions that succeed. In any other case (an invalid value, a resolver that throws) it fails,
+ * and graphql-js executes the operation from the start, so all errors are graphql-js's own. Resolvers are called in the
+ * same order and with the same arguments as by graphql-js. Mutations with promises are left to graphql-js, which awaits
+ * one field before it begins the next.
  * Source: GraphQL specification, October 2021, section 6 (Execution), as implemented in graphql-js 16.
  */
 import {

@@ -1,7 +1,7 @@
 /**
- * Executes a repeated operation by a plan from its second time on, if the first execution succeeded. Introspection of a large
- * schema has a plan at once: it always succeeds, and takes a multiple of the time without one. So has a subscription,
- * which is there to be repeated.
+ * Executes a repeated operation by a plan from its second time on, if the first execution succeeded. Introspection of a
+ * large schema has a plan at once: it always succeeds, and takes a multiple of the time without one. So has a
+ * subscription, which is there to be repeated.
  */
 import type { DocumentNode, ExecutionResult, GraphQLSchema, OperationDefinitionNode } from 'graphql';
 import type { Variables } from './input.ts';
@@ -36,8 +36,9 @@ export class Repetition {
   }
 
   /**
-   * Executes the operation by its plan. Undefined: graphql-js must execute it from the start. The resolver calls made
-   * here are then discarded, and errors thrown here will be thrown again. So it is if the promise resolves to undefined.
+   * Executes the operation by its plan. Undefined: graphql-js must execute it from the start. The resolver
+   * calls made here are then discarded, and errors thrown here will be thrown again. So it is if the promise
+   * resolves to undefined.
    */
   execute(
     variables: Variables | null | undefined,

@@ -1,4 +1,7 @@
-/** Both offline adapters keep each write until the server has judged it for its user, and one bad write never stops the others. */
+/**
+ * Both offline adapters keep each write until the server has judged it for its user, and one bad write never
+ * stops the others.
+ */
 import { createServer, request as forward, type RequestListener } from 'node:http';
 import { createRevision, type RxStorageInstance } from 'rxdb';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';

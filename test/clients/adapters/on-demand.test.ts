@@ -1,4 +1,6 @@
-/** Collections that load what queries ask for: each query shows the rows that it would have over the whole collection. */
+/**
+ * Collections that load what queries ask for: each query shows the rows that it would have over the whole collection.
+ */
 import {
   BasicIndex,
   type Collection,

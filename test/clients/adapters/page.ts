@@ -31,7 +31,10 @@ class CountedWebSocket extends WebSocket {
     });
   }
 }
-/** The ports of networks that are away. A proxy alone would pass on a request that reaches it late, with the token of its time. */
+/**
+ * The ports of networks that are away. A proxy alone would pass on a request that reaches it late, with the
+ * token of its time.
+ */
 const cutPorts = new Set<number>();
 const { fetch } = globalThis;
 globalThis.fetch = async (...request) => {

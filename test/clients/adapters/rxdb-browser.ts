@@ -1,6 +1,6 @@
 /**
- * A browser with RxDB for tests: its network can fail, and it can crash at any moment. Its storage survives that, and the next
- * session continues from it.
+ * A browser with RxDB for tests: its network can fail, and it can crash at any moment. Its storage survives that, and
+ * the next session continues from it.
  */
 import {
   addRxPlugin,

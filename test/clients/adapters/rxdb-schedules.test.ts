@@ -1,7 +1,7 @@
 /**
  * Random schedules: two browsers and a program write to one collection of a site with two replicas, while networks lose
- * requests and answers, browsers crash and migrate their schema, tokens expire, another user signs in, edits are refused, and a server
- * restarts. In the end all copies are equal, and every increment counts once.
+ * requests and answers, browsers crash and migrate their schema, tokens expire, another user signs in, edits are
+ * refused, and a server restarts. In the end all copies are equal, and every increment counts once.
  */
 import { inspect, isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';

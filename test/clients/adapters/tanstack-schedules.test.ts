@@ -1,7 +1,8 @@
 /**
- * Random schedules of two devices with `tideline/tanstack-db`: writes, pages that go offline and are loaded again, answers that get lost,
- * replicas that restart, tokens that expire or are missing, another user who signs in, writes that are refused. No page shows a user the
- * other's rows. At the end, each page has what the server has, and each increment of each user counted once.
+ * Random schedules of two devices with `tideline/tanstack-db`: writes, pages that go offline and are loaded again,
+ * answers that get lost, replicas that restart, tokens that expire or are missing, another user who signs in, writes
+ * that are refused. No page shows a user the other's rows. At the end, each page has what the server has, and each
+ * increment of each user counted once.
  */
 import { createHash } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';

@@ -137,7 +137,8 @@ describe('chunks', () => {
       fc.property(records, (written) => {
         const bytes = encodeChunk(written);
         expect(decodeChunk(bytes).map(factsOfRecord)).toEqual(written.map(factsOfRecord));
-        // Several stamps of one transaction may represent the last writer. The first decoding chooses one of them for good.
+        // Several stamps of one transaction may represent the last writer. The first decoding chooses one
+        // of them for good.
         const settled = encodeChunk(decodeChunk(bytes));
         expect(decodeChunk(settled).map(factsOfRecord)).toEqual(written.map(factsOfRecord));
         expect(encodeChunk(decodeChunk(settled))).toEqual(settled);

@@ -1,4 +1,7 @@
-/** The result of concurrent writes, by the rules of docs/internals/data-model.md. `and` merges writes that had not seen each other. */
+/**
+ * The result of concurrent writes, by the rules of docs/internals/data-model.md. `and` merges writes that had not
+ * seen each other.
+ */
 import { describe, expect, it } from 'vitest';
 import type { Floor, WireOperation } from '../../../replica/crdt/delta.ts';
 import {
@@ -350,6 +353,7 @@ it('are not copied for each key that a transaction writes into one map', () => {
     for (let index = 0; index < 30_000; index++) pen.set(`friends.f${index}`, index);
   });
   expect(state && valueAt(state, ['friends', 'f29999'])).toBe(29_999);
-  // Copies would put 450 million keys into maps, which takes half a minute. Without them it takes a fraction of a second.
+  // Copies would put 450 million keys into maps, which takes half a minute. Without them it takes a
+  // fraction of a second.
   expect(performance.now() - began).toBeLessThan(10_000);
 });

@@ -1,6 +1,7 @@
 /**
- * The merge rules from first principles, simple and slow. The model keeps all transactions for ever, and judges each entry alone: an
- * entry is live unless an operation that had seen it drops it. It needs no dots, positions, floors or totals.
+ * The merge rules from first principles, simple and slow. The model keeps all transactions for ever, and judges
+ * each entry alone: an entry is live unless an operation that had seen it drops it. It needs no dots, positions,
+ * floors or totals.
  */
 
 import type { Delta, WireOperation } from '../../../replica/crdt/delta.ts';

@@ -1,4 +1,7 @@
-/** Combinations of the rules of docs/internals/data-model.md: every order of arrival, every pair of types, every way to end. */
+/**
+ * Combinations of the rules of docs/internals/data-model.md: every order of arrival, every pair of types,
+ * every way to end.
+ */
 import { describe, expect, it } from 'vitest';
 import { TypeMismatchError } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';

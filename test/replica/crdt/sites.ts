@@ -1,6 +1,6 @@
 /**
- * Sites as far as merging goes: replicas that stage, append, apply, restart over a journal, save and load snapshots chunk by
- * chunk, hand on after their log was rolled back, and bridges between sites. Some documents, in two chunks.
+ * Sites as far as merging goes: replicas that stage, append, apply, restart over a journal, save and load snapshots
+ * chunk by chunk, hand on after their log was rolled back, and bridges between sites. Some documents, in two chunks.
  */
 
 import { TypeMismatchError } from '../../../common/errors.ts';
@@ -205,7 +205,10 @@ export class Replica {
     this.site.chunks[chunk] = { label: this.position, bytes: encodeChunk(records) };
   }
 
-  /** Loads the chunks, then the log from the oldest label on. Documents skip the entries that the label of their chunk covers. */
+  /**
+   * Loads the chunks, then the log from the oldest label on. Documents skip the entries that the label of
+   * their chunk covers.
+   */
   #loadSnapshot(): void {
     const { site } = this;
     const labels = site.chunks.map(({ label }) => label);
@@ -225,7 +228,10 @@ export class Replica {
     this.pending = this.pending.filter(({ made }) => !this.applied.has(made));
   }
 
-  /** Takes over another replica's prefix at the beginning of a new log, and hands on the transactions that the log lacks. */
+  /**
+   * Takes over another replica's prefix at the beginning of a new log, and hands on the transactions
+   * that the log lacks.
+   */
   load(healer: Replica, closed: LogId, closedAt: Position, old: readonly LogEntry[]): void {
     const lacking = old.slice(closedAt);
     this.pending = [...lacking, ...this.pending.filter(({ made }) => !lacking.some((entry) => entry.made === made))]

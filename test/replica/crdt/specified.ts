@@ -1,6 +1,6 @@
 /**
- * A decoder written from docs/internals/codec.md alone, without code of the product. It does not check its input, and has no limits.
- * It returns arrays and objects with the names from that page.
+ * A decoder written from docs/internals/codec.md alone, without code of the product. It does not check its input, and
+ * has no limits. It returns arrays and objects with the names from that page.
  */
 
 export class Specified {

@@ -9,7 +9,10 @@ import { factsOfHistory, factsOfState } from './facts.ts';
 import type { Made } from './model.ts';
 import { ids, type Replica, type View, type World, type Write } from './sites.ts';
 
-/** The world is model and real system in one: it also records what each replica has seen, and the reference follows from that. */
+/**
+ * The world is model and real system in one: it also records what each replica has seen, and the reference
+ * follows from that.
+ */
 type Step = fc.Command<World, World>;
 
 /** @param can whether the step has an effect now @param act returns the replica whose view changed, if one did */
@@ -165,7 +168,9 @@ export const histories = ({ request, hasBridges, rollsBack, hasKeys }: Happening
     { maxCommands: 60, size: 'max' },
   );
 
-/** Acts, and checks that the view stays the same: a pending transaction that comes back through the log changes nothing. */
+/**
+ * Acts, and checks that the view stays the same: a pending transaction that comes back through the log changes nothing.
+ */
 function sameBefore(replica: Replica, act: (replica: Replica) => void): Replica {
   const before = replica.view();
   act(replica);

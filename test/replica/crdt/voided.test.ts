@@ -1,4 +1,7 @@
-/** Transactions that do not count: void ones, and those that the log went on without. docs/internals/data-model.md, M26 to M28. */
+/**
+ * Transactions that do not count: void ones, and those that the log went on without.
+ * docs/internals/data-model.md, M26 to M28.
+ */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { limits } from '../../../common/limits.ts';

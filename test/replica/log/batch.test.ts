@@ -9,7 +9,10 @@ import { batchOf } from '../encoders.ts';
 
 const log = 'log';
 
-/** Transactions of two origins in any order. Each names the number before it, and some numbers are skipped, like refused ones. */
+/**
+ * Transactions of two origins in any order. Each names the number before it, and some numbers are skipped,
+ * like refused ones.
+ */
 const offered: fc.Arbitrary<readonly Offer[]> = fc
   .array(
     fc.record({

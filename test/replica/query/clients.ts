@@ -11,8 +11,8 @@ function check(holds: boolean, fault: string): void {
 }
 
 /**
- * Applies a change as the API describes: "take out all of `removed` and every `moved.from` (old indexes), then put in `inserted`
- * and `moved.to` in rising order (new indexes)".
+ * Applies a change as the API describes: "take out all of `removed` and every `moved.from` (old indexes), then put in
+ * `inserted` and `moved.to` in rising order (new indexes)".
  */
 export function asClient(result: readonly StoredDocument[], change: ResultChange): StoredDocument[] {
   const out = new Set([...change.removed.map(({ index }) => index), ...change.moved.map(({ from }) => from)]);
@@ -44,7 +44,9 @@ export function expectSame(found: readonly StoredDocument[], wanted: readonly St
   expect(found.filter((document, index) => !sameDocument(document, wanted[index]))).toEqual([]);
 }
 
-/** The least number of moves: all staying documents except the longest run that keeps its order. Simple and quadratic. */
+/**
+ * The least number of moves: all staying documents except the longest run that keeps its order. Simple and quadratic.
+ */
 function fewestMoves(before: readonly string[], after: readonly string[]): number {
   const staying = after.filter((id) => before.includes(id)).map((id) => before.indexOf(id));
   const longest: number[] = [];

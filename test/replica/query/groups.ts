@@ -28,7 +28,10 @@ export function groupsOf(documents: Iterable<StoredDocument>, definition: Groupi
   return grouping.groups();
 }
 
-/** Equal for groups that are the same to the last bit. A key may be a float or an integer of the same value, or an object with its members in any order. */
+/**
+ * Equal for groups that are the same to the last bit. A key may be a float or an integer of the same value, or an
+ * object with its members in any order.
+ */
 export const spelt = (groups: readonly Group[]): readonly string[] =>
   groups.map(({ key, count, values }) => JSON.stringify([key.map(plain), count, values.map(jsonFromValue)]));
 

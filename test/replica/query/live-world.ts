@@ -26,9 +26,15 @@ export type Step =
   | { readonly kind: 'write'; readonly writes: readonly Write[] }
   | SiteStep
   | { readonly kind: 'open' | 'ask'; readonly question: Question }
-  /** Does the next step of a live query that is read in steps, and opens it after the last; if there is none, begins with one. */
+  /**
+   * Does the next step of a live query that is read in steps, and opens it after the last; if there is none,
+   * begins with one.
+   */
   | { readonly kind: 'prepare'; readonly question: Question }
-  /** P95. Does some steps of a swap without a list of changes, and swaps after the last; if there is none, begins with one. */
+  /**
+   * P95. Does some steps of a swap without a list of changes, and swaps after the last; if there is none,
+   * begins with one.
+   */
   | { readonly kind: 'replace'; readonly steps: number; readonly ownSteps: number }
   | { readonly kind: 'close' }
   | { readonly kind: 'view'; readonly isStaging: boolean };

@@ -1,4 +1,7 @@
-/** Random filters and orders for the documents of store.ts, and a reference implementation from the words of the API alone. */
+/**
+ * Random filters and orders for the documents of store.ts, and a reference implementation from the words
+ * of the API alone.
+ */
 import fc from 'fast-check';
 import { valueAt } from '../../../replica/crdt/document.ts';
 import type { Filter } from '../../../replica/query/filters/filter.ts';

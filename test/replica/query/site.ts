@@ -1,6 +1,6 @@
 /**
- * Replicas of one site without I/O: the real states, and an array as the log. Every kind of change to a replica's state occurs
- * here.
+ * Replicas of one site without I/O: the real states, and an array as the log. Every kind of change to a replica's
+ * state occurs here.
  */
 
 import { TidelineError } from '../../../common/errors.ts';
@@ -165,7 +165,10 @@ export class SiteReplica {
     return own;
   }
 
-  /** Loads the state at the end of the log. `swap` replaces the present one by it, with or without a list of the changes. */
+  /**
+   * Loads the state at the end of the log. `swap` replaces the present one by it, with or without a
+   * list of the changes.
+   */
   loadBeside(): { readonly prefix: Prefix; swap(isListed: boolean): void } {
     const { position } = this.state.prefix.head;
     const loaded = prefixAt(start, this.#contents);

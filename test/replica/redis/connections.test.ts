@@ -1,4 +1,7 @@
-/** A site counts as connected only once its connection is as the URL demands, for example in the right database. Until then it says why. */
+/**
+ * A site counts as connected only once its connection is as the URL demands, for example in the right database. Until
+ * then it says why.
+ */
 import { execFileSync } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { connect, createServer, type Socket } from 'node:net';

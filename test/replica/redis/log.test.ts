@@ -242,7 +242,10 @@ describe('a network that fails', () => {
   });
 });
 
-/** Replaces the bytes of the entry that ends at a position. Redis does not accept a deleted id again, so all entries are written anew. */
+/**
+ * Replaces the bytes of the entry that ends at a position. Redis does not accept a deleted id again, so all entries
+ * are written anew.
+ */
 async function rewrite(server: RedisServer, position: number, change: (bytes: Buffer) => Buffer): Promise<void> {
   const key = '{test}:log:log';
   const stored = await server.client.xrangeBuffer(key, '-', '+');

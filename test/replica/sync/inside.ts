@@ -62,8 +62,8 @@ export class ManualTimers implements Timers {
 }
 
 /**
- * How the site answers. `refused`: it does nothing. `lost`: it performs the request, but the answer is lost. `unreadable`: it refuses
- * reads and performs appends.
+ * How the site answers. `refused`: it does nothing. `lost`: it performs the request, but the answer is lost.
+ * `unreadable`: it refuses reads and performs appends.
  */
 export type Conditions = 'good' | 'refused' | 'lost' | 'unreadable';
 
@@ -131,7 +131,10 @@ export class TestSite {
   }
 }
 
-/** Makes a transaction that sets `n` of a document to its own number. @param seen the numbers of other origins in its context */
+/**
+ * Makes a transaction that sets `n` of a document to its own number.
+ * @param seen the numbers of other origins in its context
+ */
 export function write(
   origin: string,
   number: number,

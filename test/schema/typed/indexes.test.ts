@@ -60,7 +60,8 @@ describe('fields with an index', () => {
 
   it('serve queries, and metrics count these apart from scans', async () => {
     const { queriesByIndex, queriesByScan } = indexed.replica.counters;
-    // This counts as two queries: the page follows the index of prices and tests each document, so totalCount runs a query of its own.
+    // This counts as two queries: the page follows the index of prices and tests each document, so totalCount runs a
+    // query of its own.
     await indexed.run(query, { where: { make: { eq: 'VW' } }, orderBy: [{ price: 'ASC' }], first: 3 });
     await indexed.run(
       'mutation { updateMany(collection: "cars", where: { path: "make", eq: "BMW" }, operations: []) { documents { _id } } }',

@@ -268,7 +268,8 @@ export function anyValue(choose: Choose, depth = 0): unknown {
       },
       () => () => Promise.resolve(made),
       () => rejected,
-      // A list of rejected promises suits list fields only: elsewhere nobody awaits them, and Node reports unhandled rejections.
+      // A list of rejected promises suits list fields only: elsewhere nobody awaits them, and Node reports
+      // unhandled rejections.
       () => (Array.isArray(made) ? () => [rejected(), rejected(), ...made] : made),
     ])();
   };

@@ -4,7 +4,9 @@ import { SignsOfLife } from '../../../server/websocket/signs-of-life.ts';
 
 const { signOfLifeMilliseconds: between, systemBufferBytes, slowestBytesPerSecond } = limits;
 
-/** A client as the server sees it. Each call of `look` advances the clock by one interval, and looks for signs of life. */
+/**
+ * A client as the server sees it. Each call of `look` advances the clock by one interval, and looks for signs of life.
+ */
 function seen() {
   const line = { receivedBytes: 0, takenBytes: 0, unsentBytes: 0 };
   let now = 0;

@@ -234,8 +234,8 @@ describe('the results of queries with indexes', () => {
   });
 
   it('L21: continue at a cursor among documents with equal keys, whatever the keys of the others', () => {
-    // d0 has the lowest id, but its key is higher than the missing key of d3: a binary search for the cursor of d0 must not
-    // compare it with documents of other keys.
+    // d0 has the lowest id, but its key is higher than the missing key of d3: a binary search for the cursor of d0 must
+    // not compare it with documents of other keys.
     const store = storeOf({ d0: { a: 'last' }, d3: {} }, indexed);
     const [first, second] = sortedMatchesOf(store, 'things', undefined, []).map((document) => cursorOf(document, []));
     const filter: Filter = { kind: 'exists', path: ['a'], value: false };

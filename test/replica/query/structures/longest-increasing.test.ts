@@ -8,7 +8,10 @@ interface Member {
   readonly preferred: boolean;
 }
 
-/** The length of the best run, and the number of preferred members in it. It tries every beginning: simple and quadratic. */
+/**
+ * The length of the best run, and the number of preferred members in it. It tries every beginning:
+ * simple and quadratic.
+ */
 function best(members: readonly Member[]): readonly [number, number] {
   const runs: [number, number][] = [];
   const better = (a: [number, number], b: [number, number]) => (a[0] - b[0] || a[1] - b[1]) > 0;

@@ -238,7 +238,10 @@ function play(bytes: number, steps: readonly Step[]): void {
   expect([check(disk), checkFiles(disk)]).toEqual([1 + asked, true]);
 }
 
-/** The last document of a collection goes while the index on `_id` is damaged, and the next process asks for another index. */
+/**
+ * The last document of a collection goes while the index on `_id` is damaged, and the next process asks
+ * for another index.
+ */
 const emptied: Parameters<typeof play> = [
   0,
   [

@@ -27,7 +27,10 @@ class Cars {
   prefix = prefixAt({ log, position: 0, mark: markAtStart(log) }, options);
   readonly #touches = new Map<string, { readonly position: number; readonly isRemoved: boolean }>();
 
-  /** Applies transactions as one entry. @param meanwhile if given, the entry is prepared ahead, and this runs before it is applied */
+  /**
+   * Applies transactions as one entry.
+   * @param meanwhile if given, the entry is prepared ahead, and this runs before it is applied
+   */
   apply(transactions: readonly Writes[], meanwhile?: () => void): void {
     const { prefix } = this;
     const { position, mark } = prefix.head;
