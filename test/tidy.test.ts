@@ -4,7 +4,7 @@ import { isBuiltin } from 'node:module';
 import { dirname, join, normalize } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import packageFile from '../package.json' with { type: 'json' };
-import { circle, circlesIn, isGivenTime, keptTo, folderOf, timeChanceAndIo, whyNot } from './tidy/folders.ts';
+import { circle, circlesIn, folderOf, isGivenTime, keptTo, timeChanceAndIo, whyNot } from './tidy/folders.ts';
 import {
   commentsOf,
   filesNamedIn,
@@ -24,9 +24,7 @@ const tests = code.filter(isTest);
 const product = code.filter((file) => !isTest(file));
 const isBeside = ({ path }: { readonly path: string }): boolean => /^(bench|examples|create-tideline)\//.test(path);
 const byPath = new Map(files.map((file) => [file.path, file]));
-const documents = files.filter(({ path }) =>
-  /^(docs\/.*|README|CHANGELOG|CONTRIBUTING|SECURITY)\.md$/.test(path),
-);
+const documents = files.filter(({ path }) => /^(docs\/.*|README|CHANGELOG|CONTRIBUTING|SECURITY)\.md$/.test(path));
 
 describe('folders', () => {
   it('import only from earlier folders', () => {

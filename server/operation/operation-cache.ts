@@ -118,7 +118,12 @@ export class Operations {
     const readsSchema =
       /\b__(?:schema|type)\b/.test(query) &&
       validate(this.#schema, document, [NoSchemaIntrospectionCustomRule]).length > 0;
-    const known = { document, readsSchema, runsCustomResolvers: runsCustomResolvers(this.#schema, document), operations: new Map() };
+    const known = {
+      document,
+      readsSchema,
+      runsCustomResolvers: runsCustomResolvers(this.#schema, document),
+      operations: new Map(),
+    };
     this.#documentsByQuery.set(query, known);
     return known;
   }

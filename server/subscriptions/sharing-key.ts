@@ -25,7 +25,8 @@ const ownWrites = /\bwrites\b/;
 /** @param rights the rights of the subscriber */
 export function sharingKey(operation: Operation, request: OperationRequest, rights: Rights): string {
   const { query, operationName, variables, principal } = request;
-  const isPersonal = operation.runsCustomResolvers || (!rights.isUnlimited && signedUrl.test(query)) || ownWrites.test(query);
+  const isPersonal =
+    operation.runsCustomResolvers || (!rights.isUnlimited && signedUrl.test(query)) || ownWrites.test(query);
   const person = operation.runsCustomResolvers ? principal : (principal.subject ?? null);
   const readers = isPersonal ? [rights.key, person] : rights.key;
   const shared: Record<string, unknown> = { ...variables };
