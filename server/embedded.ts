@@ -33,7 +33,11 @@ export interface EmbeddedTideline {
   readonly close: () => Promise<void>;
 }
 
-/** @throws {ConfigurationError} @throws {DefinitionError} @throws {TidelineError} if the start fails; nothing stays open */
+/**
+ * @throws {ConfigurationError}
+ * @throws {DefinitionError}
+ * @throws {TidelineError} if the start fails; nothing stays open
+ */
 export async function createTideline({ collections, logger, ...options }: TidelineOptions): Promise<EmbeddedTideline> {
   try {
     const configuration = readOptions(options, process.cwd(), existsSync);
@@ -59,7 +63,10 @@ export async function createTideline({ collections, logger, ...options }: Tideli
 
 const alreadyRead = 'a parser has read the body of this request already: let Tideline answer before it';
 
-/** Without the path below which Tideline is mounted. Express takes such paths away itself, and keeps the whole URL beside it. */
+/**
+ * Without the path below which Tideline is mounted. Express takes such paths away itself, and keeps the
+ * whole URL beside it.
+ */
 function ownUrl(request: IncomingMessage, mountPath: string): string {
   const whole = 'originalUrl' in request ? String(request.originalUrl) : (request.url ?? '/');
   return mountPath !== '' && whole.startsWith(`${mountPath}/`) ? whole.slice(mountPath.length) : whole;

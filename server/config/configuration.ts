@@ -67,7 +67,9 @@ export function readCommonSettings(source: Source, listening: Listening, faults:
   return configurationOf(values, listening, isExposed);
 }
 
-/** @returns the absolute path of the definitions file; undefined if none is named, and the default one does not exist */
+/**
+ * @returns the absolute path of the definitions file; undefined if none is named, and the default one does not exist
+ */
 export function definitionsFileIn(
   environment: Environment,
   folder: string,

@@ -1,6 +1,7 @@
 /**
- * Finds variables that were meant as settings, but would have no effect. The environment also has the variables of other
- * programs: so a name that is merely similar counts only where the server would otherwise let in more than was meant.
+ * Finds variables that were meant as settings, but would have no effect. The environment also has the
+ * variables of other programs: so a name that is merely similar counts only where the server would otherwise
+ * let in more than was meant.
  */
 import { distance } from 'fastest-levenshtein';
 import { keyVariables, tokenChecks } from './conflicts.ts';

@@ -1,4 +1,7 @@
-/** Checks the files of `node --env-file`. Node skips what it cannot read without a word, and leaves no trace of some of it. */
+/**
+ * Checks the files of `node --env-file`. Node skips what it cannot read without a word, and leaves no
+ * trace of some of it.
+ */
 import { readFileSync, statSync } from 'node:fs';
 import { parseArgs, parseEnv } from 'node:util';
 import { ConfigurationError } from '../../common/errors.ts';

@@ -14,8 +14,8 @@ const manifestType = z.record(z.string(), z.string());
 /**
  * @param files absolute paths
  * @returns the texts by their ids, without the prefix `sha256:`
- * @throws {ConfigurationError} lists every fault: a file cannot be read or is not a manifest, or a document is not valid in
- *   the schema, not the one that its hash names, or another one than its id has elsewhere
+ * @throws {ConfigurationError} lists every fault: a file cannot be read or is not a manifest, or a document is not
+ *   valid in the schema, not the one that its hash names, or another one than its id has elsewhere
  */
 export async function readTrustedDocuments(
   files: readonly string[],
