@@ -8,7 +8,7 @@ import type { GuardedTransaction, GuardedWriter } from '../access/guarded-writer
 import { ForbiddenError, TypeMismatchError } from '../common/errors.ts';
 import { takesDigitsIn } from '../definitions/kinds.ts';
 import { rootOf } from '../definitions/values.ts';
-import type { WriteStrategy } from '../replica/crdt/writes.ts';
+import type { UpdateOperation, WriteStrategy } from '../replica/crdt/writes.ts';
 import { converted, done, type MaybePromise, mapped, type Steps } from '../replica/environment/turns.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { FilterOfMany } from '../replica/transaction.ts';
@@ -16,7 +16,7 @@ import { checkDocumentCount } from '../replica/transaction.ts';
 import { formatKeypath } from '../replica/values/keypath.ts';
 import { type CheckedDocument, checkCollection, checkDocument } from './arguments.ts';
 import type { Context } from './context.ts';
-import { DefinedWriter } from './defined-writer.ts';
+import { type ArgumentOf, DefinedWriter } from './defined-writer.ts';
 import { checkName, hasIn, membersWithNamedIds, namedId, writableId } from './document-names.ts';
 import type { DocumentArguments } from './documents.ts';
 import { checkManyFilter, type ManyFilterInput, scopeOf } from './filters.ts';
@@ -69,21 +69,29 @@ export interface UpsertArguments {
 
 export function upsert(_: unknown, args: UpsertArguments, context: Context): DocumentPayload {
   const collection = checkCollection(args.collection);
-  const checked = checkDefined(context, collection, args.document, 'document');
-  const document = transactionOf(context).request((writer, newId) =>
-    upsertChecked(new DefinedWriter(writer, collection, context), newId, checked, args.strategy, 'document'),
-  );
-  return { document };
+  const request = upsertOf(context, collection, args.document, 'document', args.strategy);
+  return { document: transactionOf(context).request(request) };
 }
 
-/** @param argument the document's name in errors */
-export const upsertChecked = (
-  writer: DefinedWriter,
-  newId: () => string,
-  { id, fields }: CheckedDocument,
-  strategy: WriteStrategy,
+/** A request that upserts a document. */
+export type Upsert = (writer: GuardedWriter, newId: () => string) => StoredDocument;
+
+/** @param argument the document's name in errors @param attachments those that must exist @see checkDefined */
+export function upsertOf(
+  context: Context,
+  collection: string,
+  json: unknown,
   argument: string,
-): StoredDocument => writer.upsert(id ?? newId(), fields, strategy, (path) => `${argument}.${formatKeypath(path)}`);
+  strategy: WriteStrategy,
+  attachments: readonly string[] = [],
+): Upsert {
+  const { id, fields } = checkDefined(context, collection, json, argument);
+  return (writer, newId) => {
+    checkAttachments(writer, attachments);
+    const argumentOf: ArgumentOf = (path) => `${argument}.${formatKeypath(path)}`;
+    return new DefinedWriter(writer, collection, context).upsert(id ?? newId(), fields, strategy, argumentOf);
+  };
+}
 
 export interface UpsertManyArguments {
   readonly collection: string;
@@ -96,9 +104,6 @@ export interface UpsertManyArguments {
  * in which it began.
  */
 const upsertedAtOnce = 512;
-
-/** A request that upserts a document. */
-export type Upsert = (writer: GuardedWriter, newId: () => string) => StoredDocument;
 
 /**
  * Upserts each of the documents in the argument `documents`.
@@ -117,17 +122,10 @@ export function* upsertAll<Input>(
   );
 }
 
-export function upsertMany(
-  _: unknown,
-  { collection: name, documents: given, strategy }: UpsertManyArguments,
-  context: Context,
-): MaybePromise<DocumentsPayload> {
-  const collection = checkCollection(name);
-  const upserted = upsertAll(given, context, (json, argument) => {
-    const checked = checkDefined(context, collection, json, argument);
-    return (writer, newId) =>
-      upsertChecked(new DefinedWriter(writer, collection, context), newId, checked, strategy, argument);
-  });
+export function upsertMany(_: unknown, args: UpsertManyArguments, context: Context): MaybePromise<DocumentsPayload> {
+  const { documents: given, strategy } = args;
+  const collection = checkCollection(args.collection);
+  const upserted = upsertAll(given, context, (json, name) => upsertOf(context, collection, json, name, strategy));
   return context.turns.run(converted(upserted, (documents) => ({ documents })));
 }
 
@@ -168,15 +166,27 @@ export function updateMany(_: unknown, args: UpdateManyArguments, context: Conte
   return updateSelected(context, selection, updater, (documents) => ({ documents }));
 }
 
-/** @returns a function that begins an update in a request, and returns the function that updates one document */
-function checkUpdate(collection: string, inputs: readonly UpdateOperationInput[], context: Context) {
-  const operations = checkOperations(inputs, collection, context);
-  const attachments = namedAttachments(inputs);
-  return (writer: GuardedWriter) => {
+/** Begins an update in a request, and returns the function that updates one document. */
+export type Updater = (writer: GuardedWriter) => (id: string) => StoredDocument;
+
+/** @param attachments those that must exist */
+export function updaterOf(
+  context: Context,
+  collection: string,
+  operations: readonly UpdateOperation[],
+  attachments: readonly string[],
+  argumentOf: ArgumentOf,
+): Updater {
+  return (writer) => {
     checkAttachments(writer, attachments);
     const defined = new DefinedWriter(writer, collection, context);
-    return (id: string): StoredDocument => defined.update(id, operations, () => 'operations');
+    return (id) => defined.update(id, operations, argumentOf);
   };
+}
+
+function checkUpdate(collection: string, inputs: readonly UpdateOperationInput[], context: Context): Updater {
+  const operations = checkOperations(inputs, collection, context);
+  return updaterOf(context, collection, operations, namedAttachments(inputs), () => 'operations');
 }
 
 /** The documents that a mutation of many is about. */
@@ -196,11 +206,11 @@ function checkMany(args: ManyArguments, context: Context): Selection {
 /** Documents that are updated, removed or evicted in one step: a millisecond. */
 const writtenAtOnce = 64;
 
-/** @param updater begins an update in a request @param payloadOf converts the updated documents */
+/** @param payloadOf converts the updated documents */
 export function updateSelected<Payload>(
   context: Context,
   { collection, filterIn }: Selection,
-  updater: (writer: GuardedWriter) => (id: string) => StoredDocument,
+  updater: Updater,
   payloadOf: (documents: readonly StoredDocument[]) => Payload,
 ): MaybePromise<Payload> {
   const updated = transactionOf(context).requestMany(collection, filterIn, (writer, ids) =>

@@ -1,6 +1,5 @@
 /** Resolvers of a defined collection's typed fields: writes, translated into those of the generic API. */
 
-import type { GuardedWriter } from '../../access/guarded-writer.ts';
 import { BadUserInputError } from '../../common/errors.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { singularField, storedKey } from '../../definitions/names.ts';
@@ -10,10 +9,8 @@ import { converted } from '../../replica/environment/turns.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
 import type { Context } from '../context.ts';
-import { DefinedWriter } from '../defined-writer.ts';
 import { checkName, writableId } from '../document-names.ts';
 import type { TypedDocument } from '../nodes.ts';
-import { checkAttachments } from '../operations.ts';
 import {
   checkDefined,
   type IdsPayload,
@@ -21,9 +18,12 @@ import {
   takeAway,
   takeAwayMany,
   transactionOf,
+  type Updater,
+  type Upsert,
+  updaterOf,
   updateSelected,
   upsertAll,
-  upsertChecked,
+  upsertOf,
 } from '../writes.ts';
 import { isTypedInput, type TypedInput } from './filters.ts';
 import { incrementOperations, typedJson } from './inputs.ts';
@@ -90,24 +90,19 @@ export function typedWrites(definition: CollectionDefinition) {
   };
 }
 
-/** @param argument the document's name in errors @returns the request that writes the document */
+/** @param argument the document's name in errors */
 export function checkUpsert(
   { name: collection, fields }: CollectionDefinition,
   input: TypedInput,
   argument: string,
   strategy: WriteStrategy,
   context: Context,
-) {
+): Upsert {
   const { json, attachments } = typedJson(fields, input);
-  const checked = checkDefined(context, collection, json, argument);
-  return (writer: GuardedWriter, newId: () => string): StoredDocument => {
-    checkAttachments(writer, attachments);
-    return upsertChecked(new DefinedWriter(writer, collection, context), newId, checked, strategy, argument);
-  };
+  return upsertOf(context, collection, json, argument, strategy, attachments);
 }
 
-/** @returns a function that begins an update in a request, and returns the function that updates one document */
-export function checkChanges(definition: CollectionDefinition, args: TypedChanges, context: Context) {
+export function checkChanges(definition: CollectionDefinition, args: TypedChanges, context: Context): Updater {
   const { json, attachments } = typedJson(definition.fields, args.set ?? {});
   const operations = [
     ...removals(definition, args.remove ?? [], json),
@@ -115,11 +110,7 @@ export function checkChanges(definition: CollectionDefinition, args: TypedChange
     ...incrementOperations(definition.fields, args.increment ?? {}, 'increment'),
   ];
   const argumentOf = (path: Path) => (Object.hasOwn(json, path[0] ?? '') ? `set.${formatKeypath(path)}` : 'remove');
-  return (writer: GuardedWriter) => {
-    checkAttachments(writer, attachments);
-    const defined = new DefinedWriter(writer, definition.name, context);
-    return (id: string): StoredDocument => defined.update(id, operations, argumentOf);
-  };
+  return updaterOf(context, definition.name, operations, attachments, argumentOf);
 }
 
 function removals(
