@@ -1,14 +1,14 @@
 /** Checks the operations of `update`. */
 import type { GuardedReader } from '../access/guarded-reader.ts';
 import { AttachmentNotFoundError, BadUserInputError, IdImmutableError } from '../common/errors.ts';
+import { invariant } from '../common/invariant.ts';
 import { limits } from '../common/limits.ts';
 import type { FieldDefinition } from '../definitions/definitions.ts';
 import { takesDigitsIn } from '../definitions/kinds.ts';
 import { fieldBelow, rootOf } from '../definitions/values.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import { valueFromJson } from '../replica/values/json.ts';
-import type { Path } from '../replica/values/keypath.ts';
-import { parseKeypath } from '../replica/values/keypath.ts';
+import { type Path, parseKeypath } from '../replica/values/keypath.ts';
 import { AttachmentToken, isValueObject, levelsOf, type Value } from '../replica/values/value.ts';
 import { findAttachment } from '../uploads/records/attachments.ts';
 import { checkBytes } from './arguments.ts';
@@ -28,88 +28,62 @@ export interface UpdateOperationInput {
   readonly setAttachment?: { readonly path: string; readonly attachment: string } | null;
 }
 
+const kinds = ['set', 'remove', 'replaceWithCounter', 'increment', 'setAttachment'] as const;
+
 /** @throws {BadUserInputError} @throws {IdImmutableError} */
 export function checkOperations(
   inputs: readonly UpdateOperationInput[],
   collection: string,
   { definitions, reader }: Context,
 ): readonly UpdateOperation[] {
-  const isCounter = (path: Path) => definitions.isCounter(collection, path);
   const root = rootOf(definitions.get(collection));
   const checked: UpdateOperation[] = [];
   for (const [index, input] of inputs.entries()) {
-    const named = operationOf(input, `operations.${index}`, root);
-    const operation = definitions.checkUpdate(collection, named.operation, named.argument);
-    if (beginsCounter(operation, isCounter)) checked.push({ kind: 'remove', path: operation.path });
-    if (operation.kind !== 'set') checked.push(operation);
-    else
-      checked.push({
-        ...operation,
-        value: withNamedIds(fieldBelow(root, operation.path), operation.value, hasIn(reader)),
-      });
+    const kind = kinds.find((name) => input[name]);
+    if (kind === undefined)
+      throw new BadUserInputError(`operations.${index}`, `an operation must be one of ${kinds.join(', ')}`);
+    const argument = `operations.${index}.${kind}`;
+    const operation = definitions.checkUpdate(collection, operationOf(input, argument, root), argument);
+    if (operation.kind !== 'set') {
+      checked.push(operation);
+      continue;
+    }
+    const { path, value } = operation;
+    // A counter starts again from a number that is set: a plain `set` would leave a register there, which later
+    // increments could not change.
+    if (typeof value === 'number' && definitions.isCounter(collection, path)) checked.push({ kind: 'remove', path });
+    checked.push({ ...operation, value: withNamedIds(fieldBelow(root, path), value, hasIn(reader)) });
   }
   return checked;
 }
 
-/**
- * Whether a number is set where a counter is defined. The counter then starts again from this number: a plain `set`
- * would leave a register there, which later increments could not change.
- */
-function beginsCounter(operation: UpdateOperation, isCounter: (path: Path) => boolean): boolean {
-  return operation.kind === 'set' && typeof operation.value === 'number' && isCounter(operation.path);
-}
-
-/** An operation with its name in the arguments: `operations.0.set`. */
-interface NamedOperation {
-  readonly operation: UpdateOperation;
-  readonly argument: string;
-}
-
-function operationOf(input: UpdateOperationInput, place: string, root: FieldDefinition | undefined): NamedOperation {
-  if (input.set) {
-    const argument = `${place}.set`;
-    const { path, value, as } = input.set;
-    if (value === undefined) throw new BadUserInputError(`${argument}.value`, 'is missing: send null to set null');
-    const keys = pathOf(path, argument);
-    const written = writtenValue(value, keys, `${argument}.value`, root);
-    if (as === 'MAP' && !isValueObject(written)) {
+/** @param argument the operation's name in errors: `operations.0.set` */
+function operationOf(
+  input: UpdateOperationInput,
+  argument: string,
+  root: FieldDefinition | undefined,
+): UpdateOperation {
+  const { set, remove, replaceWithCounter, increment, setAttachment } = input;
+  if (set) {
+    if (set.value === undefined) throw new BadUserInputError(`${argument}.value`, 'is missing: send null to set null');
+    const path = pathOf(set, argument);
+    const value = writtenValue(set.value, path, `${argument}.value`, root);
+    if (set.as === 'MAP' && !isValueObject(value)) {
       throw new BadUserInputError(`${argument}.as`, 'only an object can be stored as a map');
     }
-    return { argument, operation: { kind: 'set', path: keys, value: written, as: as ?? undefined } };
+    return { kind: 'set', path, value, as: set.as ?? undefined };
   }
-  if (input.remove) {
-    const argument = `${place}.remove`;
-    return { argument, operation: { kind: 'remove', path: pathOf(input.remove.path, argument) } };
-  }
-  if (input.replaceWithCounter) {
-    const argument = `${place}.replaceWithCounter`;
-    return {
-      argument,
-      operation: { kind: 'replaceWithCounter', path: pathOf(input.replaceWithCounter.path, argument) },
-    };
-  }
-  if (input.increment) {
-    const argument = `${place}.increment`;
-    const { path, by } = input.increment;
-    return {
-      argument,
-      operation: { kind: 'increment', path: pathOf(path, argument), by: checkFinite(by, `${argument}.by`) },
-    };
-  }
-  if (input.setAttachment) {
-    const argument = `${place}.setAttachment`;
-    const value = new AttachmentToken(input.setAttachment.attachment);
-    const path = pathOf(input.setAttachment.path, argument);
-    return { argument, operation: { kind: 'set', path, value, as: undefined } };
-  }
-  throw new BadUserInputError(
-    place,
-    'an operation must be one of set, remove, replaceWithCounter, increment, setAttachment',
-  );
+  if (remove) return { kind: 'remove', path: pathOf(remove, argument) };
+  if (replaceWithCounter) return { kind: 'replaceWithCounter', path: pathOf(replaceWithCounter, argument) };
+  if (increment)
+    return { kind: 'increment', path: pathOf(increment, argument), by: checkFinite(increment.by, `${argument}.by`) };
+  invariant(setAttachment != null, 'an operation has one of the kinds');
+  const value = new AttachmentToken(setAttachment.attachment);
+  return { kind: 'set', path: pathOf(setAttachment, argument), value, as: undefined };
 }
 
-function pathOf(text: string, argument: string): Path {
-  const path = parseKeypath(text, `${argument}.path`);
+function pathOf(input: { readonly path: string }, argument: string): Path {
+  const path = parseKeypath(input.path, `${argument}.path`);
   if (path[0] === '_id') throw new IdImmutableError(`${argument}.path`);
   return path;
 }
