@@ -3,13 +3,12 @@ import SchemaBuilder from '@pothos/core';
 import type { Principal } from '../../access/principal.ts';
 import type { FieldVariant } from '../../replica/crdt/document.ts';
 import type { WriteStrategy } from '../../replica/crdt/writes.ts';
-import type { Group } from '../../replica/query/aggregates/grouping.ts';
 import type { RemovalReason } from '../../replica/query/live/removal-reason.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { LoggedChange, LoggedTransaction } from '../../replica/replica.ts';
 import type { PeerStatus, ReplicaStatus, VersionEntry } from '../../replica/status.ts';
 import type { Json } from '../../replica/values/json.ts';
-import type { AggregateShape, ComputationInput, LiveAggregateShape } from '../../resolvers/aggregates.ts';
+import type { ComputationInput } from '../../resolvers/aggregates.ts';
 import type { ChangesShape, RemovedDocumentShape } from '../../resolvers/changes.ts';
 import type { Context } from '../../resolvers/context.ts';
 import type { ConflictShape, VariantShape } from '../../resolvers/document.ts';
@@ -77,11 +76,8 @@ export interface ApiTypes {
     RemovedDocument: RemovedDocumentShape;
     Change: LoggedChange;
     TransactionEvent: LoggedTransaction;
-    AggregateGroup: Group;
     NumberAggregate: FieldOfGroup;
     DecimalAggregate: FieldOfGroup;
-    Aggregate: AggregateShape;
-    LiveAggregate: LiveAggregateShape;
   };
   Inputs: {
     Filter: FilterInput;

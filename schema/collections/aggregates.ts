@@ -1,7 +1,6 @@
 /** Adds `notesAggregate` and its types. */
 import type { CollectionDefinition, FieldDefinition } from '../../definitions/definitions.ts';
 import { shownNames } from '../../definitions/names.ts';
-import { type AggregateShape, type LiveAggregateShape, shownGroups } from '../../resolvers/aggregates.ts';
 import {
   isExact,
   isGroupable,
@@ -13,8 +12,7 @@ import {
 } from '../../resolvers/typed/aggregates.ts';
 import { type Arguments, argumentDescriptions, resumeArgument } from '../builder/arguments.ts';
 import type { Builder } from '../builder/builder.ts';
-import { aggregateDescriptions } from '../types/aggregate.ts';
-import { eventFields, eventToken } from '../types/live-events.ts';
+import { addAggregate, addLiveAggregate, aggregateDescriptions } from '../types/aggregate.ts';
 import { fieldValues } from './document.ts';
 import { fieldDescription } from './field-descriptions.ts';
 import type { SharedTypes } from './shared-types.ts';
@@ -33,39 +31,15 @@ export function addTypedAggregates(builder: Builder, definition: CollectionDefin
     first: arg.int({ description: aggregateDescriptions.first }),
   });
 
-  const all = builder.objectRef<AggregateShape>(names.aggregate).implement({
-    description: `The groups of \`${name}\`.`,
-    fields: (t) => ({
-      groups: t.field({
-        type: [group],
-        description: aggregateDescriptions.groups,
-        resolve: ({ groups, definition: grouping }) => typedGroups(groups, grouping),
-      }),
-      groupCount: t.exposeInt('groupCount', { description: aggregateDescriptions.groupCount }),
+  const shown = { type: group, of: typedGroups };
+  const all = addAggregate(builder, shown, names.aggregate, `The groups of \`${name}\`.`);
+  const live = addLiveAggregate(builder, shown, names.liveAggregate, (t) =>
+    t.field({
+      type: [group],
+      description: 'Groups that are gone, as they were.',
+      resolve: ({ change, query }) => typedGroups(change.removed, query.definition),
     }),
-  });
-  const live = builder.objectRef<LiveAggregateShape>(names.liveAggregate).implement({
-    description: aggregateDescriptions.live,
-    fields: (t) => ({
-      ...eventFields(t),
-      groups: t.field({
-        type: [group],
-        description: aggregateDescriptions.groupsAfter,
-        resolve: (event) => typedGroups(shownGroups(event), event.query.definition),
-      }),
-      changed: t.field({
-        type: [group],
-        description: aggregateDescriptions.changed,
-        resolve: (event) => typedGroups(event.change.changed, event.query.definition),
-      }),
-      removed: t.field({
-        type: [group],
-        description: 'Groups that are gone, as they were.',
-        resolve: (event) => typedGroups(event.change.removed, event.query.definition),
-      }),
-      token: eventToken(t),
-    }),
-  });
+  );
 
   const resolvers = typedAggregates(definition);
   builder.queryFields((t) => ({

@@ -1,8 +1,10 @@
 /** Adds `aggregate` to the schema: counts, sums and other numbers of groups of documents. */
+import type { FieldMap, OutputRefShape } from '@pothos/core';
+import type { Group, GroupingDefinition } from '../../replica/query/aggregates/grouping.ts';
 import * as aggregates from '../../resolvers/aggregates.ts';
 import { computed, decimalOf, floatOf } from '../../resolvers/typed/aggregates.ts';
 import { type Arguments, argumentDescriptions, collectionArgument, resumeArgument } from '../builder/arguments.ts';
-import type { Builder } from '../builder/builder.ts';
+import type { Builder, ObjectFields } from '../builder/builder.ts';
 import { eventFields, eventToken } from './live-events.ts';
 
 export const aggregateDescriptions = {
@@ -11,11 +13,7 @@ export const aggregateDescriptions = {
   group: 'Documents that have the same values in the fields of `groupBy`.',
   key: 'The values that the documents have in common.',
   count: 'The number of documents.',
-  groups: 'In the order of their keys.',
-  groupCount: 'Of all groups, past `first`, too.',
   live: 'One event a transaction that changes a group. The first event has all groups, unless it resumes.',
-  groupsAfter: 'All groups after the event, up to `first`, in the order of their keys (as `Order` has it).',
-  changed: 'Groups that are new or changed.',
 } as const;
 
 const computationDescriptions = {
@@ -39,7 +37,7 @@ export function addAggregates(builder: Builder): void {
     }),
   });
 
-  builder.objectType('AggregateGroup', {
+  const group = builder.objectRef<Group>('AggregateGroup').implement({
     description: aggregateDescriptions.group,
     fields: (t) => ({
       key: t.field({
@@ -85,40 +83,19 @@ export function addAggregates(builder: Builder): void {
     },
   });
 
-  builder.objectType('Aggregate', {
-    description: 'The groups of a collection.',
-    fields: (t) => ({
-      groups: t.expose('groups', { type: ['AggregateGroup'], description: aggregateDescriptions.groups }),
-      groupCount: t.exposeInt('groupCount', { description: aggregateDescriptions.groupCount }),
+  const shown = { type: group, of: (groups: readonly Group[]) => groups };
+  const all = addAggregate(builder, shown, 'Aggregate', 'The groups of a collection.');
+  const live = addLiveAggregate(builder, shown, 'LiveAggregate', (t) =>
+    t.field({
+      type: t.listRef(t.listRef('JSON', { nullable: true })),
+      description: 'Keys of groups that are gone.',
+      resolve: aggregates.removedKeys,
     }),
-  });
-
-  builder.objectType('LiveAggregate', {
-    description: aggregateDescriptions.live,
-    fields: (t) => ({
-      ...eventFields(t),
-      groups: t.field({
-        type: ['AggregateGroup'],
-        description: aggregateDescriptions.groupsAfter,
-        resolve: aggregates.shownGroups,
-      }),
-      changed: t.field({
-        type: ['AggregateGroup'],
-        description: aggregateDescriptions.changed,
-        resolve: ({ change }) => change.changed,
-      }),
-      removed: t.field({
-        type: t.listRef(t.listRef('JSON', { nullable: true })),
-        description: 'Keys of groups that are gone.',
-        resolve: aggregates.removedKeys,
-      }),
-      token: eventToken(t),
-    }),
-  });
+  );
 
   builder.queryFields((t) => ({
     aggregate: t.field({
-      type: 'Aggregate',
+      type: all,
       description: 'Counts, sums, averages, least and greatest values of the documents that match, by groups.',
       args: aggregateArguments(t.arg),
       resolve: aggregates.aggregate,
@@ -127,7 +104,7 @@ export function addAggregates(builder: Builder): void {
 
   builder.subscriptionFields((t) => ({
     aggregate: t.field({
-      type: 'LiveAggregate',
+      type: live,
       description: 'Like the query `aggregate`, with an event whenever a group changes.',
       args: { ...aggregateArguments(t.arg), after: resumeArgument(t.arg) },
       subscribe: aggregates.live,
@@ -143,3 +120,48 @@ const aggregateArguments = (arg: Arguments) => ({
   compute: arg({ type: ['Computation'], description: 'What to compute for each group, besides the count.' }),
   first: arg.int({ description: aggregateDescriptions.first }),
 });
+
+/** How one of the APIs shows groups. */
+interface ShownGroups {
+  readonly type: OutputRefShape<unknown>;
+  /** The values that the resolvers of the type get. */
+  readonly of: (groups: readonly Group[], definition: GroupingDefinition) => readonly unknown[];
+}
+
+export const addAggregate = (builder: Builder, { type, of }: ShownGroups, name: string, description: string) =>
+  builder.objectRef<aggregates.AggregateShape>(name).implement({
+    description,
+    fields: (t) => ({
+      groups: t.field({
+        type: [type],
+        description: 'In the order of their keys.',
+        resolve: ({ groups, definition }) => of(groups, definition),
+      }),
+      groupCount: t.exposeInt('groupCount', { description: 'Of all groups, past `first`, too.' }),
+    }),
+  });
+
+export const addLiveAggregate = (
+  builder: Builder,
+  { type, of }: ShownGroups,
+  name: string,
+  removed: (t: ObjectFields<aggregates.LiveAggregateShape>) => FieldMap[string],
+) =>
+  builder.objectRef<aggregates.LiveAggregateShape>(name).implement({
+    description: aggregateDescriptions.live,
+    fields: (t) => ({
+      ...eventFields(t),
+      groups: t.field({
+        type: [type],
+        description: 'All groups after the event, up to `first`, in the order of their keys (as `Order` has it).',
+        resolve: (event) => of(aggregates.shownGroups(event), event.query.definition),
+      }),
+      changed: t.field({
+        type: [type],
+        description: 'Groups that are new or changed.',
+        resolve: ({ change, query }) => of(change.changed, query.definition),
+      }),
+      removed: removed(t),
+      token: eventToken(t),
+    }),
+  });
