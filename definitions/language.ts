@@ -164,12 +164,13 @@ type GroupField<Kind extends FieldDefinition['kind'], Members> = Members & {
 const optionsOf = <Options extends object>(options: string | Options | undefined) =>
   typeof options === 'string' ? { description: options } : { description: undefined, ...options };
 
-export const string = (
-  options?: string | (ValueOptions & WithDefault<string> & TextChecks),
-): ScalarField<'string'> => ({
-  kind: 'string',
+const scalar = <const Kind, Options extends object>(kind: Kind, options: string | Options | undefined) => ({
+  kind,
   ...optionsOf(options),
 });
+
+export const string = (options?: string | (ValueOptions & WithDefault<string> & TextChecks)): ScalarField<'string'> =>
+  scalar('string', options);
 
 /** A text that is an email address. */
 export const email = (options?: OptionsOf<string>): ScalarField<'string'> => ({
@@ -186,7 +187,7 @@ export const url = (options?: OptionsOf<string>): ScalarField<'string'> => ({
 });
 
 /** The id of something: a text that is only compared for equality. */
-export const id = (options?: OptionsOf<string>): ScalarField<'id'> => ({ kind: 'id', ...optionsOf(options) });
+export const id = (options?: OptionsOf<string>): ScalarField<'id'> => scalar('id', options);
 
 /**
  * One of some names, which become a GraphQL enum.
@@ -213,63 +214,40 @@ export const reference = <const To extends string>(
 ): GroupField<'reference', { readonly to: To }> => ({ kind: 'reference', to, ...optionsOf(options) });
 
 /** A 32-bit integer, like GraphQL's `Int`. */
-export const int = (options?: NumberOptions<number>): ScalarField<'int'> => ({
-  kind: 'int',
-  ...optionsOf(options),
-});
+export const int = (options?: NumberOptions<number>): ScalarField<'int'> => scalar('int', options);
 
 /** A 64-bit integer. Clients get it as a string, because JavaScript would round it. */
-export const int64 = (options?: NumberOptions<number | bigint>): ScalarField<'int64'> => ({
-  kind: 'int64',
-  ...optionsOf(options),
-});
+export const int64 = (options?: NumberOptions<number | bigint>): ScalarField<'int64'> => scalar('int64', options);
 
 /** Like int64, from 0 to 2^64 - 1. */
-export const uint64 = (options?: NumberOptions<number | bigint>): ScalarField<'uint64'> => ({
-  kind: 'uint64',
-  ...optionsOf(options),
-});
+export const uint64 = (options?: NumberOptions<number | bigint>): ScalarField<'uint64'> => scalar('uint64', options);
 
 /** Any finite number, like GraphQL's `Float`. */
-export const float = (options?: NumberOptions<number>): ScalarField<'float'> => ({
-  kind: 'float',
-  ...optionsOf(options),
-});
+export const float = (options?: NumberOptions<number>): ScalarField<'float'> => scalar('float', options);
 
 /**
  * A decimal number of any precision, such as an amount of money. It is a string, `12.50`, because a float would round
  * it; filters and orders compare its value.
  */
-export const decimal = (options?: NumberOptions<string>): ScalarField<'decimal'> => ({
-  kind: 'decimal',
-  ...optionsOf(options),
-});
+export const decimal = (options?: NumberOptions<string>): ScalarField<'decimal'> => scalar('decimal', options);
 
-export const boolean = (options?: OptionsOf<boolean>): ScalarField<'boolean'> => ({
-  kind: 'boolean',
-  ...optionsOf(options),
-});
+export const boolean = (options?: OptionsOf<boolean>): ScalarField<'boolean'> => scalar('boolean', options);
 
 /** A day of the calendar, without a time: `2026-02-28`. */
-export const date = (options?: OptionsOf<string>): ScalarField<'date'> => ({ kind: 'date', ...optionsOf(options) });
+export const date = (options?: OptionsOf<string>): ScalarField<'date'> => scalar('date', options);
 
 /** An instant, in any time zone: `2026-02-28T12:00:00+01:00`. It is stored and shown in UTC. */
-export const dateTime = (options?: OptionsOf<string>): ScalarField<'dateTime'> => ({
-  kind: 'dateTime',
-  ...optionsOf(options),
-});
+export const dateTime = (options?: OptionsOf<string>): ScalarField<'dateTime'> => scalar('dateTime', options);
 
 /** Any JSON value. */
-export const json = (options?: OptionsOf<Value>): ScalarField<'json'> => ({ kind: 'json', ...optionsOf(options) });
+export const json = (options?: OptionsOf<Value>): ScalarField<'json'> => scalar('json', options);
 
 /** A number to which concurrent increments add up; 0 until it is written. Not allowed inside `list` and `mapOf`. */
-export const counter = (options?: FieldOptions): ScalarField<'counter'> => ({ kind: 'counter', ...optionsOf(options) });
+export const counter = (options?: FieldOptions): ScalarField<'counter'> => scalar('counter', options);
 
 /** An uploaded file; the document holds its id. */
-export const attachment = (options?: string | (ValueOptions & Written)): ScalarField<'attachment'> => ({
-  kind: 'attachment',
-  ...optionsOf(options),
-});
+export const attachment = (options?: string | (ValueOptions & Written)): ScalarField<'attachment'> =>
+  scalar('attachment', options);
 
 /** A list that is written and merged as one value. */
 export const list = <const Of extends FieldDefinition>(
