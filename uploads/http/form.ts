@@ -1,4 +1,5 @@
 /** Reads a multipart/form-data request: its fields into memory, within limits; its files into the blob store. */
+import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import multer from 'multer';
 import { BadUserInputError, PayloadTooLargeError, ServerBusyError, TidelineError } from '../../common/errors.ts';
@@ -153,14 +154,8 @@ function ourError(error: unknown, fileBytes: number, fieldBytes: number): unknow
   return new BadUserInputError(error.field ?? 'body', error.message.toLowerCase(), { cause: error });
 }
 
-function drain(request: IncomingMessage): Promise<void> {
-  return new Promise((resolve) => {
-    if (request.closed) return resolve();
-    const timer = setTimeout(resolve, limits.uploadDrainMilliseconds);
-    request.once('close', () => {
-      clearTimeout(timer);
-      resolve();
-    });
-    request.resume();
-  });
+async function drain(request: IncomingMessage): Promise<void> {
+  if (request.closed) return;
+  const signal = AbortSignal.timeout(limits.uploadDrainMilliseconds);
+  await once(request.resume(), 'close', { signal }).catch(() => {});
 }

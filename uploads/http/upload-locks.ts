@@ -2,6 +2,7 @@
  * Lets one request at a time use an upload. One that comes while another holds the upload asks that one to stop: its
  * client has probably lost the connection, and tries again.
  */
+import { once } from 'node:events';
 import { ERRORS, type Lock, type Locker, type RequestRelease } from '@tus/server';
 
 interface HeldLock {
@@ -18,7 +19,7 @@ export class UploadLocks implements Locker {
       lock: async (signal, stop) => {
         for (let held = this.#heldById.get(id); held !== undefined; held = this.#heldById.get(id)) {
           await held.stop();
-          await Promise.race([held.ended, aborted(signal)]);
+          if (!signal.aborted) await Promise.race([held.ended, once(signal, 'abort')]);
           if (signal.aborted) throw ERRORS.ABORTED;
         }
         this.#heldById.set(id, heldBy(stop));
@@ -39,9 +40,3 @@ function heldBy(stop: RequestRelease): HeldLock {
   });
   return { stop, ended, end };
 }
-
-const aborted = (signal: AbortSignal): Promise<void> =>
-  new Promise((resolve) => {
-    if (signal.aborted) resolve();
-    else signal.addEventListener('abort', () => resolve(), { once: true });
-  });
