@@ -2,7 +2,7 @@
  * Defines the Redis scripts as ioredis commands. Their text is in TypeScript modules, so that the build needs no copy
  * step.
  */
-import type { Redis, Result } from 'ioredis';
+import type { Redis } from 'ioredis';
 import { appendScript } from './append.lua.ts';
 import { mendHeadScript, mendOriginsScript } from './mending.lua.ts';
 import {
@@ -89,109 +89,37 @@ if redis.call('PTTL', KEYS[1]) < 0 then redis.call('EXPIRE', KEYS[1], ARGV[2]) e
 return {total, redis.call('PTTL', KEYS[1])}
 `;
 
-/** A variable number of arguments. It is passed as one array, as the stack limits the arguments of a call. */
-type Arguments = readonly (string | number | Buffer)[];
+const scripts = {
+  tidelineAppend: { numberOfKeys: 3, lua: appendScript },
+  tidelineCreate: { numberOfKeys: 4, lua: createScript },
+  tidelineClaim: { numberOfKeys: 1, lua: claimScript },
+  tidelineRead: { numberOfKeys: 2, lua: readScript, readOnly: true },
+  tidelineHead: { numberOfKeys: 2, lua: headScript, readOnly: true },
+  tidelineRaiseFormat: { numberOfKeys: 1, lua: raiseFormatScript },
+  tidelineMendHead: { numberOfKeys: 2, lua: mendHeadScript },
+  tidelineMendOrigins: { numberOfKeys: 2, lua: mendOriginsScript },
+  tidelineTakeLease: { numberOfKeys: 1, lua: takeLeaseScript },
+  tidelineBeginLog: { numberOfKeys: 7, lua: beginLogScript },
+  tidelineRenewLease: { numberOfKeys: 1, lua: renewLeaseScript },
+  tidelineReleaseLease: { numberOfKeys: 1, lua: releaseLeaseScript },
+  tidelineList: { numberOfKeys: 2, lua: listScript },
+  tidelineName: { numberOfKeys: 4, lua: nameScript },
+  tidelineTrim: { numberOfKeys: 4, lua: trimScript },
+  tidelineCount: { numberOfKeys: 1, lua: countScript },
+};
+
+type Argument = string | number | Uint8Array;
+/**
+ * Takes KEYS, then ARGV, as the comment of the script lists them. Pass a variable number of arguments as one array,
+ * because the stack limits the arguments of a call.
+ */
+type ScriptCommand = (...keysAndArguments: (Argument | readonly Argument[])[]) => Promise<unknown>;
 
 declare module 'ioredis' {
-  interface RedisCommander<Context> {
-    tidelineAppend(log: string, stream: string, origins: string, sent: Buffer): Result<unknown, Context>;
-    tidelineCreate(
-      log: string,
-      origins: string,
-      manifest: string,
-      kept: string,
-      id: string,
-      mark: string,
-      keepMilliseconds: number,
-      format: number,
-    ): Result<unknown, Context>;
-    tidelineHead(log: string, stream: string, id: string): Result<unknown, Context>;
-    tidelineRaiseFormat(log: string, id: string, format: number): Result<unknown, Context>;
-    tidelineMendHead(
-      log: string,
-      stream: string,
-      ...foundAndEnd: (string | number | Buffer)[]
-    ): Result<unknown, Context>;
-    tidelineMendOrigins(
-      log: string,
-      origins: string,
-      id: string,
-      position: number,
-      mark: string,
-      numbers: Arguments,
-    ): Result<unknown, Context>;
-    tidelineTakeLease(lease: string, token: string, milliseconds: number): Result<unknown, Context>;
-    tidelineBeginLog(
-      log: string,
-      closedStream: string,
-      stream: string,
-      origins: string,
-      manifestKey: string,
-      lease: string,
-      kept: string,
-      token: string,
-      ...rest: (string | number | Buffer | Arguments)[]
-    ): Result<unknown, Context>;
-    tidelineRenewLease(lease: string, token: string, milliseconds: number): Result<unknown, Context>;
-    tidelineReleaseLease(lease: string, token: string): Result<unknown, Context>;
-    tidelineList(
-      lease: string,
-      generations: string,
-      token: string,
-      generation: string,
-      chunks: number,
-    ): Result<unknown, Context>;
-    tidelineName(
-      log: string,
-      stream: string,
-      lease: string,
-      manifestKey: string,
-      seenLog: string,
-      seenPosition: number,
-      seenMark: string,
-      token: string,
-      generation: string,
-      manifest: Uint8Array,
-    ): Result<unknown, Context>;
-    tidelineTrim(
-      log: string,
-      stream: string,
-      manifestKey: string,
-      kept: string,
-      seenLog: string,
-      seenPosition: number,
-      seenMark: string,
-      generation: string,
-      upTo: number,
-      positionsAtOnce: number,
-    ): Result<unknown, Context>;
-    tidelineClaim(origins: string, origin: string, expected: string, next: string): Result<unknown, Context>;
-    tidelineCount(count: string, amount: number, seconds: number): Result<unknown, Context>;
-    tidelineReadBuffer(
-      log: string,
-      stream: string,
-      after: number,
-      limit: number,
-      bytes: number,
-    ): Result<unknown, Context>;
-  }
+  // ioredis adds a variant of each command that replies with buffers.
+  interface RedisCommander<Context> extends Record<keyof typeof scripts | 'tidelineReadBuffer', ScriptCommand> {}
 }
 
 export function defineScripts(redis: Redis): void {
-  redis.defineCommand('tidelineAppend', { numberOfKeys: 3, lua: appendScript });
-  redis.defineCommand('tidelineCreate', { numberOfKeys: 4, lua: createScript });
-  redis.defineCommand('tidelineClaim', { numberOfKeys: 1, lua: claimScript });
-  redis.defineCommand('tidelineRead', { numberOfKeys: 2, lua: readScript, readOnly: true });
-  redis.defineCommand('tidelineHead', { numberOfKeys: 2, lua: headScript, readOnly: true });
-  redis.defineCommand('tidelineRaiseFormat', { numberOfKeys: 1, lua: raiseFormatScript });
-  redis.defineCommand('tidelineMendHead', { numberOfKeys: 2, lua: mendHeadScript });
-  redis.defineCommand('tidelineMendOrigins', { numberOfKeys: 2, lua: mendOriginsScript });
-  redis.defineCommand('tidelineTakeLease', { numberOfKeys: 1, lua: takeLeaseScript });
-  redis.defineCommand('tidelineBeginLog', { numberOfKeys: 7, lua: beginLogScript });
-  redis.defineCommand('tidelineRenewLease', { numberOfKeys: 1, lua: renewLeaseScript });
-  redis.defineCommand('tidelineReleaseLease', { numberOfKeys: 1, lua: releaseLeaseScript });
-  redis.defineCommand('tidelineList', { numberOfKeys: 2, lua: listScript });
-  redis.defineCommand('tidelineName', { numberOfKeys: 4, lua: nameScript });
-  redis.defineCommand('tidelineTrim', { numberOfKeys: 4, lua: trimScript });
-  redis.defineCommand('tidelineCount', { numberOfKeys: 1, lua: countScript });
+  for (const [name, script] of Object.entries(scripts)) redis.defineCommand(name, script);
 }
