@@ -2,12 +2,12 @@
 import type { Redis } from 'ioredis';
 import { LogUnavailableError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
-import type { ChunkServers } from './chunks.ts';
 import type { RedisAddress, RedisHost } from './connection/address.ts';
 import { nameOf } from './connection/client.ts';
 import { ClusterSlots, ownerOf, type SlotRange } from './connection/cluster.ts';
 import { Connection } from './connection/connection.ts';
 import { explained } from './connection/problems.ts';
+import type { ChunkServers } from './snapshots.ts';
 
 export class ClusterChunkServers implements ChunkServers {
   readonly #address: RedisAddress;

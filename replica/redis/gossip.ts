@@ -7,28 +7,19 @@ import type { Connection } from './connection/connection.ts';
 import type { Subscriber } from './connection/subscriber.ts';
 import type { Keys } from './keys.ts';
 
-export class RedisGossip implements Gossip {
-  readonly #keys: Keys;
-  readonly #writer: Connection;
-  readonly #subscriber: Subscriber;
-
-  constructor(keys: Keys, writer: Connection, subscriber: Subscriber) {
-    this.#keys = keys;
-    this.#writer = writer;
-    this.#subscriber = subscriber;
-  }
-
-  subscribe(handlers: GossipHandlers): Promise<AsyncDisposable> {
-    const received = new Map([
-      [this.#keys.deltas, (bytes: Uint8Array) => takeEntry(bytes, handlers)],
-      [this.#keys.heartbeats, (bytes: Uint8Array) => takeHeartbeat(bytes, handlers)],
-    ]);
-    return this.#subscriber.add({ received, interrupted: () => handlers.interrupted() });
-  }
-
-  sendHeartbeat(bytes: Uint8Array): void {
-    this.#writer.publish(this.#keys.heartbeats, Buffer.from(bytes)).catch(() => undefined);
-  }
+export function redisGossip(keys: Keys, writer: Connection, subscriber: Subscriber): Gossip {
+  return {
+    subscribe(handlers) {
+      const received = new Map([
+        [keys.deltas, (bytes: Uint8Array) => takeEntry(bytes, handlers)],
+        [keys.heartbeats, (bytes: Uint8Array) => takeHeartbeat(bytes, handlers)],
+      ]);
+      return subscriber.add({ received, interrupted: () => handlers.interrupted() });
+    },
+    sendHeartbeat(bytes) {
+      writer.publish(keys.heartbeats, Buffer.from(bytes)).catch(() => undefined);
+    },
+  };
 }
 
 function takeEntry(bytes: Uint8Array, handlers: GossipHandlers): void {

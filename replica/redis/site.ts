@@ -8,18 +8,17 @@ import type { Channel } from '../gossip/channel.ts';
 import type { Gossip } from '../gossip/gossip.ts';
 import type { Log } from '../log/log.ts';
 import type { Snapshots } from '../log/snapshots.ts';
-import { RedisChannel } from './channel.ts';
-import { type ChunkServers, Chunks } from './chunks.ts';
+import { redisChannel } from './channel.ts';
 import { ClusterChunkServers } from './cluster-chunks.ts';
 import { describeAddress, parseRedisUrl } from './connection/address.ts';
 import { Connection } from './connection/connection.ts';
 import { serverFaults } from './connection/server-faults.ts';
 import { Subscriber } from './connection/subscriber.ts';
-import { RedisGossip } from './gossip.ts';
+import { redisGossip } from './gossip.ts';
 import { keysOf } from './keys.ts';
 import { RedisLog } from './log.ts';
 import { defineScripts } from './scripts/run.ts';
-import { RedisSnapshots } from './snapshots.ts';
+import { type ChunkServers, RedisSnapshots } from './snapshots.ts';
 import { RedisUsage } from './usage.ts';
 
 export interface RedisSiteOptions {
@@ -76,9 +75,9 @@ export function openRedisSite({ url, namespace, logger }: RedisSiteOptions): Red
       problem: () => reachability.problem,
       watch: (changed) => reachability.watch(changed),
     }),
-    snapshots: new RedisSnapshots(keys, writer, reader, new Chunks(chunkServers)),
-    gossip: new RedisGossip(keys, writer, followed),
-    channel: (replicaId) => new RedisChannel(keys, replicaId, reader, transferred),
+    snapshots: new RedisSnapshots(keys, writer, reader, chunkServers),
+    gossip: redisGossip(keys, writer, followed),
+    channel: (replicaId) => redisChannel(keys, replicaId, reader, transferred),
     usage: new RedisUsage(keys, writer),
     async close() {
       reachability.close();

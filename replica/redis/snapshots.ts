@@ -1,4 +1,5 @@
 /** The snapshots of a site in Redis. docs/internals/protocol.md, P19 to P25, P46 and P47. */
+import type { Redis } from 'ioredis';
 import { LogReplacedError, LogUnavailableError, MalformedBytesError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
 import { limits } from '../../common/limits.ts';
@@ -14,22 +15,32 @@ import type {
   Manifest,
   Snapshots,
 } from '../log/snapshots.ts';
-import type { Chunks } from './chunks.ts';
 import type { Connection } from './connection/connection.ts';
 import { orUnavailable } from './connection/errors.ts';
-import { isValues, shaped } from './connection/shapes.ts';
+import { isValue, isValues, shaped } from './connection/shapes.ts';
 import { unlessOther } from './head.ts';
-import type { Keys } from './keys.ts';
-import { runInPieces } from './pieces.ts';
+import { type Keys, piecesOfChunk } from './keys.ts';
+import { isLong, runInPieces } from './pieces.ts';
 import { prepareLogScript } from './scripts/snapshots.lua.ts';
+
+/** The servers that store chunks: large values, one key each, which a cluster distributes. */
+export interface ChunkServers {
+  /** @param commands may be repeated @throws {LogUnavailableError} */
+  withOwnerOf<Answer>(key: string, commands: (redis: Redis) => Promise<Answer>): Promise<Answer>;
+  close(): void;
+}
+
+type ChunkCommands = (redis: Redis, key: string) => Promise<boolean>;
+
+const putScript = `return redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])`;
 
 export class RedisSnapshots implements Snapshots {
   readonly #keys: Keys;
   readonly #writer: Connection;
   readonly #reader: Connection;
-  readonly #chunks: Chunks;
+  readonly #chunks: ChunkServers;
 
-  constructor(keys: Keys, writer: Connection, reader: Connection, chunks: Chunks) {
+  constructor(keys: Keys, writer: Connection, reader: Connection, chunks: ChunkServers) {
     this.#keys = keys;
     this.#writer = writer;
     this.#reader = reader;
@@ -72,11 +83,19 @@ export class RedisSnapshots implements Snapshots {
     keepMilliseconds: number,
   ): Promise<void> {
     const value = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-    await this.#chunks.put(this.#keys.chunk(generation, index), value, keepMilliseconds);
+    const key = this.#keys.chunk(generation, index);
+    const long = { script: putScript, keys: [key], values: [value, keepMilliseconds], prefix: piecesOfChunk(key) };
+    await this.#chunks.withOwnerOf(key, (redis) =>
+      isLong(value.length) ? runInPieces(redis, long) : orUnavailable(redis.set(key, value, 'PX', keepMilliseconds)),
+    );
   }
 
   async makePermanent({ name, chunks }: ListedGeneration): Promise<boolean> {
-    return await this.#ofEach(name, chunks, (key) => this.#chunks.makePermanent(key));
+    return await this.#ofEach(name, chunks, async (redis, key) => {
+      // PERSIST also returns 0 for a chunk that is permanent already, so ask whether it exists.
+      const [made, there] = await orUnavailable(Promise.all([redis.persist(key), redis.exists(key)]));
+      return made === 1 || there === 1;
+    });
   }
 
   async name(manifest: Manifest, seen: Head, lease: string): Promise<boolean> {
@@ -104,15 +123,17 @@ export class RedisSnapshots implements Snapshots {
   }
 
   async delete({ name, chunks }: ListedGeneration): Promise<void> {
-    await this.#ofEach(name, chunks, async (key) => {
-      await this.#chunks.delete(key);
+    await this.#ofEach(name, chunks, async (redis, key) => {
+      await orUnavailable(redis.unlink(key));
       return true;
     });
     await orUnavailable(this.#writer.redis.hdel(this.#keys.generations, name));
   }
 
   async readChunk(generation: GenerationName, index: number): Promise<Uint8Array | undefined> {
-    return await this.#chunks.read(this.#keys.chunk(generation, index));
+    const key = this.#keys.chunk(generation, index);
+    const read = (redis: Redis) => orUnavailable(shaped(redis.getBuffer(key), isValue));
+    return (await this.#chunks.withOwnerOf(key, read)) ?? undefined;
   }
 
   async takeLease(kind: LeaseKind, token: string, milliseconds: number): Promise<boolean> {
@@ -171,11 +192,12 @@ export class RedisSnapshots implements Snapshots {
   }
 
   /** Processes the chunks in order, some at a time. @returns false as soon as one of them fails */
-  async #ofEach(name: GenerationName, chunks: number, one: (key: string) => Promise<boolean>): Promise<boolean> {
+  async #ofEach(name: GenerationName, chunks: number, one: ChunkCommands): Promise<boolean> {
+    const atOwner = (key: string) => this.#chunks.withOwnerOf(key, (redis) => one(redis, key));
     for (let first = 0; first < chunks; first += limits.chunkCommandsAtOnce) {
       const count = Math.min(limits.chunkCommandsAtOnce, chunks - first);
       const keys = Array.from({ length: count }, (_, at) => this.#keys.chunk(name, first + at));
-      if ((await Promise.all(keys.map(one))).includes(false)) return false;
+      if ((await Promise.all(keys.map(atOwner))).includes(false)) return false;
     }
     return true;
   }
