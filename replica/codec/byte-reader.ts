@@ -27,7 +27,6 @@ export class ByteReader {
   #strings: string[];
   /** Whether each written-out string gets the next place. */
   readonly #remembers: boolean;
-  #texts = 0;
   /** The memory in bytes that the rest of the input may still take. */
   #room = Number.POSITIVE_INFINITY;
   #at: number;
@@ -225,7 +224,7 @@ export class ByteReader {
   #text(length: number, read: typeof readText): string {
     const start = this.#take(length);
     try {
-      return read(this.#bytes, start, length, this.#texts++);
+      return read(this.#bytes, start, length);
     } catch (cause) {
       throw this.malformed('a string is not valid UTF-8', { cause });
     }

@@ -40,16 +40,7 @@ export function writeDocument(writer: ByteWriter, { collection, id, operations }
 export function readDocument(reader: ByteReader): DocumentOperations {
   const collection = reader.string();
   const id = reader.rareString();
-  return { collection, id, operations: readOperations(reader) };
-}
-
-/** Most transactions have one operation on a document. */
-function readOperations(reader: ByteReader): readonly WireOperation[] {
-  const count = reader.count(1);
-  if (count === 1) return [readOperation(reader)];
-  const operations: WireOperation[] = [];
-  for (let left = count; left > 0; left--) operations.push(readOperation(reader));
-  return operations;
+  return { collection, id, operations: reader.list(1, () => readOperation(reader)) };
 }
 
 function writeOperation(writer: ByteWriter, operation: WireOperation): void {

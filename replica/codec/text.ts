@@ -10,8 +10,6 @@ const encoder = new TextEncoder();
 /** Keep a byte order mark, which is a character like any other here. */
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const recentTexts: string[] = Array.from({ length: placesForTexts }, () => '');
-/** The texts at the first places of the last table that was read. */
-const lastTexts: string[] = Array.from({ length: 16 }, () => '');
 /** One array for each length: changing an array's length would reallocate it each time. */
 const unitsByLength = Array.from({ length: shortText + 1 }, (_, length) => Array.from({ length }, () => 0));
 
@@ -39,47 +37,33 @@ export function writeText(text: string, into: Uint8Array, at: number): number {
 /**
  * Returns equal short texts as one string while they are frequent, so that names of fields, origins and logs take
  * memory only once.
- * @param index the text's index in its table: the previous table often had the same text there
  * @throws {TypeError} the bytes are not valid UTF-8
  */
-export function readText(bytes: Uint8Array, at: number, length: number, index: number): string {
-  return readShort(bytes, at, length, index, true);
+export function readText(bytes: Uint8Array, at: number, length: number): string {
+  if (length > shortText) return readRareText(bytes, at, length);
+  let hash = length;
+  for (let next = at; next < at + length; next++) hash = Math.imul(hash ^ (bytes[next] ?? 0), 0x01000193);
+  const place = (hash ^ (hash >>> 15)) & (placesForTexts - 1);
+  const known = recentTexts[place] ?? '';
+  if (isSpelled(known, bytes, at, length)) return known;
+  const text = readRareText(bytes, at, length);
+  // Remember ASCII texts only, because the characters are compared with bytes.
+  if (text.length === length) recentTexts[place] = text;
+  return text;
 }
 
 /**
  * Like readText, for texts that seldom repeat: a search would take longer than a new string, and would displace
  * frequent texts.
  */
-export function readRareText(bytes: Uint8Array, at: number, length: number, index: number): string {
-  return readShort(bytes, at, length, index, false);
+export function readRareText(bytes: Uint8Array, at: number, length: number): string {
+  return asciiText(bytes, at, length) ?? decoder.decode(bytes.subarray(at, at + length));
 }
 
-function readShort(bytes: Uint8Array, at: number, length: number, index: number, isOften: boolean): string {
-  if (length > shortText) return decoder.decode(bytes.subarray(at, at + length));
-  const expected = index < lastTexts.length ? lastTexts[index] : undefined;
-  if (expected !== undefined && isSpelled(expected, bytes, at, length)) return expected;
-  const known = isOften ? recentText(bytes, at, length) : asciiText(bytes, at, length);
-  const text = known ?? decoder.decode(bytes.subarray(at, at + length));
-  // Remember ASCII texts only, because the characters are compared with bytes.
-  if (index < lastTexts.length && text.length === length) lastTexts[index] = text;
-  return text;
-}
-
-/** Returns a text that was met before; undefined if there is none, or it is not ASCII. */
-function recentText(bytes: Uint8Array, at: number, length: number): string | undefined {
-  let hash = length;
-  for (let next = at; next < at + length; next++) hash = Math.imul(hash ^ (bytes[next] ?? 0), 0x01000193);
-  const place = (hash ^ (hash >>> 15)) & (placesForTexts - 1);
-  const known = recentTexts[place] ?? '';
-  if (isSpelled(known, bytes, at, length)) return known;
-  const text = asciiText(bytes, at, length);
-  if (text !== undefined) recentTexts[place] = text;
-  return text;
-}
-
-/** Undefined if the bytes are not all ASCII. @param length at most that of a short text */
+/** Undefined if the text is not short, or its bytes are not all ASCII. */
 function asciiText(bytes: Uint8Array, at: number, length: number): string | undefined {
-  const units = unitsByLength[length] ?? [];
+  const units = unitsByLength[length];
+  if (units === undefined) return undefined;
   let all = 0;
   for (let index = 0; index < length; index++) {
     const byte = bytes[at + index] ?? 0;

@@ -21,8 +21,8 @@ describe('texts', () => {
         const into = new Uint8Array(at + mostBytes(text));
         const written = writeText(text, into, at);
         expect(Buffer.from(into.subarray(at, at + written))).toEqual(Buffer.from(text));
-        expect(readText(into, at, written, at)).toBe(text);
-        expect(readRareText(into, at, written, at)).toBe(text);
+        expect(readText(into, at, written)).toBe(text);
+        expect(readRareText(into, at, written)).toBe(text);
       }),
       { numRuns: scaled(1000) },
     );
@@ -42,8 +42,8 @@ describe('texts', () => {
         fc.oneof(fc.uint8Array({ maxLength: 60 }), fc.uint8Array({ min: 0xe0, max: 0xe9, maxLength: 1 })),
         (bytes) => {
           const expected = attempt(() => decoder.decode(bytes));
-          expect(attempt(() => readText(bytes, 0, bytes.length, 0))).toBe(expected);
-          expect(attempt(() => readRareText(bytes, 0, bytes.length, 0))).toBe(expected);
+          expect(attempt(() => readText(bytes, 0, bytes.length))).toBe(expected);
+          expect(attempt(() => readRareText(bytes, 0, bytes.length))).toBe(expected);
         },
       ),
       { numRuns: scaled(1000) },
@@ -51,13 +51,13 @@ describe('texts', () => {
   });
 
   it('are not mistaken for a text whose characters have the codes of their bytes', () => {
-    expect(readText(Buffer.from('é'), 0, 2, 0)).toBe('é');
-    expect(() => readText(new Uint8Array([0xe9]), 0, 1, 0)).toThrow(TypeError);
+    expect(readText(Buffer.from('é'), 0, 2)).toBe('é');
+    expect(() => readText(new Uint8Array([0xe9]), 0, 1)).toThrow(TypeError);
   });
 
   it('are not mixed up if many have the same hash', () => {
     const many = Array.from({ length: 20_000 }, (_, index) => `text ${index % 10_000}`);
-    for (const text of many) expect(readText(Buffer.from(text), 0, text.length, 99)).toBe(text);
+    for (const text of many) expect(readText(Buffer.from(text), 0, text.length)).toBe(text);
   });
 });
 
