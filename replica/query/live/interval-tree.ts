@@ -10,18 +10,21 @@
 import { type Cut, compareCuts, compareEnds, holdsKey, type Interval, isBefore, type Key } from '../filters/key-set.ts';
 import { SmallSet } from '../structures/small-set.ts';
 
-interface Node<Member extends NonNullable<unknown>> {
+interface Node<Members> {
   readonly interval: Interval;
-  readonly members: SmallSet<Member>;
+  readonly members: Members;
   readonly priority: number;
-  left: Node<Member> | undefined;
-  right: Node<Member> | undefined;
+  left: Tree<Members>;
+  right: Tree<Members>;
   /** The greatest end of its interval and of all intervals below it. */
   lastEnd: Cut | undefined;
 }
 
+/** Undefined if it is empty. */
+type Tree<Members> = Node<Members> | undefined;
+
 export class IntervalTree<Member extends NonNullable<unknown>> {
-  #root: Node<Member> | undefined;
+  #root: Tree<SmallSet<Member>>;
   #made = 0;
 
   get isEmpty(): boolean {
@@ -59,10 +62,7 @@ function compareIntervals(a: Interval, b: Interval): number {
   return compareCuts(a.from, b.from) || compareEnds(a.to, b.to);
 }
 
-function find<Member extends NonNullable<unknown>>(
-  root: Node<Member> | undefined,
-  interval: Interval,
-): Node<Member> | undefined {
+function find<Members>(root: Tree<Members>, interval: Interval): Tree<Members> {
   let node = root;
   while (node !== undefined) {
     const compared = compareIntervals(interval, node.interval);
@@ -72,10 +72,10 @@ function find<Member extends NonNullable<unknown>>(
   return undefined;
 }
 
-function visit<Member extends NonNullable<unknown>>(
-  node: Node<Member> | undefined,
+function visit<Members>(
+  node: Tree<Members>,
   key: Key,
-  found: (members: SmallSet<Member>) => 'enough' | undefined,
+  found: (members: Members) => 'enough' | undefined,
 ): 'enough' | undefined {
   if (node === undefined || !isBefore(key, node.lastEnd)) return undefined;
   if (visit(node.left, key, found) === 'enough') return 'enough';
@@ -85,7 +85,7 @@ function visit<Member extends NonNullable<unknown>>(
   return visit(node.right, key, found);
 }
 
-function insert<Member extends NonNullable<unknown>>(root: Node<Member> | undefined, made: Node<Member>): Node<Member> {
+function insert<Members>(root: Tree<Members>, made: Node<Members>): Node<Members> {
   if (root === undefined) return made;
   if (made.priority > root.priority) {
     [made.left, made.right] = split(root, made.interval);
@@ -96,10 +96,7 @@ function insert<Member extends NonNullable<unknown>>(root: Node<Member> | undefi
   return settled(root);
 }
 
-function without<Member extends NonNullable<unknown>>(
-  root: Node<Member> | undefined,
-  interval: Interval,
-): Node<Member> | undefined {
+function without<Members>(root: Tree<Members>, interval: Interval): Tree<Members> {
   if (root === undefined) return undefined;
   const compared = compareIntervals(interval, root.interval);
   if (compared === 0) return joined(root.left, root.right);
@@ -109,10 +106,7 @@ function without<Member extends NonNullable<unknown>>(
 }
 
 /** Splits a tree into the intervals before one, and those behind it. */
-function split<Member extends NonNullable<unknown>>(
-  root: Node<Member> | undefined,
-  interval: Interval,
-): [Node<Member> | undefined, Node<Member> | undefined] {
+function split<Members>(root: Tree<Members>, interval: Interval): [Tree<Members>, Tree<Members>] {
   if (root === undefined) return [undefined, undefined];
   if (compareIntervals(root.interval, interval) < 0) {
     const [before, behind] = split(root.right, interval);
@@ -125,10 +119,7 @@ function split<Member extends NonNullable<unknown>>(
 }
 
 /** @param left all of its intervals are before those of `right` */
-function joined<Member extends NonNullable<unknown>>(
-  left: Node<Member> | undefined,
-  right: Node<Member> | undefined,
-): Node<Member> | undefined {
+function joined<Members>(left: Tree<Members>, right: Tree<Members>): Tree<Members> {
   if (left === undefined || right === undefined) return left ?? right;
   if (left.priority > right.priority) {
     left.right = joined(left.right, right);
@@ -139,7 +130,7 @@ function joined<Member extends NonNullable<unknown>>(
 }
 
 /** Recomputes lastEnd after a change below the node. */
-function settled<Member extends NonNullable<unknown>>(node: Node<Member>): Node<Member> {
+function settled<Members>(node: Node<Members>): Node<Members> {
   node.lastEnd = node.interval.to;
   for (const below of [node.left, node.right]) {
     if (below !== undefined && compareEnds(below.lastEnd, node.lastEnd) > 0) node.lastEnd = below.lastEnd;

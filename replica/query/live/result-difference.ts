@@ -20,7 +20,7 @@ import { walkSideBySide } from './side-by-side.ts';
 interface Segment {
   readonly from: number;
   readonly to: number;
-  readonly count: number;
+  count: number;
   readonly isTouched: boolean;
 }
 
@@ -36,10 +36,10 @@ export function differenceOf(
 ): ResultChange | undefined {
   /** The documents of `before` that the walk did not pair. */
   const former = new Map<string, { readonly index: number; readonly document: StoredDocument }>();
-  const runs = new Runs();
+  const untouched: Segment[] = [];
   const unmet: { readonly index: number; readonly document: StoredDocument }[] = [];
   walkSideBySide(before, after, touched, {
-    same: (from, to, count) => runs.add(from, to, count),
+    same: (from, to, count) => addUntouched(untouched, from, to, count),
     before: (index, document) => former.set(document.id, { index, document }),
     after: (index, document) => unmet.push({ index, document }),
   });
@@ -61,21 +61,16 @@ export function differenceOf(
   const removed: ResultChange['removed'][number][] = [];
   for (const [id, { index }] of former) removed.push({ index, id, reason: reasonOf(id) });
   // Paired documents kept their order.
-  const moved = touchedOnes.length > 0 ? movesAmong(after, inOrder([...runs.segments, ...touchedOnes])) : [];
+  const moved = touchedOnes.length > 0 ? movesAmong(after, inOrder([...untouched, ...touchedOnes])) : [];
   if (inserted.length + updated.length + removed.length + moved.length === 0) return undefined;
   return { before, after, inserted, updated, removed, moved };
 }
 
-/** Runs of untouched documents. */
-class Runs {
-  readonly segments: { from: number; to: number; count: number; isTouched: false }[] = [];
-
-  /** Extends the last run if the new one directly follows it in both results. */
-  add(from: number, to: number, count: number): void {
-    const last = this.segments.at(-1);
-    if (last !== undefined && last.from + last.count === from && last.to + last.count === to) last.count += count;
-    else this.segments.push({ from, to, count, isTouched: false });
-  }
+/** Extends the last segment if the documents directly follow it in both results. */
+function addUntouched(segments: Segment[], from: number, to: number, count: number): void {
+  const last = segments.at(-1);
+  if (last !== undefined && last.from + last.count === from && last.to + last.count === to) last.count += count;
+  else segments.push({ from, to, count, isTouched: false });
 }
 
 const inOrder = (segments: Segment[]): readonly Segment[] => segments.sort((a, b) => a.to - b.to);
@@ -102,11 +97,5 @@ function movesAmong(after: DocumentList, segments: readonly Segment[]): ResultCh
 }
 
 /** Whether all segments have kept their order. */
-function isRising(segments: readonly Segment[]): boolean {
-  let last = -1;
-  for (const { from } of segments) {
-    if (from < last) return false;
-    last = from;
-  }
-  return true;
-}
+const isRising = (segments: readonly Segment[]): boolean =>
+  segments.every(({ from }, at) => from < (segments[at + 1]?.from ?? Number.POSITIVE_INFINITY));

@@ -85,20 +85,13 @@ export function leafAt<Item, Key>(
   return { leaf: node, offset };
 }
 
-/** The items in [from, to); if `to` is less than `from`, those in [to, from) in reverse. */
+/** The items in [from, to). */
 export function* itemsBetween<Item, Key>(root: ListNode<Item, Key>, from: number, to: number): Generator<Item> {
-  let place = from;
-  while (place < to) {
+  for (let place = from; place < to; ) {
     const { leaf, offset } = leafAt(root, place);
     const end = Math.min(leaf.items.length, offset + to - place);
     for (const item of leaf.items.slice(offset, end)) yield item;
     place += end - offset;
-  }
-  while (place > to) {
-    const { leaf, offset } = leafAt(root, place - 1);
-    const start = Math.max(0, offset + 1 - (place - to));
-    for (const item of leaf.items.slice(start, offset + 1).reverse()) yield item;
-    place -= offset + 1 - start;
   }
 }
 
@@ -151,7 +144,7 @@ export class CountedList<Item, Key = undefined> {
     return leaf.keys?.[offset];
   }
 
-  /** Like itemsBetween, reverse ranges included. The list must not change during the iteration. */
+  /** The items in [from, to). The list must not change during the iteration. */
   between(from: number, to: number): Generator<Item> {
     return itemsBetween(this.#root, from, to);
   }

@@ -65,7 +65,6 @@ describe('CountedList', () => {
         }
         const middle = model.length >>> 1;
         expect([...list.between(middle, model.length)]).toEqual(model.slice(middle));
-        expect([...list.between(model.length, middle)]).toEqual(model.slice(middle).reverse());
         expect([-1, 0, middle, model.length].map((place) => list.at(place))).toEqual([
           undefined,
           model[0],
