@@ -106,14 +106,8 @@ export class KnownMarks {
     return this.#bytes - (isKnown ? (this.#entries.at(at)?.bytes ?? 0) : 0);
   }
 
-  /** The index of the first entry that ends at or after a position. Most callers ask for the newest. */
+  /** The index of the first entry that ends at or after a position. */
   #indexOf(position: Position): number {
-    const newest = this.#entries.size - 1;
-    if (
-      (this.#entries.at(newest)?.first ?? Number.POSITIVE_INFINITY) <= position &&
-      position <= (this.#entries.at(newest)?.last ?? 0)
-    )
-      return newest;
     return this.#entries.partitionPoint(({ last }) => last < position);
   }
 }

@@ -3,28 +3,24 @@ const nothing: ReadonlyMap<string, never> = new Map<string, never>();
 /** A map by collection and id. Empty collections leave nothing behind, and an empty map takes next to no memory. */
 export class DocumentMap<Value> {
   #collections: Map<string, Map<string, Value>> | undefined;
-  /** The last collection that was used: consecutive calls usually name the same one. */
-  #lastName: string | undefined;
-  #last: Map<string, Value> | undefined;
 
   constructor(entries: Iterable<readonly [collection: string, id: string, value: Value]> = []) {
     for (const [collection, id, value] of entries) this.set(collection, id, value);
   }
 
   get(collection: string, id: string): Value | undefined {
-    return this.#valuesOf(collection)?.get(id);
+    return this.#collections?.get(collection)?.get(id);
   }
 
   has(collection: string, id: string): boolean {
-    return this.#valuesOf(collection)?.has(id) ?? false;
+    return this.#collections?.get(collection)?.has(id) ?? false;
   }
 
   /** @returns whether there was no value before */
   set(collection: string, id: string, value: Value): boolean {
-    let values = this.#valuesOf(collection);
+    let values = this.#collections?.get(collection);
     if (!values) {
       values = new Map();
-      this.#last = values;
       this.#collections ??= new Map();
       this.#collections.set(collection, values);
     }
@@ -33,24 +29,12 @@ export class DocumentMap<Value> {
   }
 
   delete(collection: string, id: string): void {
-    const values = this.#valuesOf(collection);
-    if (!values?.delete(id) || values.size > 0) return;
-    this.#collections?.delete(collection);
-    this.#last = undefined;
-  }
-
-  #valuesOf(collection: string): Map<string, Value> | undefined {
-    if (collection !== this.#lastName) {
-      this.#lastName = collection;
-      this.#last = this.#collections?.get(collection);
-    }
-    return this.#last;
+    const values = this.#collections?.get(collection);
+    if (values?.delete(id) && values.size === 0) this.#collections?.delete(collection);
   }
 
   clear(): void {
     this.#collections = undefined;
-    this.#lastName = undefined;
-    this.#last = undefined;
   }
 
   get size(): number {

@@ -46,14 +46,8 @@ export class Pending implements Iterable<Waiting> {
     return this.#all[Symbol.iterator]();
   }
 
-  /**
-   * The index of the first transaction whose number is not lower. Few numbers are missing, so counting from the oldest
-   * usually finds it.
-   */
+  /** The index of the first transaction whose number is not lower. */
   #indexOf(number: number): number {
-    const counted = number - (this.#all.at(0)?.transaction.number ?? number);
-    if (counted <= 0) return 0;
-    if (this.#all.at(counted)?.transaction.number === number) return counted;
     return this.#all.partitionPoint(({ transaction }) => transaction.number < number);
   }
 }
