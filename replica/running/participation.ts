@@ -90,10 +90,7 @@ export class Participation implements PeersHost, LogObserver, RejoinHost, StartH
     const { options, timing, signal } = this.#options;
     const rejoin = new Rejoin({
       ...options,
-      heartbeatMilliseconds: timing.heartbeatMilliseconds,
-      leaseMilliseconds: timing.leaseMilliseconds,
-      chunkKeepMilliseconds: timing.chunkKeepMilliseconds,
-      swappedDocuments: timing.swappedDocuments,
+      ...timing,
       state: parts.state,
       peers: this.peers,
       host: this,

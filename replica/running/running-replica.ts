@@ -281,11 +281,8 @@ class RunningReplica implements Replica {
     const participation = this.#participation;
     const start: StartOptions = {
       ...this.#options,
+      ...this.#timing,
       tableWriter: this.#tableWriter,
-      siteMilliseconds: this.#timing.siteMilliseconds,
-      heartbeatMilliseconds: this.#timing.heartbeatMilliseconds,
-      retryMilliseconds: this.#timing.retryMilliseconds,
-      newLogKeepMilliseconds: this.#timing.newLogKeepMilliseconds,
       reads: this.#options.reads ?? readableFormats,
       peers: participation.peers,
       host: participation,

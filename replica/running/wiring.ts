@@ -20,7 +20,7 @@ import type { Link } from '../sync/link.ts';
 import { Outbox } from '../sync/outbox/outbox.ts';
 import { Unsent } from '../sync/outbox/unsent.ts';
 import { SnapshotWriter } from '../sync/snapshots/snapshot-writer.ts';
-import { EvictionMarks } from '../sync/start/eviction-marks.ts';
+import { evictionMarks } from '../sync/start/eviction-marks.ts';
 import type { TableWriter } from '../sync/table-writer.ts';
 import { IdempotentRequests } from '../transactions/idempotent-requests.ts';
 import { Transactions } from '../transactions/transactions.ts';
@@ -66,7 +66,7 @@ export function putTogether(given: WiringOptions): Parts {
 
   const state = new ReplicaState({ prefix, now: () => timers.now(), viewMilliseconds });
   const readers = new Readers(state, log, waiters, statusWatch);
-  if (journal) state.watch(new EvictionMarks(journal, tableWriter, logger));
+  if (journal) state.watch(evictionMarks(journal, tableWriter, logger));
 
   // A write goes down this list, and its answer comes back up from the log: applier, unsent, the client.
   const unsent = new Unsent(journal, logger);

@@ -26,6 +26,7 @@ export interface DiskStartParts extends LoadParts {
   /** The contents of the journal. */
   readonly journaled: readonly JournaledTransaction[];
   readonly host: Pick<StartHost, 'waitsFor'>;
+  /** Aborted once the replica is closed: then the start ends. */
   readonly signal: AbortSignal;
   /** The formats of a site that this version reads. */
   readonly reads: FormatRange;

@@ -3,47 +3,28 @@
  * transactions in its journal. It has the prefix in its own table and the log's tail, or loads the site's snapshot.
  */
 import { LogUnavailableError, MalformedBytesError } from '../../../common/errors.ts';
-import type { Logger } from '../../../common/logger.ts';
 import { decodeDelta } from '../../codec/delta-codec.ts';
 import type { Head, Origin } from '../../crdt/version.ts';
-import { Backoff, pause, type Timers } from '../../environment/timers.ts';
-import type { Turns } from '../../environment/turns.ts';
+import type { Random } from '../../environment/random.ts';
+import { Backoff, pause } from '../../environment/timers.ts';
 import type { SeenHistories } from '../../history/contexts.ts';
 import { recut, type StagedTransaction } from '../../history/staged.ts';
-import { checkFormat, type FormatRange, firstFormat } from '../../log/formats.ts';
+import { checkFormat, firstFormat } from '../../log/formats.ts';
 import { newLogId, newSecret } from '../../log/ids.ts';
 import type { Journal, JournaledTransaction } from '../../log/journal.ts';
-import type { Log } from '../../log/log.ts';
-import type { Snapshots } from '../../log/snapshots.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
-import type { DocumentsOptions } from '../../state/prefix/prefix-documents.ts';
-import type { Tables } from '../../table/table.ts';
 import type { Peers } from '../peers.ts';
 import { type LoadedPrefix, LoadInterrupted, loadStored } from '../snapshots/load.ts';
-import type { TableWriter } from '../table-writer.ts';
-import { type StartHost, startFromDisk } from './start-from-disk.ts';
+import { type DiskStartParts, type StartHost, startFromDisk } from './start-from-disk.ts';
 
-export interface StartOptions extends DocumentsOptions {
+export interface StartOptions extends Omit<DiskStartParts, 'journaled'> {
   readonly name: string;
-  readonly log: Log;
-  readonly snapshots: Snapshots | undefined;
   readonly journal: Journal | undefined;
-  readonly tables: Tables;
-  readonly tableWriter: TableWriter;
-  readonly siteMilliseconds: number;
-  readonly timers: Timers;
-  readonly turns: Turns;
-  readonly random: (bytes: number) => Uint8Array;
-  readonly logger: Logger;
+  readonly random: Random;
   readonly heartbeatMilliseconds: number;
-  readonly retryMilliseconds: readonly [number, number];
   readonly newLogKeepMilliseconds: number;
-  /** The formats of a site that this version reads. */
-  readonly reads: FormatRange;
   readonly peers: Pick<Peers, 'anyKnowsLog' | 'allRead'>;
   readonly host: StartHost;
-  /** Aborted once the replica is closed: then the start ends. */
-  readonly signal: AbortSignal;
 }
 
 /**
