@@ -6,7 +6,7 @@ import { LogUnavailableError, MalformedBytesError, StoreUnavailableError } from 
 import { limits } from '../../common/limits.ts';
 import type { Head, LogId, Origin, Position } from '../crdt/version.ts';
 import { admit } from '../log/admission.ts';
-import { decodeEntry, encodeEntry, makeEntry, markAtStart } from '../log/entry.ts';
+import { decodeEntry, encodeEntry, entriesAfter, markAtStart } from '../log/entry.ts';
 import { checkSeen, decodeFollowing, type StoredEntry } from '../log/following.ts';
 import { readableFormats } from '../log/formats.ts';
 import { isLogId, isMark } from '../log/ids.ts';
@@ -64,7 +64,8 @@ export class LmdbLog implements Log {
     return this.#store.inTurn(async () => {
       const head = this.#head;
       checkSeen(head, seen, () => this.#entryAfter(seen.position));
-      const { entries, numbers } = this.#takeUp(head, batch);
+      const { groups, numbers } = admit(batch.transactions, (origin) => this.#lastNumber(origin));
+      const { entries, head: end } = entriesAfter(head, batch.shared, groups);
       if (entries.length === 0) return entries;
 
       const writes: Write[] = [];
@@ -78,9 +79,7 @@ export class LmdbLog implements Log {
         writes.push([this.#origins, Buffer.from(origin), encodeOrigin(number, secret)]);
       }
       const trimmed = this.#trim(logBytes);
-      const last = entries[entries.length - 1] ?? head;
-      const position = 'last' in last ? last.last : last.position;
-      const next = { log: head.log, position, mark: last.mark, logBytes: logBytes - trimmed.bytes };
+      const next = { ...end, logBytes: logBytes - trimmed.bytes };
       await this.#commit([...writes, ...trimmed.writes, [this.#meta, headKey, encodeHead(next)]], next);
       return entries;
     });
@@ -94,7 +93,7 @@ export class LmdbLog implements Log {
     const origins = new Map<Origin, number>();
     for (const { key, value } of this.#origins.getRange()) {
       const origin = key.toString('latin1');
-      origins.set(origin, decodeOrigin(origin, value).number);
+      origins.set(origin, decodeOrigin(origin, value));
     }
     return origins;
   }
@@ -128,23 +127,9 @@ export class LmdbLog implements Log {
     await this.#store.inTurn(async () => undefined);
   }
 
-  /** Makes entries of the transactions that are admitted now, with the resulting last number of each origin. */
-  #takeUp(head: Head, { shared, transactions }: Batch): { entries: LogEntry[]; numbers: ReadonlyMap<Origin, number> } {
-    const { groups, numbers } = admit(transactions, (origin) => this.#lastNumber(origin));
-    const entries: LogEntry[] = [];
-    let { position, mark } = head;
-    for (const one of groups) {
-      const entry = makeEntry(head.log, position, mark, shared, one);
-      position = entry.last;
-      mark = entry.mark;
-      entries.push(entry);
-    }
-    return { entries, numbers };
-  }
-
   #lastNumber(origin: Origin): number {
     const bytes = this.#origins.get(Buffer.from(origin));
-    return bytes === undefined ? 0 : decodeOrigin(origin, bytes).number;
+    return bytes === undefined ? 0 : decodeOrigin(origin, bytes);
   }
 
   #entryAfter(position: Position): LogEntry | undefined {
@@ -216,8 +201,8 @@ function decodeHead(bytes: Buffer): StoredHead {
 
 const encodeOrigin = (number: number, secret: string): Buffer => Buffer.from(`${number}\n${secret}`);
 
-function decodeOrigin(origin: Origin, bytes: Buffer): { number: number } {
+function decodeOrigin(origin: Origin, bytes: Buffer): number {
   const number = parseNumber(bytes.toString('latin1').split('\n')[0]);
   if (number === undefined) throw new MalformedBytesError(`the stored number of origin ${origin} does not decode`);
-  return { number };
+  return number;
 }

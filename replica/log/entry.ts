@@ -9,7 +9,8 @@ import { MalformedBytesError } from '../../common/errors.ts';
 import { decodeBatch } from '../codec/delta-codec.ts';
 import { sharedName } from '../codec/shared-names.ts';
 import type { Delta } from '../crdt/delta.ts';
-import type { LogId, Mark, Origin, Position } from '../crdt/version.ts';
+import type { Head, LogId, Mark, Origin, Position } from '../crdt/version.ts';
+import type { Group } from './admission.ts';
 import { isLogId, isMark, isOrigin } from './ids.ts';
 import type { LogEntry, OfferedTransaction } from './log.ts';
 import { parseNumber, type Sealed, seal, sha1, splitSealed } from './sealed.ts';
@@ -37,7 +38,7 @@ export function makeEntry(
   lastBefore: Position,
   before: Mark,
   shared: Uint8Array,
-  transactions: readonly [OfferedTransaction, ...OfferedTransaction[]],
+  transactions: Group,
 ): LogEntry {
   const [{ origin, number: firstNumber }] = transactions;
   const { number: lastNumber } = transactions.at(-1) ?? transactions[0];
@@ -53,6 +54,17 @@ export function makeEntry(
     count: transactions.length,
     body: bodyOf(shared, transactions),
   };
+}
+
+/** Makes an entry of each admitted group. @returns the entries that follow a head, and the head after them */
+export function entriesAfter(start: Head, shared: Uint8Array, groups: readonly Group[]) {
+  let head = start;
+  const entries = groups.map((group) => {
+    const entry = makeEntry(head.log, head.position, head.mark, shared, group);
+    head = { log: head.log, position: entry.last, mark: entry.mark };
+    return entry;
+  });
+  return { entries, head };
 }
 
 /** The body of an entry of transactions: the shared part of their batch, then their frames. */

@@ -16,7 +16,7 @@ import { closeLogs, LogHistory } from '../../history/closed-logs.ts';
 import { type CutContext, SeenHistories } from '../../history/contexts.ts';
 import { admit } from '../../log/admission.ts';
 import { batchOf } from '../../log/batch.ts';
-import { deltasOf, makeEntry, markAtStart } from '../../log/entry.ts';
+import { deltasOf, entriesAfter, markAtStart } from '../../log/entry.ts';
 import { isGrown, newGrownLogId, newSecret } from '../../log/ids.ts';
 import type { Log, LogEntry } from '../../log/log.ts';
 import type { ClosedLog, Generation, Snapshots } from '../../log/snapshots.ts';
@@ -127,11 +127,9 @@ class Healing {
     const batch = atOnce(batchOf(log, offers, this.#parts.log.format));
     const { groups, numbers } = admit(batch.transactions, (origin) => this.#origins.get(origin) ?? 0);
     for (const [origin, number] of numbers) this.#origins.set(origin, number);
-    return groups.map((group) => {
-      const entry = makeEntry(log, this.#head.position, this.#head.mark, batch.shared, group);
-      this.#head = { log, position: entry.last, mark: entry.mark };
-      return entry;
-    });
+    const { entries, head } = entriesAfter(this.#head, batch.shared, groups);
+    this.#head = head;
+    return entries;
   }
 
   async #writeGeneration(): Promise<Generation | undefined> {
