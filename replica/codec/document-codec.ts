@@ -170,7 +170,10 @@ function writeEntries<Content>(
 /** @param has the parts of the node */
 function readNode(reader: ByteReader, stamps: StampReader, has: number, depth: number): DocumentNode {
   if (has !== 0 && (has & ~partsOfMaps) === 0) return readMap(reader, stamps, has, depth);
-  const registers = readRegisters(reader, stamps, has & parts.registers, limits.documentDepth - depth);
+  const values = readEntries(reader, stamps, has & parts.registers, () =>
+    readValue(reader, limits.documentDepth - depth),
+  );
+  const registers = values.map(({ stamp, value }) => new RegisterNode(stamp, value));
   const [only] = registers;
   if (has === parts.registers && registers.length === 1 && only) return only;
   const map = has & partsOfMaps ? readMap(reader, stamps, has, depth) : undefined;
@@ -182,15 +185,6 @@ function readNode(reader: ByteReader, stamps: StampReader, has: number, depth: n
   const node = nodeOf(registers, map, counter);
   if (node === undefined) throw reader.malformed('a node is empty');
   return node;
-}
-
-function readRegisters(reader: ByteReader, stamps: StampReader, has: number, levels: number): readonly RegisterNode[] {
-  const registers: RegisterNode[] = [];
-  for (let left = has === 0 ? 0 : countOfSome(reader, 1); left > 0; left--) {
-    const stamp = readStampAfter(reader, stamps, registers.at(-1)?.stamp);
-    registers.push(new RegisterNode(stamp, readValue(reader, levels)));
-  }
-  return registers;
 }
 
 function readMap(reader: ByteReader, stamps: StampReader, has: number, depth: number): MapNode {
