@@ -3,6 +3,7 @@ const nothing: ReadonlyMap<string, never> = new Map<string, never>();
 /** A map by collection and id. Empty collections leave nothing behind, and an empty map takes next to no memory. */
 export class DocumentMap<Value> {
   #collections: Map<string, Map<string, Value>> | undefined;
+  #size = 0;
 
   constructor(entries: Iterable<readonly [collection: string, id: string, value: Value]> = []) {
     for (const [collection, id, value] of entries) this.set(collection, id, value);
@@ -16,8 +17,7 @@ export class DocumentMap<Value> {
     return this.#collections?.get(collection)?.has(id) ?? false;
   }
 
-  /** @returns whether there was no value before */
-  set(collection: string, id: string, value: Value): boolean {
+  set(collection: string, id: string, value: Value): void {
     let values = this.#collections?.get(collection);
     if (!values) {
       values = new Map();
@@ -25,22 +25,23 @@ export class DocumentMap<Value> {
       this.#collections.set(collection, values);
     }
     const { size } = values;
-    return values.set(id, value).size > size;
+    this.#size += values.set(id, value).size - size;
   }
 
   delete(collection: string, id: string): void {
     const values = this.#collections?.get(collection);
-    if (values?.delete(id) && values.size === 0) this.#collections?.delete(collection);
+    if (!values?.delete(id)) return;
+    this.#size -= 1;
+    if (values.size === 0) this.#collections?.delete(collection);
   }
 
   clear(): void {
     this.#collections = undefined;
+    this.#size = 0;
   }
 
   get size(): number {
-    let size = 0;
-    for (const values of this.#collections?.values() ?? []) size += values.size;
-    return size;
+    return this.#size;
   }
 
   collections(): Iterable<string> {

@@ -54,7 +54,6 @@ export class PrefixDocuments implements States {
   readonly indexes: PrefixIndexes;
   /** Changed since they were last given to the table. */
   #changed = new DocumentMap<KeptRecord>();
-  #changedCount = 0;
   /** Given to the table, which may not show them yet. */
   #given = new DocumentMap<KeptRecord>();
   readonly #recent: RecentDocuments;
@@ -199,13 +198,13 @@ export class PrefixDocuments implements States {
 
   /** As `put`, if the indexes have the change. */
   set(collection: string, id: string, state: DocumentState | undefined, removed?: RemovedDocument): void {
-    if (this.#changed.set(collection, id, { collection, id, state, removed })) this.#changedCount += 1;
+    this.#changed.set(collection, id, { collection, id, state, removed });
     this.#sortedIds = undefined;
   }
 
   /** How many changed since they were last given to the table. */
   get changedCount(): number {
-    return this.#changedCount;
+    return this.#changed.size;
   }
 
   /**
@@ -213,18 +212,15 @@ export class PrefixDocuments implements States {
    * this is called again.
    */
   give(limit = Number.POSITIVE_INFINITY): readonly KeptRecord[] {
-    if (limit < this.#changedCount) {
+    if (limit < this.#changed.size) {
       for (const [collection, id, known] of this.#changed) {
-        if (limit <= 0) break;
-        limit -= 1;
+        if (this.#given.size >= limit) break;
         this.#given.set(collection, id, known);
       }
       for (const [collection, id] of this.#given) this.#changed.delete(collection, id);
-      this.#changedCount = this.#changed.size;
     } else {
       this.#given = this.#changed;
       this.#changed = new DocumentMap();
-      this.#changedCount = 0;
     }
     return this.#given.values();
   }
