@@ -4,7 +4,7 @@ import type { GraphQLResolveInfo } from 'graphql';
 import type { GuardedReader } from '../access/guarded-reader.ts';
 import type { MaybePromise, Steps } from '../replica/environment/turns.ts';
 import type { OrderField } from '../replica/query/filters/order.ts';
-import { cursorOf } from '../replica/query/pages/page.ts';
+import { cursorOf } from '../replica/query/pages/cursor.ts';
 import type { Page, PageRequest } from '../replica/query/pages/page-request.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { checkCollection, checkPage, type PageArguments } from './arguments.ts';

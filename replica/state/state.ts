@@ -60,7 +60,7 @@ export class ReplicaState implements LogPlace, Shown {
     const isVoid = (delta: Delta) =>
       delta.idempotency !== undefined &&
       (this.prefix.idempotencyKeys.has(delta.idempotency) || !this.staging.keys.isFirst(delta));
-    const journaled = new Overlay(prefix, ancestry, isVoid);
+    const journaled = new Overlay(prefix.documents, ancestry, isVoid);
     this.#journaled = journaled;
     this.#evictions = new Evictions(() => [this.#prefix, journaled, this.staging.pending], this.#journaledNumbers);
     const hides: Hides = (collection, id, state) => this.#evictions.hides(collection, id, state);
@@ -304,7 +304,7 @@ export class ReplicaState implements LogPlace, Shown {
     const { prefix, journaled } = next;
     this.#prefix = prefix;
     this.staging.rebase(next);
-    this.#journaled.rebase(prefix, prefix.ancestry, journaled);
+    this.#journaled.rebase(prefix.documents, prefix.ancestry, journaled);
     this.#journaledNumbers.clear();
     for (const transaction of journaled) this.#journaledNumbers.add(transaction.origin, transaction.number);
   }

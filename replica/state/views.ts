@@ -29,13 +29,7 @@ export function shown(collection: string, id: string, former: FormerState): Stor
 }
 
 /** The counts and indexes that belong to a reader's states. */
-export interface KeptBeside {
-  /** The number of visible documents. */
-  count(collection: string): number;
-  index(collection: string, path: Path): SortedIndex | undefined;
-  documentsWith(attachment: string): Iterable<DocumentKey> | undefined;
-  noteQuery(how: 'index' | 'scan'): void;
-}
+type KeptBeside = Pick<DocumentReader, 'count' | 'index' | 'documentsWith' | 'noteQuery'>;
 
 /** Reads the present states of the documents that exist and are not hidden. */
 export class CurrentReader implements DocumentReader {

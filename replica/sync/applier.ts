@@ -9,7 +9,6 @@ import type { LogEntry } from '../log/log.ts';
 import type { PreparedEntry } from '../state/prefix/prefix.ts';
 import type { OwnWrites } from '../state/roles.ts';
 import type { ReplicaState } from '../state/state.ts';
-import type { EntryApplier } from './follower.ts';
 
 export interface ApplierOptions {
   readonly state: ReplicaState;
@@ -21,7 +20,7 @@ export interface ApplierOptions {
 /** The most documents that the server's log names for a late transaction; too-late.ndjson has all of them. */
 const maximumLoggedDocuments = 10;
 
-export class Applier implements EntryApplier {
+export class Applier {
   readonly #options: ApplierOptions;
   /** The number of transactions. */
   applied = 0;
@@ -32,10 +31,12 @@ export class Applier implements EntryApplier {
     this.#options = options;
   }
 
+  /** @param entry the one after the head */
   apply(entry: LogEntry, deltas: readonly Delta[]): void {
     this.show(atOnce(this.#options.state.prefix.prepare(entry, deltas)));
   }
 
+  /** Does what can be done before readers see anything of the entry. The result is valid until the head moves. */
   prepare(entry: LogEntry, deltas: readonly Delta[]): Steps<PreparedEntry> {
     return this.#options.state.prefix.prepare(entry, deltas, { isAhead: true });
   }

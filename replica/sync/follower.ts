@@ -11,24 +11,13 @@ import { limits } from '../../common/limits.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Delta } from '../crdt/delta.ts';
 import type { Head, Position } from '../crdt/version.ts';
-import type { Steps, Turns } from '../environment/turns.ts';
+import type { Turns } from '../environment/turns.ts';
 import { deltasOf } from '../log/entry.ts';
 import { checkFormat, type FormatRange } from '../log/formats.ts';
 import type { Log, LogEntry } from '../log/log.ts';
-import type { PreparedEntry } from '../state/prefix/prefix.ts';
 import type { LogPlace } from '../state/roles.ts';
+import type { Applier } from './applier.ts';
 import type { Link } from './link.ts';
-
-/** Applies the entry after the head. */
-export interface EntryApplier {
-  apply(entry: LogEntry, deltas: readonly Delta[]): void;
-  /**
-   * Does in steps what can be done before readers see anything of the entry. What it returns is good until the head
-   * moves.
-   */
-  prepare(entry: LogEntry, deltas: readonly Delta[]): Steps<PreparedEntry>;
-  show(prepared: PreparedEntry): void;
-}
 
 /** An entry that cannot be applied in this turn, with its decoded body if that is known. */
 interface Waiting {
@@ -51,7 +40,7 @@ export interface FollowerOptions {
   readonly logger: Logger;
   readonly turns: Turns;
   readonly place: LogPlace;
-  readonly applier: EntryApplier;
+  readonly applier: Applier;
   readonly link: Link;
   readonly observer: LogObserver;
   /** The formats of a site that this version reads. */

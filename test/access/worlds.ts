@@ -10,7 +10,7 @@ import { anonymous } from '../../access/principal.ts';
 import { allRights, type Rights } from '../../access/rights.ts';
 import { isVisible, pathsOf } from '../../access/sight.ts';
 import type { OrderField } from '../../replica/query/filters/order.ts';
-import { cursorOf } from '../../replica/query/pages/page.ts';
+import { cursorOf } from '../../replica/query/pages/cursor.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
 import { canonicalJson } from '../../replica/values/canonical-json.ts';
 import { objectFromJson } from '../../replica/values/json.ts';

@@ -1,6 +1,7 @@
 import { limits } from '../../common/limits.ts';
 import { atOnce } from '../../replica/environment/turns.ts';
-import { cursorOf, readPage } from '../../replica/query/pages/page.ts';
+import { cursorOf } from '../../replica/query/pages/cursor.ts';
+import { readPage } from '../../replica/query/pages/page.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { View } from '../../replica/view.ts';
 

@@ -34,10 +34,11 @@ export interface Cursor {
 }
 
 /**
+ * The cursor of a document: `after` or `before` for a query in the same order.
  * The JSON inside is `[digest of the order, _id, [key, …]]`; a key is null (nothing there), [value], or [prefix, type,
  * digest].
  */
-export function encodeCursor(document: StoredDocument, order: readonly OrderField[]): string {
+export function cursorOf(document: StoredDocument, order: readonly OrderField[]): string {
   const keys = compileKeys(order)(document).map(encodeKey);
   return Buffer.from(JSON.stringify([markOf(order), document.id, keys])).toString('base64url');
 }

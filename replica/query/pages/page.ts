@@ -9,12 +9,11 @@
 
 import { BadUserInputError } from '../../../common/errors.ts';
 import type { Steps } from '../../environment/turns.ts';
-import type { OrderField } from '../filters/order.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
 import { orderedPlan } from '../indexes/query-plan.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { collectedPage } from './collected-page.ts';
-import { type Cursor, completeCursor, decodeCursor, encodeCursor } from './cursor.ts';
+import { type Cursor, completeCursor, decodeCursor } from './cursor.ts';
 import { orderedPage } from './ordered-page.ts';
 import type { Page, PageRequest } from './page-request.ts';
 
@@ -35,11 +34,6 @@ export function* readPage(
   const cut = { first, last, after, before };
   const plan = orderedPlan(reader, collection, filter, order, (first ?? last ?? Number.POSITIVE_INFINITY) + 1);
   return yield* plan === undefined ? collectedPage(reader, request, cut) : orderedPage(reader, request, cut, plan);
-}
-
-/** The cursor of a document: `after` or `before` for a query in the same order. */
-export function cursorOf(document: StoredDocument, order: readonly OrderField[]): string {
-  return encodeCursor(document, order);
 }
 
 /** @throws {BadUserInputError} */

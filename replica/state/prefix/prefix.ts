@@ -19,7 +19,6 @@ import type { SomeTouches, Touched } from '../indexes/touch-indexes.ts';
 import { type ChangedRecord, type ChangesAhead, shownChanges } from './changes-ahead.ts';
 import { DocumentMap } from './document-map.ts';
 import { IdempotencyKeys } from './idempotency-keys.ts';
-import type { States, StatesRange } from './overlay.ts';
 import type { PrefixDocuments } from './prefix-documents.ts';
 import { RecentHistory } from './recent-history.ts';
 import { RemovedDocuments } from './removed-documents.ts';
@@ -89,7 +88,7 @@ export interface EarlierEntries {
   readonly entries: readonly LogEntry[];
 }
 
-export class Prefix implements States, Touched {
+export class Prefix implements Touched {
   readonly documents: PrefixDocuments;
   /** Logs that were closed before its own began, oldest first. */
   readonly closedLogs: readonly ClosedLog[];
@@ -153,18 +152,6 @@ export class Prefix implements States, Touched {
 
   state(collection: string, id: string): DocumentState | undefined {
     return this.documents.state(collection, id);
-  }
-
-  states(collection: string): Iterable<readonly [string, DocumentState]> {
-    return this.documents.states(collection);
-  }
-
-  range(collection: string, after: string): StatesRange {
-    return this.documents.range(collection, after);
-  }
-
-  collections(): Iterable<string> {
-    return this.documents.collections();
   }
 
   /**

@@ -3,7 +3,7 @@ import { expect } from 'vitest';
 import type { GroupingDefinition } from '../../../replica/query/aggregates/grouping.ts';
 import type { DocumentReader } from '../../../replica/query/indexes/document-reader.ts';
 import type { LiveQueryDefinition } from '../../../replica/query/live/result-change.ts';
-import { cursorOf } from '../../../replica/query/pages/page.ts';
+import { cursorOf } from '../../../replica/query/pages/cursor.ts';
 import { pageOf } from './at-once.ts';
 import { freshly } from './queries.ts';
 import { idsOf, withoutIndexes } from './store.ts';

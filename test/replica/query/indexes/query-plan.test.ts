@@ -4,7 +4,7 @@ import { limits } from '../../../../common/limits.ts';
 import type { Filter } from '../../../../replica/query/filters/filter.ts';
 import type { OrderField } from '../../../../replica/query/filters/order.ts';
 import type { DocumentReader } from '../../../../replica/query/indexes/document-reader.ts';
-import { cursorOf } from '../../../../replica/query/pages/page.ts';
+import { cursorOf } from '../../../../replica/query/pages/cursor.ts';
 import type { StoredDocument } from '../../../../replica/query/stored-document.ts';
 import type { Path } from '../../../../replica/values/keypath.ts';
 import type { Value } from '../../../../replica/values/value.ts';

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { BadUserInputError } from '../../../../common/errors.ts';
 import { limits } from '../../../../common/limits.ts';
 import type { OrderField } from '../../../../replica/query/filters/order.ts';
-import { cursorOf } from '../../../../replica/query/pages/page.ts';
+import { cursorOf } from '../../../../replica/query/pages/cursor.ts';
 import type { PageRequest } from '../../../../replica/query/pages/page-request.ts';
 import { scaled } from '../../../seed.ts';
 import { pageOf } from '../at-once.ts';
