@@ -17,7 +17,7 @@ import type { Filter } from '../replica/query/filters/filter.ts';
 import { type GroupsChange, groupsIn, type LiveAggregateDefinition } from '../replica/query/live/live-aggregate.ts';
 import type { LiveEvent } from '../replica/replica.ts';
 import { type Json, jsonFromValue } from '../replica/values/json.ts';
-import { checkCollection, checkPageSize } from './arguments.ts';
+import { checkCollection, checkPageSize, type Resuming } from './arguments.ts';
 import type { Context } from './context.ts';
 import { checkComparedPath, checkFilter, type FilterInput, type Scope, scopeOf } from './filters.ts';
 import { OpenLiveSource, preparedWith, waitForAfter } from './live.ts';
@@ -81,12 +81,11 @@ export interface LiveAggregateShape extends LiveEvent<GroupsChange> {
   readonly query: AggregateQuery;
 }
 
-export interface LiveAggregateArguments extends AggregateArguments {
-  readonly after?: string | null | undefined;
-}
-
-export const live = (_: unknown, args: LiveAggregateArguments, context: Context): Promise<Source<LiveAggregateShape>> =>
-  openLiveAggregate(context, checkQuery(args, context), args.after);
+export const live = (
+  _: unknown,
+  args: Resuming<AggregateArguments>,
+  context: Context,
+): Promise<Source<LiveAggregateShape>> => openLiveAggregate(context, checkQuery(args, context), args.after);
 
 /**
  * @throws {BadUserInputError} if `after` is not a token, or there are too many groups @throws {ReplicaBehindError}

@@ -65,6 +65,9 @@ function splitId(document: ValueObject, argument: string): CheckedDocument {
   return { id: checkId(document._id, `${argument}._id`), fields };
 }
 
+/** The arguments of a subscription, with the token by which it resumes. */
+export type Resuming<Arguments> = Arguments & { readonly after?: string | null | undefined };
+
 export interface PageArguments {
   readonly first?: number | null | undefined;
   readonly after?: string | null | undefined;

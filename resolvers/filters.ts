@@ -119,17 +119,10 @@ export function checkFilter(input: FilterInput | null | undefined, argument: str
   return filterOf(input, { argument, depth: 1, isNegated: false, budget: new FilterBudget(), scope });
 }
 
-/** The filter of a mutation of many documents. It selects a whole collection only if `all` says so. */
-export interface ManyFilterInput {
-  readonly where: FilterInput;
-  readonly all?: boolean | null | undefined;
-}
-
-/** Undefined if all documents match. @throws {BadUserInputError} */
-export const checkManyFilter = ({ where, all }: ManyFilterInput, scope: Scope): Filter | undefined =>
-  checkSelection(checkFilter(where, 'where', scope), all);
-
-/** @param filter that of `where`; undefined if it has no conditions @throws {BadUserInputError} unless `all` agrees */
+/**
+ * A mutation of many documents selects a whole collection only if `all` says so.
+ * @param filter that of `where`; undefined if it has no conditions @throws {BadUserInputError} unless `all` agrees
+ */
 export function checkSelection(filter: Filter | undefined, all: boolean | null | undefined): Filter | undefined {
   if (filter === undefined && all !== true) {
     const problem = 'is empty (is a variable missing?): add a condition, or set all: true';

@@ -10,11 +10,11 @@ import type { LiveQueryDefinition, ResultChange } from '../replica/query/live/re
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { LiveEvent, OpenLiveQuery } from '../replica/replica.ts';
 import { decodeToken } from '../replica/token.ts';
-import { checkCollection, checkPageSize } from './arguments.ts';
+import { checkCollection, checkPageSize, type Resuming } from './arguments.ts';
 import type { Context } from './context.ts';
 import { checkName, liveQueryOf } from './document-names.ts';
-import type { DocumentArguments } from './documents.ts';
-import { checkFilter, checkOrder, type FilterInput, type OrderInput, scopeOf } from './filters.ts';
+import type { DocumentArguments, DocumentsArguments } from './documents.ts';
+import { checkFilter, checkOrder, scopeOf } from './filters.ts';
 import { type DocumentView, encodeGlobalId } from './global-ids.ts';
 import { type OpenLive, withSelection } from './live-selection.ts';
 import { listSelection, selectedFields, selectsOthers } from './selection.ts';
@@ -166,20 +166,12 @@ export class OpenLiveSource<Change, Event extends LiveEvent<Change>> implements 
   }
 }
 
-export interface LiveDocumentsArguments {
-  readonly collection: string;
-  readonly where?: FilterInput | null | undefined;
-  readonly orderBy?: readonly OrderInput[] | null | undefined;
-  readonly first?: number | null | undefined;
-  readonly after?: string | null | undefined;
-}
-
 /** Whether the client asks how many documents match. */
 export const asksForTotal = (info: GraphQLResolveInfo): boolean => selectedFields(info, []).has('totalCount');
 
 export function documents(
   _: unknown,
-  args: LiveDocumentsArguments,
+  args: Omit<DocumentsArguments, 'last' | 'before'>,
   context: Context,
   info: GraphQLResolveInfo,
 ): Promise<Source<LiveResult>> {
@@ -197,13 +189,9 @@ export function documents(
   return openLiveBy(open, context, definition, args.after);
 }
 
-export interface LiveDocumentArguments extends DocumentArguments {
-  readonly after?: string | null | undefined;
-}
-
 export function document(
   _: unknown,
-  args: LiveDocumentArguments,
+  args: Resuming<DocumentArguments>,
   context: Context,
   info: GraphQLResolveInfo,
 ): Promise<Source<LiveResult>> {

@@ -19,7 +19,7 @@ import type { Context } from './context.ts';
 import { type ArgumentOf, DefinedWriter } from './defined-writer.ts';
 import { checkName, hasIn, membersWithNamedIds, namedId, writableId } from './document-names.ts';
 import type { DocumentArguments } from './documents.ts';
-import { checkManyFilter, type ManyFilterInput, scopeOf } from './filters.ts';
+import { checkFilter, checkSelection, type FilterInput, scopeOf } from './filters.ts';
 import { type DocumentName, type DocumentView, encodeGlobalId } from './global-ids.ts';
 import { checkAttachments, checkOperations, namedAttachments, type UpdateOperationInput } from './operations.ts';
 
@@ -152,8 +152,10 @@ export function update(_: unknown, args: UpdateArguments, context: Context): Doc
   return { document };
 }
 
-export interface ManyArguments extends ManyFilterInput {
+export interface ManyArguments {
   readonly collection: string;
+  readonly where: FilterInput;
+  readonly all?: boolean | null | undefined;
 }
 
 export interface UpdateManyArguments extends ManyArguments {
@@ -198,7 +200,7 @@ export interface Selection {
 
 function checkMany(args: ManyArguments, context: Context): Selection {
   const collection = checkCollection(args.collection);
-  const filter = checkManyFilter(args, scopeOf(collection, context));
+  const filter = checkSelection(checkFilter(args.where, 'where', scopeOf(collection, context)), args.all);
   context.warnings?.query({ collection, filter });
   return { collection, filterIn: () => done(filter) };
 }

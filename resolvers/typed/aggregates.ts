@@ -15,7 +15,7 @@ import {
   type LiveAggregateShape,
   openLiveAggregate,
 } from '../aggregates.ts';
-import { checkPageSize } from '../arguments.ts';
+import { checkPageSize, type Resuming } from '../arguments.ts';
 import type { Context } from '../context.ts';
 import { isSelected, selectedFields } from '../selection.ts';
 import type { Source } from '../streams.ts';
@@ -42,10 +42,6 @@ export interface TypedAggregateArguments {
   readonly where?: TypedInput | null | undefined;
   readonly groupBy?: readonly string[] | null | undefined;
   readonly first?: number | null | undefined;
-}
-
-export interface TypedLiveAggregateArguments extends TypedAggregateArguments {
-  readonly after?: string | null | undefined;
 }
 
 /** A group with the definition that says what its values are. */
@@ -87,7 +83,7 @@ export function typedAggregates(definition: CollectionDefinition) {
 
     async live(
       _: unknown,
-      args: TypedLiveAggregateArguments,
+      args: Resuming<TypedAggregateArguments>,
       context: Context,
       info: GraphQLResolveInfo,
     ): Promise<Source<LiveAggregateShape>> {

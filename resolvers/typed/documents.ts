@@ -8,7 +8,7 @@ import type { MaybePromise, Steps } from '../../replica/environment/turns.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import type { LiveQueryDefinition } from '../../replica/query/live/result-change.ts';
 import type { Path } from '../../replica/values/keypath.ts';
-import { checkPage, checkPageSize, type PageArguments } from '../arguments.ts';
+import { checkPage, checkPageSize, type PageArguments, type Resuming } from '../arguments.ts';
 import type { Context } from '../context.ts';
 import { checkName, liveQueryOf, namedId } from '../document-names.ts';
 import { type Connection, countedPage } from '../documents.ts';
@@ -35,11 +35,6 @@ export interface TypedQueryArguments {
 
 export interface TypedLiveArguments extends TypedQueryArguments {
   readonly first?: number | null | undefined;
-  readonly after?: string | null | undefined;
-}
-
-export interface TypedLiveDocumentArguments {
-  readonly id: string;
   readonly after?: string | null | undefined;
 }
 
@@ -108,7 +103,7 @@ export function typedReads(definition: CollectionDefinition) {
 
     liveOne(
       _: unknown,
-      args: TypedLiveDocumentArguments,
+      args: Resuming<{ readonly id: string }>,
       context: Context,
       info: GraphQLResolveInfo,
     ): Promise<Source<LiveResult>> {
