@@ -69,10 +69,7 @@ function joined(kind: 'and' | 'or', filters: readonly RuleFilter[], none: RuleFi
   return others.length === 0 ? only : { kind, filters };
 }
 
-/**
- * Undefined if the comparison is never certain to have that truth: a claim is missing, or is no value of
- * the field's kind.
- */
+/** Undefined if the comparison is never certain to have that truth: a claim is missing or not of the field's kind. */
 function filterOf(truth: boolean, comparison: Comparison, claims: ValueObject): RuleFilter | undefined {
   const { kind, operand, fieldKind, readClaim } = comparison;
   const path = pathOf(comparison.path, claims);

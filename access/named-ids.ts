@@ -9,9 +9,7 @@ import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Rights } from './rights.ts';
 import { isVisible } from './sight.ts';
 
-/**
- * Whether documents that the principal does not see depend on this `_id`; also true if too many depend on it to tell.
- */
+/** Whether documents that are hidden from the principal depend on this `_id`; also true if too many do to tell. */
 export function isNamedByHidden(rights: Rights, { collection, id }: DocumentKey, reader: DocumentReader): boolean {
   for (const way of rights.waysBack(collection)) {
     let ids = [id];

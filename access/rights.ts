@@ -20,10 +20,7 @@ export interface Former {
   readonly rules: UpdateRules;
 }
 
-/**
- * The argument `referred` reads the documents behind references: before the write for `before`, and
- * after it for `after`.
- */
+/** `referred` reads the documents behind references: before the write for `before`, and after it for `after`. */
 export interface Rights {
   /** Equal for principals who see the same in every collection: their subscriptions share executions. */
   readonly key: string;
@@ -37,10 +34,7 @@ export interface Rights {
   hidden(collection: string): readonly Path[];
   /** R3. The references that lead back from a document of the collection to those whose read rule depends on it. */
   waysBack(collection: string): readonly (readonly Link[])[];
-  /**
-   * A13. The rules that allow to update a document as it is. Ask before the write: it may change what they find
-   * behind references.
-   */
+  /** A13. The rules that allow updating a document as it is. Ask first: the write may change referred documents. */
   updateRulesFor(before: StoredDocument, referred: Referred): UpdateRules;
   /**
    * Judges a new document by the rules of `create`, and an existing one by the rules of `update` and by the

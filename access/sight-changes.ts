@@ -54,10 +54,7 @@ export function changesOfSight(
   });
 }
 
-/**
- * Holds for the documents that refer to one for which a link's condition began or ceased to hold; undefined
- * if there is none.
- */
+/** Matches the documents that refer to one for which a link's condition turned; undefined if there is none. */
 export function referringToTurned(links: readonly Link[], touched: Touched): Filter | undefined {
   const filters = links.flatMap((link): readonly Filter[] => {
     const values = turnedIds(link, touched);

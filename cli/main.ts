@@ -1,8 +1,5 @@
 #!/usr/bin/env node
-/**
- * The command `tideline`. Each subcommand has a file of its own, which is loaded only if it runs: a server needs many
- * packages, and `--help` none of them.
- */
+/** The command `tideline`. It loads only the subcommand that runs: a server needs many packages, and `--help` none. */
 import { createRequire } from 'node:module';
 import { Command } from 'commander';
 import { messageOf } from './client/server.ts';

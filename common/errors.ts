@@ -334,9 +334,7 @@ export const isUndecodable = (error: unknown): error is MalformedBytesError | Un
 /** The message that clients get in place of an unexpected error's own, which only the log has. */
 export const hiddenMessage = 'Unexpected error';
 
-/**
- * The HTTP status for each code. The codes after the blank line are those of faulty requests, which have no class here.
- */
+/** The HTTP status for each code. Those after the blank line are for faulty requests, which have no class here. */
 export const statusByCode: Readonly<Record<string, number>> = {
   BAD_USER_INPUT: 400,
   UNAUTHENTICATED: 401,

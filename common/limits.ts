@@ -39,10 +39,7 @@ export const limits = {
   mergedMemoryFactor: 4,
   /** Of the heap beyond fixedHeapBytes, a decoded document or transaction may take this share, if that is more. */
   decodedHeapShare: 2 / 3,
-  /**
-   * M25. What one write may add to a document that is above a limit already: enough to change values,
-   * which adds stamps.
-   */
+  /** M25. What one write may add to a document that is already too large: enough for the stamps of changed values. */
   oversizedGrowthBytes: 4 * kibibyte,
   /** A transaction decoded from bytes: twice what a replica writes, as a later version may estimate differently. */
   foreignTransactionMemoryBytes: 512 * mebibyte,
@@ -51,25 +48,18 @@ export const limits = {
    * merged. All replicas of a site need the same value.
    */
   voidsInCell: 32,
-  /**
-   * Idempotency keys: clients that were offline send again within a day. All replicas of a site need the same values.
-   */
+  /** Idempotency keys: clients that were offline resend within a day. All replicas of a site need the same values. */
   keyMilliseconds: 24 * 60 * 60 * 1_000,
   /** Keys take 64 MiB at most, in blocks that are written to the disk while they fill up. */
   keyBlockBytes: 16 * kibibyte,
   keyBlocks: 4_096,
   /** Ids and collection names that are recorded with a key: enough for the results of ten requests. */
   recordedResultBytes: 256,
-  /**
-   * Writes that live events can name to their authors: those that a client may have missed while it connected again.
-   */
+  /** Writes that live events can name to their authors: those that a client may have missed while it reconnected. */
   recentWrites: 1_000,
   /** Compiled rights in the cache: enough for all principals that are active at once, at some kibibytes each. */
   rightsKept: 10_000,
-  /**
-   * Conditions in one filter, its depth, and the references that it follows in a row: it must not cost
-   * more than reading.
-   */
+  /** A filter's conditions, its depth, and the references it follows in a row: it must not cost more than reading. */
   filterNodes: 1_000,
   filterDepth: 32,
   referenceDepth: 2,
@@ -84,10 +74,7 @@ export const limits = {
   warnings: 10,
   documentsPerWarning: 100,
   namesPerWarning: 20,
-  /**
-   * Documents of a collection that a start compares with its definition: a tenth of a second.
-   * `tideline check` reads all.
-   */
+  /** Documents per collection that a start checks against the definition, in 100 ms. `tideline check` reads all. */
   documentsCheckedAtStart: 10_000,
   /** The maximum of `first` and `last`, and of what a query gathers: groups, documents behind a reference. */
   pageSize: 10_000,
@@ -118,10 +105,7 @@ export const limits = {
   smallJsonCharacters: 2 * kibibyte,
   /** Operations in one request: what a web page asks for at once. */
   batchedOperations: 10,
-  /**
-   * Commands in one request without GraphQL: each becomes a field of one mutation, which must stay within
-   * the next limits.
-   */
+  /** Commands in one request without GraphQL. They become fields of one mutation, which the next limits apply to. */
   commands: 500,
   /** The characters, depth and tokens of one GraphQL document: more than anyone writes by hand. */
   queryCharacters: 100 * kibibyte,
@@ -131,14 +115,10 @@ export const limits = {
   queryNesting: 256,
   /** Characters of parsed queries in the cache; as syntax trees they take about a hundred times as much memory. */
   cachedQueryCharacters: 512 * kibibyte,
-  /**
-   * Characters of the queries that clients store by their hashes, in total and each. An app has some tens of thousands.
-   */
+  /** Characters of the queries that clients store by hash, in total and each. An app has some tens of thousands. */
   storedQueryCharacters: 8 * mebibyte,
   storedQueryCharactersPerClient: 512 * kibibyte,
-  /**
-   * An operation with more fields, by fragments used in many places, gets no plan: a planned field takes a kilobyte.
-   */
+  /** An operation whose reused fragments give it more fields gets no plan: a planned field takes a kilobyte. */
   charactersPerPlannedField: 4,
   /**
    * All request bodies until they are answered, and large responses until they are read: fifteen of the largest
@@ -160,9 +140,7 @@ export const limits = {
   verifiedTokens: 20_000,
   /** A longer header is verified each time: few issuers write tokens beyond 4 kB. */
   verifiedTokenCharacters: 8 * kibibyte,
-  /**
-   * A secret that signs tokens, or is one: as long as its SHA-256 (RFC 7518, section 3.2), so that nobody can guess it.
-   */
+  /** A secret that signs tokens, or is one: as long as its SHA-256 (RFC 7518, section 3.2), so nobody can guess it. */
   secretBytes: 32,
   /** A JWKS: a key takes less than 4 kB, with a certificate, and issuers have a handful. */
   keySetBytes: 256 * kibibyte,
@@ -260,14 +238,9 @@ export const limits = {
 
   /** The maximum of one append. */
   appendBytes: mebibyte,
-  /**
-   * The arguments of one request to Redis. Longer ones go in pieces: an operator or a host may allow as
-   * little as 1 MiB.
-   */
+  /** The arguments of one request to Redis. Longer ones go in pieces: an operator or a host may allow only 1 MiB. */
   redisRequestBytes: 960 * kibibyte,
-  /**
-   * Pieces whose sender has ended expire: after more than the largest transaction takes at the deadline of each piece.
-   */
+  /** Pieces of a sender that has ended expire, later than the largest transaction takes at each piece's deadline. */
   redisPieceMilliseconds: 5 * 60 * 1_000,
   /** Sentinels that each connection listens to for a new master: deployments have three or five. */
   watchedSentinels: 10,
@@ -319,9 +292,7 @@ export const limits = {
   tokenWaitMilliseconds: 5_000,
   /** A read view that is open longer is ended with an error, as it keeps former states in memory. */
   viewMilliseconds: 60_000,
-  /**
-   * The newest entries, kept in memory to append them again if the log is rolled back: a few minutes of a busy site.
-   */
+  /** The newest entries, kept in memory to append again if the log is rolled back: a few minutes of a busy site. */
   keptEntryBytes: 32 * mebibyte,
   /** Chain hashes kept in memory to check tokens; older positions count as reached. */
   knownMarks: 100_000,
@@ -340,15 +311,9 @@ export const limits = {
    * 250 MB of small ones.
    */
   liveReads: 250_000,
-  /**
-   * A live aggregate in memory: it keeps its groups, and all numbers of which it has the least or the greatest,
-   * some four million.
-   */
+  /** A live aggregate keeps its groups and all numbers behind a minimum or maximum: some four million fit. */
   liveAggregateBytes: 64 * mebibyte,
-  /**
-   * Changes since the token of a reader that resumes, which are applied in one turn. After more, it gets
-   * the whole result.
-   */
+  /** Changes since a resuming reader's token, which are applied in one turn. After more, it gets the whole result. */
   resumedChanges: 4_000,
   /**
    * Closed logs that are not ancestors, in a manifest. No dot refers to one, so old ones can be dropped; a replica that
@@ -379,10 +344,7 @@ export const limits = {
    * decoded again. The other half is for indexes, live queries, requests and garbage.
    */
   recentDocumentShare: 0.5,
-  /**
-   * The most for them in a heap of Node's own choice: some 200,000 small ones. Of what an operator adds, they
-   * get their share.
-   */
+  /** Their limit in Node's default heap: some 200,000 small ones. They get their share of what an operator adds. */
   recentDocumentBytes: 256 * mebibyte,
   largestDefaultHeapBytes: 4_144 * mebibyte,
   /**
@@ -390,10 +352,7 @@ export const limits = {
    * to spare, V8 spends most of its time on collections, and then ends the process.
    */
   fullHeapShare: 0.8,
-  /**
-   * What stays free of V8's heap at least, however small it is: a mutation that writes 50,000 values takes 30
-   * MiB while it runs.
-   */
+  /** What stays free of even the smallest V8 heap: a mutation that writes 50,000 values takes 30 MiB while it runs. */
   freeHeapBytes: 48 * mebibyte,
   /** What pages of indexes may take in memory, as a part of what documents may. */
   recentIndexShare: 0.25,
@@ -411,10 +370,7 @@ export const limits = {
   chunkKeepMilliseconds: 60 * 60 * 1_000,
   /** The interval of writes of the checkpoint: at most this much of the log is read again when a replica starts. */
   keepMilliseconds: 1_000,
-  /**
-   * After so many changed documents it is written sooner. More would save writes of indexes, but block other
-   * work for longer.
-   */
+  /** It is written sooner after this many changed documents. More would save index writes, but block work longer. */
   checkpointDocuments: 4_000,
   /** How long a replica with a checkpoint tries to reach Redis before it serves: longer than connecting takes. */
   siteMilliseconds: 3_000,
@@ -452,10 +408,7 @@ export const limits = {
 
   uploadBytes: 1024 * mebibyte,
   uploadFiles: 16,
-  /**
-   * What a resumable upload counts at its start, so that nobody fills a disk with the names of uploads
-   * that have no bytes.
-   */
+  /** What a resumable upload counts at its start, so that nobody fills a disk with the names of empty uploads. */
   resumableUploadBytes: 64 * kibibyte,
   attachmentMetadataBytes: 16 * kibibyte,
   /**
@@ -482,9 +435,7 @@ export const limits = {
   checkedFiles: 10_000,
   /** The memory through which a file is hashed. */
   checkedPieceBytes: 512 * kibibyte,
-  /**
-   * Ranges in one request for an attachment; more are answered with the whole. Programs for PDF ask for a few at once.
-   */
+  /** Ranges in one request for an attachment; more are answered with the whole. PDF viewers ask for a few at once. */
   ranges: 32,
   /** The longest side of a resized image in pixels: that of the largest screens. */
   imageSide: 4_096,
@@ -506,10 +457,7 @@ export const limits = {
   /** The bytes of one chunk of a transfer between replicas, and the chunks requested at once. */
   transferChunkBytes: 256 * kibibyte,
   transferWindow: 8,
-  /**
-   * How long ago the last write was when a fetch takes the whole window: each chunk under way delays the
-   * writes of others.
-   */
+  /** A fetch takes the whole window this long after the last write: each chunk under way delays others' writes. */
   quietMilliseconds: 1_000,
   /** The pause between two chunks until then: all fetches of a replica together take at most 50 MB a second. */
   transferPauseMilliseconds: 5,
@@ -551,10 +499,7 @@ export const limits = {
   /** Connections to a bucket: each download holds one, as long as its client reads. */
   bucketSockets: 2_000,
   bucketConnectMilliseconds: 5_000,
-  /**
-   * A request to a bucket fails after this time without a byte. A client that reads a download too slowly
-   * is cut off sooner.
-   */
+  /** A request to a bucket fails after this time without a byte. A client that reads too slowly is cut off sooner. */
   bucketSilenceMilliseconds: 40_000,
   /** A fault of a bucket or disk meets every request, so each kind of it is logged once in this time. */
   faultLogMilliseconds: 60_000,
@@ -570,10 +515,7 @@ export const limits = {
    * month may still bring documents that use them.
    */
   expiredKeepMilliseconds: 30 * 24 * 60 * 60 * 1_000,
-  /**
-   * How long a backup waits for a replica to have the newest writes on its disk. It takes a second,
-   * unless the site heals.
-   */
+  /** How long a backup waits for the newest writes to reach a replica's disk: a second, unless the site heals. */
   backupWaitMilliseconds: 30_000,
   backupLookMilliseconds: 50,
   /** The lines that say what a backup lacks; the rest is counted. */
@@ -583,9 +525,7 @@ export const limits = {
 
   // Commands that are clients of a server
 
-  /**
-   * Documents, and bytes of JSON, in one request of an import. Each is a transaction, small enough not to block others.
-   */
+  /** Documents, and bytes of JSON, in one import request. Each is a transaction, small enough not to block others. */
   importDocuments: 500,
   importBytes: 4 * mebibyte,
   /** The target size of a page of an export. The server retains the version of its documents meanwhile. */

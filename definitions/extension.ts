@@ -1,7 +1,4 @@
-/**
- * The types of custom resolvers in a definitions file. They follow from the definitions: a collection or field that is
- * not defined is an error in the editor.
- */
+/** The types of custom resolvers follow from the definitions, so the editor flags an undefined collection or field. */
 import type SchemaBuilder from '@pothos/core';
 import type { Json } from '../replica/values/json.ts';
 import type { ValueObject } from '../replica/values/value.ts';

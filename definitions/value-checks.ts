@@ -26,9 +26,7 @@ function failureOfText({ minLength, maxLength, pattern, format }: ValueChecks, t
 
 const characters = (count: number): string => (count === 1 ? '1 character' : `${count} characters`);
 
-/**
- * Whether a text has fewer code points than a number. Counts them only if the length in UTF-16 units does not decide.
- */
+/** Whether a text has fewer than `count` code points. Counts them only if its UTF-16 length does not decide. */
 function hasFewer(text: string, count: number): boolean {
   if (text.length < count || text.length >= 2 * count) return text.length < count;
   return [...text].length < count;

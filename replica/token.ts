@@ -58,10 +58,7 @@ function spellProgress({ place, since, begun, time, evictions, process }: CopyPr
   return since === undefined ? placed : `${placed} ${since}`;
 }
 
-/**
- * A tag at the end of a token, after a dot. The folders above use it to recognise their own tokens; a
- * replica ignores it.
- */
+/** A tag that ends a token, after a dot. The folders above recognise their own tokens by it; a replica ignores it. */
 const tagged = /^([\w-]*)(?:\.([\w-]{1,32}))?$/;
 
 export const withTag = (token: string, tag: string): string => `${token}.${tag}`;

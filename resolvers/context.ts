@@ -1,7 +1,4 @@
-/**
- * The context of all resolvers: one per operation, or per event of a subscription. It shows documents only as far as
- * the principal may see them.
- */
+/** The context of all resolvers, one per operation or subscription event. It shows only what the principal may see. */
 import type { GraphQLResolveInfo } from 'graphql';
 import type { GuardedReader } from '../access/guarded-reader.ts';
 import type { GuardedReplica } from '../access/guarded-replica.ts';

@@ -1,6 +1,4 @@
-/**
- * Writes documents as their collection's definition asks: new ones get its defaults, and required fields keep a value.
- */
+/** Writes documents as their definition asks: new ones get its defaults, and required fields keep a value. */
 import type { GuardedWriter } from '../access/guarded-writer.ts';
 import { BadUserInputError } from '../common/errors.ts';
 import type { CollectionDefinition } from '../definitions/definitions.ts';

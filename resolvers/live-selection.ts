@@ -100,9 +100,7 @@ class LiveSelection implements OpenLiveQuery {
     this.#follow(this.#last.change);
   }
 
-  /**
-   * What the documents of a list showed at the version of a token is not known, so its first event is the whole result.
-   */
+  /** What a list's documents showed at a token's version is not known, so its first event is the whole result. */
   first(after?: string): LiveEvent {
     return this.#numbered(this.#live.first(this.#options.list === undefined ? after : undefined));
   }
@@ -131,8 +129,7 @@ class LiveSelection implements OpenLiveQuery {
     const renewed = [this.#rest, ...listed].flatMap(({ inNodes, inChanges }) => [inNodes, inChanges]);
     const recording = new Recording(execution, this.#reads.known(), renewed);
     const run = (shown: LiveEvent) => recording.run(shown, (path) => this.#ownerAt(path, shown.change));
-    // A client may select in `updated` what `inserted` never reads, or the reverse: an execution that
-    // nobody gets reads it.
+    // `updated` may select what `inserted` never reads, or the reverse: an execution that nobody gets reads it.
     const rehearse = () =>
       list?.hasUnlikeChanges && listed.length > 0 ? run({ ...event, change: swapped(event.change) }) : undefined;
     const watch = () => execution.context.turns.run(this.#watch(recording, event.number, execution.view));

@@ -1,7 +1,4 @@
-/**
- * The turns of one operation. A small one ends in the turn in which it began. One that reads many documents, in
- * whatever fields, yields to other requests.
- */
+/** An operation's turns. A small one needs only one; one that reads many documents, in any fields, yields to others. */
 import { each, type MaybePromise, type Meter, type Steps, type Turns } from '../replica/environment/turns.ts';
 
 /** What one read costs besides its documents, in documents. */
@@ -69,9 +66,7 @@ export class PacedList<Item> implements Iterable<Item | Promise<Item>> {
     return running;
   }
 
-  /**
-   * For graphql-js, which takes a list at once: the items for which this turn has no time are promised for later ones.
-   */
+  /** For graphql-js, which takes a list at once: items that do not fit into this turn are promised for later ones. */
   *[Symbol.iterator](): Generator<Item | Promise<Item>> {
     let begun: number | undefined;
     const later = async () => {

@@ -10,9 +10,7 @@ import { RequestMemory } from './request-memory.ts';
 
 export type ResponsePath = GraphQLResolveInfo['path'];
 
-/**
- * The `extensions` of a field that may read other documents than its own. Its resolver must read through `contextAt`.
- */
+/** The `extensions` of a field that may read documents besides its own. Its resolver must read through `contextAt`. */
 export const readsOthers = { readsOthers: true } as const;
 
 /** The context through which a field reads other documents, so that a live query learns for which document it does. */
@@ -47,10 +45,7 @@ export class Recording<Owner, Result extends Outcome> {
     for (const owner of owners) this.reads.set(owner, new Map());
   }
 
-  /**
-   * @param ownerAt for whom a field reads; undefined if that need not be watched. Without a path: for
-   *   whom all others read
-   */
+  /** @param ownerAt for whom a field reads (without a path: all other fields); undefined if that needs no watching */
   run(event: unknown, ownerAt: (path: ResponsePath | undefined) => Owner | undefined): MaybePromise<Result> {
     const base = { ...this.#execution.context, memory: new RequestMemory() };
     let admin: Context | undefined;

@@ -38,9 +38,7 @@ export interface SourceListener<Event> {
   ended(error: Error | undefined): void;
 }
 
-/**
- * Declared iterable, as graphql-js requires it, but never iterated. Must be disposed of, whether or not it was opened.
- */
+/** Declared iterable, as graphql-js requires, but never iterated. Must be disposed of, even if it was never opened. */
 export class Source<Event> implements AsyncIterable<Event>, Disposable {
   /** The token with which this subscriber resumes. Equal sources differ only in it. */
   readonly after: string | undefined;

@@ -99,10 +99,7 @@ export interface UpsertManyArguments {
   readonly strategy: WriteStrategy;
 }
 
-/**
- * Documents that are upserted in one step: ten milliseconds. Those of an import fit, so that it commits in the turn
- * in which it began.
- */
+/** Documents upserted in one step of 10 ms. Those of an import fit, so it commits in the turn in which it began. */
 const upsertedAtOnce = 512;
 
 /**

@@ -6,9 +6,7 @@ import { type DocumentNode, type GraphQLSchema, type NameNode, TypeInfo, visit, 
 import { ApiNames } from '../definitions/api-names.ts';
 import type { Root } from '../definitions/names.ts';
 
-/**
- * The document with every name read as the built-in one; undefined if that changes nothing. Answers keep their keys.
- */
+/** The document with every name read as the built-in one; undefined if nothing changes. Answers keep their keys. */
 export function withBuiltInNames(schema: GraphQLSchema, document: DocumentNode): DocumentNode | undefined {
   const { names } = schema.extensions;
   if (!(names instanceof ApiNames)) return undefined;

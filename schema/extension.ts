@@ -1,7 +1,4 @@
-/**
- * The fields that custom resolvers add to the schema. They get documents with the fields of their definition as
- * properties, and limited time.
- */
+/** The fields of custom resolvers. They get documents with their defined fields as properties, and limited time. */
 import {
   defaultFieldResolver,
   type GraphQLField,

@@ -1,7 +1,4 @@
-/**
- * Builds the GraphQL schema: the generic API, the typed API generated from collection definitions, and what
- * custom resolvers add.
- */
+/** Builds the GraphQL schema: the generic API, the typed API of defined collections, and what custom resolvers add. */
 import type { GraphQLSchema } from 'graphql';
 import { DefinitionError } from '../common/errors.ts';
 import { ApiNames } from '../definitions/api-names.ts';

@@ -15,18 +15,14 @@ export class Images {
     maxSize: limits.cachedImageBytes,
     sizeCalculation: ({ bytes }) => Math.max(bytes?.length ?? 0, limits.cachedImageEntryBytes),
   });
-  /**
-   * Resolves once the images that were asked for so far are made: one at a time, as each takes memory and a processor.
-   */
+  /** Resolves once all images asked for so far are made: one at a time, as each takes memory and a processor. */
   #last: Promise<unknown> = Promise.resolve();
 
   constructor(attachments: Pick<Attachments, 'open'>) {
     this.#attachments = attachments;
   }
 
-  /**
-   * Whether an attachment is an image of which this server can make a smaller one, as far as it knows without trying.
-   */
+  /** Whether an attachment is an image that this server can make smaller, as far as it knows without trying. */
   async canResize(record: AttachmentRecord, box: ImageBox): Promise<boolean> {
     const made = this.#images.peek(keyOf(record, box));
     if (made !== undefined) return made.bytes !== undefined;

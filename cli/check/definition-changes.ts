@@ -1,16 +1,10 @@
-/**
- * Compares the collections of a deployed schema with those of new definitions, and tells for each change whether
- * clients of the former keep working.
- */
+/** Tells for each change from a deployed schema's collections to new definitions whether old clients keep working. */
 import type { GraphQLSchema } from 'graphql';
 import { isFormerName } from '../../definitions/names.ts';
 import { collectionsIn, type ShownCollection, type ShownField } from './shown-collections.ts';
 
 export interface Change {
-  /**
-   * `additive`: clients keep working. `twoSteps`: they do if the change is deployed in the steps. `breaking`: they do
-   * not, however it is deployed.
-   */
+  /** Clients keep working: always (`additive`), if it is deployed in the steps (`twoSteps`), or never (`breaking`). */
   readonly effect: 'additive' | 'twoSteps' | 'breaking';
   /** The plural root field of the collection, in the new schema if it is there. */
   readonly plural: string;

@@ -31,10 +31,7 @@ export interface ShownField {
 /** The types that are generated from the fields of a collection, or of a map in it. */
 const endings = ['', 'Input', 'Increment', 'Filter', 'Order'];
 
-/**
- * The queries, mutations and subscriptions of custom resolvers are shown like fields of a collection:
- * `Mutation.checkout`.
- */
+/** Custom queries, mutations and subscriptions are shown like fields of a collection: `Mutation.checkout`. */
 export function collectionsIn(schema: GraphQLSchema): readonly ShownCollection[] {
   const collections = definedIn(schema);
   const derived = collections.flatMap((collection) => Object.values(derivedNames(collection, (name) => name)));

@@ -1,7 +1,4 @@
-/**
- * A negated comparison of a misspelt keypath holds for every document, so a command that writes looks for
- * such keypaths first.
- */
+/** Finds misspelt keypaths before a command writes: a negated comparison of one holds for every document. */
 import { idField } from '../../definitions/names.ts';
 import { parseKeypath } from '../../replica/values/keypath.ts';
 import { definitionOf, type Field, memberOf } from './fields.ts';

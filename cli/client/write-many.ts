@@ -1,7 +1,4 @@
-/**
- * Updates or removes all documents of a running server that match a filter, in batches. Each batch is one transaction.
- * Sending one again changes nothing.
- */
+/** Updates or removes all matches of a filter on a running server. Each batch is one transaction, safe to resend. */
 import type { Document } from './reading.ts';
 import { isRecord, notUnderstood, pageOf, type Server } from './server.ts';
 

@@ -1,6 +1,4 @@
-/**
- * MongoDB's Extended JSON, canonical and relaxed: https://www.mongodb.com/docs/manual/reference/mongodb-extended-json/
- */
+/** Canonical and relaxed Extended JSON: https://www.mongodb.com/docs/manual/reference/mongodb-extended-json/ */
 import { instantFrom } from '../../replica/values/times.ts';
 import { isJsonNumber, JsonProblem } from '../client/exact-json.ts';
 import { shown } from '../client/notation.ts';

@@ -73,10 +73,7 @@ function memberIn(text: string, reading: Reading): unknown {
   return isRecord(value) ? { _id, ...value } : undefined;
 }
 
-/**
- * Where an object that is not meant as a document has documents. An id or a defined field shows that it
- * is meant as one.
- */
+/** Where a wrapper object has its documents. An object with an id or a defined field is a document itself. */
 function wrappedIn(object: Document, { definition, idField = '_id' }: Reading): Path | undefined {
   if (Object.hasOwn(object, storedKey(definition, idField))) return undefined;
   const others = Object.entries(object).filter(([key]) => !holdsObjects(memberOf(definition, key)));

@@ -26,10 +26,7 @@ export class ListSplitter implements Splitter {
   /** The line of the first bracket of the held text. */
   #begins: number | undefined;
 
-  /**
-   * @param path the keys that lead to the list, which may then be an object too; undefined if the text
-   *   itself is an array
-   */
+  /** @param path the keys that lead to the list, which may then be an object too; undefined for a top-level array */
   constructor(path: Path | undefined, maximumCharacters: number) {
     this.#path = path ?? [];
     this.#isNamed = path !== undefined;

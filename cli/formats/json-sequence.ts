@@ -55,9 +55,7 @@ interface Open {
   depth: number;
   /** The last character so far that is no space. */
   last: string;
-  /**
-   * `brace`: its first line has only that. `line`: it has one line with more. `indented`, `flat`: by its other lines.
-   */
+  /** `brace`: its first line has only that. `line`: its one line has more. `indented`, `flat`: by its other lines. */
   layout: 'brace' | 'line' | 'indented' | 'flat';
 }
 

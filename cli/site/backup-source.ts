@@ -1,7 +1,4 @@
-/**
- * The running server of which a backup is made. It is asked only what earlier versions answer, too: people back up
- * before they restart.
- */
+/** The running server to back up. We ask only what earlier versions answer too: people back up before they restart. */
 import { z } from 'zod';
 import { ConfigurationError } from '../../common/errors.ts';
 import { printable } from '../../common/printable.ts';

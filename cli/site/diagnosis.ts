@@ -1,7 +1,4 @@
-/**
- * Examines what a server with these settings depends on: definitions and rules, the disk, and Redis. `tideline doctor`
- * prints the findings. Changes nothing.
- */
+/** Examines a server's definitions, rules, disk and Redis for `tideline doctor`, without changing anything. */
 import { statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { limits } from '../../common/limits.ts';

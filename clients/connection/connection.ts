@@ -29,10 +29,7 @@ export interface ConnectionOptions {
 }
 
 export interface FollowOptions {
-  /**
-   * Waits while this user is not the one who is signed in. By default, a request is that of the first
-   * user whom it meets.
-   */
+  /** Waits until this user is signed in. By default, a request belongs to the first user whom it meets. */
   readonly user?: User | undefined;
   /**
    * Is told why an attempt failed, unless waiting is all that it takes: the token is refused or missing, the path

@@ -18,10 +18,7 @@ export interface Post {
 /** How long an answer may take, in milliseconds. Later, the request is sent again. */
 const longestAnswer = 60_000;
 
-/**
- * Codes with which a server turns a request away before it has looked at it. Rules and custom resolvers use
- * some of them, too.
- */
+/** Codes with which a server turns a request away unread. Rules and custom resolvers use some of them, too. */
 const admissionCodes: ReadonlySet<unknown> = new Set([
   'FORBIDDEN',
   'METHOD_NOT_ALLOWED',

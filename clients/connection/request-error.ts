@@ -26,9 +26,7 @@ export class RequestError extends Error {
   }
 }
 
-/**
- * The token or the way to the server is at fault. That says nothing about the request itself, which may be sent again.
- */
+/** The token or the way to the server is at fault. That says nothing about the request, which may be sent again. */
 export class BlockedError extends RequestError {
   readonly isBlocked = true;
 }

@@ -1,7 +1,4 @@
-/**
- * The WebSocket of one user. The server keeps the identity with which a WebSocket was opened, so the next
- * user gets another.
- */
+/** The WebSocket of one user. The server keeps the identity that opened it, so the next user gets another. */
 import { type Client, CloseCode, createClient } from 'graphql-ws/client';
 import { authorizationOf } from './http.ts';
 import { BlockedError, finalErrors, type GraphQLAnswerError, RequestError } from './request-error.ts';
@@ -19,10 +16,7 @@ export interface Operation {
   readonly variables: Record<string, unknown>;
 }
 
-/**
- * After how many milliseconds without a word from the server a WebSocket counts as lost. The server sends a ping
- * every 12 seconds.
- */
+/** A WebSocket counts as lost after this many milliseconds of silence. The server pings every 12 seconds. */
 const longestSilence = 30_000;
 
 export class Socket {

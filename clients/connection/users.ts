@@ -1,9 +1,6 @@
 /** Who is signed in. An app only gives tokens, and does not say when its user changes. */
 
-/**
- * `subject ` and the subject of a token; `token` for one without a subject, such as the admin's; or `nobody`.
- * Browsers store it.
- */
+/** `subject ` and a token's subject; `token` if it has none, like the admin's; or `nobody`. Browsers store it. */
 export type User = string;
 
 export const nobody: User = 'nobody';
@@ -28,9 +25,7 @@ export interface UsersOptions {
   changed(): void;
 }
 
-/**
- * Milliseconds between two looks at the token. A slow function is called less often: it takes a hundredth of the time.
- */
+/** Milliseconds between looks at the token. A slow function is called less often, to take a hundredth of the time. */
 const looks = { least: 1_000, most: 30_000, factor: 100 };
 
 export class Users {

@@ -15,9 +15,7 @@ interface Placed {
   readonly node: unknown;
 }
 
-/**
- * What a list subscription selects for us. The first event has all of these fields; the reader's data keeps `token`.
- */
+/** What a list subscription selects for us. The first event has all these fields; the reader's data keeps `token`. */
 interface LiveList {
   readonly initial?: boolean;
   readonly token?: string;

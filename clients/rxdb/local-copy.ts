@@ -162,10 +162,7 @@ function localOf({ _id, _deleted, _rev, _attachments, _meta, ...fields }: Row): 
 /** RxDB has the time of the last write to a document, `lwt`, which may be a write of the replication. */
 interface Times {
   readonly lwt: number;
-  /**
-   * Of the first unsent edit. Null if there is none. Missing if the app has inserted the document, and not
-   * changed it since.
-   */
+  /** The time of the first unsent edit, or null. Missing if the app inserted the document and has not changed it. */
   readonly editedSince?: number | null;
   /** The last write of the replication, and the time of the last edit before it. */
   readonly merged?: { readonly lwt: number; readonly edited: number };

@@ -43,10 +43,7 @@ const changes = `subscription ($collection: String!, $where: Filter) {
   documents(collection: $collection, where: $where) { token }
 }`;
 
-/**
- * Its requests wait for an answer. They throw a RequestError if the server refuses them, and a BlockedError if the
- * token is not right.
- */
+/** Its requests wait for an answer. They throw a RequestError if refused, and a BlockedError if the token is wrong. */
 export class Remote {
   readonly #options: RemoteOptions;
   readonly #around: Surroundings;

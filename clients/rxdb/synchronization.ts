@@ -25,10 +25,7 @@ export interface Progress {
   readonly checkpoint: { readonly token: string } | null;
   /** The push that is not done yet. */
   readonly push: Push | null;
-  /**
-   * Documents that go unless a pull brings them: new ones that were pushed, and edited ones that the
-   * server has taken away.
-   */
+  /** Documents that go unless a pull brings them: new ones that were pushed, and edited ones the server took away. */
   readonly created: readonly string[];
   /** A document whose edits the server refused, until it is as the server has it. */
   readonly refused: string | null;
@@ -39,10 +36,7 @@ export interface Progress {
   readonly sentUpTo: unknown;
   /** The causality token of the last push, until a pull has shown it: replicas may be behind each other. */
   readonly written: string | undefined;
-  /**
-   * Missing in the first format, which has no owner: until its edits are sent, they may be those of a user who
-   * is not signed in.
-   */
+  /** Missing in the first format, which has no owner: its unsent edits may belong to a user who is not signed in. */
   readonly hasKnownOwner?: true;
   /** How often the collection had changed hands when this progress began. */
   readonly takeovers?: number;

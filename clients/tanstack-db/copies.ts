@@ -1,7 +1,4 @@
-/**
- * The stored rows of the users of one `offline` name. The first user has the name itself; each other one has
- * a copy beside it.
- */
+/** The stored rows of the users of one `offline` name. The first user has the name itself; each other has a copy. */
 import { isSomebody, nobody, type User } from '../connection/users.ts';
 import { StoredCopy } from './stored-copy.ts';
 import type { Identified } from './write.ts';

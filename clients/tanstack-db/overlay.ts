@@ -1,16 +1,10 @@
-/**
- * The unsent writes that a collection shows over the server's rows: TanStack DB does so while their
- * transactions are open.
- */
+/** The unsent writes that a collection shows over the server's rows while their TanStack DB transactions are open. */
 import type { Collection, Transaction } from '@tanstack/db';
 import type { Unsent } from './outbox.ts';
 import { type Identified, repeat } from './write.ts';
 
 export class Overlay<Row extends Identified> {
-  /**
-   * Each with the write that it shows, once that is in the outbox, and the subscription that keeps its
-   * collection in use.
-   */
+  /** Each has the write that it shows, once that is in the outbox, and a subscription to keep its collection in use. */
   readonly #open = new Map<Transaction<Row>, { unsent: Unsent<Row> | undefined; readonly release: () => void }>();
   /** By the metadata of their mutations. */
   readonly #repeated = new WeakMap<object, Unsent<Row>>();
@@ -56,9 +50,7 @@ export class Overlay<Row extends Identified> {
     }
   }
 
-  /**
-   * TanStack DB holds the server's changes back while a transaction is open. Writes that stand aside let them through.
-   */
+  /** TanStack DB holds back the server's changes during a transaction. Writes that stand aside let them through. */
   letThrough(collection: Collection<Row, string>): void {
     const shown = [...this.#open.values()];
     if (!shown.every(({ unsent }) => unsent?.isAside())) return;

@@ -63,10 +63,7 @@ const allOf = (one: Filter | undefined, other: Filter | undefined): Filter | und
 
 const comparisons: ReadonlySet<string> = new Set(['eq', 'gt', 'gte', 'lt', 'lte', 'in']);
 
-/**
- * @returns a filter that holds for all documents for which the expression does; undefined if only that of all
- *   documents is known
- */
+/** @returns a filter that matches at least what the expression does; undefined if none is known to exclude anything */
 function filterOf(expression: IR.BasicExpression): Filter | undefined {
   if (expression.type !== 'func') return undefined;
   const { name, args } = expression;
@@ -93,9 +90,7 @@ const isTranslated = (expression: IR.BasicExpression): boolean =>
 
 const isScalar = (value: unknown) => typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value);
 
-/**
- * JavaScript orders texts by UTF-16 units, the server by code points. They differ only at characters from U+D800 on.
- */
+/** JavaScript orders texts by UTF-16 units, the server by code points. They differ only from U+D800 on. */
 const isOrderedAlike = (value: unknown) => typeof value !== 'string' || !/[\ud800-\uffff]/.test(value);
 
 const keypathOf = (path: readonly string[]): string =>

@@ -1,7 +1,4 @@
-/**
- * Whose rows and writes a collection shows. When another user signs in, it ends the session of the former one,
- * and begins anew.
- */
+/** Whose rows and writes a collection shows. When another user signs in, the session ends and a new one begins. */
 import type { SyncConfigRes, Transaction } from '@tanstack/db';
 import type { Connection } from '../connection/connection.ts';
 import { announce, backlogsOf } from '../connection/lane.ts';
@@ -18,19 +15,14 @@ export interface SessionsOptions<Row extends Identified> {
   readonly collection: string;
   readonly copies: Copies<Row>;
   readonly outbox: Outbox<Row>;
-  /**
-   * Whether the collection stays with its user while there is no token: an app stores data under the name of a user.
-   */
+  /** Whether the collection stays with its user while there is no token: an app stores data under a user's name. */
   readonly keepsUser: boolean;
   sync(sink: Sink<Row>): Sync;
 }
 
 /** From the start of a collection to its cleanup. */
 interface Run {
-  /**
-   * Resolves with the user of the newest session, once there is a session; undefined while the collection
-   * has had no user.
-   */
+  /** Resolves with the newest session's user, once there is a session; undefined until the collection has a user. */
   user: Promise<User | undefined>;
   showWrites(): Promise<void>;
   letThrough(): void;
@@ -112,8 +104,7 @@ export class Sessions<Row extends Identified> {
       ended.abort();
       closed?.abort();
       this.#overlay.clear();
-      // An app may leave the page after the cleanup. A collection cannot start again during one, so it waits
-      // only if it must.
+      // An app may leave the page after a cleanup. A collection cannot restart during one, so it waits only if needed.
       return this.#storing.size > 0 ? Promise.all(this.#storing).then(() => undefined) : undefined;
     };
     return { ...loading, cleanup };

@@ -29,10 +29,7 @@ export interface TidelineCollection<Row = Identified> extends Listeners<Row> {
    * `where` needs one, too.
    */
   readonly offline?: string;
-  /**
-   * `on-demand` loads only what the page's queries ask for, and stores only unsent writes. By default, all
-   * rows are loaded.
-   */
+  /** `on-demand` loads only what the page's queries ask for, and stores only unsent writes. The default loads all. */
   readonly syncMode?: 'eager' | 'on-demand';
   /** Keypaths of counters that the server's definitions do not name. */
   readonly counters?: readonly string[];

@@ -1,7 +1,4 @@
-/**
- * Writes as they are sent to the replication endpoint: two states of each document. The server merges what
- * differs between them.
- */
+/** Writes as the replication endpoint takes them: two states of each document, whose difference the server merges. */
 import { type Collection, deepEquals, type PendingMutation } from '@tanstack/db';
 import { documentJson } from '../connection/json.ts';
 import type { Made } from '../connection/lane.ts';

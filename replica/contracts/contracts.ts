@@ -1,7 +1,4 @@
-/**
- * What `tideline/replica/contracts` exports: the contract suites of the ports, for the tests of other adapters.
- * They need vitest.
- */
+/** `tideline/replica/contracts` exports the ports' contract suites, for testing other adapters. They need vitest. */
 export { describeGossip, type GossipUnderTest } from './gossip.ts';
 export { describeHealing } from './healing.ts';
 export { describeJournal, type JournalUnderTest } from './journal.ts';

@@ -1,7 +1,4 @@
-/**
- * The contract suite for healing: the last methods of the port in replica/log/snapshots.ts.
- * docs/internals/protocol.md, P46 and P47.
- */
+/** The contract suite for healing, the last part of replica/log/snapshots.ts. docs/internals/protocol.md, P46, P47. */
 import { describe, expect, it } from 'vitest';
 import type { Head } from '../crdt/version.ts';
 import { makeEntry, markAtStart } from '../log/entry.ts';

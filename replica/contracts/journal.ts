@@ -1,7 +1,4 @@
-/**
- * The contract suite for adapters of the port in replica/log/journal.ts. The numbers are rules of
- * docs/internals/protocol.md.
- */
+/** The contract suite for adapters of replica/log/journal.ts. Numbers are rules of docs/internals/protocol.md. */
 import { describe, expect, it } from 'vitest';
 import { markAtStart } from '../log/entry.ts';
 import type { Journal, JournaledTransaction, KnownEntry, KnownHistory } from '../log/journal.ts';

@@ -1,7 +1,4 @@
-/**
- * The contract suite for adapters of the port in replica/log/log.ts. The numbers are rules of
- * docs/internals/protocol.md.
- */
+/** The contract suite for adapters of replica/log/log.ts. Numbers are rules of docs/internals/protocol.md. */
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { LogReplacedError } from '../../common/errors.ts';

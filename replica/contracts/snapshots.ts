@@ -1,7 +1,4 @@
-/**
- * The contract suite for adapters of the port in replica/log/snapshots.ts. The numbers are rules of
- * docs/internals/protocol.md.
- */
+/** The contract suite for adapters of replica/log/snapshots.ts. Numbers are rules of docs/internals/protocol.md. */
 import { describe, expect, it } from 'vitest';
 import { LogReplacedError } from '../../common/errors.ts';
 import type { Head } from '../crdt/version.ts';

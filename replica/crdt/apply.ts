@@ -100,10 +100,7 @@ function increment(node: DocumentNode, operation: Of<'increment'>, edit: Edit): 
   });
 }
 
-/**
- * M27. A writer who saw this increment as void may have had no cell of it, and so names no floor when it
- * resets the counter.
- */
+/** M27. A writer who saw this increment as void may have had no cell of it, so its reset names no floor. */
 function noteIncrement(
   root: DocumentNode | undefined,
   { path, birth, after }: Of<'increment'>,

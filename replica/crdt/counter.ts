@@ -95,10 +95,7 @@ export function countNothing(cells: readonly Cell[], origin: Origin, birth: numb
   return here === undefined ? cells : replaceCell(cells, voidUpTo(here, after));
 }
 
-/**
- * M26, M27. Notes that writers who had seen a transaction had seen these totals, although they may have
- * had no such cell.
- */
+/** M26, M27. Notes that writers who had seen a transaction had seen these totals, even if they had no such cell. */
 export function noteSeen(
   cells: readonly Cell[],
   origin: Origin,

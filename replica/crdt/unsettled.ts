@@ -41,9 +41,7 @@ export function rivalStates(state: DocumentState): readonly DocumentState[] {
   return rivals;
 }
 
-/**
- * The fields that a write has changed, among the maps that were divided. Replacing their presence entries unites them.
- */
+/** The fields that a write has changed, among the divided maps. Replacing their presence entries unites them. */
 export function dividedMapsWritten(before: DocumentState, after: DocumentState): readonly string[] {
   const creations = creationsOf(before);
   if (creations.length === 0) return none;

@@ -6,10 +6,7 @@ import type { DocumentNode, DocumentState } from './document-node.ts';
 import type { MapNode } from './map-node.ts';
 import { livenessOf, nodeOf } from './node.ts';
 
-/**
- * The state as if nothing had ever been written at the paths, which may leave it empty. Returns the same state if it
- * has nothing there.
- */
+/** The state as if nothing had ever been written at the paths. It may be empty, and is the same if nothing is there. */
 export function withoutFields(state: DocumentState, paths: readonly Path[]): DocumentState {
   const { map } = state.root;
   if (map === undefined) return state;

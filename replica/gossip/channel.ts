@@ -10,9 +10,6 @@ export interface Channel {
    * @param to a replica's id; undefined: all replicas
    */
   send(to: string | undefined, bytes: Uint8Array): Promise<void>;
-  /**
-   * Receives messages to this replica and to all replicas, as unchecked bytes from outside, which are
-   * valid in this turn.
-   */
+  /** Receives messages to this replica and to all, as unchecked bytes from outside, which are valid in this turn. */
   subscribe(received: (bytes: Uint8Array) => void): Promise<AsyncDisposable>;
 }

@@ -87,9 +87,7 @@ const networkFileSystems: ReadonlyMap<number, string> = new Map([
   [0x5346414f, 'AFS'],
 ]);
 
-/**
- * @returns a line for the operator if the folder is known to be on another machine: the lock cannot see holders there
- */
+/** @returns a line for the operator if the folder is known to be remote: the lock cannot see holders there */
 export async function networkWarning(folder: string): Promise<string | undefined> {
   const { type } = await statfs(folder).catch(() => ({ type: 0 }));
   const isShare = /^\\\\(?![?.]\\)/.test(folder);

@@ -150,9 +150,7 @@ export interface RemovedDocument {
   readonly time: Time;
 }
 
-/**
- * An embedded site in a data folder that is opened beside a Redis, until it has moved. docs/internals/protocol.md, P80.
- */
+/** An embedded site whose data folder is opened beside a Redis, until it has moved. docs/internals/protocol.md, P80. */
 export interface EmbeddedSite {
   readonly log: Log;
   /** The folder is a replica's from now on, for ever: its table is what the site was. Settles once it is flushed. */

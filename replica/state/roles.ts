@@ -18,10 +18,7 @@ export interface LogPlace {
   knownSince(since: Head | undefined): KnownHistory;
 }
 
-/**
- * A prefix that was loaded beside the present one, with the durable transactions that it lacks, and those
- * staged over them.
- */
+/** A prefix loaded beside the present one, with the durable transactions that it lacks, and those staged over them. */
 export interface NextState {
   readonly prefix: Prefix;
   readonly journaled: readonly StagedTransaction[];

@@ -135,9 +135,7 @@ export class Views {
     return this.#open.size;
   }
 
-  /**
-   * P95. Closes all views, because nobody can tell them what changes. Whoever reads one gets a StoreUnavailableError.
-   */
+  /** P95. Closes all views, because nobody can tell them what changes. Reading one throws a StoreUnavailableError. */
   abandonAll(): void {
     for (const view of [...this.#open]) view.abandon();
   }

@@ -32,10 +32,7 @@ function timeFrom(text: string): Time | undefined {
 const offsetOf = (zone: string): string =>
   /^[+-]/.test(zone) ? `${zone.slice(0, 3)}:${zone.length > 3 ? zone.slice(-2) : '00'}` : '+00:00';
 
-/**
- * An instant in the form in which it is stored: in UTC, with milliseconds. Texts of this form sort by time. Undefined
- * if the text is no instant.
- */
+/** An instant as it is stored: in UTC with milliseconds, so texts sort by time. Undefined if the text is no instant. */
 export function instantFrom(text: string): string | undefined {
   if (usualInstant.test(text)) return text;
   const time = timeFrom(text);

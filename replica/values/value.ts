@@ -17,9 +17,7 @@ export interface ValueObject {
 /** Numbers are finite. An integer is a number within +-(2^53-1), and outside of it a bigint within int64 or uint64. */
 export type Value = null | boolean | number | bigint | string | AttachmentToken | readonly Value[] | ValueObject;
 
-/**
- * V8 makes a hash table of each object without a prototype, which takes three times as long to fill and to go through.
- */
+/** V8 makes a hash table of each object without a prototype, which takes three times as long to fill and iterate. */
 class Members {
   [key: string]: Value;
   static {

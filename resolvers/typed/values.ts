@@ -28,10 +28,7 @@ export interface MapInDocument {
 export const memberField = ({ map }: MapInDocument, name: string): Value | undefined =>
   Object.hasOwn(map, name) ? map[name] : undefined;
 
-/**
- * The value in the form of its GraphQL type: JSON for `json` and `mapOf`, an Attachment for its token, a
- * MapInDocument for a map.
- */
+/** The value in its GraphQL form: JSON for `json` and `mapOf`, an Attachment for a token, a MapInDocument for a map. */
 export function shownValue(
   field: FieldDefinition,
   stored: Value | undefined,

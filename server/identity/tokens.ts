@@ -64,9 +64,7 @@ function claimsOf(token: string): ValueObject {
   return parseClaims(new TextDecoder().decode(base64url.decode(payload)), 'claims');
 }
 
-/**
- * The claims that OAuth defines as words with spaces between them (RFC 8693, section 4.2), and their usual other names.
- */
+/** The claims that OAuth defines as space-separated words (RFC 8693, section 4.2), and their usual other names. */
 const scopeClaim = /^(?:scopes?|scp)$/;
 
 /** The roles are a list of texts, the keys of an object, the words of a scope, or a single text. */

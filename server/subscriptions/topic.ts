@@ -104,8 +104,7 @@ export class Topic implements SubscribedTopic {
   }
 
   first(after: string | undefined): SharedEvent | undefined {
-    // L64. A source learns what to watch from the execution of its first event, so that of an earlier
-    // source is of no use.
+    // L64. A source learns what to watch by executing its first event, so an earlier source's execution is of no use.
     const name = `${this.#number} ${this.count} ${after ?? ''}`;
     // Keep it beyond this turn only if there are other subscribers, who may resume with the same token.
     if (this.#members.size <= 1) queueMicrotask(() => this.#members.size <= 1 && this.#host.forgetFirst(name));

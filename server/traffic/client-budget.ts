@@ -88,10 +88,7 @@ export class ClientBudget {
     if (client !== undefined && amount > 0) this.#add(client, this.#accountOf(client), amount);
   }
 
-  /**
-   * Like `charge`, once the amounts of all such calls in a period exceed an allowance, or the client has
-   * used much besides.
-   */
+  /** Like `charge`, once all such calls in a period exceed an allowance, or the client has used much besides. */
   chargeBeyond(allowance: number, client: string, amount: number): void {
     const account = this.#accountOf(client);
     const isModest = account.used < this.maximum * modestShare;

@@ -9,8 +9,7 @@ import type { Socket } from 'node:net';
 export function takenBytes(socket: Socket): number {
   // A connection in memory counts by itself.
   const own: unknown = '_handle' in socket ? socket._handle : socket;
-  // Under TLS, libuv's queue belongs to the handle below: the one above counts a chunk as queued until
-  // all of it is sent.
+  // Under TLS, libuv's queue belongs to the handle below: the one above counts a chunk as queued until all is sent.
   const handle = (typeof own === 'object' && own !== null && Reflect.get(own, '_parent')) || own;
   return numberOf(handle, 'bytesWritten') - numberOf(handle, 'writeQueueSize');
 }

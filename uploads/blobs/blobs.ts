@@ -97,8 +97,7 @@ export interface BlobStore {
   /** All blobs, in arbitrary order. Blobs that are kept or deleted meanwhile may be missing. */
   list(): AsyncIterable<StoredBlob>;
   /**
-   * Deletes what nobody continued for limits.partialKeepMilliseconds: partials of a name, and the rest of an
-   * interrupted `keep`.
+   * Deletes named partials and the remains of an interrupted `keep`, once idle for limits.partialKeepMilliseconds.
    * @param now milliseconds since 1970
    */
   prune(now: number): Promise<void>;

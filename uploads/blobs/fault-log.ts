@@ -1,6 +1,4 @@
-/**
- * Logs the faults of a bucket or disk, each kind once in a while: a fault meets every request for as long as it lasts.
- */
+/** Logs the faults of a bucket or disk, each kind once in a while: a fault meets every request while it lasts. */
 import { limits } from '../../common/limits.ts';
 import type { Logger } from '../../common/logger.ts';
 

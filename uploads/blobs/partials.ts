@@ -1,7 +1,4 @@
-/**
- * Partial blobs as files in a folder. Every store collects bytes here first: a blob is named by its hash, which is
- * known only at its end.
- */
+/** Partial blobs as files in a folder. Every store collects bytes here first: only the whole blob's hash names it. */
 import { randomUUID } from 'node:crypto';
 import { type FileHandle, mkdir, open, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,7 +1,4 @@
-/**
- * The body of a download: a whole attachment, a range of it, or several ranges as multipart/byteranges (RFC
- * 9110, section 14.6).
- */
+/** A download's body: a whole attachment, one range, or several as multipart/byteranges (RFC 9110, section 14.6). */
 import { Readable } from 'node:stream';
 import type { ByteRange } from '../blobs/blobs.ts';
 import type { AttachmentRecord } from '../records/attachments.ts';

@@ -1,7 +1,4 @@
-/**
- * Brings the requests of all tus clients into the form that @tus/server takes, and answers where it departs
- * from the protocol.
- */
+/** Adapts the requests of all tus clients to @tus/server, and answers where that departs from the protocol. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { contentTypeOf } from '../records/names.ts';
 

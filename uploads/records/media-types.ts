@@ -48,9 +48,7 @@ export async function mediaTypeOf(sample: Uint8Array, claimed: string): Promise<
   return hasSignature && (isText || !withoutSignature.test(claimed)) ? unknownContentType : claimed;
 }
 
-/**
- * Of TIFF and BigTIFF, in both byte orders. file-type also wants the directory, which is mostly at the end of the file.
- */
+/** Of TIFF and BigTIFF, in both byte orders. file-type also wants the directory, which is mostly at the file's end. */
 const tiffSignatures: ReadonlySet<string> = new Set(['49492a00', '4d4d002a', '49492b00', '4d4d002b']);
 
 async function guessOf(sample: Uint8Array): Promise<string | undefined> {

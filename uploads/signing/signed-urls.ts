@@ -67,9 +67,7 @@ export class SignedUrls implements Disposable {
     return seal(keys.newest, textOf(permit));
   }
 
-  /**
-   * @throws {ForbiddenError} it is of another attachment, altered or too old, or the sessions of its principal ended
-   */
+  /** @throws {ForbiddenError} it is of another attachment, altered or too old, or its principal's sessions ended */
   check(signature: string, attachment: string): Permission {
     const { now, sessionsEndedAt } = this.#options;
     const permit = this.#open(signature);

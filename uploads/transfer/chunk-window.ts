@@ -51,10 +51,7 @@ export class ChunkWindow {
     return added;
   }
 
-  /**
-   * Buffers a copy of a chunk. False, without effect, if it was not requested, has arrived already or has
-   * the wrong length.
-   */
+  /** Buffers a copy of a chunk. False, without effect, if it is unrequested, a duplicate or of the wrong length. */
   accept({ offset, bytes }: Chunk): boolean {
     if (this.#wantedByOffset.get(offset)?.length !== bytes.length) return false;
     this.#wantedByOffset.delete(offset);

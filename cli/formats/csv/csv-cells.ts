@@ -28,10 +28,7 @@ export const isTotal = (cell: string): boolean => /^\s*(?:(?:grand )?totals?|sum
 /** Spreadsheets run a cell that begins so: https://owasp.org/www-community/attacks/CSV_Injection */
 export const isFormula = (text: string): boolean => /^(?:\s*[-=+@＝＋－＠]|[\t\r\n])/.test(text);
 
-/**
- * Whether a text would be taken for something else. Apostrophes before it do not count, so that a marked text
- * is marked again.
- */
+/** Whether a text would be misread. Leading apostrophes do not count, so that a marked text is marked again. */
 function needsMark(marked: string, isDefined: boolean): boolean {
   const text = marked.replace(/^'+/, '');
   if (isBlank(text) || isFormula(text) || isNull(text, undefined)) return true;

@@ -1,7 +1,4 @@
-/**
- * Reads a table twice: first to learn how it spells its values, then for its documents. So an open
- * question stores nothing.
- */
+/** Reads a table twice, to learn how it spells values and then for documents, so an open question stores nothing. */
 import { limits } from '../../../common/limits.ts';
 import { printable } from '../../../common/printable.ts';
 import { formatKeypath, type Path } from '../../../replica/values/keypath.ts';

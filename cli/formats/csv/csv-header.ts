@@ -1,6 +1,4 @@
-/**
- * What the name of a column means: a keypath, such as `address.city`, with `:json` at its end if its cells hold JSON.
- */
+/** What the name of a column means: a keypath, such as `address.city`, followed by `:json` if its cells hold JSON. */
 import { BadUserInputError } from '../../../common/errors.ts';
 import { type Path, parseKeypath } from '../../../replica/values/keypath.ts';
 import { type Field, idDefinition, looseName, memberOf } from '../../client/fields.ts';

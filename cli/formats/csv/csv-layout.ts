@@ -57,10 +57,7 @@ export function layoutOf(head: string, reading: Reading): Layout | undefined {
   return best;
 }
 
-/**
- * The share of rows that fit. Any text is an even table of one column, so that reading counts only if no
- * other is plausible.
- */
+/** The share of rows that fit. Any text fits one column, so that reading counts only if no other is plausible. */
 const rank = ({ dialect, titles, below, even }: Candidate): number =>
   dialect.separator === noSeparator ? 0 : (even + 1) / (titles + below.length + 1);
 

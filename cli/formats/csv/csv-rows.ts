@@ -6,10 +6,7 @@ import type { FileOptions } from '../../client/reading.ts';
 
 export interface Dialect {
   readonly separator: string;
-  /**
-   * `quotes`: RFC 4180. `backslash`: the text formats of PostgreSQL and MySQL. `none`: each character
-   * stands for itself.
-   */
+  /** `quotes`: RFC 4180. `backslash`: the text formats of PostgreSQL and MySQL. `none`: nothing is escaped. */
   readonly escapes: NonNullable<FileOptions['escapes']>;
   /** Whether spaces around cells only line them up. */
   readonly isPadded: boolean;

@@ -95,10 +95,7 @@ export function certain<More extends readonly unknown[]>(
   };
 }
 
-/**
- * A filter that holds for the same settled documents, and for at least the same unsettled ones. The same if it
- * has no `certain`.
- */
+/** Matches the same settled documents and at least the same unsettled ones. A filter without `certain` stays as is. */
 export function ifSettled(filter: Filter | undefined): Filter | undefined {
   if (filter?.kind === 'certain') return filter.filter;
   if (filter === undefined || !('filters' in filter)) return filter;

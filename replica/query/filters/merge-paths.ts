@@ -1,6 +1,4 @@
-/**
- * Keypaths at which filters and indexes find what merges have done to a document. No document has such keys of its own.
- */
+/** Keypaths at which filters and indexes find what merges did to a document. No document has such keys of its own. */
 import type { DocumentState } from '../../crdt/document-node.ts';
 import { hasConflicts, isUnsettled } from '../../crdt/unsettled.ts';
 import type { Path } from '../../values/keypath.ts';

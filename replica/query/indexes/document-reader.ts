@@ -1,7 +1,4 @@
-/**
- * The reader of documents at one version. Queries read it, views overlay one with another, and the folders
- * above receive it.
- */
+/** Reads documents at one version. Queries use it, views overlay one with another, and the folders above receive it. */
 
 import type { Path } from '../../values/keypath.ts';
 import type { StoredDocument } from '../stored-document.ts';

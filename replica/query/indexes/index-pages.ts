@@ -32,10 +32,7 @@ export function pageAt({ pages }: PagesBelow, child: number): number {
 export const countOf = ({ ids, below }: IndexPage): number =>
   below === undefined ? ids.length : below.counts.reduce((sum, count) => sum + count, 0);
 
-/**
- * The place, from `from` on, of the page's first entry that comes after another entry. It is a loop of its own because
- * each write looks for several.
- */
+/** The place of the first entry after `entry`, from `from` on. It has its own loop, as each write looks for several. */
 export function placeAfter(page: IndexPage, entry: IndexEntry, from: number): number {
   const { ids } = page;
   let low = from;
@@ -172,10 +169,7 @@ export function removeChild(branch: IndexPage, child: number): void {
 const entryBytes = 16;
 const changeBytes = 56;
 
-/**
- * About the memory of a page's entries and buffers. One id stands for all, as a look at each would miss the
- * processor's cache.
- */
+/** Estimates the memory of a page's entries and buffers. One id stands for all: reading each misses the CPU cache. */
 export function bytesOfPage({ ids, keys = [], below }: IndexPage): number {
   const idBytes = bytesOfKey(ids.at(-1));
   let bytes = (entryBytes + idBytes) * ids.length + bytesOfKeys(keys);

@@ -33,14 +33,9 @@ import {
 } from './index-pages.ts';
 import type { IndexEntry, SortedIndex } from './sorted-index.ts';
 
-/**
- * The most entries of a leaf, and the most changes in a branch: with short ids, either fits into a page of the disk.
- */
+/** The most entries of a leaf, and the most changes in a branch: with short ids, either fits into a disk page. */
 const usualWidth = 160;
-/**
- * The fewer pages a branch has below it, the more changes it hands to each at once. Ten million entries lie
- * six levels deep.
- */
+/** The fewer children a branch has, the more changes it hands to each at once. Ten million entries take six levels. */
 const mostChildren = 16;
 /** The most memory of a page's keys, if it has more than a few: a document may have megabytes in an indexed field. */
 const mostKeyBytes = 64 * 1024;
@@ -73,10 +68,7 @@ interface FoundLeaf {
 export class PagedIndex implements SortedIndex {
   readonly #pages: Pages;
   readonly #width: number;
-  /**
-   * Readers mostly ask for neighbours. It holds as long as the root is the same: a draft that changes the
-   * index brings another.
-   */
+  /** Readers mostly ask for neighbours. It holds until the root changes, as it does when a draft changes the index. */
   readonly #lastFound = new WeakMap<IndexPage, FoundLeaf>();
 
   /** @param width the most entries of a leaf */

@@ -25,9 +25,7 @@ export interface OrderedPlan {
   /** The same entries for a later turn, if the reader is a view. @throws {HistoryUnavailableError} the index is gone */
   readonly entriesNow: () => OrderedEntries;
   readonly isMatch: Predicate | undefined;
-  /**
-   * How many entries a page tests at most. From there on it is cheaper to find all matches by the filter's own indexes.
-   */
+  /** The most entries that a page tests. Beyond that, it is cheaper to find all matches by the filter's own indexes. */
   readonly longestWalk: number;
 }
 
@@ -36,10 +34,7 @@ const readAtOnce = 256;
 /** The same for the entries of an index that is asked for again after each pause. */
 const entriesAtOnce = 256;
 
-/**
- * All matching documents of a collection, in arbitrary order. They come in batches, some of them empty: the caller may
- * pause after each.
- */
+/** All matches in a collection, in any order. They come in batches, some empty, so the caller may pause after each. */
 export function* matching(
   reader: DocumentReader,
   collection: string,

@@ -1,7 +1,6 @@
 /**
- * An index has exactly the matches of a rule only among settled documents (R1, R2). The others are few, and have
- * an index of their own: so a plan tests these, leaves out the entries of those that fail, and still counts
- * without reading.
+ * An index has exactly the matches of a rule only among settled documents (R1, R2). The others are few and have their
+ * own index, so a plan tests them, leaves out the entries of those that fail, and still counts without reading.
  */
 import type { Path } from '../../values/keypath.ts';
 import { fieldReader } from '../filters/fields.ts';

@@ -37,9 +37,7 @@ export function* openLiveQuery(
   return new SortedResult(definition, yield* Matches.read(definition, reader, slack, first));
 }
 
-/**
- * The whole result as a change from nothing: the first event of a reader. It costs nothing until `inserted` is read.
- */
+/** The whole result as a change from nothing: a reader's first event. It costs nothing until `inserted` is read. */
 export function wholeResult(result: DocumentList): ResultChange {
   let inserted: ResultChange['inserted'] | undefined;
   return {

@@ -1,7 +1,4 @@
-/**
- * The changes since a version that is still being read: one for each document, from its state then to
- * its present state.
- */
+/** The changes since a version that is still being read: one per document, from its state then to its present one. */
 import type { Steps } from '../../environment/turns.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
 import type { DocumentChange } from './result-change.ts';
@@ -14,10 +11,7 @@ export interface FirstVersion {
   readonly missed: MissedChanges;
   /** How many documents may be in memory. */
   readonly most: number;
-  /**
-   * Whether it is read again for its readers. Then no limit refuses it: they learn of its size as they
-   * do after a change.
-   */
+  /** Whether it is read again for its readers. Then no limit refuses it: they learn its size as after a change. */
   readonly hasReaders?: boolean;
 }
 

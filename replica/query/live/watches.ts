@@ -1,7 +1,4 @@
-/**
- * Tells watchers which changes may concern their filters. Unlike a live query, a watch reads nothing and
- * keeps no document.
- */
+/** Tells watchers which changes may concern their filters. Unlike a live query, a watch reads and keeps no document. */
 import type { DocumentReader } from '../indexes/document-reader.ts';
 import { QueryIndex } from './query-index.ts';
 import type { DocumentChange, Watched } from './result-change.ts';

@@ -48,9 +48,8 @@ export function* orderedPage(
 }
 
 /**
- * The matching documents in the order of a plan. These generators must not be closures: V8 gives each new
- * generator function a hidden class in the old generation, which would keep the whole request alive until a full
- * garbage collection.
+ * The matching documents in the order of a plan. These generators must not be closures: V8 gives each new generator
+ * function a hidden class in the old generation, which would keep the whole request alive until a full collection.
  */
 class OrderedMatches {
   readonly #reader: DocumentReader;

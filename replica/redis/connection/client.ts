@@ -1,7 +1,4 @@
-/**
- * What all clients of a Redis deployment share: credentials and TLS; and the plain clients that ask
- * where the master is.
- */
+/** The credentials and TLS that all clients of a Redis deployment share, and plain clients that ask for the master. */
 import { isIP } from 'node:net';
 import { type ConnectionOptions, checkServerIdentity } from 'node:tls';
 import { Redis, type RedisOptions } from 'ioredis';

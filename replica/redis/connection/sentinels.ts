@@ -14,9 +14,7 @@ export class SentinelLocator implements Locator {
   readonly #address: SentinelsAddress;
   readonly #moved: () => void;
   readonly #sentinels: Informants;
-  /**
-   * By the name of the sentinel. If the old master is only cut off from the others, nothing else reports the new one.
-   */
+  /** By the sentinel's name. If the old master is only cut off from the others, nothing else reports the new one. */
   readonly #listeners = new Map<string, Redis>();
   #master: RedisHost | undefined;
   #reports = 0;

@@ -1,7 +1,4 @@
-/**
- * P11. Checks that a reply has the shape of its command's. Otherwise it is another command's, and says
- * nothing about the site.
- */
+/** P11. Checks a reply's shape. A reply of the wrong shape is another command's, and says nothing about the site. */
 import { outOfStep } from './problems.ts';
 
 /** Rejects as a command with an unknown outcome does. */

@@ -42,9 +42,7 @@ if tonumber(ARGV[3]) > 0 then redis.call('SET', KEYS[4], ARGV[1], 'PX', ARGV[3])
 return {ARGV[1], '0', ARGV[2]}
 `;
 
-/**
- * P83. KEYS: log. ARGV: the log's id, a format. Returns 1 if the site is written in that format from now on, else 0.
- */
+/** P83. KEYS: log. ARGV: the log's id, a format. Returns 1 if the site is now written in that format, else 0. */
 const raiseFormatScript = `${headFunctions}
 local head = head_of(KEYS[1])
 if head[1] ~= ARGV[1] or tonumber(format_of(head[4])) >= tonumber(ARGV[2]) then return 0 end

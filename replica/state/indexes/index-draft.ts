@@ -7,10 +7,7 @@ import type { Records } from './index-records.ts';
 import type { StoredIndex } from './stored-index.ts';
 
 export class IndexDraft implements Records {
-  /**
-   * The version of the indexes that it changes, and the one that it leads to: objects that are equal
-   * only to themselves.
-   */
+  /** The version of the indexes that it changes, and the one it leads to: objects that equal only themselves. */
   readonly from: object;
   readonly to = {};
   readonly #earlier: IndexDraft | undefined;

@@ -1,6 +1,4 @@
-/**
- * Keeps the indexes of a prefix in its table: numbers them, deletes the records of dropped ones, and takes over drafts.
- */
+/** Keeps a prefix's indexes in its table: numbers them, deletes the records of dropped ones, and takes over drafts. */
 import { isUndecodable } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
 import { type IndexHeader, isPage } from '../../codec/index-codec.ts';
@@ -117,10 +115,7 @@ export class IndexStore {
     return Math.max(0, this.changedCount - Math.floor(this.#options.recentBytes / pageBytes));
   }
 
-  /**
-   * Gives records to the table: all that changed, or so many of them. `written` or `notWritten` has to be called before
-   * this is called again.
-   */
+  /** Gives the table up to `limit` changed records. Call `written` or `notWritten` before calling this again. */
   give(limit = Number.POSITIVE_INFINITY): readonly ChangedRecord[] {
     return [...this.#records.give(limit), ...this.#deletions()];
   }

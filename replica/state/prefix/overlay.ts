@@ -25,10 +25,7 @@ export interface States {
   collections(): Iterable<string>;
 }
 
-/**
- * All documents whose ids come after one, up to another: `last`, or the last one of the collection if
- * that is undefined.
- */
+/** All documents whose ids come after one and up to `last`, or to the end of the collection if that is undefined. */
 export interface StatesRange {
   readonly states: readonly (readonly [id: string, state: DocumentState])[];
   readonly last: string | undefined;

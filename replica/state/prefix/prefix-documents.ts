@@ -78,10 +78,7 @@ export class PrefixDocuments implements States {
     return state;
   }
 
-  /**
-   * The documents of a collection, in any order, within one turn. A collection that fits into memory stays there after
-   * it was scanned once.
-   */
+  /** A collection's documents in any order, within one turn. If they fit into memory, they stay there after a scan. */
   *states(collection: string): Iterable<readonly [string, DocumentState]> {
     const unwritten = new Map([...this.#given.ofCollection(collection), ...this.#changed.ofCollection(collection)]);
     for (const [id, { state }] of unwritten) if (state) yield [id, state];
@@ -207,10 +204,7 @@ export class PrefixDocuments implements States {
     return this.#changed.size;
   }
 
-  /**
-   * Gives documents to the table: all that changed, or so many of them. `written` or `notWritten` has to end before
-   * this is called again.
-   */
+  /** Gives the table up to `limit` changed documents. `written` or `notWritten` must end before the next call. */
   give(limit = Number.POSITIVE_INFINITY): readonly KeptRecord[] {
     if (limit < this.#changed.size) {
       for (const [collection, id, known] of this.#changed) {

@@ -49,10 +49,7 @@ class Generation {
   }
 }
 
-/**
- * Two generations: once the younger one has half of the limit, it becomes the older one, and what only that one
- * had is forgotten.
- */
+/** Two generations: at half of the limit, the younger replaces the older, and what only the older had is forgotten. */
 export class RecentDocuments {
   readonly #maximumBytes: number;
   #younger = new Generation();

@@ -1,7 +1,4 @@
-/**
- * Decides what a replica does if the log does not continue at its position. Pure.
- * docs/internals/protocol.md, P44 and P45.
- */
+/** Decides, purely, what to do if the log does not continue at our position. docs/internals/protocol.md, P44, P45. */
 
 import type { Head, Origin } from '../../crdt/version.ts';
 import { isAncestor } from '../../history/closed-logs.ts';

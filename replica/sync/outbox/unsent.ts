@@ -97,9 +97,7 @@ export class Unsent implements OwnWrites {
     this.#hiddenCount += 1;
   }
 
-  /**
-   * Whether a hidden transaction has an idempotency key. There are hidden ones only after a restart or a loaded log.
-   */
+  /** Whether a hidden transaction has an idempotency key. Hidden ones exist only after a restart or a loaded log. */
   hidesKey(key: string): boolean {
     if (this.#hiddenCount === 0) return false;
     for (const { stage, transaction } of this.#journaled.values())
