@@ -37,8 +37,7 @@ export interface Rights {
   /** A13. The rules that allow updating a document as it is. Ask first: the write may change referred documents. */
   updateRulesFor(before: StoredDocument, referred: Referred): UpdateRules;
   /**
-   * Judges a new document by the rules of `create`, and an existing one by the rules of `update` and by the
-   * fields that differ.
+   * Judges a new document by the `create` rules, and an existing one by the `update` rules and the changed fields.
    * @param former undefined if the upsert creates the document
    * @param fields the fields that the request gave: judging the difference alone would tell whether a guess at a
    *   hidden value is right

@@ -1,7 +1,6 @@
 /**
- * Who gets a name that several want. docs/guide/upgrades.md, "Names". A release adds built-in and derived names,
- * so these rank last: the names of the definitions and of custom resolvers come first, then the derived ones, then
- * the built-in ones.
+ * Who gets a name that several want. docs/guide/upgrades.md, "Names". Names of the definitions and of custom resolvers
+ * come first. Derived names and then built-in ones rank last, because a release adds to them.
  */
 import { invariant } from '../common/invariant.ts';
 import type { CollectionDefinition } from './definitions.ts';

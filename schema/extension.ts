@@ -88,8 +88,7 @@ function typed(value: unknown, name: string, retain: (items: number) => void): u
 }
 
 /**
- * An operation without an end would keep its version of all documents in memory, and let others with its
- * idempotency key wait.
+ * An endless operation would keep its version of all documents in memory, and block others with its idempotency key.
  * @param name of the field
  */
 function inTime(work: Promise<unknown>, name: string): Promise<unknown> {

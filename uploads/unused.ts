@@ -16,8 +16,7 @@ import { attachmentsCollection } from './records/attachments.ts';
 type Step = 'MARK' | 'UNMARK' | 'EXPIRE' | 'REMOVE';
 
 /**
- * What is due for the record of an attachment; undefined if nothing is, or if it is not known yet which documents
- * contain it (U6).
+ * What is due for an attachment's record; undefined if nothing is, or the documents that contain it are unknown (U6).
  * @param now milliseconds since 1970
  */
 export function dueStep(reader: DocumentReader, attachment: string, now: number): Step | undefined {

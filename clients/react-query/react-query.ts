@@ -1,7 +1,6 @@
 /**
- * TanStack Query with live queries: `useQuery(liveQueryOptions(document))` shows a result that changes with the
- * server's data. A query subscribes while a component shows it. Its data stays in the cache, and the next component
- * resumes from there.
+ * TanStack Query with live queries: `useQuery(liveQueryOptions(document))` shows a result that follows the server's
+ * data. A query subscribes while a component shows it. Its data stays cached, and the next component resumes from it.
  */
 import {
   type QueryClient,

@@ -30,8 +30,7 @@ export interface Selection {
 const longestPage = 10_000;
 
 /**
- * The documents of all selections together contain those of the query, and perhaps more: TanStack DB filters and
- * sorts them again.
+ * Together, the selections contain the query's documents and perhaps more: TanStack DB filters and sorts them again.
  * @param always holds for all documents of the collection
  */
 export function selectionsOf({ where, orderBy, limit, offset = 0 }: LoadSubsetOptions, always?: Filter): Selection[] {

@@ -57,8 +57,7 @@ export interface StateWatcher {
   /** The durable state changed. `changes` is empty if readers see no difference. */
   changed?(changes: readonly DocumentChange[]): void;
   /**
-   * P95. Another prefix has replaced the former one, and nobody has listed the documents that differ. `changed`
-   * follows, without any.
+   * P95. A new prefix has replaced the former, with no list of the documents that differ. `changed` follows with none.
    * @param changes from the new prefix to the durable state
    */
   replaced?(changes: readonly DocumentChange[]): void;

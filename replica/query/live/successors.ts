@@ -1,7 +1,6 @@
 /**
- * P95. The results of live queries over a state that is to replace the present one. A result that takes few steps
- * is read by itself. All others of a collection share one scan, as thousands of clients may each have a filter that
- * no index serves.
+ * P95. The results of live queries over a state that is to replace the present one. A result of few steps is read by
+ * itself. The others of a collection share one scan: thousands of clients may each have a filter that no index serves.
  */
 import { atOnce, type Steps } from '../../environment/turns.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
