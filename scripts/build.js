@@ -85,9 +85,9 @@ function ensureBuilt({ configuration, target }) {
   const folder = `${target}-${process.pid}`;
   try {
     compile(configuration, folder);
-    // `npx tideline` runs it as a program.
-    const command = join(folder, 'cli/main.js');
-    if (existsSync(command)) chmodSync(command, 0o755);
+    // `npx tideline` runs them as programs.
+    const commands = ['cli/main.js', 'scripts/main.js'].map((path) => join(folder, path));
+    for (const command of commands.filter(existsSync)) chmodSync(command, 0o755);
     writeFileSync(stampOf(folder), stamp);
     install(target, folder, stamp);
   } finally {

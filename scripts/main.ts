@@ -1,5 +1,6 @@
+#!/usr/bin/env node
 /**
- * The command's path in the releases up to 2786244. Apps that their `create-tideline` made start
- * `dist/scripts/main.js`.
+ * The command's path in the release 2786244. Apps that its `create-tideline` made start `dist/scripts/main.js`, and so
+ * do the links that npx keeps for a clone.
  */
 import '../cli/main.ts';
