@@ -8,14 +8,14 @@ import type { Logger } from '../common/logger.ts';
 import { checkDefinitions } from '../definitions/check.ts';
 import type { CollectionSources } from '../definitions/language.ts';
 import type { SettingOptions } from './config/option-types.ts';
-import { asOption, readOptions } from './config/options.ts';
+import { asOption, readOptions, unknownOptions } from './config/options.ts';
 import { answerFetch } from './http/fetch.ts';
 import { openSystem } from './system.ts';
 import { openTideline } from './tideline.ts';
 
 export interface TidelineOptions extends SettingOptions {
-  /** What `defineCollections` returns. */
-  readonly collections: CollectionSources;
+  /** What `defineCollections` returns. Without it, the server has only the generic API. */
+  readonly collections?: CollectionSources | undefined;
   /** Receives the log, as pino's loggers do; without it, the log goes to standard error. */
   readonly logger?: Logger | undefined;
 }
@@ -38,12 +38,18 @@ export interface EmbeddedTideline {
  * @throws {DefinitionError}
  * @throws {TidelineError} if the start fails; nothing stays open
  */
-export async function createTideline({ collections, logger, ...options }: TidelineOptions): Promise<EmbeddedTideline> {
+export async function createTideline({
+  collections = {},
+  logger,
+  ...options
+}: TidelineOptions): Promise<EmbeddedTideline> {
   try {
     const configuration = readOptions(options, process.cwd(), existsSync);
-    const system = openSystem(configuration.logLevel);
+    const machine = openSystem(configuration.logLevel);
+    const system = { ...machine, logger: logger ?? machine.logger };
+    for (const line of unknownOptions(options)) system.logger.warn({}, line);
     const definitions = checkDefinitions(collections);
-    const tideline = await openTideline(configuration, definitions, { ...system, logger: logger ?? system.logger });
+    const tideline = await openTideline(configuration, definitions, system);
     const { ready, close } = tideline;
     const mountPath = configuration.publicUrl?.pathname.replace(/\/$/, '') ?? '';
     const handler: EmbeddedTideline['handler'] = (request, response) => {

@@ -1,10 +1,12 @@
 /** Reads the options of `createTideline`: the settings in camel case, so `redisUrl` is REDIS_URL. */
 import { hostname } from 'node:os';
+import { closest, distance } from 'fastest-levenshtein';
 import type { SettingName } from '../../common/errors.ts';
 import { objectFromJson } from '../../replica/values/json.ts';
 import { stringifyClaims } from '../identity/claims-json.ts';
 import { type Configuration, readCommonSettings } from './configuration.ts';
 import type { SettingOptions } from './option-types.ts';
+import { commonSettings } from './settings.ts';
 
 export const asOption: SettingName = (variable, value) => {
   const option = variable.toLowerCase().replace(/_(.)/g, (_, letter: string) => letter.toUpperCase());
@@ -23,6 +25,17 @@ export function readOptions(options: SettingOptions, folder: string, exists: (pa
   const source = { environment, hostName: hostname(), folder, exists, name: asOption };
   // The application decides where it listens, so everybody may be able to reach it.
   return readCommonSettings(source, { isOnLoopback: false, hasTls: false });
+}
+
+/** A line for each option that does not exist. They are no faults, as released programs may pass any. */
+export function unknownOptions(options: object): readonly string[] {
+  const known = Object.values(commonSettings).map(({ variable }) => asOption(variable));
+  return Object.entries(options).flatMap(([name, value]) => {
+    if (value === undefined || known.includes(name)) return [];
+    const nearest = closest(name, known);
+    const remedy = distance(name, nearest) <= 2 ? `did you mean ${nearest}?` : 'remove it';
+    return [`the option ${JSON.stringify(name)} does not exist, and has no effect: ${remedy}`];
+  });
 }
 
 /** The text of the variable: lists with commas, objects as JSON. */

@@ -70,6 +70,25 @@ describe('the options', () => {
     await expect(open({ collections: { ...invalid } })).rejects.toMatchObject({ code: 'DEFINITION' });
   });
 
+  it('that do not exist are named in the log, with the one that may be meant', async () => {
+    const warn = vi.fn();
+    const mistyped: object = { redisURL: 'redis://127.0.0.1:1', port: 4001, unset: undefined };
+    await (await open({ ...mistyped, logger: { ...logger, warn } })).close();
+    expect(warn.mock.calls.map(([, line]) => line)).toEqual([
+      'the option "redisURL" does not exist, and has no effect: did you mean redisUrl?',
+      'the option "port" does not exist, and has no effect: remove it',
+    ]);
+  });
+
+  it('need no collections, as a server needs no definitions', async () => {
+    const tideline = await open({ collections: undefined });
+    await tideline.ready;
+    const query = '{ documents(collection: "notes") { totalCount } }';
+    const answer = await (await tideline.fetch(post('http://localhost/graphql', query))).json();
+    await tideline.close();
+    expect(answer).toEqual(showing({ documents: { totalCount: 0 } }));
+  });
+
   it('are named in the faults of later steps too, where paths stay as they are', async () => {
     const folder = join(dataDir, 'DATA_DIR');
     await (await open({ dataDir: folder })).close();
