@@ -21,7 +21,7 @@ import { checkName, hasIn, membersWithNamedIds, namedId, writableId } from './do
 import type { DocumentArguments } from './documents.ts';
 import { checkFilter, checkSelection, type FilterInput, scopeOf } from './filters.ts';
 import { type DocumentName, type DocumentView, encodeGlobalId } from './global-ids.ts';
-import { checkAttachments, checkOperations, namedAttachments, type UpdateOperationInput } from './operations.ts';
+import { checkAttachments, checkOperations, namedAttachments, type UpdateOperationInput } from './update-operations.ts';
 
 export interface DocumentPayload {
   readonly document: StoredDocument;

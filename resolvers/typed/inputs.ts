@@ -6,7 +6,7 @@ import { storedKey } from '../../definitions/names.ts';
 import { fieldAt } from '../../definitions/values.ts';
 import type { UpdateOperation } from '../../replica/crdt/writes.ts';
 import type { Path } from '../../replica/values/keypath.ts';
-import { checkFinite } from '../operations.ts';
+import { checkFinite } from '../update-operations.ts';
 import { isTypedInput, type TypedInput } from './filters.ts';
 
 /** A typed input as JSON of the generic API, and the attachments that it refers to. */

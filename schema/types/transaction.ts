@@ -1,6 +1,6 @@
 /** Adds the `transactions` subscription and its events to the schema. */
 import { globalId } from '../../resolvers/document.ts';
-import * as transactions from '../../resolvers/transactions.ts';
+import * as transactions from '../../resolvers/transaction-feed.ts';
 import { argumentDescriptions, resumeArgument } from '../builder/arguments.ts';
 import type { Builder } from '../builder/builder.ts';
 import { eventToken } from './live-events.ts';

@@ -293,7 +293,7 @@ export class Outbox implements LinkWatcher {
 
   #cutOff(): void {
     this.#problem = this.#options.log.problem ?? this.#problem;
-    if (this.#problem !== undefined) this.#options.logger.warn({ problem: this.#problem }, 'the site takes no writes');
+    if (this.#problem !== undefined) this.#options.logger.warn({ problem: this.#problem }, 'the log takes no writes');
   }
 
   #reached(): void {

@@ -15,9 +15,7 @@ import { connected, documentedRights, quiet } from './sites.ts';
 
 const documentation = readFileSync(new URL('../../../docs/guide/redis.md', import.meta.url), 'utf8');
 const rules = documentedRights('tideline');
-const clusterRules = [
-  ...(/^- On a cluster, add (.*)$/m.exec(documentation)?.[1] ?? '').matchAll(/`([^`]+)`/g),
-];
+const clusterRules = [...(/^- On a cluster, add (.*)$/m.exec(documentation)?.[1] ?? '').matchAll(/`([^`]+)`/g)];
 const since7 = clusterRules.at(-1)?.[1]?.split(/\s+/) ?? [];
 const onClusters = clusterRules.slice(0, -1).flatMap(([, text]) => text?.split(' ') ?? []);
 
