@@ -12,6 +12,7 @@ import { redisChannel } from './channel.ts';
 import { ClusterChunkServers } from './cluster-chunks.ts';
 import { describeAddress, parseRedisUrl } from './connection/address.ts';
 import { Connection } from './connection/connection.ts';
+import { LongStrings } from './connection/long-strings.ts';
 import { serverFaults } from './connection/server-faults.ts';
 import { Subscriber } from './connection/subscriber.ts';
 import { redisGossip } from './gossip.ts';
@@ -46,13 +47,24 @@ export function openRedisSite({ url, namespace, logger }: RedisSiteOptions): Red
   const keys = keysOf(namespace, address.database);
   const reachability = new Reachability(redis, logger);
   const failed = (problem: string) => reachability.failed(problem);
-  const connect = (role: string, commandTimeoutMilliseconds: number) =>
-    new Connection({ address, key: keys.log, name: `tideline:${role}`, commandTimeoutMilliseconds, failed });
+  const connect = (role: string, commandTimeoutMilliseconds: number, longStrings?: LongStrings) =>
+    new Connection({
+      address,
+      key: keys.log,
+      name: `tideline:${role}`,
+      commandTimeoutMilliseconds,
+      failed,
+      longStrings,
+    });
 
   const writer = connect('writer', limits.appendDeadlineMilliseconds);
   const reader = connect('reader', limits.readDeadlineMilliseconds);
   const follower = connect('follower', limits.appendDeadlineMilliseconds);
-  const transfers = connect('transfers', limits.appendDeadlineMilliseconds);
+  const transfers = connect(
+    'transfers',
+    limits.appendDeadlineMilliseconds,
+    new LongStrings(2 * limits.transferChunkBytes),
+  );
   const connections = [writer, reader, follower, transfers];
 
   // A replica without its subscription is late, but not cut off: it can still read and write the log.

@@ -10,7 +10,9 @@ import { limits } from '../../../common/limits.ts';
 import type { RedisAddress } from './address.ts';
 import type { Locator } from './client.ts';
 import { connectorOptions, locatorOf, type ServerInfo } from './connector.ts';
+import type { LongStrings } from './long-strings.ts';
 import { explained, outOfStep } from './problems.ts';
+import { Publish } from './publish.ts';
 import { guardReplies } from './reply-guard.ts';
 
 export interface ConnectionOptions {
@@ -25,6 +27,8 @@ export interface ConnectionOptions {
   /** The time-out of a command; its outcome is then unknown. */
   readonly commandTimeoutMilliseconds: number;
   readonly failed: (problem: string) => void;
+  /** For a connection that receives long messages. */
+  readonly longStrings?: LongStrings;
 }
 
 /**
@@ -39,6 +43,7 @@ export class Connection {
   readonly tried: Promise<void>;
   readonly #failed: (problem: string) => void;
   readonly #locator: Locator;
+  readonly #longStrings: LongStrings | undefined;
   readonly #changed = new Set<() => void>();
   readonly #timer: NodeJS.Timeout;
   #ready = false;
@@ -50,15 +55,16 @@ export class Connection {
   #stillTurns = 0;
   #asked = 0;
 
-  constructor({ address, key, name, commandTimeoutMilliseconds, failed }: ConnectionOptions) {
+  constructor({ address, key, name, commandTimeoutMilliseconds, failed, longStrings }: ConnectionOptions) {
     this.#failed = failed;
+    this.#longStrings = longStrings;
     this.#locator = locatorOf(address, key, () => this.renew('the sentinels report another master'));
     const found = (info: ServerInfo) => {
       this.#isSharded = address.kind === 'CLUSTER' && hasShardedPubSub(info);
       return !this.#isElsewhere;
     };
     this.redis = new Redis({
-      ...connectorOptions({ address, locator: this.#locator, failed, found }),
+      ...connectorOptions({ address, locator: this.#locator, failed, found, longStrings }),
       connectionName: name,
       disableClientInfo: true,
       lazyConnect: true,
@@ -103,8 +109,7 @@ export class Connection {
   }
 
   async publish(channel: string, message: Buffer): Promise<void> {
-    if (this.#isSharded) await this.redis.spublish(channel, message);
-    else await this.redis.publish(channel, message);
+    await this.redis.sendCommand(new Publish(this.publishCommand, channel, message));
   }
 
   async subscribe(channels: Iterable<string>): Promise<void> {
@@ -117,11 +122,12 @@ export class Connection {
     else await this.redis.unsubscribe(...channels);
   }
 
+  /** @param received gets bytes that are valid in this turn */
   onMessage(received: (channel: string, bytes: Buffer) => void): void {
     const take = (channel: unknown, bytes: unknown) => {
       if (!Buffer.isBuffer(channel) || !Buffer.isBuffer(bytes)) return this.renew(outOfStep);
       try {
-        received(channel.toString(), bytes);
+        received(channel.toString(), (bytes.length === 0 ? this.#longStrings?.take() : undefined) ?? bytes);
       } catch (error) {
         // A fault of this program, which the guard of replies would take for one of Redis.
         process.nextTick(() => {

@@ -10,6 +10,7 @@ import { limits } from '../../../common/limits.ts';
 import type { RedisAddress } from './address.ts';
 import { credentialOptions, type Locator, tlsOptions } from './client.ts';
 import { clusterLocator } from './cluster.ts';
+import type { LongStrings } from './long-strings.ts';
 import { outOfStep } from './problems.ts';
 import { SentinelLocator } from './sentinels.ts';
 
@@ -28,6 +29,7 @@ export interface ConnectorOptions {
   readonly failed: (problem: string) => void;
   /** Called before each time that the connection becomes ready. Returns false to reject the server's state. */
   readonly found: (info: ServerInfo) => boolean;
+  readonly longStrings: LongStrings | undefined;
 }
 
 /** @param key whose slot's owner is to be found in a cluster @param moved called when sentinels report a new master */
@@ -58,7 +60,13 @@ function isMaster(info: ServerInfo, failed: (problem: string) => void): boolean 
   return false;
 }
 
-function masterConnector({ address, locator, failed, found }: ConnectorOptions): RedisOptions['Connector'] {
+function masterConnector({
+  address,
+  locator,
+  failed,
+  found,
+  longStrings,
+}: ConnectorOptions): RedisOptions['Connector'] {
   return class extends AbstractConnector {
     constructor() {
       super(limits.redisSilenceMilliseconds);
@@ -77,10 +85,13 @@ function masterConnector({ address, locator, failed, found }: ConnectorOptions):
       try {
         const place = await locator.find();
         if (!this.connecting) throw new Error('Connection is closed.');
-        this.stream =
+        const onread = longStrings?.onread((bytes) => stream.emit('data', bytes));
+        const options = { ...place, ...(onread ? { onread } : {}) };
+        const stream =
           address.tls && 'host' in place
-            ? connectTls({ ...place, ...tlsOptions(place.host, address) })
-            : connect(place);
+            ? connectTls({ ...options, ...tlsOptions(place.host, address) })
+            : connect(options);
+        this.stream = stream;
         this.stream.once('error', (error: Error) => {
           this.firstError = error;
         });
