@@ -1,0 +1,52 @@
+/**
+ * Selections: which documents a caller wants, and which of their fields. A reader that knows both can test a stored
+ * record by a few fields, and need not decode the others.
+ */
+import type { Path } from '../../values/keypath.ts';
+import type { StoredDocument } from '../stored-document.ts';
+import { isIdPath } from './fields.ts';
+import { compileFilter, type Filter, type Predicate } from './filter.ts';
+import { conflictsPath } from './merge-paths.ts';
+
+export interface Selection {
+  /** May be given a document that has only `fields`. */
+  readonly isMatch: Predicate;
+  /** The top-level fields that `isMatch` and the caller read; undefined for all of them. */
+  readonly fields: readonly string[] | undefined;
+  /**
+   * Whether the caller may keep the matches, or show them. If not, a match may be partial: it has the values of
+   * `fields`, but no other fields, and no true stamps.
+   */
+  readonly isWhole: boolean;
+}
+
+/** A reader of stored records. Callers go through `scanned` and `selected` (indexes/scan.ts), which serve any reader. */
+export interface SelectingReader {
+  /**
+   * The matches of a collection in arbitrary order. They come in batches, some empty; in a view, the caller may pause
+   * after each.
+   */
+  scan(collection: string, selection: Selection): Iterable<readonly StoredDocument[]>;
+  /** A document, if it matches. */
+  select(collection: string, id: string, selection: Selection): StoredDocument | undefined;
+}
+
+/** @param paths all that the caller reads in the matches besides their ids; undefined if it needs whole documents */
+export function selectionOf(filter: Filter | undefined, paths?: readonly Path[]): Selection {
+  const isWhole = paths === undefined;
+  const read = [...pathsOfFilter(filter), ...(paths ?? [])].filter((path) => !isIdPath(path));
+  const keys = read.map(([key]) => key);
+  // A conflict may be in any field.
+  const needsAll = keys.includes(undefined) || keys.includes(conflictsPath[0]) || (isWhole && filter === undefined);
+  const fields = needsAll ? undefined : [...new Set(keys.filter((key) => key !== undefined))];
+  return { isMatch: compileFilter(filter), fields, isWhole };
+}
+
+/** All documents with all their fields, for a caller that keeps none. */
+export const everything: Selection = { isMatch: () => true, fields: undefined, isWhole: false };
+
+function pathsOfFilter(filter: Filter | undefined): readonly Path[] {
+  if (filter === undefined) return [];
+  if ('filters' in filter) return filter.filters.flatMap(pathsOfFilter);
+  return 'filter' in filter ? pathsOfFilter(filter.filter) : [filter.path];
+}
