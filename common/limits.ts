@@ -157,12 +157,22 @@ export const limits = {
   auditedDocuments: 100,
   auditedNameCharacters: 200,
   /**
-   * The cost of one client's operations in a minute: 1,000 objects a second, which is far more than a user of an app
-   * needs, and takes about a hundredth of a processor, so that other clients do not notice.
+   * The cost of one client's operations in a minute: 10,000 objects or 1,000 writes a second. Half of it, which a
+   * client may use at once, is an import of 25,000 rows, or a first sync of 250,000.
    */
-  clientCostPerMinute: 60_000,
+  clientCostPerMinute: 600_000,
   /** The part of it that a client may use at once, as for an import: the rest becomes available evenly. */
   clientCostBurst: 1 / 2,
+  /** Q50. A client gets a millisecond of each replica's time for so much of its cost budget: by default, a tenth. */
+  costOfMillisecond: 100,
+  /** With less, a client that has used up its reserve would wait for more than a minute. */
+  leastClientMillisecondsPerMinute: 1_000,
+  /** The time that a client may use at once: dozens of screens, even with cold code on a slow machine. */
+  clientReserveMilliseconds: 10_000,
+  /** The time that its short operations may take beyond that, before it is refused. */
+  clientDebtMilliseconds: 500,
+  /** Its operations that wait for time: each holds a view. The screens of several tabs have fewer. */
+  clientWaitingOperations: 64,
   /** A client that was refused in the last second waits this long for each of its open requests. */
   slowdownMilliseconds: 250,
   /** No request waits longer for it: clients and proxies must see the refusal before they time out. */

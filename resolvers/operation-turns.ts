@@ -53,7 +53,8 @@ export class PacedList<Item> implements Iterable<Item | Promise<Item>> {
   constructor(items: readonly Item[], turns: Turns, meter: Meter | undefined) {
     this.#items = items;
     this.#turns = turns;
-    this.#meter = meter;
+    // The long lists of other clients wait for this one (L70), so it must not wait for its client's time.
+    this.#meter = meter && isLong(items) ? { begin: () => meter.begin(), took: (begun) => meter.took(begun) } : meter;
     // Custom resolvers may return promises, and one may reject before its turn has come.
     for (const item of items) if (item instanceof Promise) item.catch(ignore);
   }

@@ -36,7 +36,7 @@ export function createApi(parts: ApiParts): Router {
   const { isSchemaPublic, maximumUploadBytes, trustedDocumentsOnly: isTrustedOnly } = configuration;
   const policy = policyOf(configuration);
   const metrics = createMetrics(replica, () => attachments.counters, parts.collector.counters);
-  const { costs, uploads } = clientBudgets(configuration, usage, elapsed, metrics.limited);
+  const { costs, time, uploads } = clientBudgets(configuration, usage, system, metrics.limited);
   const budget = system.budget ?? new ByteBudget(limits.inFlightBytes);
   const openRights = everyRight(definitions);
   const rightsOf = identity.isOpen ? () => openRights : rightsByRules(definitions);
@@ -54,7 +54,7 @@ export function createApi(parts: ApiParts): Router {
     logger,
     observer: metrics,
     audit,
-    spending: new Spending({ budget: costs, elapsed, processorTime }),
+    spending: new Spending({ budget: costs, time, elapsed, processorTime }),
     isSchemaPublic,
     rightsOf,
     elapsed,

@@ -87,6 +87,8 @@ export interface Meter {
   /** @returns the time, for `took` */
   begin(): number;
   took(begun: number): void;
+  /** Q50. What the work must wait for before its next turn; undefined if it may go on. */
+  readonly pause?: () => Promise<void> | undefined;
 }
 
 export interface TurnsOptions {
@@ -160,10 +162,14 @@ export class Turns {
   /** Like `run`, from a later turn on. */
   runLater<Result>(steps: Steps<Result>, meter?: Meter): Promise<Result> {
     return this.later().then(() => {
+      const paused = meter?.pause?.();
+      if (paused !== undefined) return paused.then(() => this.runLater(steps, meter));
       const begun = meter?.begin();
-      const result = this.run(steps, meter);
-      if (begun !== undefined) meter?.took(begun);
-      return result;
+      try {
+        return this.run(steps, meter);
+      } finally {
+        if (begun !== undefined) meter?.took(begun);
+      }
     });
   }
 

@@ -49,7 +49,7 @@ export interface SettingOptions {
   readonly trustProxy?: number | undefined;
   /** The size of the largest file, in bytes. Default: 1 GiB. */
   readonly maxUploadBytes?: number | undefined;
-  /** What the operations of one client may cost in a minute. Default: `60000`. */
+  /** What the operations of one client may cost in a minute. Default: `600000`. */
   readonly clientCostPerMinute?: number | undefined;
   /** How many bytes one client may upload in a day. Default: 10 GiB. */
   readonly clientUploadBytesPerDay?: number | undefined;

@@ -111,6 +111,7 @@ export class Execution {
 
   #find(request: OperationRequest): Prepared | readonly unknown[] {
     try {
+      this.#options.spending?.checkTime(request);
       const query = this.#options.documents.textOf(request);
       const operation = this.#operations.find(query, request.operationName ?? undefined);
       if (!('definition' in operation)) return operation;

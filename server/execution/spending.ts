@@ -1,13 +1,14 @@
-/** Charges clients for their operations: an estimate before an operation runs, and its time if it runs for long. */
+/** Charges clients for their operations: an estimated cost before an operation runs, and the time of its turns. */
 import { OperationTooCostlyError } from '../../common/errors.ts';
 import type { Meter } from '../../replica/environment/turns.ts';
 import type { Operation } from '../operation/operation-cache.ts';
-import { costOfTime } from '../operation/operation-cost.ts';
 import type { OperationRequest } from '../operation/request.ts';
 import type { ClientBudget } from '../traffic/client-budget.ts';
+import type { ClientTime } from '../traffic/client-time.ts';
 
 export interface SpendingOptions {
   readonly budget: ClientBudget;
+  readonly time: ClientTime;
   /** A monotonic clock, in milliseconds. */
   readonly elapsed: () => number;
   /** The processor time of this process, in milliseconds. */
@@ -17,12 +18,6 @@ export interface SpendingOptions {
 /** The greatest age of the mark: reading the processor time takes as long as a small query. */
 const markMilliseconds = 10;
 
-/**
- * The time of each minute that costs a client nothing. Ordinary operations take some milliseconds each, too, while
- * their code is cold, or if a garbage collection meets them.
- */
-const freeTime = costOfTime(500);
-
 export class Spending {
   readonly #options: SpendingOptions;
   /** The processor time shortly before the present turn. */
@@ -30,6 +25,14 @@ export class Spending {
 
   constructor(options: SpendingOptions) {
     this.#options = options;
+  }
+
+  /** Must be called before an operation is parsed, as that takes time, too. @throws {RateLimitedError} */
+  checkTime({ client }: Pick<OperationRequest, 'client'>): void {
+    if (client === undefined) return;
+    const { budget, time } = this.#options;
+    const milliseconds = time.untilAdmitted(client);
+    if (milliseconds > 0) throw budget.refusal(client, time.rule, milliseconds);
   }
 
   /** Must be called before an operation runs. @throws {RateLimitedError} @throws {OperationTooCostlyError} */
@@ -47,9 +50,13 @@ export class Spending {
    * @returns undefined for a client without limits
    */
   meter({ client }: Pick<OperationRequest, 'client'>): Meter | undefined {
-    return client === undefined
-      ? undefined
-      : { begin: () => this.#begin(), took: (begun) => this.#took(begun, client) };
+    if (client === undefined) return undefined;
+    const meter: Meter = {
+      begin: () => this.#begin(),
+      took: (begun) => this.#took(begun, client),
+      pause: () => this.#options.time.pause(client, meter),
+    };
+    return meter;
   }
 
   #begin(): number {
@@ -60,10 +67,8 @@ export class Spending {
   }
 
   #took(begun: number, client: string): void {
-    const { budget, elapsed, processorTime } = this.#options;
-    const milliseconds = elapsed() - begun;
-    if (milliseconds < 1) return;
-    const computed = processorTime() - this.#mark.processorTime;
-    budget.chargeBeyond(freeTime, client, costOfTime(Math.min(milliseconds, computed)));
+    const { time, elapsed, processorTime } = this.#options;
+    const passed = elapsed() - begun;
+    time.charge(client, passed < 1 ? passed : Math.min(passed, processorTime() - this.#mark.processorTime));
   }
 }

@@ -2,7 +2,7 @@
  * Estimates what an operation costs before it runs. The unit is one object in a response. The cost is `baseCost`, plus
  * 1 for each object that the operation may return, plus `writeCost` for each document that it writes. The schema and
  * the requested sizes of lists determine these numbers. Nothing tells the length of a list without a size, or the work
- * of a scan, so clients also pay for the time of long operations. Source: IBM, GraphQL Cost Directives (slicing
+ * of a scan, so a client's time has a budget of its own (Q50). Source: IBM, GraphQL Cost Directives (slicing
  * arguments and sized fields).
  */
 
@@ -33,9 +33,6 @@ const writeCost = 10;
 
 /** The cost of parsing a text. @param bytes or characters */
 export const costOfText = (bytes: number): number => Math.ceil(bytes / 1_024);
-
-/** The cost of time in which nothing else can run. The estimate covers less than a millisecond. */
-export const costOfTime = (milliseconds: number): number => Math.floor(milliseconds) * 200;
 
 /** Arguments that determine the length of a list: a number, or another list. */
 const sizeArguments: ReadonlySet<string> = new Set(['first', 'last', 'ids', 'documents']);

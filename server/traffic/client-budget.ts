@@ -38,8 +38,6 @@ interface Account {
   used: number;
   /** The part of `used` that was not reported yet. */
   unreported: number;
-  /** The amount that this replica did not charge: see `chargeBeyond`. */
-  waived: number;
   /** Only one report is sent at a time, so its answer includes all but the unreported part. */
   isReporting: boolean;
   /** By the monotonic clock. */
@@ -47,8 +45,6 @@ interface Account {
 }
 
 const reportedShare = 1 / 50;
-/** A client that has used more of its budget gets no allowance: others would notice the additional work. */
-const modestShare = 1 / 10;
 
 export class ClientBudget {
   readonly #options: ClientBudgetOptions;
@@ -75,11 +71,7 @@ export class ClientBudget {
     if (client === undefined) return;
     const account = this.#accountOf(client);
     const milliseconds = this.#untilAvailable(account, amount);
-    if (milliseconds > 0) {
-      account.refusedAt = this.#options.elapsed();
-      this.#options.refused();
-      throw new RateLimitedError(this.#options.rule, Math.ceil(milliseconds / 1_000));
-    }
+    if (milliseconds > 0) throw this.refusal(client, this.#options.rule, milliseconds);
     this.#add(client, account, amount);
   }
 
@@ -88,13 +80,11 @@ export class ClientBudget {
     if (client !== undefined && amount > 0) this.#add(client, this.#accountOf(client), amount);
   }
 
-  /** Like `charge`, once all such calls in a period exceed an allowance, or the client has used much besides. */
-  chargeBeyond(allowance: number, client: string, amount: number): void {
-    const account = this.#accountOf(client);
-    const isModest = account.used < this.maximum * modestShare;
-    const waived = isModest ? Math.min(amount, allowance - account.waived) : 0;
-    account.waived += waived;
-    this.charge(client, amount - waived);
+  /** Counts a refusal, and returns its error. @param milliseconds until the client may try again */
+  refusal(client: string, rule: string, milliseconds: number): RateLimitedError {
+    this.#accountOf(client).refusedAt = this.#options.elapsed();
+    this.#options.refused();
+    return new RateLimitedError(rule, Math.ceil(milliseconds / 1_000));
   }
 
   /** The time since this replica refused the client; infinite if it did not in this period. */
@@ -125,7 +115,6 @@ export class ClientBudget {
       endsAt: now + seconds * 1_000,
       used: 0,
       unreported: 0,
-      waived: 0,
       isReporting: false,
       refusedAt: Number.NEGATIVE_INFINITY,
     };

@@ -106,7 +106,7 @@ const defaults: Environment = {
   PORT: '0',
   REPLICA_ID: 'test',
   LOG_LEVEL: 'silent',
-  // Clients pay for processor time, so the usual budget would let the machine's speed decide what a test sees.
+  // Many tests send more than a user would, and the machine's speed must not decide what they see.
   CLIENT_COST_PER_MINUTE: `${1e12}`,
 };
 

@@ -1,71 +1,128 @@
+/** The time of clients, on a virtual clock. */
 import { expect, it } from 'vitest';
-import { anonymous } from '../../../access/principal.ts';
+import { limits } from '../../../common/limits.ts';
+import { type Steps, Turns } from '../../../replica/environment/turns.ts';
+import { clientBudgets } from '../../../server/budgets.ts';
 import { Spending } from '../../../server/execution/spending.ts';
-import { ClientBudget } from '../../../server/traffic/client-budget.ts';
-import { clientOf } from '../../../server/traffic/clients.ts';
+import { ManualTimers } from '../../replica/sync/inside.ts';
 import { there } from '../../servers/there.ts';
 
-const principal = { ...anonymous, subject: 'ada' };
-const ada = clientOf(principal, undefined);
-const request = { principal, client: ada, query: '', mayWrite: true };
+const [ada, ben] = [{ client: 'ada' }, { client: 'ben' }];
+const refusal = (retryAfterSeconds: number) => expect.objectContaining({ code: 'RATE_LIMITED', retryAfterSeconds });
 
-function openSpending() {
-  const clock = { elapsed: 0, processorTime: 0 };
-  const elapsed = () => clock.elapsed;
-  const budget = new ClientBudget({
-    rule: 'a client may use 1000 a minute',
-    maximum: 1_000,
-    burst: 1_000,
-    seconds: 60,
-    elapsed,
-    report: undefined,
-    refused: () => undefined,
-  });
-  const spending = new Spending({ budget, elapsed, processorTime: () => clock.processorTime });
-  /** Runs an operation that computes for some milliseconds, and then waits for a processor. */
-  const run = (computed: number, waited: number) => {
-    const meter = there(spending.meter(request), 'the meter of a client with limits');
+function openSpending(clientCostPerMinute: number = limits.clientCostPerMinute) {
+  const timers = new ManualTimers();
+  const clock = { processorTime: 0 };
+  const elapsed = () => timers.now();
+  const terms = { clientCostPerMinute, clientUploadBytesPerDay: 1 };
+  const { costs, time } = clientBudgets(terms, undefined, { elapsed, timers }, () => undefined);
+  const spending = new Spending({ budget: costs, time, elapsed, processorTime: () => clock.processorTime });
+  const nextTurn: (() => void)[] = [];
+  const turns = new Turns({ elapsed, next: (call) => nextTurn.push(call), milliseconds: limits.turnMilliseconds });
+  const compute = (milliseconds: number) => {
+    clock.processorTime += milliseconds;
+    timers.advance(milliseconds);
+  };
+  /** An operation that takes a single turn: it computes, and then waits for a processor. */
+  const run = (who: typeof ada, computed: number, waited = 0) => {
+    spending.checkTime(who);
+    const meter = there(spending.meter(who), 'the meter of a client with limits');
     const begun = meter.begin();
-    clock.processorTime += computed;
-    clock.elapsed += computed + waited;
+    compute(computed);
+    timers.advance(waited);
     meter.took(begun);
   };
-  return { budget, run };
+  function* steps(milliseconds: number): Steps<void> {
+    for (let left = milliseconds; left > 0; left -= 5) {
+      compute(5);
+      yield;
+    }
+  }
+  /** An operation that takes many turns. */
+  const scan = (who: typeof ada, milliseconds: number) => {
+    spending.checkTime(who);
+    const state = { isDone: false };
+    void turns.runLater(steps(milliseconds), spending.meter(who)).then(() => {
+      state.isDone = true;
+    });
+    return state;
+  };
+  /** Runs the event loop. */
+  const pass = async (milliseconds: number) => {
+    for (const end = timers.now() + milliseconds; timers.now() < end; ) {
+      for (let hop = 0; hop < 4; hop += 1) await undefined;
+      const calls = nextTurn.splice(0);
+      if (calls.length === 0) timers.advance(10);
+      for (const call of calls) call();
+    }
+  };
+  return { clock, run, scan, pass };
 }
 
-it('a client pays for the time that its operation computes, from a millisecond on', () => {
-  const { budget, run } = openSpending();
-  run(500, 0);
-  for (let time = 0; time < 100; time += 1) run(0.9, 0);
-  budget.spend(ada, 1_000);
-
-  const other = openSpending();
-  other.run(500, 0);
-  other.run(4.5, 0);
-  expect(() => other.budget.spend(ada, 201)).toThrow(expect.objectContaining({ code: 'RATE_LIMITED' }));
-  other.budget.spend(ada, 200);
+it('Q50: three tabs that each load a screen ten times in a row never wait, even if each load takes 300 ms', async () => {
+  const { scan, pass } = openSpending();
+  const loads = Array.from({ length: 30 }, () => scan(ada, 300));
+  await pass(30 * 300 + 100);
+  expect(loads.filter(({ isDone }) => !isDone)).toEqual([]);
 });
 
-it('a client does not pay for the first half second of each minute, which cold code and garbage collections may take', () => {
-  const { budget, run } = openSpending();
-  for (let minute = 0; minute < 2; minute += 1) {
-    for (let time = 0; time < 20; time += 1) run(25, 0);
-    budget.spend(ada, 1);
-    run(10, 0);
-    expect(() => budget.spend(ada, 1)).toThrow(expect.objectContaining({ code: 'RATE_LIMITED' }));
-    run(0, 60_000);
-  }
+it.each([
+  { scans: 1, cost: limits.clientCostPerMinute, share: 0.1 },
+  { scans: 50, cost: limits.clientCostPerMinute, share: 0.1 },
+  { scans: 1, cost: 3_000_000, share: 0.5 },
+  { scans: 1, cost: 60_000, share: 1 / 60 },
+])('Q50: $scans endless scans with a cost budget of $cost get a share of $share', async ({ scans, cost, share }) => {
+  const { clock, scan, pass } = openSpending(cost);
+  for (let count = 0; count < scans; count += 1) scan(ada, Number.POSITIVE_INFINITY);
+  await pass(25_000);
+  const before = clock.processorTime;
+  await pass(60_000);
+  expect((clock.processorTime - before) / 60_000).toBeCloseTo(share, 2);
 });
 
-it('a client that has used a tenth of its budget pays for all time', () => {
-  const { budget, run } = openSpending();
-  budget.spend(ada, 100);
-  run(10, 0);
-  expect(() => budget.spend(ada, 1)).toThrow(expect.objectContaining({ code: 'RATE_LIMITED' }));
+it('Q50: beside its endless scan, a client runs short operations at once and longer ones slowly', async () => {
+  const { run, scan, pass } = openSpending();
+  scan(ada, Number.POSITIVE_INFINITY);
+  await pass(20_000);
+
+  for (let count = 0; count < 100; count += 1) run(ada, 1);
+  const [own, other] = [scan(ada, 50), scan(ben, 50)];
+  await pass(100);
+  expect([own.isDone, other.isDone]).toEqual([false, true]);
+  await pass(2_500);
+  expect(own.isDone).toBe(true);
+});
+
+it('Q50: a client is refused for five seconds at most, however long one turn of its operation took', async () => {
+  const { run, pass } = openSpending();
+  run(ada, 60_000);
+  expect(() => run(ada, 1)).toThrow(refusal(5));
+  expect(() => run(ben, 1)).not.toThrow();
+  await pass(5_010);
+  expect(() => run(ada, 1)).not.toThrow();
+});
+
+it('Q50: a client that sends short operations without a pause is refused', () => {
+  const { clock, run } = openSpending();
+  expect(() => {
+    while (clock.processorTime < 60_000) run(ada, 0.9);
+  }).toThrow(refusal(1));
+  // The reserve and the debt, and a tenth of the time that they took.
+  expect(clock.processorTime).toBeCloseTo(10_500 / 0.9, -1);
+});
+
+it('Q50: a client is refused while too many of its operations wait', async () => {
+  const { run, scan, pass } = openSpending();
+  run(ada, limits.clientReserveMilliseconds + 400);
+  for (let count = 0; count < limits.clientWaitingOperations; count += 1) scan(ada, 5);
+  await pass(100);
+  expect(() => run(ada, 1)).toThrow(refusal(1));
+  await pass(5_000);
+  expect(() => run(ada, 1)).not.toThrow();
 });
 
 it('a client does not pay for the time in which the process waits for a processor', () => {
-  const { budget, run } = openSpending();
-  run(0.5, 1_000);
-  expect(() => budget.spend(ada, 1_000)).not.toThrow();
+  const { run } = openSpending();
+  run(ada, 0.5, 60_000);
+  expect(() => run(ada, 1)).not.toThrow();
 });
