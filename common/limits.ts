@@ -79,6 +79,11 @@ export const limits = {
   /** The maximum of `first` and `last`, and of what a query gathers: groups, documents behind a reference. */
   pageSize: 10_000,
   orderFields: 16,
+  /** The fields of one index, and the indexes in a collection's option `indexes`: each costs every write. */
+  indexFields: 8,
+  indexesOfCollection: 32,
+  /** Members of a list or keys of a map that a write may leave in one index: each is an entry, written in one turn. */
+  indexEntries: 10_000,
   /** Keys under which one live query is filed. A query with more is notified of every change of its collection. */
   liveQueryKeys: 10_000,
   /** One sort value in a cursor; of a longer one only a prefix is kept, as every edge of a page has a cursor. */

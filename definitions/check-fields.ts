@@ -51,9 +51,9 @@ const optionsByKind: Readonly<Record<FieldDefinition['kind'], readonly string[]>
   counter: ['index'],
   attachment: ['required', 'index'],
   reference: ['required', 'index', 'reverse', 'onRemove'],
-  list: ['required', 'default'],
+  list: ofValues,
   map: ['required'],
-  mapOf: ['required'],
+  mapOf: ['required', 'index'],
 };
 
 /** What a field inside a list or a mapOf cannot have, as errors name it. */
@@ -162,7 +162,8 @@ function fieldOf(source: unknown, place: Place): FieldDefinition | undefined {
     case 'mapOf': {
       const of = checkField(source.of, { ...place, path: [...path, '*'], inValue: true });
       if (of === undefined) return undefined;
-      return kind === 'mapOf' ? { kind, of, ...options } : withDefault({ kind, of, ...options }, source);
+      const field = { of, ...options, index: flagOf(source, 'index') };
+      return kind === 'mapOf' ? { kind, ...field } : withDefault({ kind, ...field }, source);
     }
     default: {
       if (kind === 'counter' && inValue) throw new DefinitionError('a counter cannot be inside a list or a mapOf');
@@ -179,7 +180,7 @@ function checkOptions(source: Members, kind: FieldDefinition['kind'], inValue: b
   if (source.unique !== undefined) throw new DefinitionError(notUnique);
   const known = [...everywhere, ...optionsByKind[kind]];
   if (source.index && !known.includes('index'))
-    throw new DefinitionError(`a ${kind} cannot have an index: give one to the fields of a map`);
+    throw new DefinitionError(`a ${kind} cannot have an index: give one to its fields`);
   for (const [name, option] of Object.entries(source)) {
     if (name === 'kind' || structureByKind[kind]?.includes(name) || option === undefined) continue;
     if (!known.includes(name))
@@ -251,7 +252,7 @@ function enumerationOf({ name, values }: Members): { readonly name: string; read
 }
 
 function referenceOf(source: Members, inValue: boolean): Omit<ReferenceDefinition, 'kind'> {
-  const { to, reverse, onRemove, required } = source;
+  const { to, onRemove, required } = source;
   if (inValue) throw new DefinitionError('a reference cannot be inside a list or a mapOf: give it a field of its own');
   if (typeof to !== 'string')
     throw new DefinitionError("a reference needs the name of a collection: reference('people')");
@@ -263,8 +264,7 @@ function referenceOf(source: Members, inValue: boolean): Omit<ReferenceDefinitio
     to,
     onRemove,
     reverse: optionalText(source, 'reverse'),
-    // Both need the documents that refer to another one.
-    index: reverse === undefined && onRemove === undefined ? flagOf(source, 'index') : true,
+    index: flagOf(source, 'index'),
   };
 }
 

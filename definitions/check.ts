@@ -5,23 +5,15 @@ import { isRecord, suggestion } from './check-conditions.ts';
 import { checkFieldsOf, isGraphqlName, isTypeName } from './check-fields.ts';
 import { checkNames } from './check-names.ts';
 import { checkAccess } from './check-rules.ts';
-import type {
-  CollectionDefinition,
-  Definitions,
-  Extension,
-  FieldDefinition,
-  IndexDefinition,
-  Judge,
-} from './definitions.ts';
-import { sortedPath } from './field-comparison.ts';
+import type { CollectionDefinition, Definitions, Extension, FieldDefinition, Judge } from './definitions.ts';
+import { checkIndexes, indexesOf } from './indexes.ts';
 import { singularField } from './names.ts';
 import { connectReferences } from './references.ts';
 import { defaultsOf, requiredPaths } from './required.ts';
-import { withIndexesOfRules } from './rule-reach.ts';
 import { noRules } from './rules.ts';
 import { siteOptions } from './site-options.ts';
 import { checkOperation } from './updates.ts';
-import { definedFields, fieldAt, fieldBelow, rootOf } from './values.ts';
+import { fieldAt, fieldBelow, rootOf } from './values.ts';
 import { checkFields } from './written-values.ts';
 
 /**
@@ -61,7 +53,7 @@ export function checkDefinitions(source: unknown): Definitions {
 type CheckedOptions = Pick<Definitions, 'otherRules' | 'extend'>;
 
 const siteOptionNames = ['otherCollections', 'extend'];
-const collectionOptionNames = ['description', 'plural', 'access', 'beforeCommit'];
+const collectionOptionNames = ['description', 'plural', 'indexes', 'access', 'beforeCommit'];
 
 /** Nothing checks the types of a definitions file, and a misspelt option would silently do nothing. */
 const unknownOptions = (options: object, known: readonly string[], owner: string): readonly string[] =>
@@ -131,6 +123,7 @@ function checkCollection(name: string, source: unknown, faults: string[]): Colle
     type,
     description,
     fields,
+    indexes: checkIndexes(options.indexes, fields, fault),
     defaults: defaultsOf(fields),
     required: requiredPaths(fields),
     beforeCommit,
@@ -143,7 +136,7 @@ function definitionsOf(collections: readonly CollectionDefinition[], options: Ch
   const byName = new Map(collections.map((definition) => [definition.name, definition]));
   return {
     collections,
-    indexes: withIndexesOfRules(collections, collections.flatMap(indexesOf)),
+    indexes: indexesOf(collections),
     get: (name) => byName.get(name),
     ...options,
     isDefined(name, path) {
@@ -166,8 +159,3 @@ function definitionsOf(collections: readonly CollectionDefinition[], options: Ch
     },
   };
 }
-
-const indexesOf = (definition: CollectionDefinition): readonly IndexDefinition[] =>
-  definedFields(definition)
-    .filter(({ field }) => 'index' in field && field.index)
-    .map(({ path, field }) => ({ collection: definition.name, path: sortedPath(path, field.kind) }));

@@ -1,6 +1,8 @@
 /** Checked collection definitions. The schema is generated from them, and writes are checked against them. */
 
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
+import type { IndexField } from '../replica/query/indexes/index-fields.ts';
+import type { IndexDefinition } from '../replica/query/indexes/index-shape.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { Value, ValueObject } from '../replica/values/value.ts';
 import type { AccessRules, Grantee } from './rules.ts';
@@ -35,11 +37,13 @@ interface OneValue extends FieldOptions {
   readonly default?: Value | undefined;
 }
 
-/** What all fields with a single value have in common. */
-export interface SingleValue extends OneValue, ValueChecks {
-  /** Whether the field has a sorted index. */
+interface Indexable {
+  /** Whether the field has a sorted index: of its value, of the members of a list, or of the keys of a mapOf. */
   readonly index?: boolean | undefined;
 }
+
+/** What all fields with a single value have in common. */
+export interface SingleValue extends OneValue, ValueChecks, Indexable {}
 
 export interface EnumerationDefinition extends SingleValue {
   readonly kind: 'enumeration';
@@ -85,9 +89,9 @@ export type ScalarDefinition =
 
 export type FieldDefinition =
   | ScalarDefinition
-  | (OneValue & { readonly kind: 'list'; readonly of: FieldDefinition })
+  | (OneValue & Indexable & { readonly kind: 'list'; readonly of: FieldDefinition })
   | (FieldOptions & { readonly kind: 'map'; readonly fields: FieldDefinitions })
-  | (FieldOptions & { readonly kind: 'mapOf'; readonly of: FieldDefinition });
+  | (FieldOptions & Indexable & { readonly kind: 'mapOf'; readonly of: FieldDefinition });
 
 export type FieldDefinitions = Readonly<Record<string, FieldDefinition>>;
 
@@ -117,6 +121,8 @@ export interface CollectionDefinition {
   readonly type: string;
   readonly description?: string | undefined;
   readonly fields: FieldDefinitions;
+  /** The declared ones, each by its fields. */
+  readonly indexes: readonly (readonly IndexField[])[];
   /** The fields of a new document about which its writer says nothing. */
   readonly defaults?: ValueObject | undefined;
   /** The keypaths of required fields. */
@@ -136,12 +142,6 @@ export type Judge = (change: { readonly before: object | undefined; readonly aft
 
 /** The function of a definitions file that adds custom resolvers to the schema. */
 export type Extension = (builder: object, tools: object) => void;
-
-/** A keypath with a sorted index. */
-export interface IndexDefinition {
-  readonly collection: string;
-  readonly path: Path;
-}
 
 export interface Definitions {
   readonly collections: readonly CollectionDefinition[];

@@ -3,6 +3,7 @@ import { pathAs } from '../replica/query/filters/fields.ts';
 import type { Comparison, Filter } from '../replica/query/filters/filter.ts';
 import { isTime, sortKey } from '../replica/values/forms.ts';
 import type { Path } from '../replica/values/keypath.ts';
+import type { FieldDefinition } from './definitions.ts';
 import { formOf } from './kinds.ts';
 
 /**
@@ -25,6 +26,14 @@ export function sortedPath(path: Path, kind: string | undefined): Path {
   const form = formOf(kind);
   return form === undefined ? path : pathAs(path, form);
 }
+
+/** The kind of a field, or of the innermost items of a list. */
+export const innermostKind = (field: FieldDefinition | undefined): string | undefined =>
+  field?.kind === 'list' ? innermostKind(field.of) : field?.kind;
+
+/** The keypath at which the values of a field are compared and sorted. */
+export const comparedPath = (path: Path, field: FieldDefinition | undefined): Path =>
+  sortedPath(path, innermostKind(field));
 
 /** A counter that was never written is shown as 0, so a comparison that holds for 0 holds for an absent counter. */
 const orUncounted = (filter: Comparison): Filter =>

@@ -19,9 +19,19 @@ export interface CollectionSource<Fields = FieldDefinitions, Type extends string
   readonly fields: Fields;
   readonly description?: string | undefined;
   readonly plural?: string | undefined;
+  readonly indexes?: unknown;
   readonly access?: unknown;
   readonly beforeCommit?: unknown;
 }
+
+/** The name of a field that can be in an index; with dots, if it is inside a map. */
+type IndexedName<Fields> = string extends keyof Fields
+  ? string
+  : {
+      [Name in keyof Fields & string]: Fields[Name] extends { readonly kind: 'map'; readonly fields: infer Inner }
+        ? `${Name}.${IndexedName<Inner>}`
+        : Name;
+    }[keyof Fields & string];
 
 /** Options of a collection; a string is its description. */
 export type CollectionOptions<Fields = FieldDefinitions> =
@@ -33,6 +43,11 @@ export type CollectionOptions<Fields = FieldDefinitions> =
        * `sheep`.
        */
       readonly plural?: string | undefined;
+      /**
+       * Compound indexes, such as `[['project', 'status', 'createdAt']]`: first the fields that queries compare for
+       * equality, then that of their order or range. Each serves both directions, and may have one list or mapOf.
+       */
+      readonly indexes?: readonly (readonly IndexedName<Fields>[])[] | undefined;
       /** The rules that say who may do what. They apply if the server knows tokens. */
       readonly access?: Access<Fields>;
       /**
@@ -117,6 +132,11 @@ interface ValueOptions extends CommonOptions {
   readonly index?: boolean | undefined;
   /** Not possible; the type says why, and what to do instead. */
   readonly unique?: typeof notUnique | undefined;
+}
+
+interface MembersOptions extends CommonOptions {
+  /** Keeps an index of a list's members, or of a mapOf's keys, which finds the documents that have one. */
+  readonly index?: boolean | undefined;
 }
 
 /** Options of a field with a single value; a string is its description. */
@@ -252,7 +272,7 @@ export const attachment = (options?: string | (ValueOptions & Written)): ScalarF
 /** A list that is written and merged as one value. */
 export const list = <const Of extends FieldDefinition>(
   of: Of,
-  options?: string | (CommonOptions & WithDefault<readonly Value[]>),
+  options?: string | (MembersOptions & WithDefault<readonly Value[]>),
 ): GroupField<'list', { readonly of: Of }> => ({ kind: 'list', of, ...optionsOf(options) });
 
 /** Named fields that merge one by one. */
@@ -264,5 +284,5 @@ export const map = <const Fields extends FieldDefinitions>(
 /** Arbitrary keys with values of one type, merged key by key. Reads as JSON. */
 export const mapOf = <const Of extends FieldDefinition>(
   of: Of,
-  options?: GroupOptions,
+  options?: string | (MembersOptions & Written),
 ): GroupField<'mapOf', { readonly of: Of }> => ({ kind: 'mapOf', of, ...optionsOf(options) });

@@ -1,7 +1,8 @@
 /** What the read rules reach: the references that they follow, and the indexes that they need. */
 import { unsettledPath } from '../replica/query/filters/merge-paths.ts';
+import type { IndexDefinition } from '../replica/query/indexes/index-shape.ts';
 import type { Path } from '../replica/values/keypath.ts';
-import type { CollectionDefinition, IndexDefinition } from './definitions.ts';
+import type { CollectionDefinition } from './definitions.ts';
 import { sortedPath } from './field-comparison.ts';
 import type { AccessRules, Comparison, Condition } from './rules.ts';
 
@@ -63,10 +64,13 @@ export function withIndexesOfRules(
   collections: readonly CollectionDefinition[],
   declared: readonly IndexDefinition[],
 ): readonly IndexDefinition[] {
-  const names = new Set(declared.map((index) => JSON.stringify(index)));
+  const on = (collection: string, path: Path): IndexDefinition => ({ collection, fields: [{ kind: 'value', path }] });
+  const names = new Set(
+    declared.flatMap(({ collection, fields }) => fields.map(({ path }) => JSON.stringify({ collection, path }))),
+  );
   const needed = reachedByReads(collections).flatMap(({ condition, collection }): readonly IndexDefinition[] => {
-    const unsettled = { collection, path: unsettledPath };
-    if (condition.kind === 'is') return [{ collection, path: condition.path }, unsettled];
+    const unsettled = on(collection, unsettledPath);
+    if (condition.kind === 'is') return [on(collection, condition.path), unsettled];
     const keys = condition.path.filter((key) => typeof key === 'string');
     return names.has(JSON.stringify({ collection, path: sortedPath(keys, condition.fieldKind) })) ? [unsettled] : [];
   });

@@ -7,7 +7,7 @@ import type { FormatRange } from './log/formats.ts';
 import type { Journal } from './log/journal.ts';
 import type { Log } from './log/log.ts';
 import type { Snapshots } from './log/snapshots.ts';
-import type { IndexedPath } from './query/indexes/sorted-index.ts';
+import type { IndexOption } from './query/indexes/index-shape.ts';
 import type { Tables } from './table/table.ts';
 
 export interface ReplicaTiming {
@@ -56,8 +56,8 @@ export interface ReplicaOptions {
   /** A line that says why there is no memory for writes; undefined while there is. */
   readonly memoryProblem?: () => string | undefined;
   readonly logger: Logger;
-  /** The keypaths to index; none by default. */
-  readonly indexes?: readonly IndexedPath[];
+  /** The indexes besides those on `_id`; none by default. */
+  readonly indexes?: readonly IndexOption[];
   /**
    * The formats of a site that the replica reads; by default, those of this version. Tests open replicas of other
    * versions.

@@ -1,12 +1,11 @@
 /** Comparisons of the generic API at the keypath of a defined field. They read their values as writes do. */
 import type { FieldDefinition } from '../definitions/definitions.ts';
-import { fieldComparison, sortedPath } from '../definitions/field-comparison.ts';
+import { fieldComparison, innermostKind } from '../definitions/field-comparison.ts';
 import { formOf, readAs } from '../definitions/kinds.ts';
 import { refusalOf } from '../definitions/written-values.ts';
 import type { Comparison, Filter } from '../replica/query/filters/filter.ts';
 import { decimalFrom } from '../replica/values/decimal.ts';
 import { type Form, isTime } from '../replica/values/forms.ts';
-import type { Path } from '../replica/values/keypath.ts';
 import { equalValues, type Value } from '../replica/values/value.ts';
 import { type HasDocument, withNamedIds } from './document-names.ts';
 
@@ -16,14 +15,6 @@ export interface ComparisonPlace {
   readonly isNegated: boolean;
   readonly has: HasDocument;
 }
-
-/** The kind of a field, or of the innermost items of a list. */
-const innermostKind = (field: FieldDefinition | undefined): string | undefined =>
-  field?.kind === 'list' ? innermostKind(field.of) : field?.kind;
-
-/** The keypath at which the values of a field are compared and sorted. */
-export const comparedPath = (path: Path, field: FieldDefinition | undefined): Path =>
-  sortedPath(path, innermostKind(field));
 
 /** The field whose values a comparison takes; undefined if it takes a part of a text. */
 export function operandField(

@@ -3,6 +3,7 @@
 import { BadUserInputError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
 import type { FieldDefinition } from '../definitions/definitions.ts';
+import { comparedPath } from '../definitions/field-comparison.ts';
 import { takesDigitsIn } from '../definitions/kinds.ts';
 import { fieldBelow, rootOf } from '../definitions/values.ts';
 import { isIdPath } from '../replica/query/filters/fields.ts';
@@ -13,7 +14,7 @@ import { valueFromJson } from '../replica/values/json.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import { parseKeypath } from '../replica/values/keypath.ts';
 import type { Context } from './context.ts';
-import { comparedPath, definedComparison, operandField } from './defined-comparisons.ts';
+import { definedComparison, operandField } from './defined-comparisons.ts';
 import { type HasDocument, hasIn } from './document-names.ts';
 
 export interface FilterInput {

@@ -6,11 +6,14 @@ import type { Value } from '../values/value.ts';
 import { ByteReader, checkFormat } from './byte-reader.ts';
 import { ByteWriter } from './byte-writer.ts';
 import { StringTable } from './strings.ts';
+import { longestTuple, type Tuple, TupleReader, TupleWriter } from './tuple-codec.ts';
 import { readValue, writeValue } from './value-codec.ts';
 
 const indexFormat = 1;
 /** Like 1, but a branch has buffers. Written only if a change waits in one. */
 const bufferedFormat = 2;
+/** A page whose keys are all tuples of one length, as in a compound index. */
+const tupleFormat = 3;
 
 /** What an index is of, and how far it is. */
 export interface IndexHeader {
@@ -70,6 +73,7 @@ strings.clear(true);
 const writer = new ByteWriter(strings);
 
 export function encodeIndexRecord(record: IndexRecord): Uint8Array {
+  if (isPage(record) && hasTuples(record)) return encodeTuplePage(record);
   const hasChanges = isPage(record) && record.below?.buffers.some((buffer) => buffer.length > 0);
   writer.byte(hasChanges ? bufferedFormat : indexFormat);
   if (isPage(record)) writePage(record);
@@ -80,6 +84,7 @@ export function encodeIndexRecord(record: IndexRecord): Uint8Array {
 
 /** @throws {MalformedBytesError} @throws {UnknownFormatError} */
 export function decodeIndexRecord(bytes: Uint8Array): IndexRecord {
+  if (bytes[0] === tupleFormat) return decodeTuplePage(bytes);
   const hasChanges = bytes[0] === bufferedFormat;
   if (!hasChanges) checkFormat(bytes, 'a record of an index', indexFormat);
   const reader = new ByteReader(bytes, 'a record of an index', 1, 'SECOND_USE');
@@ -116,9 +121,13 @@ function writePage({ ids, keys, below }: IndexPage): void {
   writer.varint(ids.length);
   for (const id of ids) writer.text(id);
   if (keys) writeKeys(keys);
-  for (const [at, page] of below?.pages.entries() ?? []) {
+  if (below) writeBelow(below);
+}
+
+function writeBelow({ pages, counts }: PagesBelow): void {
+  for (const [at, page] of pages.entries()) {
     writer.varint(page);
-    writer.varint(below?.counts[at] ?? 0);
+    writer.varint(counts[at] ?? 0);
   }
 }
 
@@ -188,4 +197,61 @@ function readBuffers(reader: ByteReader, { keys, below }: IndexPage): void {
     return { key: keys === undefined ? id : key, id, isAdded: (kind & adds) !== 0 };
   };
   for (const child of below.pages.keys()) below.buffers[child] = reader.list(2, readChange);
+}
+
+interface TuplePage extends IndexPage {
+  readonly keys: Tuple[];
+  readonly below: TuplesBelow | undefined;
+}
+
+interface TuplesBelow extends PagesBelow {
+  readonly buffers: (readonly (EntryChange & { readonly key: Tuple })[])[];
+}
+
+function hasTuples(page: IndexPage): page is TuplePage {
+  const { keys = [], below } = page;
+  const [first] = keys;
+  if (!Array.isArray(first) || first.length === 0 || first.length > longestTuple) return false;
+  const fits = (key: Value | undefined) => Array.isArray(key) && key.length === first.length;
+  return keys.every(fits) && (below?.buffers ?? []).every((buffer) => buffer.every(({ key }) => fits(key)));
+}
+
+function encodeTuplePage({ ids, keys, below }: TuplePage): Uint8Array {
+  const tuples = new TupleWriter(writer);
+  writer.byte(tupleFormat);
+  writer.byte(hasIds + hasKeys + (below ? hasPages : 0));
+  writer.byte(keys[0]?.length ?? 0);
+  writer.varint(ids.length);
+  for (const id of ids) tuples.id(id);
+  for (const key of keys) tuples.key(key);
+  if (below === undefined) return writer.take();
+  writeBelow(below);
+  for (const buffer of below.buffers) {
+    writer.varint(buffer.length);
+    for (const { key, id, isAdded } of buffer) {
+      writer.byte(isAdded ? adds : 0);
+      tuples.id(id);
+      tuples.key(key);
+    }
+  }
+  return writer.take();
+}
+
+function decodeTuplePage(bytes: Uint8Array): IndexPage {
+  const reader = new ByteReader(bytes, 'a record of an index', 1, 'SECOND_USE');
+  const kind = reader.byte();
+  if ((kind & ~hasPages) !== hasIds + hasKeys) throw reader.malformed(`the unknown kind ${kind}`);
+  const tuples = new TupleReader(reader, reader.byte());
+  const ids = reader.list(3, () => tuples.id());
+  const keys = ids.map(() => tuples.key());
+  const below = (kind & hasPages) === 0 ? undefined : readBelow(reader, ids.length);
+  const readChange = (): EntryChange => {
+    const change = reader.byte();
+    if (change > adds) throw reader.malformed(`a change has the unknown kind ${change}`);
+    const id = tuples.id();
+    return { key: tuples.key(), id, isAdded: change === adds };
+  };
+  if (below) for (const child of below.pages.keys()) below.buffers[child] = reader.list(4, readChange);
+  reader.fieldsToEnd();
+  return { ids, keys, below };
 }

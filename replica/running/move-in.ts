@@ -10,7 +10,7 @@ import { pause, type Timers } from '../environment/timers.ts';
 import type { Turns } from '../environment/turns.ts';
 import type { EmbeddedSite, Log } from '../log/log.ts';
 import type { Snapshots } from '../log/snapshots.ts';
-import type { IndexedPath } from '../query/indexes/sorted-index.ts';
+import type { IndexOption } from '../query/indexes/index-shape.ts';
 import { loadStored, readTail } from '../sync/snapshots/load.ts';
 import { loadKept } from '../sync/start/start-from-disk.ts';
 import { TableWriter } from '../sync/table-writer.ts';
@@ -20,7 +20,7 @@ export interface MoveInParts {
   readonly embedded: EmbeddedSite;
   readonly tables: Tables;
   readonly recentDocumentBytes: number;
-  readonly indexes: readonly IndexedPath[];
+  readonly indexes: readonly IndexOption[];
   /** The log in the Redis to move into. */
   readonly log: Log;
   readonly snapshots: Snapshots;

@@ -2,10 +2,8 @@
  * The indexes as readers see the documents: those of the prefix, and laid over them the documents that readers see
  * otherwise, because of journaled transactions and evictions. Its memory depends only on the number of these.
  */
-import type { DocumentState } from '../crdt/document-node.ts';
 import type { Steps } from '../environment/turns.ts';
-import { fieldReader } from '../query/filters/fields.ts';
-import { attachmentEntries, documentsIn, textOfKey } from '../query/indexes/attachment-index.ts';
+import { attachmentsShape, documentsIn } from '../query/indexes/attachment-index.ts';
 import type { DocumentKey, DocumentReader } from '../query/indexes/document-reader.ts';
 import { IndexOverlay, type SeenOtherwise } from '../query/indexes/index-overlay.ts';
 import { type IndexEntry, KeptIndex, type SortedIndex } from '../query/indexes/sorted-index.ts';
@@ -22,7 +20,7 @@ interface State {
 
 export class ShownIndexes {
   readonly #state: State;
-  /** By collection, then by keypath as text; only where there are any. */
+  /** By collection, then by name as text; only where there are any. */
   readonly #overlays = new Map<string, Map<string, IndexOverlay>>();
   /** By collection, the evicted documents that the overlays do not know of yet. */
   readonly #hidden = new Map<string, string[]>();
@@ -55,14 +53,10 @@ export class ShownIndexes {
   settle(collection: string, id: string, shown: StoredDocument | undefined): void {
     const { prefix } = this.#state;
     const state = prefix.state(collection, id);
-    this.#settleAttachments(
-      { collection, id },
-      shown === undefined || shown.state === state ? undefined : shown,
-      state,
-    );
+    const logged = storedDocument(collection, id, state);
+    this.#settleAttachments({ collection, id }, logged, shown?.state === state ? undefined : shown);
     const known = this.#overlays.get(collection);
     if (known === undefined && state === shown?.state) return;
-    const logged = storedDocument(collection, id, state);
     if (known === undefined && logged === undefined && shown === undefined) return;
     let isEmpty = true;
     for (const overlay of (known ?? this.#addOverlays(collection)).values()) {
@@ -103,18 +97,18 @@ export class ShownIndexes {
       const { prefix, durable } = this.#state;
       return [storedDocument(collection, id, prefix.state(collection, id)), durable.get(collection, id)];
     };
-    const paths = this.#state.prefix.documents.indexes.pathsOf(collection);
-    const overlays = new Map(paths.map((path) => [JSON.stringify(path), new IndexOverlay(fieldReader(path), seen)]));
+    const shapes = this.#state.prefix.documents.indexes.shapesOf(collection);
+    const overlays = new Map(shapes.map((shape) => [shape.text, new IndexOverlay(shape, seen)]));
     this.#overlays.set(collection, overlays);
     return overlays;
   }
 
   /** @param shown undefined if it has no more attachments than the prefix's state */
-  #settleAttachments(key: DocumentKey, shown: StoredDocument | undefined, state: DocumentState | undefined): void {
+  #settleAttachments(key: DocumentKey, logged: StoredDocument | undefined, shown: StoredDocument | undefined): void {
     if (shown === undefined && this.#attachmentsByDocument.size === 0) return;
-    const text = textOfKey(key);
+    const text = attachmentsShape.idOf(key);
     for (const entry of this.#attachmentsByDocument.get(text) ?? none) this.#attachments.delete(entry);
-    const entries = shown === undefined ? none : attachmentEntries(shown, state);
+    const entries = shown === undefined ? none : attachmentsShape.changes(logged, shown).come;
     for (const entry of entries) this.#attachments.add(entry);
     if (entries.length > 0) this.#attachmentsByDocument.set(text, entries);
     else this.#attachmentsByDocument.delete(text);

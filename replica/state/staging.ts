@@ -38,6 +38,7 @@ export class Staging {
     this.pending = new Overlay(journaled, ancestry, isVoid);
     this.reader = new CurrentReader(this.pending, hides, {
       count: (collection) => this.#indexes.count(collection),
+      indexes: (collection) => durable.indexes(collection),
       index: (collection, path) => this.#indexes.index(collection, path),
       documentsWith: (attachment) => durable.documentsWith(attachment),
       noteQuery: (how) => durable.noteQuery(how),

@@ -66,6 +66,7 @@ export class ReplicaState implements LogPlace, Shown {
     const hides: Hides = (collection, id, state) => this.#evictions.hides(collection, id, state);
     this.durable = new CurrentReader(journaled, hides, {
       count: (collection) => this.#counts.of(collection),
+      indexes: (collection) => this.#prefix.documents.indexes.shapesOf(collection),
       index: (collection, path) => this.#indexes.get(collection, path),
       documentsWith: (attachment) => this.#indexes.documentsWith(attachment),
       noteQuery: (how) => {

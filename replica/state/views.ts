@@ -6,6 +6,7 @@ import { HistoryUnavailableError, StoreUnavailableError } from '../../common/err
 import { documentExists } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import type { DocumentKey, DocumentReader } from '../query/indexes/document-reader.ts';
+import type { IndexShape } from '../query/indexes/index-shape.ts';
 import { OverlaidIndexes } from '../query/indexes/overlaid-indexes.ts';
 import type { SortedIndex } from '../query/indexes/sorted-index.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
@@ -29,7 +30,7 @@ export function shown(collection: string, id: string, former: FormerState): Stor
 }
 
 /** The counts and indexes that belong to a reader's states. */
-type KeptBeside = Pick<DocumentReader, 'count' | 'index' | 'documentsWith' | 'noteQuery'>;
+type KeptBeside = Pick<Required<DocumentReader>, 'count' | 'indexes' | 'index' | 'documentsWith' | 'noteQuery'>;
 
 /** Reads the present states of the documents that exist and are not hidden. */
 export class CurrentReader implements DocumentReader {
@@ -76,6 +77,10 @@ export class CurrentReader implements DocumentReader {
 
   count(collection: string): number {
     return this.#beside.count(collection);
+  }
+
+  indexes(collection: string): readonly IndexShape[] {
+    return this.#beside.indexes(collection);
   }
 
   index(collection: string, path: Path): SortedIndex | undefined {
@@ -224,6 +229,10 @@ export class OpenView implements View {
   count(collection: string): number {
     this.#check();
     return this.version.indexes.count(collection);
+  }
+
+  indexes(collection: string): readonly IndexShape[] {
+    return this.#current.indexes(collection);
   }
 
   index(collection: string, path: Path): SortedIndex | undefined {

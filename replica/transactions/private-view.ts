@@ -7,7 +7,8 @@ import { DraftWriter } from '../crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation, type WriteStrategy } from '../crdt/writes.ts';
 import type { Steps } from '../environment/turns.ts';
 import type { Eviction } from '../log/journal.ts';
-import type { DocumentKey } from '../query/indexes/document-reader.ts';
+import { type DocumentKey, indexesOf } from '../query/indexes/document-reader.ts';
+import type { IndexShape } from '../query/indexes/index-shape.ts';
 import { OverlaidIndexes } from '../query/indexes/overlaid-indexes.ts';
 import type { SortedIndex } from '../query/indexes/sorted-index.ts';
 import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
@@ -123,6 +124,10 @@ export class PrivateView implements DocumentWriter {
 
   count(collection: string): number {
     return this.#indexes.count(collection);
+  }
+
+  indexes(collection: string): readonly IndexShape[] {
+    return indexesOf(this.#base, collection);
   }
 
   index(collection: string, path: Path): SortedIndex | undefined {

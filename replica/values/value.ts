@@ -92,9 +92,9 @@ export function compareValues(a: Value | undefined, b: Value | undefined): numbe
   // First, as most keys of indexes are of these types.
   if (isNumeric(a) && isNumeric(b)) return a < b ? -1 : a > b ? 1 : 0;
   if (typeof a === 'string' && typeof b === 'string') return compareStrings(a, b);
+  if (isArray(a) && isArray(b)) return compareArrays(a, b);
   const rank = rankOf(a) - rankOf(b);
   if (rank !== 0) return rank;
-  if (isArray(a) && isArray(b)) return compareArrays(a, b);
   if (a instanceof AttachmentToken && b instanceof AttachmentToken) return compareStrings(a.id, b.id);
   if (isValueObject(a) && isValueObject(b)) return compareObjects(a, b);
   return 0;
@@ -143,7 +143,8 @@ export function equalValues(a: Value | undefined, b: Value | undefined): boolean
   if (a === b) return true;
   if (isNumeric(a)) return isNumeric(b) && compareValues(a, b) === 0;
   if (isArray(a)) {
-    return isArray(b) && a.length === b.length && a.every((item, index) => equalValues(item, b[index]));
+    // Unlike `every`, `findIndex` visits the holes in the key of a compound index.
+    return isArray(b) && a.length === b.length && a.findIndex((item, index) => !equalValues(item, b[index])) < 0;
   }
   if (a instanceof AttachmentToken) return b instanceof AttachmentToken && a.id === b.id;
   if (!isValueObject(a) || !isValueObject(b)) return false;

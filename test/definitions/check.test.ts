@@ -40,6 +40,7 @@ describe('definitions', () => {
     expect(definitions.get('people')).toEqual({
       name: 'people',
       plural: 'people',
+      indexes: [],
       type: 'Person',
       description: 'Who we know.',
       fields: {
@@ -75,10 +76,10 @@ describe('definitions', () => {
     );
     expect(definitions.get('people')?.fields.age).toEqual({ kind: 'int', description: 'In years.', index: false });
     expect(definitions.indexes).toEqual([
-      { collection: 'people', path: ['name'] },
-      { collection: 'people', path: ['address', 'city'] },
-      { collection: 'people', path: ['address', 'geo', 'latitude'] },
-      { collection: 'people', path: ['visits'] },
+      { collection: 'people', fields: [{ kind: 'value', path: ['name'] }] },
+      { collection: 'people', fields: [{ kind: 'value', path: ['address', 'city'] }] },
+      { collection: 'people', fields: [{ kind: 'value', path: ['address', 'geo', 'latitude'] }] },
+      { collection: 'people', fields: [{ kind: 'value', path: ['visits'] }] },
     ]);
   });
 

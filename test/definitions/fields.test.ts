@@ -165,7 +165,7 @@ describe('a reference', () => {
     const { indexes } = checkDefinitions({
       notes: collection('Note', { a: reference('notes', { reverse: 'b' }), c: reference('notes') }),
     });
-    expect(indexes).toEqual([{ collection: 'notes', path: ['a'] }]);
+    expect(indexes).toEqual([{ collection: 'notes', fields: [{ kind: 'value', path: ['a'] }] }]);
   });
 });
 

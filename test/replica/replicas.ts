@@ -14,7 +14,7 @@ import { openDataFolder } from '../../replica/lmdb/folder.ts';
 import { type FormatRange, firstFormat, readableFormats } from '../../replica/log/formats.ts';
 import type { ReplicaTiming } from '../../replica/options.ts';
 import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
-import type { IndexedPath } from '../../replica/query/indexes/sorted-index.ts';
+import type { IndexOption } from '../../replica/query/indexes/index-shape.ts';
 import { openRedisSite } from '../../replica/redis/site.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { openReplica } from '../../replica/running/running-replica.ts';
@@ -74,7 +74,7 @@ export interface Given {
 export async function openEmbedded(
   path: string,
   name = 'a',
-  indexes: readonly IndexedPath[] = [],
+  indexes: readonly IndexOption[] = [],
   given: Partial<Given> = {},
 ): Promise<OpenReplica> {
   const folder = await openDataFolder({ turns, path, kind: 'EMBEDDED', namespace: 'tideline' });

@@ -2,22 +2,18 @@
  * Indexes of documents by the attachments that they contain, at any keypath: sorted indexes with an entry for each
  * attachment of each document. The ids of their entries name documents of all collections.
  */
-import { namedAttachments } from '../../crdt/attachments.ts';
-import type { DocumentState } from '../../crdt/document-node.ts';
 import { compareValues } from '../../values/value.ts';
-import type { StoredDocument } from '../stored-document.ts';
 import type { DocumentKey } from './document-reader.ts';
-import type { IndexEntry, SortedIndex } from './sorted-index.ts';
+import { IndexShape } from './index-shape.ts';
+import type { SortedIndex } from './sorted-index.ts';
 
-const none: readonly IndexEntry[] = [];
-
-/** @param other leaves out the parts that this state shares with the document */
-export function attachmentEntries(document: StoredDocument, other?: DocumentState): readonly IndexEntry[] {
-  const attachments = namedAttachments(document.state, other);
-  if (attachments.length === 0) return none;
-  const id = textOfKey(document);
-  return Array.from(new Set(attachments), (key) => ({ key, id }));
+class AttachmentsShape extends IndexShape {
+  override idOf(document: DocumentKey): string {
+    return textOfKey(document);
+  }
 }
+
+export const attachmentsShape: IndexShape = new AttachmentsShape([{ kind: 'attachments', path: [] }]);
 
 /** The documents in an index that contain an attachment. */
 export function* documentsIn(index: SortedIndex, attachment: string): Generator<DocumentKey, void, undefined> {

@@ -1,22 +1,28 @@
 /** Reads documents at one version. Queries use it, views overlay one with another, and the folders above receive it. */
 
 import type { Path } from '../../values/keypath.ts';
+import type { SelectingReader } from '../filters/selection.ts';
 import type { StoredDocument } from '../stored-document.ts';
+import type { IndexField } from './index-fields.ts';
+import type { IndexShape } from './index-shape.ts';
 import type { SortedIndex } from './sorted-index.ts';
 
 export type DocumentKey = Pick<StoredDocument, 'collection' | 'id'>;
 
 /** Shows only documents that exist and are not evicted. */
-export interface DocumentReader {
+export interface DocumentReader extends Partial<SelectingReader> {
   get(collection: string, id: string): StoredDocument | undefined;
   /** All documents of a collection, in arbitrary order. In a view, an iteration may go on in later turns. */
   all(collection: string): Iterable<StoredDocument>;
   /** The names of all non-empty collections, including system collections (`__…`), in arbitrary order. */
   collections(): Iterable<string>;
   count(collection: string): number;
+  /** @see indexesOf */
+  indexes?(collection: string): readonly IndexShape[];
   /**
-   * The sorted index on a keypath, as of this version; undefined if there is none. It may be read only in the turn in
-   * which it was asked for. In a view, its places are the same in every turn.
+   * The sorted index on a keypath, or with the `path` of a shape, as of this version; undefined if there is none, or if
+   * it is not whole. It may be read only in the turn in which it was asked for. In a view, its places are the same in
+   * every turn.
    */
   index(collection: string, path: Path): SortedIndex | undefined;
   /**
@@ -25,6 +31,20 @@ export interface DocumentReader {
    * index is not whole.
    */
   documentsWith(attachment: string): Iterable<DocumentKey> | undefined;
-  /** Called once per query, for metrics: says whether it used an index or scanned the collection. */
-  noteQuery(how: 'index' | 'scan'): void;
+  /** Called once per query, for metrics and `explain`: says whether it used an index or scanned the collection. */
+  noteQuery(how: 'index' | 'scan', note?: QueryNote): void;
 }
+
+export interface QueryNote {
+  readonly collection: string;
+  /** Those that the query reads; none for a scan. */
+  readonly indexes: readonly IndexShape[];
+  /** The fields of an index that would serve the query better; undefined if there is none. */
+  readonly suggest: () => readonly IndexField[] | undefined;
+}
+
+const none: readonly IndexShape[] = [];
+
+/** The indexes of a collection, whole or not, with that on `_id` first. The list is the same object each time. */
+export const indexesOf = (reader: Pick<DocumentReader, 'indexes'>, collection: string): readonly IndexShape[] =>
+  reader.indexes?.(collection) ?? none;

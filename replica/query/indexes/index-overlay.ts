@@ -3,10 +3,9 @@
  * change costs once, however many queries follow.
  */
 import { each, type Steps } from '../../environment/turns.ts';
-import { equalValues } from '../../values/value.ts';
-import type { FieldReader } from '../filters/fields.ts';
 import type { StoredDocument } from '../stored-document.ts';
-import { type IndexEntry, KeptIndex, LaidOverIndex, type SortedIndex } from './sorted-index.ts';
+import type { EntryChanges, IndexShape } from './index-shape.ts';
+import { KeptIndex, LaidOverIndex, type SortedIndex } from './sorted-index.ts';
 
 /** One document as the index has it, and as the reader above the overlay sees it. */
 export type SeenOtherwise = readonly [beneath: StoredDocument | undefined, above: StoredDocument | undefined];
@@ -16,15 +15,15 @@ export class IndexOverlay {
   readonly #gone = new KeptIndex();
   readonly #come = new KeptIndex();
   /** Both, by id. */
-  readonly #entries = new Map<string, readonly [gone: IndexEntry | undefined, come: IndexEntry | undefined]>();
+  readonly #entries = new Map<string, EntryChanges>();
   /** Documents whose entries may be out of date. */
   readonly #stale: Set<string>;
-  readonly #read: FieldReader;
+  readonly #shape: IndexShape;
   readonly #seen: (id: string) => SeenOtherwise;
 
   /** @param ids at least all documents that differ now */
-  constructor(read: FieldReader, seen: (id: string) => SeenOtherwise, ids: Iterable<string> = []) {
-    this.#read = read;
+  constructor(shape: IndexShape, seen: (id: string) => SeenOtherwise, ids: Iterable<string> = []) {
+    this.#shape = shape;
     this.#seen = seen;
     this.#stale = new Set(ids);
   }
@@ -33,7 +32,7 @@ export class IndexOverlay {
     return this.#entries.size + this.#stale.size === 0;
   }
 
-  /** How many more documents the reader sees than the index has; negative for fewer. */
+  /** How many more entries the reader sees than the index has; negative for fewer. */
   get surplus(): number {
     this.#refreshNow();
     return this.#come.length - this.#gone.length;
@@ -57,18 +56,16 @@ export class IndexOverlay {
 
   update(id: string, [beneath, above]: SeenOtherwise): void {
     this.#stale.delete(id);
-    const [formerlyGone, formerlyCome] = this.#entries.get(id) ?? [];
-    if (formerlyGone) this.#gone.delete(formerlyGone);
-    if (formerlyCome) this.#come.delete(formerlyCome);
-    const gone = beneath && { key: this.#read(beneath), id };
-    const come = above && { key: this.#read(above), id };
-    if (gone && come ? equalValues(gone.key, come.key) : gone === come) {
-      this.#entries.delete(id);
-      return;
+    const former = this.#entries.get(id);
+    if (former !== undefined) {
+      for (const entry of former.gone) this.#gone.delete(entry);
+      for (const entry of former.come) this.#come.delete(entry);
     }
-    this.#entries.set(id, [gone, come]);
-    if (gone) this.#gone.add(gone);
-    if (come) this.#come.add(come);
+    const changes = this.#shape.changes(beneath, above);
+    if (changes.gone.length + changes.come.length === 0) this.#entries.delete(id);
+    else this.#entries.set(id, changes);
+    for (const entry of changes.gone) this.#gone.add(entry);
+    for (const entry of changes.come) this.#come.add(entry);
   }
 
   #refreshNow(): void {

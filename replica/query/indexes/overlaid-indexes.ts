@@ -1,8 +1,8 @@
 /** L20. The indexes and counts of a reader who sees some documents otherwise than the reader beneath. */
 import type { Path } from '../../values/keypath.ts';
-import { fieldReader, idPath } from '../filters/fields.ts';
-import type { DocumentReader } from './document-reader.ts';
+import { type DocumentReader, indexesOf } from './document-reader.ts';
 import { IndexOverlay, type SeenOtherwise } from './index-overlay.ts';
+import { type IndexShape, idShape } from './index-shape.ts';
 import type { SortedIndex } from './sorted-index.ts';
 
 type Above = Pick<DocumentReader, 'get'>;
@@ -13,7 +13,7 @@ export class OverlaidIndexes {
   readonly #beneath: DocumentReader;
   readonly #above: Above;
   readonly #differingIds: DifferingIds;
-  /** By collection, then by keypath as text; only those that a query has needed. */
+  /** By collection, then by name as text; only those that a query has needed. */
   #overlays: Map<string, Map<string, IndexOverlay>> | undefined;
 
   constructor(beneath: DocumentReader, above: Above, differingIds: DifferingIds) {
@@ -34,24 +34,29 @@ export class OverlaidIndexes {
   }
 
   count(collection: string): number {
-    return this.#beneath.count(collection) + (this.#overlay(collection, idPath)?.surplus ?? 0);
+    const surplus = this.#differs(collection) ? this.#overlay(collection, idShape).surplus : 0;
+    return this.#beneath.count(collection) + surplus;
   }
 
   index(collection: string, path: Path): SortedIndex | undefined {
     const index = this.#beneath.index(collection, path);
-    return index && (this.#overlay(collection, path)?.over(index) ?? index);
+    if (index === undefined || !this.#differs(collection)) return index;
+    const text = JSON.stringify(path);
+    const shape = indexesOf(this.#beneath, collection).find((one) => one.text === text);
+    return shape && this.#overlay(collection, shape).over(index);
   }
 
-  /** Undefined if no document of the collection differs. */
-  #overlay(collection: string, path: Path): IndexOverlay | undefined {
+  #differs(collection: string): boolean {
     const [first] = this.#differingIds(collection);
-    if (first === undefined) return undefined;
+    return first !== undefined;
+  }
+
+  #overlay(collection: string, shape: IndexShape): IndexOverlay {
     this.#overlays ??= new Map();
     const overlays = this.#overlays.get(collection) ?? new Map<string, IndexOverlay>();
-    const text = JSON.stringify(path);
     const seen = (id: string): SeenOtherwise => [this.#beneath.get(collection, id), this.#above.get(collection, id)];
-    const overlay = overlays.get(text) ?? new IndexOverlay(fieldReader(path), seen, this.#differingIds(collection));
-    this.#overlays.set(collection, overlays.set(text, overlay));
+    const overlay = overlays.get(shape.text) ?? new IndexOverlay(shape, seen, this.#differingIds(collection));
+    this.#overlays.set(collection, overlays.set(shape.text, overlay));
     return overlay;
   }
 }

@@ -2,11 +2,12 @@
 import { isUndecodable } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
 import { type IndexHeader, isPage } from '../../codec/index-codec.ts';
+import type { IndexShape } from '../../query/indexes/index-shape.ts';
 import type { IndexedPath } from '../../query/indexes/sorted-index.ts';
 import type { DocumentTable } from '../../table/table.ts';
 import { IndexDraft } from './index-draft.ts';
 import { type ChangedRecord, IndexRecords } from './index-records.ts';
-import { recordsOfIndex, StoredIndex } from './stored-index.ts';
+import { type NewIndex, recordsOfIndex, StoredIndex } from './stored-index.ts';
 
 export interface IndexStoreOptions {
   /** What pages of indexes may take in memory: those that did not change, and about as much again that did. */
@@ -36,23 +37,27 @@ export class IndexStore {
     this.#records = new IndexRecords(table, options.recentBytes);
   }
 
-  /** The indexes that the table has. Read all of them before you begin another one. */
-  *load(): Generator<StoredIndex> {
+  /**
+   * The indexes that the table has. Read all of them before you begin another one.
+   * @param shapeOf undefined for an index that nobody asks for: it is dropped
+   */
+  *load(shapeOf: (index: IndexedPath) => IndexShape | undefined): Generator<StoredIndex> {
     for (;;) {
       const [record] = this.#table.indexRecords(this.#nextNumber * recordsOfIndex, 1);
       if (record === undefined) return;
       const number = Math.floor(record / recordsOfIndex);
       this.#nextNumber = number + 1;
       const header = this.#headerOf(number);
-      if (header === undefined) this.#drop(number);
-      else yield new StoredIndex(this.#records, number, header, this.#options.pageEntries);
+      const shape = header && shapeOf(header);
+      if (header === undefined || shape === undefined) this.#drop(number);
+      else yield new StoredIndex(this.#records, number, header, shape, this.#options.pageEntries);
     }
   }
 
   /** Begins an index without entries. */
-  begin(header: Omit<IndexHeader, 'nextPage'>): StoredIndex {
+  begin(index: NewIndex): StoredIndex {
     const number = this.#free.pop() ?? this.#nextNumber++;
-    return StoredIndex.begin(this.#records, number, header, this.#options.pageEntries);
+    return StoredIndex.begin(this.#records, number, index, this.#options.pageEntries);
   }
 
   /**
@@ -72,8 +77,8 @@ export class IndexStore {
     }
   }
 
-  drop({ number, collection, path, isDamaged }: StoredIndex): void {
-    if (isDamaged) this.#damaged.push({ collection, path });
+  drop({ number, collection, shape, isDamaged }: StoredIndex): void {
+    if (isDamaged) this.#damaged.push({ collection, path: shape.path });
     this.#drop(number);
   }
 

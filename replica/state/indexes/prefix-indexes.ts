@@ -1,26 +1,27 @@
 /**
- * The indexes of a prefix: in each collection that on `_id`, and those on the keypaths that definitions ask for;
- * and one of all documents by their attachments. They are at rest in the prefix's table, as of the same position
+ * The indexes of a prefix: in each collection that on `_id`, and those that definitions ask for; and
+ * one of all documents by their attachments. They are at rest in the prefix's table, as of the same position
  * as its documents.
  * P91. An index that the table lacks, or that is damaged, is built in short turns. Nobody gets it before it is whole.
  */
 import type { IndexProgress } from '../../codec/index-codec.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import type { DocumentKey, DocumentRecord } from '../../log/log.ts';
-import { idPath, isIdPath } from '../../query/filters/fields.ts';
-import { documentsIn, keyOfText } from '../../query/indexes/attachment-index.ts';
+import { idPath } from '../../query/filters/fields.ts';
+import { attachmentsShape, documentsIn, keyOfText } from '../../query/indexes/attachment-index.ts';
+import { type IndexOption, type IndexShape, idShape, shapeOfOption } from '../../query/indexes/index-shape.ts';
 import { type IndexedPath, KeptIndex, type SortedIndex } from '../../query/indexes/sorted-index.ts';
 import { type StoredDocument, storedDocument } from '../../query/stored-document.ts';
 import type { DocumentTable } from '../../table/table.ts';
 import type { Path } from '../../values/keypath.ts';
 import type { IndexDraft } from './index-draft.ts';
 import { IndexStore, type IndexStoreOptions } from './index-store.ts';
-import { anywhere, atStart, type StoredIndex } from './stored-index.ts';
-import { TouchIndexes } from './touch-indexes.ts';
+import { atStart, type StoredIndex } from './stored-index.ts';
+import { TouchIndexes, touchShape } from './touch-indexes.ts';
 
 export interface IndexOptions extends IndexStoreOptions {
-  /** The keypaths that have an index, besides `_id`. */
-  readonly paths: readonly IndexedPath[];
+  /** Besides those on `_id`. */
+  readonly indexes: readonly IndexOption[];
 }
 
 export interface DocumentsInOrder {
@@ -28,13 +29,12 @@ export interface DocumentsInOrder {
   statesAfter(key: DocumentKey): Iterable<DocumentRecord>;
 }
 
-/** The indexes of a collection, by keypath as text. */
+/** The indexes of a collection, by name as text. */
 type OfCollection = Map<string, StoredIndex>;
 
 /** The collection of the index by attachments: no collection has this name. */
 const everything = '';
-const textOf = (path: Path): string => JSON.stringify(path);
-const anywhereText = textOf(anywhere);
+const onlyById = [idShape];
 const nothing = new KeptIndex();
 
 /** Documents that are taken into an index at a time: two milliseconds. */
@@ -43,17 +43,23 @@ const documentsPerTurn = 200;
 export class PrefixIndexes {
   readonly store: IndexStore;
   readonly touches: TouchIndexes;
-  readonly #paths: readonly IndexedPath[];
+  readonly #shapes = new Map<string, readonly IndexShape[]>([[everything, [attachmentsShape]]]);
   readonly #byCollection = new Map<string, OfCollection>();
   /** Collections with an index that is not whole. */
   readonly #unfinished = new Set<string>();
 
   constructor(table: DocumentTable, options: IndexOptions) {
-    this.#paths = options.paths;
+    for (const option of options.indexes) {
+      const { collection } = option;
+      const shape = shapeOfOption(option);
+      if (!this.#shapeOf(collection, shape.text)) this.#shapes.set(collection, [...this.shapesOf(collection), shape]);
+    }
     this.store = new IndexStore(table, options);
     this.touches = new TouchIndexes(this.store);
-    for (const index of this.store.load()) {
-      if (index.collection !== everything && index.path.length === 0) this.touches.load(index);
+    const shapeOf = ({ collection, path }: IndexedPath) =>
+      collection !== everything && path.length === 0 ? touchShape : this.#shapeOf(collection, JSON.stringify(path));
+    for (const index of this.store.load(shapeOf)) {
+      if (index.shape === touchShape) this.touches.load(index);
       else this.#load(index);
     }
     const collections = new Set(table.collections());
@@ -68,23 +74,22 @@ export class PrefixIndexes {
   /** Undefined if there is no such index, or it is not whole. */
   get(collection: string, path: Path): SortedIndex | undefined {
     const indexes = this.#byCollection.get(collection);
-    if (indexes === undefined) return this.pathsOf(collection).some(isSame(path)) ? nothing : undefined;
-    const index = indexes.get(textOf(path));
+    const text = JSON.stringify(path);
+    if (indexes === undefined) return this.#shapeOf(collection, text) && nothing;
+    const index = indexes.get(text);
     if (index?.isDamaged) this.#renew(index);
     return index === undefined || index.isDamaged || index.progress !== undefined ? undefined : index.entries;
   }
 
   /** The documents that contain an attachment; undefined if the index is not whole. */
   documentsWith(attachment: string): Iterable<DocumentKey> | undefined {
-    const index = this.get(everything, anywhere);
+    const index = this.get(everything, attachmentsShape.path);
     return index && documentsIn(index, attachment);
   }
 
-  /** The keypaths that have an index in a collection. */
-  pathsOf(collection: string): readonly Path[] {
-    if (collection === everything) return [anywhere];
-    const asked = this.#paths.filter((one) => one.collection === collection && !isIdPath(one.path));
-    return [idPath, ...asked.map(({ path }) => path)];
+  /** The indexes of a collection, whole or not. */
+  shapesOf(collection: string): readonly IndexShape[] {
+    return this.#shapes.get(collection) ?? onlyById;
   }
 
   /** Updates the indexes: a document has another state now. @param draft takes the changes in place of the indexes */
@@ -93,7 +98,7 @@ export class PrefixIndexes {
     const after = storedDocument(collection, id, state);
     if (before === undefined && after === undefined) return;
     const change = (index: StoredIndex) => index.change(before, after);
-    const byAttachment = this.#byCollection.get(everything)?.get(anywhereText);
+    const byAttachment = this.#byCollection.get(everything)?.get(attachmentsShape.text);
     if (byAttachment) this.#change(byAttachment, change, draft);
     // Even a draft may begin them: readers see no difference between an empty index and none.
     const indexes = this.#byCollection.get(collection) ?? this.#begin(collection, undefined);
@@ -145,7 +150,7 @@ export class PrefixIndexes {
       return;
     }
     try {
-      const some = nextDocuments(documents, collection, unfinished, progress);
+      const some = nextDocuments(documents, collection, unfinished.shape, progress);
       for (const index of indexes)
         if (index.progress?.upTo === progress.upTo)
           this.#change(index, () => index.take(some.documents, some.progress));
@@ -153,6 +158,10 @@ export class PrefixIndexes {
       this.#unfinished.delete(collection);
       throw error;
     }
+  }
+
+  #shapeOf(collection: string, text: string): IndexShape | undefined {
+    return this.shapesOf(collection).find((shape) => shape.text === text);
   }
 
   #lackingIn(collection: string, documents: number): number {
@@ -163,13 +172,13 @@ export class PrefixIndexes {
   }
 
   #load(index: StoredIndex): void {
-    const { collection, path, progress } = index;
+    const { collection, shape, progress } = index;
     const indexes: OfCollection = this.#byCollection.get(collection) ?? new Map();
-    if (indexes.has(textOf(path)) || !this.pathsOf(collection).some(isSame(path))) {
+    if (indexes.has(shape.text)) {
       this.store.drop(index);
       return;
     }
-    this.#byCollection.set(collection, indexes.set(textOf(path), index));
+    this.#byCollection.set(collection, indexes.set(shape.text, index));
     if (progress !== undefined) this.#unfinished.add(collection);
   }
 
@@ -177,9 +186,9 @@ export class PrefixIndexes {
   #begin(collection: string, progress: IndexProgress | undefined): OfCollection {
     const indexes: OfCollection = this.#byCollection.get(collection) ?? new Map();
     this.#byCollection.set(collection, indexes);
-    for (const path of this.pathsOf(collection)) {
-      if (indexes.has(textOf(path))) continue;
-      indexes.set(textOf(path), this.store.begin({ collection, path, progress }));
+    for (const shape of this.shapesOf(collection)) {
+      if (indexes.has(shape.text)) continue;
+      indexes.set(shape.text, this.store.begin({ collection, shape, progress }));
       if (progress !== undefined) this.#unfinished.add(collection);
     }
     return indexes;
@@ -206,19 +215,16 @@ export class PrefixIndexes {
   /** Begins a damaged index again. */
   #renew(index: StoredIndex): void {
     this.store.drop(index);
-    this.#byCollection.get(index.collection)?.delete(textOf(index.path));
+    this.#byCollection.get(index.collection)?.delete(index.shape.text);
     this.#begin(index.collection, atStart);
   }
 }
-
-const isSame = (path: Path) => (other: Path) =>
-  path.length === other.length && path.every((key, at) => key === other[at]);
 
 /** Some documents that come after those that an index has, and how far it is with them. */
 function nextDocuments(
   documents: DocumentsInOrder,
   collection: string,
-  index: Pick<StoredIndex, 'placeOf'>,
+  shape: IndexShape,
   { upTo: from, documents: taken }: IndexProgress,
 ): { readonly documents: readonly StoredDocument[]; readonly progress: IndexProgress | undefined } {
   const some: StoredDocument[] = [];
@@ -229,7 +235,7 @@ function nextDocuments(
     if (document) some.push(document);
     visited += 1;
     if (visited === documentsPerTurn)
-      return { documents: some, progress: { upTo: index.placeOf(record), documents: taken + some.length } };
+      return { documents: some, progress: { upTo: shape.idOf(record), documents: taken + some.length } };
   }
   return { documents: some, progress: undefined };
 }

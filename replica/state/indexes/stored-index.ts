@@ -2,65 +2,64 @@
 import { isUndecodable, MalformedBytesError } from '../../../common/errors.ts';
 import { type IndexHeader, type IndexPage, type IndexProgress, isPage } from '../../codec/index-codec.ts';
 import { isIdPath } from '../../query/filters/fields.ts';
-import type { DocumentKey } from '../../query/indexes/document-reader.ts';
 import { emptyPage, sliceOf } from '../../query/indexes/index-pages.ts';
+import type { IndexShape } from '../../query/indexes/index-shape.ts';
 import { PagedIndex, type Pages, rootPage } from '../../query/indexes/paged-index.ts';
 import type { StoredDocument } from '../../query/stored-document.ts';
-import type { Path } from '../../values/keypath.ts';
 import { compareStrings } from '../../values/value.ts';
-import { entriesAt, entriesOfAttachments, type IndexEntries } from './index-entries.ts';
 import type { Records } from './index-records.ts';
 
 /** The numbers that each index has for its records. The first is the header's. */
 export const recordsOfIndex = 2 ** 32;
 
-/** The keypath of the index by attachments, and of a collection's index by the last touch. */
-export const anywhere: Path = [];
-
 /** The progress of an index that has no document yet. */
 export const atStart: IndexProgress = { upTo: '', documents: 0 };
+
+export interface NewIndex {
+  readonly collection: string;
+  readonly shape: IndexShape;
+  /** Undefined: the index is whole without any entries. */
+  readonly progress: IndexProgress | undefined;
+}
 
 export class StoredIndex implements Pages {
   /** Of this index among all. */
   readonly number: number;
   readonly collection: string;
-  readonly path: Path;
+  readonly shape: IndexShape;
   readonly entries: PagedIndex;
   readonly #records: Records;
   readonly #pageEntries: number | undefined;
-  readonly #entries: IndexEntries;
   #header: IndexHeader;
   /** Whether a page did not decode, or lacked an entry. */
   isDamaged = false;
 
-  constructor(records: Records, number: number, header: IndexHeader, pageEntries?: number) {
+  constructor(records: Records, number: number, header: IndexHeader, shape: IndexShape, pageEntries?: number) {
     this.#records = records;
     this.#pageEntries = pageEntries;
     this.number = number;
     this.collection = header.collection;
-    this.path = header.path;
+    this.shape = shape;
     this.#header = header;
-    // An index by the last touch has no keypath either, but takes no documents: TouchIndexes writes its entries.
-    this.#entries = header.path.length === 0 ? entriesOfAttachments : entriesAt(header.path);
     this.entries = new PagedIndex(this, pageEntries);
   }
 
-  /** @param progress undefined: the index is whole without any entries */
   static begin(
     records: Records,
     number: number,
-    of: Pick<IndexHeader, 'collection' | 'path' | 'progress'>,
+    { collection, shape, progress }: NewIndex,
     pageEntries?: number,
   ): StoredIndex {
-    const index = new StoredIndex(records, number, { ...of, nextPage: rootPage + 1 }, pageEntries);
+    const header = { collection, path: shape.path, progress, nextPage: rootPage + 1 };
+    const index = new StoredIndex(records, number, header, shape, pageEntries);
     index.#setHeader({});
-    index.set(rootPage, emptyPage(isIdPath(of.path)));
+    index.set(rootPage, emptyPage(isIdPath(shape.path)));
     return index;
   }
 
   /** This index, with its further changes elsewhere. */
   over(records: Records): StoredIndex {
-    return new StoredIndex(records, this.number, this.#header, this.#pageEntries);
+    return new StoredIndex(records, this.number, this.#header, this.shape, this.#pageEntries);
   }
 
   /** Its records are those of the other one now. */
@@ -76,7 +75,7 @@ export class StoredIndex implements Pages {
   /** Takes the documents that come next. @throws {MalformedBytesError} @throws {UnknownFormatError} */
   take(documents: readonly StoredDocument[], progress: IndexProgress | undefined): void {
     for (const document of documents)
-      for (const entry of this.#entries.changes(undefined, document).come) this.entries.add(entry);
+      for (const entry of this.shape.changes(undefined, document).come) this.entries.add(entry);
     this.advance(progress);
   }
 
@@ -93,15 +92,10 @@ export class StoredIndex implements Pages {
   /** A document is another one now. @throws {MalformedBytesError} @throws {UnknownFormatError} */
   change(before: StoredDocument | undefined, after: StoredDocument | undefined): void {
     const document = after ?? before;
-    if (document === undefined || (this.progress !== undefined && !this.reaches(this.placeOf(document)))) return;
-    const { gone, come } = this.#entries.changes(before, after);
+    if (document === undefined || (this.progress !== undefined && !this.reaches(this.shape.idOf(document)))) return;
+    const { gone, come } = this.shape.changes(before, after);
     for (const entry of gone) this.entries.delete(entry);
     for (const entry of come) this.entries.add(entry);
-  }
-
-  /** The place of a document in the order in which the index takes them. */
-  placeOf(document: DocumentKey): string {
-    return this.#entries.placeOf(document);
   }
 
   get(page: number): IndexPage {

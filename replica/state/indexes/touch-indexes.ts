@@ -6,10 +6,14 @@
  * L60. It is built in steps, in the order of ids. A write meanwhile changes it only if it has come that far.
  */
 import type { Position } from '../../crdt/version.ts';
+import { shapeOfPath } from '../../query/indexes/index-shape.ts';
 import { compareStrings } from '../../values/value.ts';
 import type { IndexDraft } from './index-draft.ts';
 import type { IndexStore } from './index-store.ts';
-import { anywhere, atStart, type StoredIndex } from './stored-index.ts';
+import { atStart, type StoredIndex } from './stored-index.ts';
+
+/** Only its name counts, which no field has: the entries come from touches, not from documents. */
+export const touchShape = shapeOfPath([]);
 
 export interface TouchPlace {
   readonly position: Position;
@@ -106,7 +110,7 @@ export class TouchIndexes {
     const { places, last } = touched.touchesAfter(collection, progress.upTo);
     // Clients can ask for any number of collections that do not exist.
     if (known === undefined && last === undefined && places.length === 0) return true;
-    const index = known ?? this.#store.begin({ collection, path: anywhere, progress });
+    const index = known ?? this.#store.begin({ collection, shape: touchShape, progress });
     this.#byCollection.set(collection, index);
     this.#store.change(index, () => {
       for (const { position, id } of places) index.entries.add({ key: position, id });

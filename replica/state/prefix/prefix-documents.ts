@@ -10,7 +10,7 @@ import type { DocumentState } from '../../crdt/document-node.ts';
 import { each, type Steps } from '../../environment/turns.ts';
 import type { DocumentKey, DocumentRecord, RemovedDocument } from '../../log/log.ts';
 import { idPath } from '../../query/filters/fields.ts';
-import type { IndexedPath } from '../../query/indexes/sorted-index.ts';
+import type { IndexOption } from '../../query/indexes/index-shape.ts';
 import type { DocumentTable, RecordsByDocument } from '../../table/table.ts';
 import { partitionPoint } from '../../values/binary-search.ts';
 import { compareStrings, sortStrings } from '../../values/value.ts';
@@ -31,8 +31,8 @@ const checkedAtOnce = 128 * 1024;
 export interface DocumentsOptions {
   /** What documents may take in memory that did not change. */
   readonly recentDocumentBytes: number;
-  /** The keypaths that have an index, besides `_id`; none by default. */
-  readonly indexes?: readonly IndexedPath[];
+  /** The indexes besides those on `_id`; none by default. */
+  readonly indexes?: readonly IndexOption[];
   /** The most entries of a page of an index. */
   readonly pageEntries?: number;
 }
@@ -62,11 +62,11 @@ export class PrefixDocuments implements States {
   /** The ids of a collection in `#changed` and `#given`, in order, until the next change. */
   #sortedIds: { readonly collection: string; readonly ids: readonly string[] } | undefined;
 
-  constructor(table: DocumentTable, { recentDocumentBytes, indexes: paths = [], pageEntries }: DocumentsOptions) {
+  constructor(table: DocumentTable, { recentDocumentBytes, indexes = [], pageEntries }: DocumentsOptions) {
     this.table = table;
     this.#recent = new RecentDocuments(recentDocumentBytes);
     const recentBytes = recentDocumentBytes * limits.recentIndexShare;
-    this.indexes = new PrefixIndexes(table, { paths, recentBytes, pageEntries });
+    this.indexes = new PrefixIndexes(table, { indexes, recentBytes, pageEntries });
   }
 
   /** @throws {MalformedBytesError} @throws {UnknownFormatError} the table's record of it does not decode */

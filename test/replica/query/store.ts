@@ -8,6 +8,8 @@ import type { DocumentState } from '../../../replica/crdt/document-node.ts';
 import type { Writer } from '../../../replica/crdt/version.ts';
 import { DocumentDraft } from '../../../replica/crdt/writes.ts';
 import type { DocumentKey, DocumentReader } from '../../../replica/query/indexes/document-reader.ts';
+import type { IndexField } from '../../../replica/query/indexes/index-fields.ts';
+import type { IndexShape } from '../../../replica/query/indexes/index-shape.ts';
 import type { SortedIndex } from '../../../replica/query/indexes/sorted-index.ts';
 import type { DocumentChange } from '../../../replica/query/live/result-change.ts';
 import type { StoredDocument } from '../../../replica/query/stored-document.ts';
@@ -26,6 +28,9 @@ export type Write =
   | { readonly kind: 'rewrite'; readonly id: string }
   | { readonly kind: 'remove' | 'evict'; readonly id: string };
 
+/** An index on a keypath, or one of any fields. */
+export type Indexed = Path | { readonly fields: readonly IndexField[] };
+
 export class Store implements DocumentReader {
   readonly #states = new Map<string, Map<string, DocumentState>>();
   readonly #shown = new Map<string, Map<string, StoredDocument>>();
@@ -33,10 +38,17 @@ export class Store implements DocumentReader {
   readonly queries = { index: 0, scan: 0 };
   #number = 0;
 
-  /** @param indexed keypaths with an index in the collection `things` */
-  constructor(indexed: readonly Path[] = []) {
-    const paths = indexed.map((path) => ({ collection: 'things', path }));
-    this.#indexes = new PrefixIndexes(memoryTables.begin(), { paths, recentBytes: 0, pageEntries: 3 });
+  /** @param indexed the indexes of the collection `things` */
+  constructor(indexed: readonly Indexed[] = []) {
+    const indexes = indexed.map((index) => ({
+      collection: 'things',
+      ...('fields' in index ? index : { path: index }),
+    }));
+    this.#indexes = new PrefixIndexes(memoryTables.begin(), { indexes, recentBytes: 0, pageEntries: 3 });
+  }
+
+  indexes(collection: string): readonly IndexShape[] {
+    return this.#indexes.shapesOf(collection);
   }
 
   index(collection: string, path: Path): SortedIndex | undefined {
@@ -145,7 +157,7 @@ export const things = (store: Store): StoredDocument[] => [...store.all('things'
 /** A store of documents in `things`, by id. */
 export function storeOf(
   documents: Readonly<Record<string, Readonly<Record<string, Value>>>>,
-  indexed: readonly Path[] = [],
+  indexed: readonly Indexed[] = [],
 ): Store {
   const store = new Store(indexed);
   store.turn(Object.entries(documents).map(([id, fields]) => ({ kind: 'upsert', id, fields })));

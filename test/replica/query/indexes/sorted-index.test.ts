@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, it } from 'vitest';
-import { fieldReader } from '../../../../replica/query/filters/fields.ts';
 import { IndexOverlay } from '../../../../replica/query/indexes/index-overlay.ts';
+import { shapeOfPath } from '../../../../replica/query/indexes/index-shape.ts';
 import { scaled } from '../../../seed.ts';
 import { ids } from '../queries.ts';
 import { documentFields, paths, Store, things, values, type Write } from '../store.ts';
@@ -55,7 +55,7 @@ describe('a sorted index', () => {
             }
             const beneath = shown;
             const seen = (name: string) => [beneath.get(name), above.get(name)] as const;
-            index = new IndexOverlay(fieldReader(path), seen, Object.keys(layer)).over(index);
+            index = new IndexOverlay(shapeOfPath(path), seen, Object.keys(layer)).over(index);
             expectEntries(index, entriesOf([...above.values()], path), key, id);
             shown = above;
           }

@@ -1,0 +1,117 @@
+/** The indexes that definitions declare, and those that references and rules need. */
+import { DefinitionError } from '../common/errors.ts';
+import { limits } from '../common/limits.ts';
+import type { IndexField } from '../replica/query/indexes/index-fields.ts';
+import type { IndexDefinition } from '../replica/query/indexes/index-shape.ts';
+import { suggestion } from './check-conditions.ts';
+import type { CollectionDefinition, FieldDefinition, FieldDefinitions } from './definitions.ts';
+import { comparedPath, sortedPath } from './field-comparison.ts';
+import { referenceShownBy, storedKey } from './names.ts';
+import { withIndexesOfRules } from './rule-reach.ts';
+import { type DefinedField, definedFields, fieldAt } from './values.ts';
+
+type Index = readonly IndexField[];
+
+/** The indexes of fields with `index: true`, then those of the option `indexes`. Leaves out faulty ones. */
+export function checkIndexes(source: unknown, fields: FieldDefinitions, fault: (problem: string) => void): Index[] {
+  const indexes: Index[] = definedFields({ fields })
+    .filter(({ field }) => 'index' in field && field.index)
+    .map((defined) => [indexField(defined)]);
+  if (source === undefined) return indexes;
+  if (!Array.isArray(source) || !source.every(isNames)) {
+    fault("its indexes must be a list of lists of fields, such as [['project', 'createdAt']]");
+    return indexes;
+  }
+  if (source.length > limits.indexesOfCollection)
+    fault(
+      `it has ${source.length} indexes, and may have ${limits.indexesOfCollection}: remove those that it needs least`,
+    );
+  for (const names of source) {
+    try {
+      const index = checkIndex(names, fields);
+      if (indexes.some((other) => textOf(other) === textOf(index)))
+        throw new DefinitionError('the collection has this index already: remove one of the two');
+      indexes.push(index);
+    } catch (error) {
+      if (!(error instanceof DefinitionError)) throw error;
+      fault(`index ${spelled(names)}: ${error.message}`);
+    }
+  }
+  return indexes;
+}
+
+const isNames = (names: unknown): names is readonly string[] =>
+  Array.isArray(names) && names.every((name) => typeof name === 'string');
+
+/** An index as a definitions file has it. */
+export const spelled = (names: readonly string[]): string => `[${names.map((name) => `'${name}'`).join(', ')}]`;
+
+const textOf = (fields: Index): string => JSON.stringify(fields);
+
+/** @throws {DefinitionError} */
+function checkIndex(names: readonly string[], fields: FieldDefinitions): Index {
+  if (names.length === 0) throw new DefinitionError('it needs at least one field');
+  if (names.length > limits.indexFields)
+    throw new DefinitionError(`it may have at most ${limits.indexFields} fields: leave out the last ones`);
+  const index = names.map((name) => indexField(fieldNamed(name, fields)));
+  const texts = index.map((field) => textOf([field]));
+  const twice = names.find((_, place) => texts.indexOf(texts[place] ?? '') < place);
+  if (twice !== undefined) throw new DefinitionError(`it has ${twice} twice: remove one`);
+  const several = names.filter((_, place) => index[place]?.kind !== 'value');
+  if (several.length > 1)
+    throw new DefinitionError(`it may have only one list or mapOf: give ${several.join(' and ')} an index each`);
+  return index;
+}
+
+/** @param name with dots for a field inside a map @throws {DefinitionError} */
+function fieldNamed(name: string, fields: FieldDefinitions): DefinedField {
+  if (name === '_id' || name === 'id') throw new DefinitionError(`every index ends with _id by itself: remove ${name}`);
+  const path: string[] = [];
+  let field: FieldDefinition = { kind: 'map', fields };
+  for (const part of name.split('.')) {
+    if (field.kind !== 'map')
+      throw new DefinitionError(`${name} is not a field: only the fields of a map have names of their own`);
+    const key = storedKey(field.fields, part);
+    const found = fieldAt(field.fields, key);
+    if (found === undefined) throw new DefinitionError(`there is no field ${name}: ${remedy(part, field.fields)}`);
+    path.push(key);
+    field = found;
+  }
+  if (field.kind === 'map')
+    throw new DefinitionError(`${name} is a map: name its fields, such as ${name}.${namesOf(field.fields)[0]}`);
+  return { path, field };
+}
+
+const namesOf = (fields: FieldDefinitions): readonly string[] =>
+  Object.entries(fields).map(([key, { renamed }]) => renamed ?? key);
+
+function remedy(name: string, fields: FieldDefinitions): string {
+  const reference = referenceShownBy(fields, name);
+  return reference === undefined
+    ? suggestion(name, namesOf(fields))
+    : `name the reference, ${fields[reference]?.renamed ?? reference}`;
+}
+
+/** What an index has of a defined field. */
+export function indexField({ path, field }: DefinedField): IndexField {
+  if (field.kind === 'list') return { kind: 'members', path: comparedPath(path, field) };
+  return field.kind === 'mapOf' ? { kind: 'keys', path } : { kind: 'value', path: sortedPath(path, field.kind) };
+}
+
+/** Q12. The declared indexes, and those that reverse fields, `onRemove` and rules need and no declared one serves. */
+export function indexesOf(collections: readonly CollectionDefinition[]): readonly IndexDefinition[] {
+  const declared = collections.flatMap(({ name, indexes }) => indexes.map((fields) => ({ collection: name, fields })));
+  const ofReferences = collections
+    .flatMap(({ referencedBy = [], dependents = [] }) => [...referencedBy, ...dependents])
+    .map(({ collection, path }): IndexDefinition => ({ collection, fields: [{ kind: 'value', path }] }));
+  const indexes: IndexDefinition[] = [...declared];
+  for (const needed of withIndexesOfRules(collections, [...declared, ...ofReferences]))
+    if (!indexes.some((index) => serves(index, needed))) indexes.push(needed);
+  return indexes;
+}
+
+/** An index lacks the documents with an empty list or map, so it serves only those who ask for that field. */
+const serves = ({ collection, fields }: IndexDefinition, needed: IndexDefinition): boolean =>
+  collection === needed.collection &&
+  textOf(fields.slice(0, needed.fields.length)) === textOf(needed.fields) &&
+  fields.slice(needed.fields.length).every(({ kind }) => kind === 'value');

@@ -1,0 +1,56 @@
+/** The kinds of field that an index can have, and the keys that a document has in each. */
+import { namedAttachments } from '../../crdt/attachments.ts';
+import type { DocumentState } from '../../crdt/document-node.ts';
+import type { Path } from '../../values/keypath.ts';
+import { compareValues, isValueObject, sortStrings, type Value } from '../../values/value.ts';
+import { fieldReader } from '../filters/fields.ts';
+import type { Key } from '../filters/key-set.ts';
+import { mergeTestAt } from '../filters/merge-paths.ts';
+import type { StoredDocument } from '../stored-document.ts';
+
+/** A `value` gives each document one key. The other kinds give it any number. */
+export type IndexField =
+  /** The value at a keypath, the members of the list there, or the keys of the map. */
+  | { readonly kind: 'value' | 'members' | 'keys'; readonly path: Path }
+  /** The attachments at all keypaths. */
+  | { readonly kind: 'attachments'; readonly path: readonly [] };
+
+export interface KeyReader {
+  /** Distinct and ascending. */
+  keysOf(document: StoredDocument): readonly Key[];
+  /** False if two states of a document have the same keys. It is cheap, as each write asks it for each index. */
+  mayDiffer(before: DocumentState, after: DocumentState): boolean;
+}
+
+export function keyReader({ kind, path }: IndexField): KeyReader {
+  if (kind === 'attachments') return attachments;
+  const read = fieldReader(path);
+  const keysIn = keysByKind[kind];
+  return { keysOf: (document) => keysIn(read(document)), mayDiffer: mayDifferAt(path) };
+}
+
+/** A write leaves the fields that it does not touch the same objects. */
+export function mayDifferAt(path: Path): KeyReader['mayDiffer'] {
+  const [field] = path;
+  if (field === undefined || mergeTestAt(path) !== undefined) return () => true;
+  return (before, after) => before.root.map?.slot(field) !== after.root.map?.slot(field);
+}
+
+const none: readonly Key[] = [];
+
+const keysByKind: Readonly<Record<'value' | 'members' | 'keys', (found: Value | undefined) => readonly Key[]>> = {
+  value: (found) => [found],
+  // Q10. `contains` also holds for the parts of a text. A missing key tells a plan to test the document.
+  members: (found) => (Array.isArray(found) ? distinct(found) : typeof found === 'string' ? [undefined] : none),
+  keys: (found) => (isValueObject(found) ? sortStrings(Object.keys(found)) : none),
+};
+
+const attachments: KeyReader = {
+  keysOf: ({ state }) => distinct(namedAttachments(state)),
+  mayDiffer: (before, after) => namedAttachments(before, after).length + namedAttachments(after, before).length > 0,
+};
+
+function distinct(keys: readonly Key[]): readonly Key[] {
+  if (keys.length < 2) return keys;
+  return keys.toSorted(compareValues).filter((key, at, all) => at === 0 || compareValues(all[at - 1], key) !== 0);
+}
