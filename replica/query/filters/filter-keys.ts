@@ -101,6 +101,7 @@ function keysOfComparison(filter: Extract<Filter, { readonly path: Path }>): Key
     case 'exists':
       return filter.value ? complementOf(onlyKey(undefined)) : onlyKey(undefined);
     case 'contains':
+    case 'passes':
       return undefined;
     default:
       return keysCompared(filter.kind, filter.value);

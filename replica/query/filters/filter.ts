@@ -25,10 +25,15 @@ export type Filter =
     }
   | { readonly kind: 'in'; readonly path: Path; readonly values: readonly Value[] }
   | { readonly kind: 'startsWith'; readonly path: Path; readonly value: string }
-  | { readonly kind: 'exists'; readonly path: Path; readonly value: boolean };
+  | { readonly kind: 'exists'; readonly path: Path; readonly value: boolean }
+  /**
+   * Like `in`, for values that cost more to list than to test one by one. The test holds for one version, so no live
+   * query may have it.
+   */
+  | { readonly kind: 'passes'; readonly path: Path; readonly test: Test };
 
 /** A comparison of the value at a path; it never holds if there is none. */
-export type Comparison = Exclude<Filter, { readonly kind: 'and' | 'or' | 'not' | 'certain' | 'exists' }>;
+export type Comparison = Exclude<Filter, { readonly kind: 'and' | 'or' | 'not' | 'certain' | 'exists' | 'passes' }>;
 
 export type Predicate = (document: StoredDocument) => boolean;
 
@@ -66,7 +71,7 @@ export function compileWith(filter: Filter, ifMissing: IfMissing): Predicate {
     }
     default: {
       const read = fieldReader(filter.path);
-      const test = compileComparison(filter);
+      const test = filter.kind === 'passes' ? filter.test : compileComparison(filter);
       return (document) => {
         const found = read(document);
         return found === undefined ? ifMissing === true : test(found);

@@ -19,10 +19,19 @@ function spell(filter: Filter | undefined, hasLists: boolean): unknown {
       return [filter.kind, spell(filter.filter, hasLists)];
     case 'in':
       return [filter.kind, filter.path, hasLists ? filter.values.map(jsonFromValue) : []];
+    case 'passes':
+      return [filter.kind, filter.path];
     default:
       return [filter.kind, filter.path, jsonFromValue(filter.value)];
   }
 }
 
 export const sameFilter = (one: Filter | undefined, other: Filter | undefined): boolean =>
-  one === other || JSON.stringify(spellFilter(one)) === JSON.stringify(spellFilter(other));
+  one === other || (isSpeltOut(one) && JSON.stringify(spellFilter(one)) === JSON.stringify(spellFilter(other)));
+
+/** No spelling tells which values pass a test. */
+function isSpeltOut(filter: Filter | undefined): boolean {
+  if (filter === undefined) return true;
+  if ('filters' in filter) return filter.filters.every(isSpeltOut);
+  return 'filter' in filter ? isSpeltOut(filter.filter) : filter.kind !== 'passes';
+}

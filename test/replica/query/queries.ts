@@ -65,6 +65,8 @@ export function holds(filter: Filter, document: StoredDocument): boolean {
       return !equalValues(found, filter.value);
     case 'in':
       return filter.values.some((value) => equalValues(found, value));
+    case 'passes':
+      return filter.test(found);
     case 'startsWith':
       return typeof found === 'string' && found.startsWith(filter.value);
     case 'contains':
