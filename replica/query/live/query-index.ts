@@ -2,16 +2,18 @@
  * Finds the live queries that the changes of a turn may concern: those whose filters can hold for a document's state
  * before or after.
  * L12. A change is passed only to queries of its collection whose filters can hold for it. Each query is filed under
- *      the keys of one cover of its filter: single keys in a map, intervals in a tree. So a change costs as many steps
- *      as it concerns queries, however many there are.
+ *      the keys of one cover of its filter, or under its combined keys (Q51): single keys in a map, intervals in a
+ *      tree. So a change costs as many steps as it concerns queries, however many there are.
  */
 import { limits } from '../../../common/limits.ts';
 import type { Path } from '../../values/keypath.ts';
-import { type FieldReader, fieldReader } from '../filters/fields.ts';
+import { fieldReader } from '../filters/fields.ts';
 import type { Filter } from '../filters/filter.ts';
-import { keysOfFilter, type Piece } from '../filters/filter-keys.ts';
+import { type Cover, keysOfFilter, type Piece } from '../filters/filter-keys.ts';
 import { type Identity, type Interval, identityOf, type Key, soleKeyOf } from '../filters/key-set.ts';
+import type { StoredDocument } from '../stored-document.ts';
 import { SmallSet } from '../structures/small-set.ts';
+import { type Combination, type CombinedKeys, combinedKeysOf, combinedKeysReader } from './combined-keys.ts';
 import { IntervalTree } from './interval-tree.ts';
 import type { DocumentChange } from './result-change.ts';
 
@@ -56,17 +58,12 @@ class CollectionQueries<Query extends NonNullable<unknown>> {
   }
 
   add(query: Query, filter: Filter | undefined): void {
-    const found = keysOfFilter(filter, (piece) => this.#costOf(piece));
-    const pieces = found.kind === 'some' ? found.cover?.pieces : found.kind === 'none' ? [] : undefined;
-    if (pieces === undefined) {
+    const places = this.#placesOf(filter);
+    if (places === undefined) {
       this.#places.set(query, 'everywhere');
       this.#everywhere.add(query);
       return;
     }
-    const places = pieces.flatMap(({ path, keys }) => {
-      const queries = this.#queriesAt(path);
-      return keys.map((interval): Place<Query> => ({ queries, at: spotOf(interval) }));
-    });
     this.#places.set(query, places);
     for (const { queries, at } of places) queries.add(at, query);
   }
@@ -97,9 +94,33 @@ class CollectionQueries<Query extends NonNullable<unknown>> {
     for (const [query, ofQuery] of changesByQuery) concerned.set(query, ofQuery);
   }
 
-  #queriesAt(path: Path): PathQueries<Query> {
-    const text = JSON.stringify(path);
-    const queries = this.#byPath.get(text) ?? new PathQueries(path, text);
+  /** Undefined if any document may match. */
+  #placesOf(filter: Filter | undefined): readonly Place<Query>[] | undefined {
+    const found = keysOfFilter(filter, (piece) => this.#costOf(piece));
+    if (found.kind !== 'some') return found.kind === 'none' ? [] : undefined;
+    const combined = combinedKeysOf(filter, found.byPath);
+    if (combined !== undefined && this.#isBetter(combined, found.cover)) {
+      const queries = this.#queriesAt(combined.combination);
+      return combined.keys.map((identity) => ({ queries, at: { identity } }));
+    }
+    return found.cover?.pieces.flatMap(({ path, keys }) => {
+      const queries = this.#queriesAt(path);
+      return keys.map((interval) => ({ queries, at: spotOf(interval) }));
+    });
+  }
+
+  /** A cover may be a range or several alternatives, which combined keys leave out. */
+  #isBetter({ combination, keys }: CombinedKeys, cover: Cover | undefined): boolean {
+    if (cover === undefined) return true;
+    const paths = combination.paths.map((path) => JSON.stringify(path));
+    if (cover.pieces.length === 1 && paths.includes(JSON.stringify(cover.pieces[0]?.path))) return true;
+    const others = this.#byPath.get(JSON.stringify(combination))?.countOf(keys[0]) ?? 0;
+    return paths.length > 0 && others < cover.cost;
+  }
+
+  #queriesAt(where: Path | Combination): PathQueries<Query> {
+    const text = JSON.stringify(where);
+    const queries = this.#byPath.get(text) ?? new PathQueries(keysReader(where), text);
     this.#byPath.set(text, queries);
     return queries;
   }
@@ -116,6 +137,15 @@ class CollectionQueries<Query extends NonNullable<unknown>> {
     for (const interval of keys) cost += widthOf(interval) * (1 + (queries?.countAt(interval) ?? 0));
     return cost;
   }
+}
+
+/** The keys of a document; undefined if it concerns the queries of all keys. */
+type KeysReader = (document: StoredDocument) => readonly Key[] | undefined;
+
+function keysReader(where: Path | Combination): KeysReader {
+  if ('paths' in where) return combinedKeysReader(where);
+  const read = fieldReader(where);
+  return (document) => [read(document)];
 }
 
 /** A single key of a keypath, or an interval of keys. */
@@ -144,18 +174,18 @@ const widest = 256;
 /** The count of queries stops here, because more would not change the choice of a cover. */
 const countedQueries = 64;
 
-/** The live queries filed under the keys of one keypath. */
+/** The live queries filed under the keys of one keypath, or of one combination. */
 class PathQueries<Query extends NonNullable<unknown>> {
-  readonly #read: FieldReader;
+  readonly #read: KeysReader;
   readonly #bySoleKey = new Map<Identity, SmallSet<Query>>();
   readonly #byInterval = new IntervalTree<Query>();
 
-  /** The keypath as text. */
+  /** The keypath or the combination as text. */
   readonly text: string;
 
-  constructor(path: Path, text: string) {
+  constructor(read: KeysReader, text: string) {
     this.text = text;
-    this.#read = fieldReader(path);
+    this.#read = read;
   }
 
   get isEmpty(): boolean {
@@ -182,10 +212,13 @@ class PathQueries<Query extends NonNullable<unknown>> {
     if (queries?.size === 0) this.#bySoleKey.delete(at.identity);
   }
 
+  countOf(identity: Identity | undefined): number {
+    return identity === undefined ? 0 : (this.#bySoleKey.get(identity)?.size ?? 0);
+  }
+
   /** The number of queries that are filed at the start of an interval, counted up to `countedQueries`. */
   countAt(interval: Interval): number {
-    const identity = soleIdentityOf(interval);
-    let count = identity === undefined ? 0 : (this.#bySoleKey.get(identity)?.size ?? 0);
+    let count = this.countOf(soleIdentityOf(interval));
     this.#byInterval.visit(interval.from.key, ({ size }) => {
       count += size;
       return count > countedQueries ? 'enough' : undefined;
@@ -198,9 +231,13 @@ class PathQueries<Query extends NonNullable<unknown>> {
    * twice.
    */
   find({ before, after }: DocumentChange, found: (query: Query) => void): void {
-    if (before !== undefined) this.#findAt(this.#read(before), found);
-    if (after === undefined || (before !== undefined && this.#read(before) === this.#read(after))) return;
-    this.#findAt(this.#read(after), found);
+    const [was, is] = [before === undefined ? [] : this.#read(before), after === undefined ? [] : this.#read(after)];
+    if (was === undefined || is === undefined) {
+      for (const queries of this.#bySoleKey.values()) for (const query of queries) found(query);
+      return;
+    }
+    for (const key of was) this.#findAt(key, found);
+    for (const [place, key] of is.entries()) if (place >= was.length || key !== was[place]) this.#findAt(key, found);
   }
 
   #findAt(key: Key, found: (query: Query) => void): void {

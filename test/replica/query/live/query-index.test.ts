@@ -4,6 +4,7 @@ import { limits } from '../../../../common/limits.ts';
 import { compileFilter, type Filter } from '../../../../replica/query/filters/filter.ts';
 import { QueryIndex } from '../../../../replica/query/live/query-index.ts';
 import type { DocumentChange } from '../../../../replica/query/live/result-change.ts';
+import type { Value } from '../../../../replica/values/value.ts';
 import { scaled } from '../../../seed.ts';
 import { filters, ids } from '../queries.ts';
 import { documentFields, Store, type Write } from '../store.ts';
@@ -80,6 +81,46 @@ describe('QueryIndex', () => {
         }
       }),
       { numRuns: scaled(1_000) },
+    );
+  });
+
+  it('Q51: passes a change only to its own columns among those of 2,000 boards', () => {
+    const store = new Store();
+    const index = new QueryIndex<string>();
+    const all = (...filters: Filter[]): Filter => ({ kind: 'and', filters });
+    for (let board = 0; board < 2_000; board += 1) {
+      const rule: Filter = { kind: 'certain', filter: { kind: 'in', path: ['a'], values: [board, board + 1] } };
+      const ofBoard: Filter = { kind: 'eq', path: ['a'], value: board };
+      for (const value of ['todo', 'doing', 'done']) {
+        index.add(`${board} ${value}`, 'things', all(rule, all(ofBoard, { kind: 'eq', path: ['b'], value })));
+        index.add(`${board} label ${value}`, 'things', all(rule, ofBoard, { kind: 'contains', path: ['c'], value }));
+      }
+      index.add(`watcher ${board}`, 'things', { kind: 'contains', path: ['c'], value: board });
+    }
+    const concerned = (b: string, c: readonly (string | number)[]) =>
+      [...index.concerned(store.turn([{ kind: 'upsert', id: 'd', fields: { a: 7, b, c } }])).keys()].sort();
+
+    expect(concerned('todo', [])).toEqual(['7 todo']);
+    expect(concerned('done', [])).toEqual(['7 done', '7 todo']);
+    expect(concerned('done', ['doing', 9])).toEqual(['7 done', '7 label doing', 'watcher 9']);
+  });
+
+  it('Q51: passes a change to a query for which equalities and a member hold together', () => {
+    const value = fc.constantFrom<Value>(0, -0, 2 ** 60, 2n ** 60n, '0', 'ab', 'a', null, [0], ['a', 2 ** 60], [[0]]);
+    const path = fc.constantFrom(['a'], ['b'], ['c']);
+    const condition = fc.record({ kind: fc.constantFrom('eq', 'contains', 'gte'), path, value });
+    const conjunctions = fc.array(fc.array(condition, { maxLength: 3 }), { minLength: 30, maxLength: 30 });
+    fc.assert(
+      fc.property(conjunctions, fc.record({ a: value, b: value, c: value }), (all, fields) => {
+        const index = new QueryIndex<Filter>();
+        const queries = all.map((filters): Filter => ({ kind: 'and', filters }));
+        for (const filter of queries) index.add(filter, 'things', filter);
+        const changes = new Store().turn([{ kind: 'upsert', id: 'd', fields }]);
+        const concerned = index.concerned(changes);
+        const holding = queries.filter((filter) => changes.some(({ after }) => after && compileFilter(filter)(after)));
+        expect(holding.filter((filter) => !concerned.has(filter))).toEqual([]);
+      }),
+      { numRuns: scaled(200) },
     );
   });
 
