@@ -83,7 +83,7 @@ function keyOfQuery(definition: LiveQueryDefinition, spell: Spell): string {
   const { collection, filter, order, first, isCounted, visible, hidden = [], most } = definition;
   const fields = order.map(({ path, direction }) => [path, direction]);
   const spelt = [filter, visible].map(spell);
-  return JSON.stringify([collection, spelt, fields, first ?? null, isCounted ?? false, hidden, most ?? null]);
+  return JSON.stringify([collection, spelt, fields, first ?? null, isCounted ?? null, hidden, most ?? null]);
 }
 
 const keyOfAggregate = ({ collection, filter, grouping, most }: LiveAggregateDefinition, spell: Spell): string =>

@@ -1,21 +1,28 @@
 /**
- * L59. The matches of a live query, in its order. If the query has a `first`, and an index has exactly its matches in
- * its order, these are a _window_: the matches up to some place, at least `first` of them. Otherwise they are all
- * matches, also those past `first`: when a document leaves a full result, the next one is known at once. With
- * `first: 0` it only counts.
+ * L59. The matches of a live query, in its order. If the query has a `first`, and ranges of an index give its order,
+ * these are a _window_: the matches up to some place, at least `first` of them. Otherwise they are all matches, also
+ * those past `first`: when a document leaves a full result, the next one is known at once. With `first: 0` it only
+ * counts.
  */
+import { limits } from '../../../common/limits.ts';
 import { atOnce, mapped, type Steps } from '../../environment/turns.ts';
 import { compileFilter, type Predicate } from '../filters/filter.ts';
 import { compilePrecedes, type Precedes } from '../filters/order.ts';
 import { withoutHidden } from '../hidden-fields.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
-import { inOrder, type OrderedPlan, orderedPlan, sortedMatches } from '../indexes/query-plan.ts';
+import { costOfMatching, inOrder, orderedPlan, sortedMatches } from '../indexes/query-plan.ts';
 import { readPage } from '../pages/page.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { CountedList } from '../structures/counted-list.ts';
 import { DocumentList } from './document-list.ts';
 import type { FirstVersion } from './missed-changes.ts';
 import { asChanges, checkMatches, type DocumentChange, type LiveQueryDefinition } from './result-change.ts';
+
+interface Window {
+  readonly next: readonly StoredDocument[];
+  /** The number of all matches, if it is known. */
+  readonly total: number | undefined;
+}
 
 export class Matches {
   readonly #definition: LiveQueryDefinition;
@@ -28,7 +35,7 @@ export class Matches {
   /** Of a window: the list has all matches up to this document, as it was then. Undefined: the list has all matches. */
   #end: StoredDocument | undefined;
   #isIndexed = false;
-  /** How many matches there are, also those that are not in the list. */
+  /** How many matches there are, also those that are not in the list. Not kept if `isCounted` is false. */
   #total = 0;
 
   /**
@@ -43,8 +50,8 @@ export class Matches {
     { reader: first, missed, most, hasReaders }: FirstVersion,
   ): Steps<Matches> {
     const matches = new Matches(definition, reader, slack);
-    yield* matches.#read(first, matches.#first + slack, most);
-    if (matches.#isCount && !hasReaders) checkMatches(definition, matches.#total);
+    yield* matches.#readFirst(first, most);
+    if (matches.#isCount && !matches.#isIndexed && !hasReaders) checkMatches(definition, matches.#total);
     const last = yield* missed.take((changes) => matches.#edit(changes));
     // Only now it may read more matches, because the reader shows all of these changes.
     matches.apply(last);
@@ -88,7 +95,7 @@ export class Matches {
     return former.result();
   }
 
-  /** Whether an index had exactly the matches when they were read. */
+  /** Whether an index gave the window, or the count, when it was read. */
   get isIndexed(): boolean {
     return this.#isIndexed;
   }
@@ -125,39 +132,59 @@ export class Matches {
     atOnce(this.#read(this.#reader, wanted, Number.POSITIVE_INFINITY));
   }
 
-  /** Adds matches that come next, so that there are `wanted`; or all, at most `most`, if no index has exactly these. */
-  *#read(reader: DocumentReader, wanted: number, most: number): Steps<void> {
+  *#readFirst(reader: DocumentReader, most: number): Steps<void> {
+    const { collection, filter, order, isCounted } = this.#definition;
+    if (this.#isCount) this.#isIndexed = costOfMatching(reader, collection, filter).isExact;
+    const total = this.#isCount ? undefined : yield* this.#read(reader, this.#first + this.#slack, most);
+    if (total !== undefined) this.#total = total;
+    else if (this.#isCount || isCounted !== false)
+      this.#total = yield* (yield* readPage(reader, { collection, filter, order, first: 0 })).totalCount();
+  }
+
+  /**
+   * Adds matches that come next, so that there are `wanted`; or all, at most `most`, if no index gives a window.
+   * @returns the number of all matches, if this has shown it
+   */
+  *#read(reader: DocumentReader, wanted: number, most: number): Steps<number | undefined> {
     const { collection, filter, order, hidden = [] } = this.#definition;
     const { length } = this.#list;
-    if (length >= wanted) return;
-    if (this.#isCount) {
-      this.#total = yield* (yield* readPage(reader, { collection, filter, order, first: 0 })).totalCount();
-      return;
-    }
-    const isLimited = wanted < Number.POSITIVE_INFINITY;
-    const plan = isLimited ? orderedPlan(reader, collection, filter, order, wanted) : undefined;
-    const total = plan?.isMatch === undefined ? plan?.entries.length : undefined;
-    const next =
-      plan === undefined || total === undefined
-        ? (yield* sortedMatches(reader, collection, filter, order, most)).slice(length)
-        : yield* this.#documentsAt(reader, plan, length, Math.min(wanted, total));
+    if (length >= wanted) return undefined;
+    const window = wanted < Number.POSITIVE_INFINITY ? yield* this.#window(reader, wanted) : undefined;
+    const next = window?.next ?? (yield* sortedMatches(reader, collection, filter, order, most)).slice(length);
     const shown = hidden.length === 0 ? next : yield* mapped(next, (document) => withoutHidden(document, hidden));
     if (length === 0) this.#list = new CountedList(shown);
     else for (const document of shown) this.#list.insertAt(this.#list.length, document);
-    this.#isIndexed = total !== undefined;
-    this.#total = total ?? this.#list.length;
-    this.#end = total !== undefined && wanted < total ? shown.at(-1) : undefined;
+    const total = window === undefined ? this.#list.length : window.total;
+    this.#isIndexed = window !== undefined;
+    this.#end = total === this.#list.length ? undefined : shown.at(-1);
+    return total;
   }
 
-  *#documentsAt(reader: DocumentReader, plan: OrderedPlan, from: number, to: number): Steps<StoredDocument[]> {
-    reader.noteQuery('index');
+  /**
+   * The matches that the list lacks of the first `wanted`, from the ranges of an index; undefined if none serve.
+   * Q52. Ranges with other documents among the matches serve, too, if reading the next matches in one turn is bounded.
+   */
+  *#window(reader: DocumentReader, wanted: number): Steps<Window | undefined> {
+    const { collection, filter, order } = this.#definition;
+    const plan = orderedPlan(reader, collection, filter, order, wanted);
+    if (plan === undefined) return undefined;
+    const isExact = plan.isMatch === undefined;
+    const entries = plan.entries.length;
+    const to = isExact ? entries : Math.min(entries, plan.longestWalk);
+    // Empty ranges tell nothing about their length: a successor begins with them, whatever its state has (P95).
+    if (!isExact && (entries === 0 || to > limits.liveDocuments)) return undefined;
+    // Only exact ranges tell at which place the list ends.
+    const from = isExact ? this.#list.length : 0;
     const found: StoredDocument[] = [];
-    const batches = inOrder(reader, this.#definition.collection, plan, [from, to], to - from, plan.entries);
-    for (const documents of batches) {
+    for (const documents of inOrder(reader, collection, plan, [from, to], wanted - from, plan.entries)) {
       for (const document of documents) found.push(document);
       yield;
     }
-    return found;
+    const isFull = from + found.length === wanted;
+    if (!isFull && to < entries) return undefined;
+    reader.noteQuery('index');
+    const next = found.slice(this.#list.length - from);
+    return { next, total: isExact ? entries : isFull ? undefined : found.length };
   }
 
   /** Makes a window of the first `length` matches. */

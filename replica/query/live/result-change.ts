@@ -37,7 +37,7 @@ export interface LiveQuery<Result = DocumentList, Change = ResultChange> {
    * equal.
    */
   since(changes: readonly DocumentChange[]): Change;
-  /** Whether an index has exactly the matches in their order. The query then lacks those past its window (L59). */
+  /** Whether an index gives the result without a search. The query then lacks the matches past its window (L59). */
   readonly isServedByIndex: boolean;
   /**
    * L71. The same query with other filters; this one stays as it is. It must not be served by an index.
@@ -61,7 +61,10 @@ export const asChanges = (documents: readonly StoredDocument[], side: 'before' |
 export interface LiveQueryDefinition extends Watched {
   readonly order: readonly OrderField[];
   readonly first: number | undefined;
-  /** Whether it is a change, too, if only the number of documents past `first` is another one. */
+  /**
+   * True: it is a change, too, if only the number of documents past `first` is another one. False: nobody reads the
+   * `total` of a result, so it may be wrong.
+   */
   readonly isCounted?: boolean;
   /**
    * The condition under which the reader sees a document at all, which `filter` contains: a document that no longer

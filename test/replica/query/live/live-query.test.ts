@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import type { OrderField } from '../../../../replica/query/filters/order.ts';
 import type { LiveQuery, LiveQueryDefinition, ResultChange } from '../../../../replica/query/live/result-change.ts';
 import type { StoredDocument } from '../../../../replica/query/stored-document.ts';
@@ -81,6 +81,26 @@ describe('LiveQuery', () => {
     }
     const found = windows.map(({ result }) => result.total);
     expect(found).toEqual([900, 450]);
+  });
+
+  it('Q52: keeps a window, and reads little more, if it must test the documents along an index', () => {
+    const fields = Array.from({ length: 1_000 }, (_, a) => [`d${1_000 + a}`, { a, b: a % 2 }] as const);
+    const store = storeOf(Object.fromEntries(fields), [['a']]);
+    const get = vi.spyOn(store, 'get');
+    const odd = { first: 5, filter: { kind: 'eq', path: ['b'], value: 1 } } as const;
+
+    const uncounted = open(store, { ...odd, isCounted: false }, 10);
+    expect(get).toHaveBeenCalledTimes(30);
+    const counted = open(store, { ...odd, isCounted: true }, 10);
+    const changes = store.turn(Array.from({ length: 100 }, (_, a): Write => ({ kind: 'remove', id: `d${1_000 + a}` })));
+    get.mockClear();
+    for (const query of [uncounted, counted]) {
+      query.apply(changes);
+      expect(idsOf(query.result)).toEqual(['d1101', 'd1103', 'd1105', 'd1107', 'd1109']);
+      expect(query.result.root.count).toBe(15);
+    }
+    expect(get).toHaveBeenCalledTimes(60);
+    expect(counted.result.total).toBe(450);
   });
 
   it('L59: counts all matches, whether it has them or an index', () => {
