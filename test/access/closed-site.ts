@@ -8,14 +8,14 @@ import { WebSocket } from 'ws';
 import { adminSecret, bearer, jwtSecret, tokenOf } from '../server/identity/tokens.ts';
 import { startProxy } from '../servers/proxy.ts';
 import { startRedisWithLog } from '../servers/redis-with-log.ts';
-import { type Answer, type EmbeddedServer, openServer } from '../servers/tideline.ts';
+import { type Answer, type EmbeddedServer, type Environment, openServer } from '../servers/tideline.ts';
 import { eventually } from '../servers/wait.ts';
 
 type Headers = Readonly<Record<string, string>>;
 
 export interface ClosedSite extends AsyncDisposable {
   /** @param collections the text of the definitions file */
-  open(name: string, collections: string): Promise<EmbeddedServer>;
+  open(name: string, collections: string, settings?: Environment): Promise<EmbeddedServer>;
   /**
    * Makes writes while no server reaches Redis, so that those of different servers are concurrent. Then
    * waits for the merge.
@@ -45,13 +45,13 @@ export async function openClosedSite(): Promise<ClosedSite> {
       proxy.heal();
       await merged();
     },
-    async open(name, collections) {
+    async open(name, collections, settings = {}) {
       const COLLECTIONS = join(folder, `${name}.ts`);
       await writeFile(COLLECTIONS, collections);
       const keys = { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret };
       // What users may do must not depend on the speed of the machine.
       const server = await openServer(
-        { REDIS_URL: `redis://127.0.0.1:${proxy.port}`, REPLICA_ID: name, COLLECTIONS, ...keys },
+        { REDIS_URL: `redis://127.0.0.1:${proxy.port}`, REPLICA_ID: name, COLLECTIONS, ...keys, ...settings },
         { processorTime: () => 0, timing: { retryMilliseconds: [20, 50] } },
       );
       servers.push(server);
