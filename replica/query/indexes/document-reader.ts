@@ -39,8 +39,12 @@ export interface QueryNote {
   readonly collection: string;
   /** Those that the query reads; none for a scan. */
   readonly indexes: readonly IndexShape[];
-  /** The fields of an index that would serve the query better; undefined if there is none. */
-  readonly suggest: () => readonly IndexField[] | undefined;
+  /**
+   * The fields of an index that would serve the query better; undefined if there is none. It may be called after the
+   * reader is closed.
+   * @param fieldFor what an index can have for a keypath of the query
+   */
+  readonly suggest: (fieldFor: (path: Path) => IndexField | undefined) => readonly IndexField[] | undefined;
 }
 
 const none: readonly IndexShape[] = [];
