@@ -11,6 +11,7 @@ import { singularField } from './names.ts';
 import { connectReferences } from './references.ts';
 import { defaultsOf, requiredPaths } from './required.ts';
 import { noRules } from './rules.ts';
+import { checkSearch, textIndexOf } from './search.ts';
 import { siteOptions } from './site-options.ts';
 import { checkOperation } from './updates.ts';
 import { fieldAt, fieldBelow, rootOf } from './values.ts';
@@ -53,7 +54,7 @@ export function checkDefinitions(source: unknown): Definitions {
 type CheckedOptions = Pick<Definitions, 'otherRules' | 'extend'>;
 
 const siteOptionNames = ['otherCollections', 'extend'];
-const collectionOptionNames = ['description', 'plural', 'indexes', 'access', 'beforeCommit'];
+const collectionOptionNames = ['description', 'plural', 'indexes', 'search', 'access', 'beforeCommit'];
 
 /** Nothing checks the types of a definitions file, and a misspelt option would silently do nothing. */
 const unknownOptions = (options: object, known: readonly string[], owner: string): readonly string[] =>
@@ -124,6 +125,7 @@ function checkCollection(name: string, source: unknown, faults: string[]): Colle
     description,
     fields,
     indexes: checkIndexes(options.indexes, fields, fault),
+    search: checkSearch(options.search, fields, fault),
     defaults: defaultsOf(fields),
     required: requiredPaths(fields),
     beforeCommit,
@@ -136,7 +138,7 @@ function definitionsOf(collections: readonly CollectionDefinition[], options: Ch
   const byName = new Map(collections.map((definition) => [definition.name, definition]));
   return {
     collections,
-    indexes: indexesOf(collections),
+    indexes: [...indexesOf(collections), ...collections.flatMap(textIndexOf)],
     get: (name) => byName.get(name),
     ...options,
     isDefined(name, path) {

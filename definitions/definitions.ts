@@ -123,6 +123,8 @@ export interface CollectionDefinition {
   readonly fields: FieldDefinitions;
   /** The declared ones, each by its fields. */
   readonly indexes: readonly (readonly IndexField[])[];
+  /** The keypaths of the fields that a search finds, the most important first; undefined without a text index. */
+  readonly search?: readonly Path[] | undefined;
   /** The fields of a new document about which its writer says nothing. */
   readonly defaults?: ValueObject | undefined;
   /** The keypaths of required fields. */

@@ -99,13 +99,28 @@ interface Changes<Fields> {
   readonly remove?: readonly (keyof Fields)[];
 }
 
-/** A filter, as `where` takes it in GraphQL. */
-type Where<Fields> = FieldConditions<Fields> & {
-  readonly _id?: { readonly eq?: string; readonly in?: readonly string[] };
-  readonly and?: readonly Where<Fields>[];
-  readonly or?: readonly Where<Fields>[];
-  readonly not?: Where<Fields>;
+type Text = { readonly kind: 'string' };
+
+/** Filters of texts may ignore case. */
+type Modes<Fields> = {
+  readonly [Name in keyof Fields as Fields[Name] extends
+    | Text
+    | { readonly kind: 'list'; readonly of: Text }
+    | { readonly kind: 'map' }
+    ? Name
+    : never]?: Fields[Name] extends { readonly fields: infer Inner }
+    ? Modes<Inner>
+    : { readonly mode?: 'DEFAULT' | 'INSENSITIVE' };
 };
+
+/** A filter, as `where` takes it in GraphQL. */
+type Where<Fields> = FieldConditions<Fields> &
+  Modes<Fields> & {
+    readonly _id?: { readonly eq?: string; readonly in?: readonly string[] };
+    readonly and?: readonly Where<Fields>[];
+    readonly or?: readonly Where<Fields>[];
+    readonly not?: Where<Fields>;
+  };
 
 type Order<Fields> = {
   readonly [Name in keyof Fields | '_id']?: Name extends keyof Fields
@@ -122,6 +137,8 @@ interface SentFilter<Type> {
 
 interface Query<Source extends Sources[string]> {
   readonly where?: Where<Source['fields']> | SentFilter<Source['type']> | null | undefined;
+  /** Words to find, if the collection has `search`. Without `orderBy`, the most relevant documents come first. */
+  readonly search?: string | null | undefined;
   /** Each member names one field. */
   readonly orderBy?: readonly Order<Source['fields']>[] | undefined;
   /** At most 10,000, which is also the default. */

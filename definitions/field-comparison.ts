@@ -1,7 +1,8 @@
 /** Comparisons of defined fields whose values mean more than their text or number says. */
 import { pathAs } from '../replica/query/filters/fields.ts';
 import type { Comparison, Filter } from '../replica/query/filters/filter.ts';
-import { isTime, sortKey } from '../replica/values/forms.ts';
+import { foldCase } from '../replica/values/case.ts';
+import { type Form, isTime, sortKey } from '../replica/values/forms.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { FieldDefinition } from './definitions.ts';
 import { formOf } from './kinds.ts';
@@ -13,10 +14,17 @@ import { formOf } from './kinds.ts';
 export function fieldComparison(filter: Comparison, kind: string | undefined): Filter {
   if (kind === 'counter') return orUncounted(filter);
   const form = formOf(kind);
-  if (form === undefined) return filter;
+  return form === undefined ? filter : comparisonAs(filter, form);
+}
+
+/** The filter that compares texts without regard to case. Other values are compared as usual. */
+export const ignoringCase = (filter: Comparison): Filter => comparisonAs(filter, 'caseless');
+
+function comparisonAs(filter: Comparison, form: Form): Filter {
   const path = pathAs(filter.path, form);
   if (filter.kind === 'in') return { ...filter, path, values: filter.values.map((value) => sortKey(form, value)) };
   if (filter.kind !== 'startsWith') return { ...filter, path, value: sortKey(form, filter.value) };
+  if (form === 'caseless') return { ...filter, path, value: foldCase(filter.value) };
   // The key of a time is its text, so that the index finds those of one month.
   return isTime(form) && /^\d/.test(filter.value) ? { ...filter, path } : filter;
 }

@@ -40,7 +40,7 @@ export function checkIndexes(source: unknown, fields: FieldDefinitions, fault: (
   return indexes;
 }
 
-const isNames = (names: unknown): names is readonly string[] =>
+export const isNames = (names: unknown): names is readonly string[] =>
   Array.isArray(names) && names.every((name) => typeof name === 'string');
 
 /** An index as a definitions file has it. */
@@ -53,6 +53,8 @@ function checkIndex(names: readonly string[], fields: FieldDefinitions): Index {
   if (names.length === 0) throw new DefinitionError('it needs at least one field');
   if (names.length > limits.indexFields)
     throw new DefinitionError(`it may have at most ${limits.indexFields} fields: leave out the last ones`);
+  const id = names.find((name) => name === '_id' || name === 'id');
+  if (id !== undefined) throw new DefinitionError(`every index ends with _id by itself: remove ${id}`);
   const index = names.map((name) => indexField(fieldNamed(name, fields)));
   const texts = index.map((field) => textOf([field]));
   const twice = names.find((_, place) => texts.indexOf(texts[place] ?? '') < place);
@@ -64,8 +66,7 @@ function checkIndex(names: readonly string[], fields: FieldDefinitions): Index {
 }
 
 /** @param name with dots for a field inside a map @throws {DefinitionError} */
-function fieldNamed(name: string, fields: FieldDefinitions): DefinedField {
-  if (name === '_id' || name === 'id') throw new DefinitionError(`every index ends with _id by itself: remove ${name}`);
+export function fieldNamed(name: string, fields: FieldDefinitions): DefinedField {
   const path: string[] = [];
   let field: FieldDefinition = { kind: 'map', fields };
   for (const part of name.split('.')) {

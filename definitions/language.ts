@@ -20,6 +20,7 @@ export interface CollectionSource<Fields = FieldDefinitions, Type extends string
   readonly description?: string | undefined;
   readonly plural?: string | undefined;
   readonly indexes?: unknown;
+  readonly search?: unknown;
   readonly access?: unknown;
   readonly beforeCommit?: unknown;
 }
@@ -48,6 +49,11 @@ export type CollectionOptions<Fields = FieldDefinitions> =
        * equality, then that of their order or range. Each serves both directions, and may have one list or mapOf.
        */
       readonly indexes?: readonly (readonly IndexedName<Fields>[])[] | undefined;
+      /**
+       * The fields that the argument `search` finds, the most important first: strings, and lists and mapOfs of
+       * strings. It keeps a text index.
+       */
+      readonly search?: readonly IndexedName<Fields>[] | undefined;
       /** The rules that say who may do what. They apply if the server knows tokens. */
       readonly access?: Access<Fields>;
       /**

@@ -193,7 +193,7 @@ export const specifiedTypes: readonly string[] = ['String', 'Int', 'Float', 'Boo
 export const genericTypes: readonly string[] = [
   ...['Query', 'Mutation', 'Subscription'],
   ...['Date', 'Int64', 'UInt64', 'Decimal', 'JSON', 'DateTime', 'File', 'CausalToken', 'Node', 'PageInfo', 'Direction'],
-  ...['Document', 'DocumentEdge', 'DocumentConnection', 'Collection', 'Filter', 'Order'],
+  ...['Document', 'DocumentEdge', 'DocumentConnection', 'Collection', 'Filter', 'QueryMode', 'Order'],
   ...['FieldType', 'FieldConflict', 'FieldVariant', 'WriteStrategy', 'StoreAs'],
   ...['SetOperation', 'RemoveFieldOperation', 'ReplaceWithCounterOperation', 'IncrementOperation'],
   ...['SetAttachmentOperation', 'UpdateOperation', 'DocumentPayload', 'DocumentsPayload', 'IdsPayload'],

@@ -21,12 +21,13 @@ import { checkCollection, checkPageSize, type Resuming } from './arguments.ts';
 import type { Context } from './context.ts';
 import { checkComparedPath, checkFilter, type FilterInput, type Scope, scopeOf } from './filters.ts';
 import { OpenLiveSource, preparedWith, waitForAfter } from './live.ts';
+import { checkSearch, type SearchArgument } from './search.ts';
 import { Source } from './streams.ts';
 
 /** Exactly one member is set, as the schema declares it @oneOf. */
 export type ComputationInput = Readonly<Partial<Record<GroupingDefinition['compute'][number]['kind'], string | null>>>;
 
-export interface AggregateArguments {
+export interface AggregateArguments extends SearchArgument {
   readonly collection: string;
   readonly where?: FilterInput | null | undefined;
   readonly groupBy?: readonly string[] | null | undefined;
@@ -60,7 +61,13 @@ function checkQuery(args: AggregateArguments, context: Context): AggregateQuery 
   const scope = scopeOf(collection, context);
   const filter = checkFilter(args.where, 'where', scope);
   context.warnings?.query({ collection, filter });
-  return { collection, filter, definition: checkGrouping(args, scope), first: checkPageSize(args.first, 'first') };
+  const query = {
+    collection,
+    filter,
+    definition: checkGrouping(args, scope),
+    first: checkPageSize(args.first, 'first'),
+  };
+  return checkSearch(collection, args, context)(query);
 }
 
 /** @throws {BadUserInputError} there are too many groups, or a keypath is hidden from the principal */

@@ -11,6 +11,7 @@ import { checkCollection, checkPage, type PageArguments } from './arguments.ts';
 import type { Context } from './context.ts';
 import { checkName, namedId } from './document-names.ts';
 import { checkFilter, checkOrder, type FilterInput, type OrderInput, scopeOf } from './filters.ts';
+import { checkSearch, type SearchArgument } from './search.ts';
 
 export interface DocumentArguments {
   readonly collection: string;
@@ -24,7 +25,7 @@ export function one(_: unknown, args: DocumentArguments, context: Context): Stor
   return context.reader.get(collection, namedId(context.reader, name));
 }
 
-export interface DocumentsArguments extends PageArguments {
+export interface DocumentsArguments extends PageArguments, SearchArgument {
   readonly collection: string;
   readonly where?: FilterInput | null | undefined;
   readonly orderBy?: readonly OrderInput[] | null | undefined;
@@ -53,7 +54,7 @@ export function page(
     ...checkPage(args),
   };
   context.warnings?.query(request);
-  return context.turns.run(countedPage(context, request, info));
+  return context.turns.run(countedPage(context, checkSearch(collection, args, context)(request), info));
 }
 
 /** @param info of the field that shows the page */

@@ -3,7 +3,7 @@
 import { BadUserInputError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
 import type { FieldDefinition } from '../definitions/definitions.ts';
-import { comparedPath } from '../definitions/field-comparison.ts';
+import { comparedPath, ignoringCase } from '../definitions/field-comparison.ts';
 import { takesDigitsIn } from '../definitions/kinds.ts';
 import { fieldBelow, rootOf } from '../definitions/values.ts';
 import { isIdPath } from '../replica/query/filters/fields.ts';
@@ -17,6 +17,8 @@ import type { Context } from './context.ts';
 import { definedComparison, operandField } from './defined-comparisons.ts';
 import { type HasDocument, hasIn } from './document-names.ts';
 
+export type QueryMode = 'DEFAULT' | 'INSENSITIVE';
+
 export interface FilterInput {
   readonly path?: string | null | undefined;
   readonly eq?: unknown;
@@ -29,6 +31,7 @@ export interface FilterInput {
   readonly exists?: boolean | null | undefined;
   readonly contains?: unknown;
   readonly startsWith?: string | null | undefined;
+  readonly mode?: QueryMode | null | undefined;
   readonly hasConflicts?: boolean | null | undefined;
   readonly and?: readonly FilterInput[] | null | undefined;
   readonly or?: readonly FilterInput[] | null | undefined;
@@ -161,6 +164,11 @@ function conditionsOf(input: FilterInput, { argument, isNegated, budget, scope }
   const given = conditions.filter((kind) => input[kind] !== undefined);
   if (input.path === undefined) {
     if (given.length > 0) throw new BadUserInputError(`${argument}.path`, 'a comparison needs a path');
+    if (input.mode === 'INSENSITIVE')
+      throw new BadUserInputError(
+        `${argument}.mode`,
+        'applies only to the comparisons beside it: put it next to a path',
+      );
     return [];
   }
   const path = parseKeypath(present(input.path, `${argument}.path`), `${argument}.path`);
@@ -172,11 +180,10 @@ function conditionsOf(input: FilterInput, { argument, isNegated, budget, scope }
     const place = `${argument}.${kind}`;
     budget.spend(1, place);
     if (kind === 'exists') return { kind, path: comparedPath(path, field), value: present(input.exists, place) };
-    return definedComparison(comparisonOf(kind, path, input, place, field), field, {
-      argument: place,
-      isNegated,
-      has: scope.has,
-    });
+    const comparison = comparisonOf(kind, path, input, place, field);
+    // Numbers and times that are stored as texts have no case.
+    if (input.mode === 'INSENSITIVE' && comparedPath(path, field) === path) return ignoringCase(comparison);
+    return definedComparison(comparison, field, { argument: place, isNegated, has: scope.has });
   });
 }
 

@@ -17,6 +17,7 @@ import type { DocumentArguments, DocumentsArguments } from './documents.ts';
 import { checkFilter, checkOrder, scopeOf } from './filters.ts';
 import { type DocumentView, encodeGlobalId } from './global-ids.ts';
 import { type OpenLive, withSelection } from './live-selection.ts';
+import { checkSearch } from './search.ts';
 import { listSelection, selectedFields, selectsOthers } from './selection.ts';
 import { type Merging, type OpenSource, Source } from './streams.ts';
 
@@ -177,14 +178,15 @@ export function documents(
 ): Promise<Source<LiveResult>> {
   const collection = checkCollection(args.collection);
   const scope = scopeOf(collection, context);
-  const definition = {
+  const query = {
     collection,
     filter: checkFilter(args.where, 'where', scope),
     order: checkOrder(args.orderBy, scope),
     first: checkPageSize(args.first, 'first'),
     isCounted: asksForTotal(info),
   };
-  context.warnings?.query(definition);
+  context.warnings?.query(query);
+  const definition = checkSearch(collection, args, context)(query);
   const open = openingList(opening(context, definition), context, definition, info);
   return openLiveBy(open, context, definition, args.after);
 }

@@ -1,9 +1,11 @@
 /** Values that have several spellings, and one form in which they are stored and compared. */
+import { foldCase } from './case.ts';
 import { decimalFrom, decimalKey } from './decimal.ts';
 import { dayFrom, instantFrom } from './times.ts';
 import { maximumUint64, minimumInt64, type Value } from './value.ts';
 
-export const forms = ['decimal', 'integer', 'day', 'instant'] as const;
+/** No field is stored in the form `caseless`: a filter asks for it. */
+export const forms = ['decimal', 'integer', 'day', 'instant', 'caseless'] as const;
 export type Form = (typeof forms)[number];
 
 /** The value in a form; undefined if it is no exact spelling of one. */
@@ -15,7 +17,7 @@ export function inForm(form: Form, value: Value): Value | undefined {
   return typeof value === 'string' ? readers[form](value) : undefined;
 }
 
-const readers = { decimal: decimalFrom, integer: integerFrom, day: dayFrom, instant: instantFrom };
+const readers = { decimal: decimalFrom, integer: integerFrom, day: dayFrom, instant: instantFrom, caseless: foldCase };
 
 /** 2^64 has twenty digits; longer texts are refused without a conversion. */
 function integerFrom(text: string): number | bigint | undefined {

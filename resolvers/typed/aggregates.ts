@@ -17,6 +17,7 @@ import {
 } from '../aggregates.ts';
 import { checkPageSize, type Resuming } from '../arguments.ts';
 import type { Context } from '../context.ts';
+import { checkSearch, type SearchArgument } from '../search.ts';
 import { isSelected, selectedFields } from '../selection.ts';
 import type { Source } from '../streams.ts';
 import { type TypedInput, typedFilter } from './filters.ts';
@@ -38,7 +39,7 @@ export const isExact = ({ kind }: FieldDefinition): boolean => exactKinds.includ
 /** Whether documents can be grouped by a field. */
 export const isGroupable = ({ kind }: FieldDefinition): boolean => groupKinds.includes(kind);
 
-export interface TypedAggregateArguments {
+export interface TypedAggregateArguments extends SearchArgument {
   readonly where?: TypedInput | null | undefined;
   readonly groupBy?: readonly string[] | null | undefined;
   readonly first?: number | null | undefined;
@@ -68,8 +69,9 @@ export function typedAggregates(definition: CollectionDefinition) {
     },
   });
   function* groupsOf(args: TypedAggregateArguments, context: Context, info: GraphQLResolveInfo): Steps<AggregateShape> {
+    const addSearch = checkSearch(definition.name, args, context);
     const filter = yield* typedFilter(definition, args.where, context);
-    return yield* grouped(context.reader, queryOf(args, info, ['groups'], filter));
+    return yield* grouped(context.reader, addSearch(queryOf(args, info, ['groups'], filter)));
   }
   return {
     query(
@@ -87,9 +89,14 @@ export function typedAggregates(definition: CollectionDefinition) {
       context: Context,
       info: GraphQLResolveInfo,
     ): Promise<Source<LiveAggregateShape>> {
-      const followed = await context.turns.run(followedFilter(definition, args.where, context));
+      const addSearch = checkSearch(definition.name, args, context);
+      const { readFilter, ...followed } = await context.turns.run(followedFilter(definition, args.where, context));
       const query = queryOf(args, info, ['groups', 'changed', 'removed'], followed.filter);
-      return openLiveAggregate(context, { ...query, ...followed }, args.after);
+      return openLiveAggregate(
+        context,
+        { ...query, ...addSearch(followed), readFilter: readFilter && (() => addSearch(readFilter())) },
+        args.after,
+      );
     },
   };
 }

@@ -17,9 +17,10 @@ import { encodeGlobalId } from '../global-ids.ts';
 import { asksForTotal, type LiveResult, openingList, openLiveBy, openLiveDocument } from '../live.ts';
 import type { OpenLive } from '../live-selection.ts';
 import type { TypedDocument } from '../nodes.ts';
+import { checkSearch, type SearchArgument } from '../search.ts';
 import { selectedFields } from '../selection.ts';
 import type { Source } from '../streams.ts';
-import { type Sight, type TypedInput, typedFilter, typedOrder } from './filters.ts';
+import { type TypedInput, typedFilter, typedOrder } from './filters.ts';
 import { followedFilter } from './followed-filter.ts';
 
 export const globalId = ({ document: { collection, id } }: TypedDocument): string =>
@@ -28,7 +29,7 @@ export const globalId = ({ document: { collection, id } }: TypedDocument): strin
 /** The fields of a connection that need none of its documents. */
 const countFields: ReadonlySet<string> = new Set(['totalCount', '__typename']);
 
-export interface TypedQueryArguments {
+export interface TypedQueryArguments extends SearchArgument {
   readonly where?: TypedInput | null | undefined;
   readonly orderBy?: readonly TypedInput[] | null | undefined;
 }
@@ -41,8 +42,10 @@ export interface TypedLiveArguments extends TypedQueryArguments {
 /** The resolvers of a collection's root fields for queries and subscriptions. */
 export function typedReads(definition: CollectionDefinition) {
   const { name: collection } = definition;
-  function* query({ where, orderBy }: TypedQueryArguments, sight: Sight) {
-    return { collection, filter: yield* typedFilter(definition, where, sight), order: typedOrder(definition, orderBy) };
+  function* query(args: TypedQueryArguments, context: Context) {
+    const addSearch = checkSearch(collection, args, context);
+    const filter = yield* typedFilter(definition, args.where, context);
+    return addSearch({ collection, filter, order: typedOrder(definition, args.orderBy) });
   }
   /** @param condition holds for the documents besides `where` */
   function* pageBy(
@@ -129,9 +132,13 @@ export function* liveBy(
     isCounted,
   };
   const { replica } = context;
+  const addSearch = checkSearch(definition.name, args, context);
   const { readFilter, ...joined } = yield* followedFilter(definition, args.where, context);
   const most = readFilter && limits.liveDocuments;
-  const definitionBy = ({ filter, sources }: JoinedFilter) => ({ definition: { ...rest, filter, most }, sources });
+  const definitionBy = ({ filter, sources }: JoinedFilter) => ({
+    definition: addSearch({ ...rest, filter, most }),
+    sources,
+  });
   const present = definitionBy(joined);
   const open: OpenLive = (next, ended) => {
     if (readFilter === undefined) return replica.live(present.definition, next, ended);

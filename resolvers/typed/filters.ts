@@ -11,7 +11,7 @@ import type {
   ReferenceDefinition,
   ReverseReference,
 } from '../../definitions/definitions.ts';
-import { fieldComparison, sortedPath } from '../../definitions/field-comparison.ts';
+import { fieldComparison, ignoringCase, sortedPath } from '../../definitions/field-comparison.ts';
 import { referenceShownBy, storedKey } from '../../definitions/names.ts';
 import { fieldAt } from '../../definitions/values.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
@@ -124,12 +124,13 @@ function* fieldFilter(
 }
 
 /** @param field the field, the items of a list, or the reference whose id is compared */
-const comparisons = (field: FieldDefinition | undefined, conditions: TypedInput, place: Place): Filter[] =>
+const comparisons = (field: FieldDefinition | undefined, { mode, ...conditions }: TypedInput, place: Place): Filter[] =>
   Object.entries(conditions).map(([kind, operand]) => {
     const argument = `${place.argument}.${kind}`;
     place.budget.spend(1, argument);
     const filter = comparison(kind, place.path, operand, argument);
     if (filter.kind === 'exists') return { ...filter, path: sortedPath(filter.path, field?.kind) };
+    if (mode === 'INSENSITIVE') return ignoringCase(filter);
     if (field?.kind === 'reference') return inAnySpelling(filter, field, hasInSight(place.sight));
     return fieldComparison(filter, field?.kind);
   });

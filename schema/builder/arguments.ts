@@ -22,8 +22,17 @@ export const filterDescriptions = {
   not: 'This must not hold. It may not be empty.',
 } as const;
 
+export const modeDescription =
+  'With INSENSITIVE, the comparisons beside it ignore the case of texts. They then use no index.';
+
 export const collectionArgument = (arg: Arguments) =>
   arg.string({ required: true, description: argumentDescriptions.collection });
+
+export const searchArgument = (arg: Arguments) =>
+  arg.string({
+    description:
+      'Words that all must occur in the `search` fields of the collection, whatever their case and accents; the last one may be a prefix. Without `orderBy`, the most relevant documents come first. A blank text selects all documents.',
+  });
 
 export const documentIdArgument = (arg: Arguments) =>
   arg.id({ required: true, description: argumentDescriptions.documentName });

@@ -13,7 +13,7 @@ import type { ChangesShape, RemovedDocumentShape } from '../../resolvers/changes
 import type { Context } from '../../resolvers/context.ts';
 import type { ConflictShape, VariantShape } from '../../resolvers/document.ts';
 import type { CollectionShape, Connection } from '../../resolvers/documents.ts';
-import type { FilterInput, OrderInput } from '../../resolvers/filters.ts';
+import type { FilterInput, OrderInput, QueryMode } from '../../resolvers/filters.ts';
 import type { LiveMoveShape, LiveRemovalShape } from '../../resolvers/live.ts';
 import type { Node } from '../../resolvers/nodes.ts';
 import type { FieldOfGroup } from '../../resolvers/typed/aggregates.ts';
@@ -43,6 +43,7 @@ export interface ApiTypes {
     File: { Input: UploadedFile; Output: never };
     CausalToken: Same<string>;
     Direction: Same<'ASC' | 'DESC'>;
+    QueryMode: Same<QueryMode>;
     WriteStrategy: Same<WriteStrategy>;
     StoreAs: Same<'REGISTER' | 'MAP'>;
     FieldType: Same<FieldVariant['type']>;

@@ -10,11 +10,12 @@ import {
   typedAggregates,
   typedGroups,
 } from '../../resolvers/typed/aggregates.ts';
-import { type Arguments, argumentDescriptions, resumeArgument } from '../builder/arguments.ts';
+import { type Arguments, resumeArgument } from '../builder/arguments.ts';
 import type { Builder } from '../builder/builder.ts';
 import { addAggregate, addLiveAggregate, aggregateDescriptions } from '../types/aggregate.ts';
 import { fieldValues } from './document.ts';
 import { fieldDescription } from './field-descriptions.ts';
+import { selectingArguments } from './references.ts';
 import type { SharedTypes } from './shared-types.ts';
 
 type Fields = readonly (readonly [string, FieldDefinition])[];
@@ -26,7 +27,7 @@ export function addTypedAggregates(builder: Builder, definition: CollectionDefin
   const groupField = groupable.length === 0 ? undefined : addGroupField(builder, names.groupField, name, groupable);
   const group = addGroup(builder, definition, groupable, types);
   const args = (arg: Arguments) => ({
-    where: arg({ type: types.of(name).filter, description: argumentDescriptions.where }),
+    ...selectingArguments(arg, types.of(name)),
     ...(groupField && { groupBy: arg({ type: [groupField], description: aggregateDescriptions.groupBy }) }),
     first: arg.int({ description: aggregateDescriptions.first }),
   });

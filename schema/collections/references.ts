@@ -5,14 +5,19 @@ import type { CollectionDefinition, Definitions } from '../../definitions/defini
 import type { TypedDocument } from '../../resolvers/nodes.ts';
 import { contextAt, readsOthers } from '../../resolvers/recording.ts';
 import { typedReads } from '../../resolvers/typed/documents.ts';
-import { type Arguments, argumentDescriptions, pageArguments } from '../builder/arguments.ts';
+import { type Arguments, argumentDescriptions, pageArguments, searchArgument } from '../builder/arguments.ts';
 import type { ObjectFields } from '../builder/builder.ts';
 import type { CollectionTypes, SharedTypes } from './shared-types.ts';
 
-/** `where` and `orderBy` of a collection. */
-export const queryArguments = (arg: Arguments, { filter, order }: CollectionTypes) => ({
+/** `where` of a collection, and `search` if it has a text index. */
+export const selectingArguments = (arg: Arguments, { filter, hasSearch }: CollectionTypes) => ({
   where: arg({ type: filter, description: argumentDescriptions.where }),
-  orderBy: arg({ type: [order], description: argumentDescriptions.orderBy }),
+  ...(hasSearch && { search: searchArgument(arg) }),
+});
+
+export const queryArguments = (arg: Arguments, types: CollectionTypes) => ({
+  ...selectingArguments(arg, types),
+  orderBy: arg({ type: [types.order], description: argumentDescriptions.orderBy }),
 });
 
 export const reverseFields = (

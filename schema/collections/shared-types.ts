@@ -17,6 +17,7 @@ import { filterType, listFilterType, mapFilterType } from '../../definitions/nam
 import type { Connection } from '../../resolvers/documents.ts';
 import type { TypedDocument } from '../../resolvers/nodes.ts';
 import type { TypedInput } from '../../resolvers/typed/filters.ts';
+import { modeDescription } from '../builder/arguments.ts';
 import type { Builder, InputFields } from '../builder/builder.ts';
 import type { Shown } from '../builder/shown.ts';
 
@@ -67,6 +68,7 @@ function typesOf(builder: Builder, definition: CollectionDefinition, names: ApiN
   };
   return {
     names: names.derived(name),
+    hasSearch: definition.search !== undefined,
     document,
     shown,
     connection: builder.objectRef<Connection>(`${type}Connection`),
@@ -194,6 +196,9 @@ function test(t: InputFields, type: ComparedType | 'JSON' | Enumeration, kind: k
   return kind === 'in' ? t.field({ type: [type], description }) : t.field({ type, description });
 }
 
+const mode = (t: InputFields, type: ComparedType | 'JSON' | Enumeration): InputFieldMap =>
+  type === 'String' ? { mode: t.field({ type: 'QueryMode', description: modeDescription }) } : {};
+
 /** Adds the filter of a type, and the one of lists of it. */
 function addFilters(
   builder: Builder,
@@ -205,13 +210,14 @@ function addFilters(
   return {
     value: builder.inputType(filterType(name), {
       description: `Compares ${subject}. All given comparisons must hold. If the field is absent, only \`exists: false\` holds.`,
-      fields: (t) => Object.fromEntries(tests.map((kind) => [kind, test(t, type, kind)])),
+      fields: (t) => ({ ...Object.fromEntries(tests.map((kind) => [kind, test(t, type, kind)])), ...mode(t, type) }),
     }),
     list: builder.inputType(listFilterType(name), {
       description: 'Tests the items of a list. All given comparisons must hold.',
       fields: (t) => ({
         contains: t.field({ type, description: 'The list contains this.' }),
         exists: test(t, type, 'exists'),
+        ...mode(t, type),
       }),
     }),
     map: addMapFilter(builder, name, type, tests),
@@ -229,5 +235,6 @@ const addMapFilter = (
     fields: (t) => ({
       key: t.string({ required: true, description: 'The key.' }),
       ...Object.fromEntries(tests.map((kind) => [kind, test(t, type, kind)])),
+      ...mode(t, type),
     }),
   });

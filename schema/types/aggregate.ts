@@ -3,7 +3,13 @@ import type { FieldMap, OutputRefShape } from '@pothos/core';
 import type { Group, GroupingDefinition } from '../../replica/query/aggregates/grouping.ts';
 import * as aggregates from '../../resolvers/aggregates.ts';
 import { computed, decimalOf, floatOf } from '../../resolvers/typed/aggregates.ts';
-import { type Arguments, argumentDescriptions, collectionArgument, resumeArgument } from '../builder/arguments.ts';
+import {
+  type Arguments,
+  argumentDescriptions,
+  collectionArgument,
+  resumeArgument,
+  searchArgument,
+} from '../builder/arguments.ts';
 import type { Builder, ObjectFields } from '../builder/builder.ts';
 import { eventFields, eventToken } from './live-events.ts';
 
@@ -116,6 +122,7 @@ export function addAggregates(builder: Builder): void {
 const aggregateArguments = (arg: Arguments) => ({
   collection: collectionArgument(arg),
   where: arg({ type: 'Filter', description: argumentDescriptions.where }),
+  search: searchArgument(arg),
   groupBy: arg.stringList({ description: `Keypaths. ${aggregateDescriptions.groupBy}` }),
   compute: arg({ type: ['Computation'], description: 'What to compute for each group, besides the count.' }),
   first: arg.int({ description: aggregateDescriptions.first }),

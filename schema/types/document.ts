@@ -1,7 +1,13 @@
 /** Adds `Document` to the schema, with its conflicts, and the queries that read documents. */
 import * as document from '../../resolvers/document.ts';
 import * as documents from '../../resolvers/documents.ts';
-import { argumentDescriptions, collectionArgument, documentIdArgument, pageArguments } from '../builder/arguments.ts';
+import {
+  argumentDescriptions,
+  collectionArgument,
+  documentIdArgument,
+  pageArguments,
+  searchArgument,
+} from '../builder/arguments.ts';
 import type { Builder } from '../builder/builder.ts';
 import { globalIdDescription } from './node.ts';
 
@@ -104,6 +110,7 @@ export function addDocument(builder: Builder): void {
       args: {
         collection: collectionArgument(t.arg),
         where: t.arg({ type: 'Filter', description: argumentDescriptions.where }),
+        search: searchArgument(t.arg),
         orderBy: t.arg({ type: ['Order'], description: 'Ties, and no order at all, go by `_id`.' }),
         ...pageArguments(t.arg),
       },

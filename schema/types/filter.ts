@@ -1,5 +1,5 @@
 /** Adds the inputs `Filter` and `Order` of the generic API to the schema. */
-import { filterDescriptions } from '../builder/arguments.ts';
+import { filterDescriptions, modeDescription } from '../builder/arguments.ts';
 import type { Builder } from '../builder/builder.ts';
 
 export function addFilter(builder: Builder): void {
@@ -19,6 +19,7 @@ there, only \`exists: false\` (and \`not\`) holds: \`ne\` needs a value, like al
       exists: t.boolean({ description: 'Whether a value is present; null is a value.' }),
       contains: t.field({ type: 'JSON', description: 'A substring of a string, or a member of an array.' }),
       startsWith: t.string({ description: 'A string that starts with this; upper and lower case differ.' }),
+      mode: t.field({ type: 'QueryMode', description: modeDescription }),
       hasConflicts: t.boolean({
         description:
           'Whether the document has `conflicts`, came back after its removal, or has two creators who disagree. It needs no `path`.',
@@ -27,6 +28,14 @@ there, only \`exists: false\` (and \`not\`) holds: \`ne\` needs a value, like al
       or: t.field({ type: ['Filter'], description: filterDescriptions.or }),
       not: t.field({ type: 'Filter', description: filterDescriptions.not }),
     }),
+  });
+
+  builder.enumType('QueryMode', {
+    description: 'How a filter compares texts.',
+    values: {
+      DEFAULT: { description: 'Upper and lower case differ.' },
+      INSENSITIVE: { description: 'Upper and lower case are the same. Accents still differ.' },
+    },
   });
 
   builder.enumType('Direction', {

@@ -6,6 +6,7 @@ import {
   documentIdArgument,
   liveArguments,
   resumeArgument,
+  searchArgument,
 } from '../builder/arguments.ts';
 import type { Builder } from '../builder/builder.ts';
 import { generic } from '../builder/shown.ts';
@@ -55,6 +56,7 @@ export function addLive(builder: Builder): void {
       args: {
         collection: collectionArgument(t.arg),
         where: t.arg({ type: 'Filter', description: argumentDescriptions.where }),
+        search: searchArgument(t.arg),
         orderBy: t.arg({ type: ['Order'], description: argumentDescriptions.orderBy }),
         ...liveArguments(t.arg),
       },

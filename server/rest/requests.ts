@@ -87,6 +87,7 @@ export const filterSchema: z.ZodType<FilterInput> = z
     exists: z.boolean().optional(),
     contains: json.optional(),
     startsWith: z.string().optional(),
+    mode: z.enum(['DEFAULT', 'INSENSITIVE']).optional(),
     hasConflicts: z.boolean().optional(),
     get and() {
       return z.array(filterSchema).optional();
@@ -107,6 +108,7 @@ export const findSchema = z
   .strictObject({
     collection,
     where: filterSchema.optional(),
+    search: z.string().optional().meta({ description: 'Words to find in the `search` fields of the collection.' }),
     orderBy: z.array(orderSchema).optional(),
     first: z.int().min(0).max(limits.pageSize).optional().meta({ description: 'The size of the page.' }),
     after: z.string().optional().meta({ description: 'The `next` of the page before.' }),

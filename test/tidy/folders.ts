@@ -36,6 +36,7 @@ export const folders: readonly Folder[] = [
     packages: nothing,
     seenBy: ['replica/query/', 'replica/table/', 'replica/state/'],
   },
+  { path: 'replica/query/text/', packages: nothing },
   { path: 'replica/query/filters/', packages: nothing },
   { path: 'replica/query/indexes/', packages: nothing },
   { path: 'replica/query/pages/', packages: hashing },

@@ -5,6 +5,7 @@ import { type Form, forms, inForm, sortKey } from '../../values/forms.ts';
 import type { Path } from '../../values/keypath.ts';
 import { AttachmentToken, type Value } from '../../values/value.ts';
 import type { StoredDocument } from '../stored-document.ts';
+import { isSearchPath, relevanceReader } from '../text/search.ts';
 import { mergeTestAt } from './merge-paths.ts';
 
 /** Undefined if the document has nothing at the keypath. */
@@ -33,13 +34,14 @@ export const valueReader = (path: Path): FieldReader => readerOf(path, (form, va
 
 function readerOf(path: Path, convert: (form: Form, value: Value) => Value): FieldReader {
   if (isIdPath(path)) return (document) => document.id;
+  if (isSearchPath(path)) return relevanceReader(path);
   const test = mergeTestAt(path);
   if (test !== undefined) return (document) => test(document.state);
   const form = formAt(path);
   if (form === undefined) return (document) => valueAt(document.state, path);
-  const stored = storedPath(path);
+  const read = fieldReader(storedPath(path));
   return (document) => {
-    const value = valueAt(document.state, stored);
+    const value = read(document);
     return value === undefined ? undefined : convert(form, value);
   };
 }

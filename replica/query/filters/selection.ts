@@ -4,6 +4,7 @@
  */
 import type { Path } from '../../values/keypath.ts';
 import type { StoredDocument } from '../stored-document.ts';
+import { isSearchPath, searchAt } from '../text/search.ts';
 import { isIdPath } from './fields.ts';
 import { compileFilter, type Filter, type Predicate } from './filter.ts';
 import { conflictsPath } from './merge-paths.ts';
@@ -35,7 +36,7 @@ export interface SelectingReader {
 export function selectionOf(filter: Filter | undefined, paths?: readonly Path[]): Selection {
   const isWhole = paths === undefined;
   const read = [...pathsOfFilter(filter), ...(paths ?? [])].filter((path) => !isIdPath(path));
-  const keys = read.map(([key]) => key);
+  const keys = read.flatMap((path) => (isSearchPath(path) ? searchAt(path).fields : [path])).map(([key]) => key);
   // A conflict may be in any field.
   const needsAll = keys.includes(undefined) || keys.includes(conflictsPath[0]) || (isWhole && filter === undefined);
   const fields = needsAll ? undefined : [...new Set(keys.filter((key) => key !== undefined))];

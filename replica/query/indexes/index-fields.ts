@@ -7,13 +7,15 @@ import { fieldReader } from '../filters/fields.ts';
 import type { Key } from '../filters/key-set.ts';
 import { mergeTestAt } from '../filters/merge-paths.ts';
 import type { StoredDocument } from '../stored-document.ts';
+import { type WordsField, wordKeys } from '../text/word-keys.ts';
 
 /** A `value` gives each document one key. The other kinds give it any number. */
 export type IndexField =
   /** The value at a keypath, the members of the list there, or the keys of the map. */
   | { readonly kind: 'value' | 'members' | 'keys'; readonly path: Path }
   /** The attachments at all keypaths. */
-  | { readonly kind: 'attachments'; readonly path: readonly [] };
+  | { readonly kind: 'attachments'; readonly path: readonly [] }
+  | WordsField;
 
 export interface KeyReader {
   /** Distinct and ascending. */
@@ -22,11 +24,22 @@ export interface KeyReader {
   mayDiffer(before: DocumentState, after: DocumentState): boolean;
 }
 
-export function keyReader({ kind, path }: IndexField): KeyReader {
+export function keyReader(field: IndexField): KeyReader {
+  if (field.kind === 'words') return wordsReader(field);
+  const { kind, path } = field;
   if (kind === 'attachments') return attachments;
   const read = fieldReader(path);
   const keysIn = keysByKind[kind];
   return { keysOf: (document) => keysIn(read(document)), mayDiffer: mayDifferAt(path) };
+}
+
+function wordsReader({ paths, tenant }: WordsField): KeyReader {
+  const readTenant = tenant && fieldReader(tenant);
+  const tests = (tenant ? [...paths, tenant] : paths).map(mayDifferAt);
+  return {
+    keysOf: (document) => wordKeys(document.state, paths, readTenant?.(document)),
+    mayDiffer: (before, after) => tests.some((mayDiffer) => mayDiffer(before, after)),
+  };
 }
 
 /** A write leaves the fields that it does not touch the same objects. */

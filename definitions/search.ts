@@ -1,0 +1,75 @@
+/** Checks the option `search` of a collection, and derives its text index. */
+import { DefinitionError } from '../common/errors.ts';
+import { limits } from '../common/limits.ts';
+import { isIdPath } from '../replica/query/filters/fields.ts';
+import type { IndexDefinition } from '../replica/query/indexes/index-shape.ts';
+import { wordsVersion } from '../replica/query/text/words.ts';
+import { formatKeypath, type Path } from '../replica/values/keypath.ts';
+import type { CollectionDefinition, FieldDefinitions } from './definitions.ts';
+import { fieldNamed, isNames } from './indexes.ts';
+import { type Condition, hasClaims } from './rules.ts';
+import { kindName } from './values.ts';
+
+/** The keypaths of the fields as they are stored; undefined without the option. */
+export function checkSearch(
+  source: unknown,
+  fields: FieldDefinitions,
+  fault: (problem: string) => void,
+): readonly Path[] | undefined {
+  if (source === undefined) return undefined;
+  if (!isNames(source) || source.length === 0) {
+    fault("its search must be a list of fields, the most important first, such as ['title', 'description']");
+    return undefined;
+  }
+  if (source.length > limits.searchFields)
+    fault(`its search has ${source.length} fields, and may have ${limits.searchFields}: leave out the last ones`);
+  const paths: Path[] = [];
+  for (const name of source) {
+    try {
+      const { path, field } = fieldNamed(name, fields);
+      if (('of' in field ? field.of : field).kind !== 'string')
+        throw new DefinitionError(`${name} is ${kindName(field)}: name strings, or lists or mapOfs of strings`);
+      if (isAmong(path, paths)) throw new DefinitionError(`it has ${name} twice: remove one`);
+      paths.push(path);
+    } catch (error) {
+      if (!(error instanceof DefinitionError)) throw error;
+      fault(`search: ${error.message}`);
+    }
+  }
+  return paths;
+}
+
+const isAmong = (path: Path, paths: readonly Path[]): boolean => paths.map(formatKeypath).includes(formatKeypath(path));
+
+/** Q65. Another version of Node may split a text otherwise, so the index names the versions of its tables. */
+const version = `${wordsVersion}, ICU ${process.versions.icu}, Unicode ${process.versions.unicode}`;
+
+/** The text index of a collection, if it has one. */
+export function textIndexOf({ name, search, access }: CollectionDefinition): readonly IndexDefinition[] {
+  if (search === undefined) return [];
+  // A rule without a condition, such as that of a role, reads all tenants with any index.
+  const conditions = (access?.read ?? []).flatMap(({ where }) => where ?? []);
+  const tenant = fixedBy({ kind: 'or', conditions }).find((path) => !isIdPath(path));
+  return [{ collection: name, fields: [{ kind: 'words', path: [], paths: search, tenant, version }] }];
+}
+
+/** The fields that have one of a few values wherever a condition holds, which differ from user to user. */
+function fixedBy(condition: Condition): readonly Path[] {
+  switch (condition.kind) {
+    case 'and':
+      return condition.conditions.flatMap(fixedBy);
+    case 'or': {
+      const [first = [], ...others] = condition.conditions.map(fixedBy);
+      return first.filter((path) => others.every((paths) => isAmong(path, paths)));
+    }
+    case 'is':
+      return [condition.path];
+    case 'eq':
+    case 'in': {
+      const { path, operand } = condition;
+      return hasClaims(operand) && path.every((key) => typeof key === 'string') ? [path] : [];
+    }
+    default:
+      return [];
+  }
+}

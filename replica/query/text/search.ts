@@ -1,0 +1,93 @@
+/**
+ * A search, and the relevance of a document for it. The relevance is the value at a computed keypath, so filters,
+ * orders, cursors and live queries treat it like any number.
+ * Q61. A document matches if its fields together have every word of the search; the last word may be a prefix.
+ * Q62. Relevance depends on the document and the search only: statistics of the collection would tell of hidden
+ *      documents, and would reorder live results at every write. The fields of the words count first, then whether the
+ *      last word is whole, then how often the words occur.
+ */
+import { limits } from '../../../common/limits.ts';
+import { memoized } from '../../../common/memoized.ts';
+import { valueAt } from '../../crdt/document.ts';
+import type { DocumentState } from '../../crdt/document-node.ts';
+import { formatKeypath, type Path, parseKeypath } from '../../values/keypath.ts';
+import { isValueObject } from '../../values/value.ts';
+import type { StoredDocument } from '../stored-document.ts';
+import { wordsOf } from './words.ts';
+
+export interface Search {
+  /** The most important first. */
+  readonly fields: readonly Path[];
+  /** At least one. */
+  readonly words: readonly string[];
+}
+
+/** Keypaths refuse half of a surrogate pair, so no client can spell a search of fields that it may not read. */
+const searchKey = '\ud800search';
+
+/** The keypath at which a document has its relevance: 0 if it does not match. */
+export const searchPath = ({ fields, words }: Search): Path => [
+  searchKey,
+  words.join(' '),
+  ...fields.map(formatKeypath),
+];
+
+export const isSearchPath = (path: Path): boolean => path[0] === searchKey;
+
+/** The inverse of searchPath. */
+export const searchAt = ([, words = '', ...fields]: Path): Search => ({
+  words: words.split(' '),
+  fields: fields.map((field) => parseKeypath(field, 'search')),
+});
+
+/** Sorting a live result reads the same matches again and again, so their relevance is kept as long as they are. */
+export const relevanceReader = memoized((path: Path): ((document: StoredDocument) => number) => {
+  const search = searchAt(path);
+  const ofMatches = new WeakMap<DocumentState, number>();
+  return ({ state }) => {
+    const known = ofMatches.get(state);
+    if (known !== undefined) return known;
+    const relevance = relevanceOf(state, search);
+    if (relevance > 0) ofMatches.set(state, relevance);
+    return relevance;
+  };
+});
+
+function relevanceOf(state: DocumentState, { fields, words }: Search): number {
+  const found = fields.map((path) => wordsAt(state, path));
+  let relevance = 0;
+  for (const [place, wanted] of words.entries()) {
+    const isPrefix = place === words.length - 1;
+    let score = 0;
+    for (const [field, ofField] of found.entries())
+      for (const word of ofField)
+        if (isPrefix ? word.startsWith(wanted) : word === wanted)
+          score = raised(score, fields.length - field, word === wanted, 1);
+    if (score === 0) return 0;
+    relevance += score;
+  }
+  return relevance;
+}
+
+/** The words of a string, or of the strings in a list or a map. */
+export function wordsAt(state: DocumentState, path: Path): readonly string[] {
+  const value = valueAt(state, path);
+  if (typeof value === 'string') return wordsOf(value);
+  const members: readonly unknown[] = isValueObject(value) ? Object.values(value) : Array.isArray(value) ? value : [];
+  return members.flatMap((member) => (typeof member === 'string' ? wordsOf(member) : []));
+}
+
+/** A word that occurs more often is no more relevant. */
+export const mostOccurrences = 30;
+/** More than the occurrences of all words together. */
+const rankStep = (mostOccurrences + 1) * limits.searchWords;
+
+/**
+ * The score of one word of a search, after further occurrences. Their order does not matter. The relevance is the sum
+ * of the words' scores.
+ * @param weight of the field: 1 for the least important one
+ */
+export function raised(score: number, weight: number, isWhole: boolean, occurrences: number): number {
+  const rank = Math.max(Math.floor(score / rankStep), 2 * weight + (isWhole ? 1 : 0));
+  return rank * rankStep + Math.min(mostOccurrences, (score % rankStep) + occurrences);
+}

@@ -1,0 +1,10 @@
+/** Texts without the difference between upper and lower case. */
+
+/**
+ * Equal for texts that differ only in case: `Straße` and `STRASSE`, too. Each character is folded by itself, so a part
+ * of a text folds to a part of the folded text. Only the final sigma depends on its neighbours, and is replaced.
+ */
+export const foldCase = (text: string): string =>
+  isAscii(text) ? text.toLowerCase() : text.toLowerCase().toUpperCase().toLowerCase().replaceAll('ς', 'σ');
+
+export const isAscii = (text: string): boolean => !/[\u0080-\uffff]/.test(text);

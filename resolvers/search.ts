@@ -1,0 +1,71 @@
+/** Checks the argument `search`, and adds it to a query. */
+import { isWithin } from '../access/sight.ts';
+import { BadUserInputError } from '../common/errors.ts';
+import { limits } from '../common/limits.ts';
+import { definedFields } from '../definitions/values.ts';
+import { idPath } from '../replica/query/filters/fields.ts';
+import type { Filter } from '../replica/query/filters/filter.ts';
+import type { OrderField } from '../replica/query/filters/order.ts';
+import { searchPath } from '../replica/query/text/search.ts';
+import { wordsOf } from '../replica/query/text/words.ts';
+import type { Context } from './context.ts';
+
+export interface SearchArgument {
+  readonly search?: string | null | undefined;
+}
+
+/** Restricts a query to the matches of a search, and sorts them by relevance unless the query has an order. */
+export type AddSearch = <Query extends Searched>(query: Query) => Query;
+
+interface Searched {
+  readonly filter: Filter | undefined;
+  readonly order?: readonly OrderField[];
+}
+
+const noSearch: AddSearch = (query) => query;
+
+/**
+ * A blank search is none, as it comes from an empty search box. Any other text without a word matches nothing.
+ * Q64. A search reads only the fields that the principal may read.
+ * @throws {BadUserInputError}
+ */
+export function checkSearch(
+  collection: string,
+  { search }: SearchArgument,
+  { definitions, reader }: Pick<Context, 'definitions' | 'reader'>,
+): AddSearch {
+  if (search === null || search === undefined) return noSearch;
+  const defined = definitions.get(collection)?.search;
+  if (defined === undefined) {
+    const remedy = "name its fields in the definition, such as { search: ['title'] }, or use contains in where";
+    throw new BadUserInputError('search', `${collection} has no text index: ${remedy}`);
+  }
+  if (search.length > limits.searchCharacters)
+    throw new BadUserInputError('search', `may have at most ${limits.searchCharacters} characters`);
+  if (search.trim() === '') return noSearch;
+  const words = wordsOf(search);
+  if (words.length > limits.searchWords)
+    throw new BadUserInputError('search', `may have at most ${limits.searchWords} words, not ${words.length}`);
+  const hidden = definedFields({ fields: definitions.get(collection)?.fields ?? {} })
+    .filter(({ field }) => field.read !== undefined && !reader.isUnlimited)
+    .map(({ path }) => path);
+  const fields = defined.filter((path) => !hidden.some((other) => isWithin(path, other) || isWithin(other, path)));
+  if (fields.length === 0)
+    throw new BadUserInputError(
+      'search',
+      `you may read none of the fields that it finds in ${collection}: leave it out`,
+    );
+  if (words.length === 0) return (query) => ({ ...query, filter: both(query.filter, nothing) });
+  const path = searchPath({ fields, words });
+  return (query) => ({
+    ...query,
+    filter: both(query.filter, { kind: 'gt', path, value: 0 }),
+    ...(query.order?.length === 0 && { order: [{ path, direction: 'DESC' }] }),
+  });
+}
+
+const nothing: Filter = { kind: 'in', path: idPath, values: [] };
+
+/** The search comes last, because it takes longest to test. */
+const both = (filter: Filter | undefined, search: Filter): Filter =>
+  filter === undefined ? search : { kind: 'and', filters: [filter, search] };
