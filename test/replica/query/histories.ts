@@ -9,12 +9,14 @@ const groupSize = 100;
 /** The limit of a test that runs them. */
 export const historiesMilliseconds = Math.max(60_000, 1_000 * histories);
 
-/** Like fc.assert. */
+/** Like fc.assert. @param share of the usual number of histories */
 export async function assertHistories<History>(
   property: fc.IProperty<History> | fc.IAsyncProperty<History>,
+  share = 1,
 ): Promise<void> {
-  for (let done = 0; done < histories; done += groupSize) {
-    if (done > 0 && done % 10_000 === 0) console.log(`${done} of ${histories} histories`);
-    await fc.assert(property, { seed: firstSeed + done / groupSize, numRuns: Math.min(groupSize, histories - done) });
+  const count = Math.ceil(share * histories);
+  for (let done = 0; done < count; done += groupSize) {
+    if (done > 0 && done % 10_000 === 0) console.log(`${done} of ${count} histories`);
+    await fc.assert(property, { seed: firstSeed + done / groupSize, numRuns: Math.min(groupSize, count - done) });
   }
 }

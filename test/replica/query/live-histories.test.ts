@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import { describe, it } from 'vitest';
 import type { Filter } from '../../../replica/query/filters/filter.ts';
+import * as boards from './boards.ts';
 import { groupings } from './groups.ts';
 import { assertHistories, historiesMilliseconds } from './histories.ts';
 import { type Step, World } from './live-world.ts';
@@ -33,35 +34,41 @@ const questions: fc.Arbitrary<Question> = fc.record({
   isBackwards: fc.boolean(),
 });
 
-const steps: fc.Arbitrary<Step> = fc.oneof(
-  {
-    weight: 8,
-    arbitrary: fc.record({ kind: fc.constant('write'), writes: fc.array(writes, { minLength: 1, maxLength: 3 }) }),
-  },
-  { weight: 4, arbitrary: fc.constant<Step>({ kind: 'send' }) },
-  { weight: 5, arbitrary: fc.record({ kind: fc.constant('follow'), entries: fc.integer({ min: 1, max: 3 }) }) },
-  { weight: 1, arbitrary: fc.record({ kind: fc.constantFrom('cutOff', 'reach', 'refuse', 'load', 'close') }) },
-  {
-    weight: 3,
-    arbitrary: fc.record({
-      kind: fc.constant('replace'),
-      steps: fc.constantFrom(1, 3, 100),
-      ownSteps: fc.constantFrom(0, 2, 8),
-    }),
-  },
-  { weight: 2, arbitrary: fc.record({ kind: fc.constant('keep'), isWritten: fc.boolean() }) },
-  { weight: 2, arbitrary: fc.record({ kind: fc.constantFrom('open', 'ask'), question: questions }) },
-  { weight: 3, arbitrary: fc.record({ kind: fc.constant('prepare'), question: questions }) },
-  { weight: 1, arbitrary: fc.record({ kind: fc.constant('view'), isStaging: fc.boolean() }) },
-);
+const stepsOf = (writes: fc.Arbitrary<Write>, questions: fc.Arbitrary<Question>): fc.Arbitrary<Step> =>
+  fc.oneof(
+    {
+      weight: 8,
+      arbitrary: fc.record({ kind: fc.constant('write'), writes: fc.array(writes, { minLength: 1, maxLength: 3 }) }),
+    },
+    { weight: 4, arbitrary: fc.constant<Step>({ kind: 'send' }) },
+    { weight: 5, arbitrary: fc.record({ kind: fc.constant('follow'), entries: fc.integer({ min: 1, max: 3 }) }) },
+    { weight: 1, arbitrary: fc.record({ kind: fc.constantFrom('cutOff', 'reach', 'refuse', 'load', 'close') }) },
+    {
+      weight: 3,
+      arbitrary: fc.record({
+        kind: fc.constant('replace'),
+        steps: fc.constantFrom(1, 3, 100),
+        ownSteps: fc.constantFrom(0, 2, 8),
+      }),
+    },
+    { weight: 2, arbitrary: fc.record({ kind: fc.constant('keep'), isWritten: fc.boolean() }) },
+    { weight: 2, arbitrary: fc.record({ kind: fc.constantFrom('open', 'ask'), question: questions }) },
+    { weight: 3, arbitrary: fc.record({ kind: fc.constant('prepare'), question: questions }) },
+    { weight: 1, arbitrary: fc.record({ kind: fc.constant('view'), isStaging: fc.boolean() }) },
+  );
 
-const histories = fc.record({
-  questions: fc.tuple(questions, questions),
-  happenings: fc.array(fc.tuple(fc.nat(1), steps), { maxLength: 40, size: 'max' }),
-});
+const historiesOf = (writes: fc.Arbitrary<Write>, questions: fc.Arbitrary<Question>) =>
+  fc.record({
+    questions: fc.tuple(questions, questions),
+    happenings: fc.array(fc.tuple(fc.nat(1), stepsOf(writes, questions)), { maxLength: 40, size: 'max' }),
+  });
 
-const property = fc.property(histories, ({ questions: [first, second], happenings }) => {
-  const world = new World();
+interface History {
+  readonly questions: readonly [Question, Question];
+  readonly happenings: readonly (readonly [replica: number, step: Step])[];
+}
+
+function live(world: World, { questions: [first, second], happenings }: History): void {
   for (const replica of [0, 1]) {
     world.step(replica, { kind: 'open', question: first });
     world.step(replica, { kind: 'open', question: second });
@@ -69,7 +76,22 @@ const property = fc.property(histories, ({ questions: [first, second], happening
   }
   for (const [replica, step] of happenings) world.step(replica, step);
   world.settle();
-});
+}
+
+const property = fc.property(historiesOf(writes, questions), (history) => live(new World(), history));
+
+const onBoards = fc.property(
+  boards.indexes,
+  boards.firstCards,
+  historiesOf(boards.writes, boards.questions),
+  (indexes, cards, history) => {
+    const world = new World(indexes);
+    world.step(0, { kind: 'write', writes: cards });
+    world.step(0, { kind: 'send' });
+    for (const replica of [0, 1]) world.step(replica, { kind: 'follow', entries: 1 });
+    live(world, history);
+  },
+);
 
 describe('live queries and indexes', () => {
   it('L65: a query that is read in steps finds the places of each alternative of its filter in the present index', () => {
@@ -103,6 +125,12 @@ describe('live queries and indexes', () => {
   it(
     'L1, L2, L4, L12, L19, L20, L21, P95: equal a fresh query after every turn, with one minimal event each',
     () => assertHistories(property),
+    historiesMilliseconds,
+  );
+
+  it(
+    'L21, L59, Q51, Q52: equal a fresh query after every turn over compound indexes and indexes of members',
+    () => assertHistories(onBoards, 1 / 5),
     historiesMilliseconds,
   );
 });

@@ -6,6 +6,7 @@ import { StoreUnavailableError } from '../../../common/errors.ts';
 import type { UpdateOperation } from '../../../replica/crdt/writes.ts';
 import type { Steps } from '../../../replica/environment/turns.ts';
 import type { DocumentReader } from '../../../replica/query/indexes/document-reader.ts';
+import type { IndexOption } from '../../../replica/query/indexes/index-shape.ts';
 import { LiveQueries } from '../../../replica/query/live/live-queries.ts';
 import type { DocumentChange, LiveQueryDefinition, ResultChange } from '../../../replica/query/live/result-change.ts';
 import type { LiveReader } from '../../../replica/query/live/shared-results.ts';
@@ -39,11 +40,7 @@ export type Step =
   | { readonly kind: 'close' }
   | { readonly kind: 'view'; readonly isStaging: boolean };
 
-const options = {
-  indexes: [['a'], ['c', 'x'], ['counted']].map((path) => ({ collection: 'things', path })),
-  // What is in the table is read from there each time.
-  recentDocumentBytes: 0,
-};
+const singleIndexes = [['a'], ['c', 'x'], ['counted']].map((path) => ({ collection: 'things', path }));
 
 interface Watcher {
   readonly definition: LiveQueryDefinition;
@@ -61,7 +58,11 @@ interface Viewed {
 
 export class World {
   readonly #site = new Site();
-  readonly #replicas = [new LiveReplica(this.#site, 'a.aaaaaaaa'), new LiveReplica(this.#site, 'b.bbbbbbbb')];
+  readonly #replicas: readonly LiveReplica[];
+
+  constructor(indexes: readonly IndexOption[] = singleIndexes) {
+    this.#replicas = ['a.aaaaaaaa', 'b.bbbbbbbb'].map((origin) => new LiveReplica(this.#site, origin, indexes));
+  }
 
   step(replica: number, step: Step): void {
     this.#replicas[replica % this.#replicas.length]?.step(step);
@@ -82,8 +83,9 @@ class LiveReplica {
   #replacing: Steps<void> | undefined;
   #question: Question | undefined;
 
-  constructor(site: Site, origin: string) {
-    this.#replica = new SiteReplica(site, origin, options);
+  constructor(site: Site, origin: string, indexes: readonly IndexOption[]) {
+    // What is in the table is read from there each time.
+    this.#replica = new SiteReplica(site, origin, { indexes, recentDocumentBytes: 0 });
     this.#state = this.#replica.state;
     this.#state.watch({
       changed: (changes) => this.#changed(changes),
@@ -193,10 +195,15 @@ class LiveReplica {
       const [change, ...others] = watcher.received.splice(0);
       if (others.length > 0) throw new Error('more than one event in one turn');
       if (change !== undefined) {
-        expectLeast(change, watcher.result, wanted);
+        const { before, after, inserted, updated, removed, moved } = change;
+        const isTotalAlone = before.total !== after.total && [inserted, updated, removed, moved].flat().length === 0;
+        if (!(watcher.definition.isCounted && isTotalAlone)) expectLeast(change, watcher.result, wanted);
         watcher.result = asClient(watcher.result, change);
       }
       expectSame(watcher.result, wanted);
+      const { definition, reader } = watcher;
+      if (definition.isCounted)
+        expect(reader.result.total).toBe(fresh(this.#state.durable, { ...definition, first: undefined }).length);
       watcher.aggregate.check();
     }
   }
