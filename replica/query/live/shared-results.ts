@@ -13,6 +13,7 @@ import { limits } from '../../../common/limits.ts';
 import { atOnce, SharedSteps, type Steps } from '../../environment/turns.ts';
 import { spellFilter, spellOutline } from '../filters/spelling.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
+import { readObserver } from '../indexes/read-observer.ts';
 import type { DocumentList } from './document-list.ts';
 import { type FirstVersion, MissedChanges } from './missed-changes.ts';
 import { QueryIndex } from './query-index.ts';
@@ -100,6 +101,11 @@ export class SharedResults<Definition extends Watched, Result, Change> {
    */
   *prepare(definition: Definition, openView: () => DocumentReader & Disposable): Steps<Disposable> {
     const key = this.#kind.keyOf(definition, spellFilter);
+    if (this.#sharedByKey.has(key) && readObserver()?.isExplained) {
+      // An explanation tells what the query costs, whoever else has it open.
+      using view = openView();
+      yield* this.#kind.read(definition, again(view));
+    }
     while (!this.#sharedByKey.has(key)) {
       const reading = this.#readings.get(key) ?? new SharedSteps(this.#readView(key, definition, openView));
       this.#readings.set(key, reading);
