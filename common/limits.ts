@@ -85,19 +85,18 @@ export const limits = {
   indexFields: 8,
   indexesOfCollection: 32,
   /** Members of a list or keys of a map that a write may leave in one index: each is an entry, written in one turn. */
-<<<<<<< ours
-  indexEntries: 10_000,
+  indexEntries: 1_000,
   /** The text of a search, and its words: a long sentence. Each word is a range of the index to read. */
   searchCharacters: 1_000,
   searchWords: 32,
   /** Entries of its rarest word that a search gathers, at 100 bytes each. With more it reads the documents instead. */
   searchCandidates: 500_000,
+  /** Distinct words that a write may leave in one field of a text index: those of a short book, in 50 ms. */
+  searchFieldWords: 10_000,
   /** The fields of a text index: each adds a character to every key. */
   searchFields: 16,
   /** A longer word counts as several, so that keys are short. It holds a SHA-256 in hexadecimal digits. */
   wordCharacters: 64,
-=======
-  indexEntries: 1_000,
   /** In development, a scan that reads so many documents is a warning: it begins to cost more than the request. */
   scanWarningDocuments: 1_000,
   /** Clients choose the shapes of queries, so the lines about them are limited: scans in all, slow ones per window. */
@@ -107,7 +106,6 @@ export const limits = {
   /** The slowest fields that such a line names, and the length of a path or of the operation's name in it. */
   slowOperationFields: 5,
   loggedNameCharacters: 200,
->>>>>>> theirs
   /** Keys under which one live query is filed. A query with more is notified of every change of its collection. */
   liveQueryKeys: 10_000,
   /** One sort value in a cursor; of a longer one only a prefix is kept, as every edge of a page has a cursor. */
