@@ -21,7 +21,7 @@ export function checkFormat(bytes: Uint8Array, what: string, format: number): vo
 const noStrings: string[] = [];
 
 export class ByteReader {
-  readonly #bytes: Uint8Array;
+  #bytes: Uint8Array;
   readonly #what: string;
   /** The table from which strings are looked up by their places. */
   #strings: string[];
@@ -47,20 +47,31 @@ export class ByteReader {
     this.#strings = this.#remembers ? [] : noStrings;
   }
 
+  /** Goes on in other bytes. */
+  protected restart(bytes: Uint8Array, at: number): void {
+    this.#bytes = bytes;
+    this.#at = at;
+    this.#end = bytes.length;
+  }
+
+  protected get bytes(): Uint8Array {
+    return this.#bytes;
+  }
+
   byte(): number {
-    return this.#bytes[this.#take(1)] ?? 0;
+    return this.#bytes[this.skip(1)] ?? 0;
   }
 
   /** Reads a length, then returns a view of that many bytes. */
   sized(): Uint8Array {
     const length = this.count(1);
-    const start = this.#take(length);
+    const start = this.skip(length);
     return this.#bytes.subarray(start, start + length);
   }
 
   /** Reads bytes, and returns them as hex digits. */
   hex(length: number): string {
-    const start = this.#take(length);
+    const start = this.skip(length);
     let digits = '';
     for (let at = start; at < start + length; at++) digits += (this.#bytes[at] ?? 0).toString(16).padStart(2, '0');
     return digits;
@@ -75,7 +86,7 @@ export class ByteReader {
     let value = 0;
     let scale = 1;
     for (;;) {
-      const byte = this.#bytes[this.#take(1)] ?? 0;
+      const byte = this.#bytes[this.skip(1)] ?? 0;
       value += (byte & 0x7f) * scale;
       if (value > Number.MAX_SAFE_INTEGER || scale > Number.MAX_SAFE_INTEGER)
         throw this.malformed('an integer is too large');
@@ -177,7 +188,7 @@ export class ByteReader {
    */
   enter(length: number): number {
     const outer = this.#end;
-    const start = this.#take(length);
+    const start = this.skip(length);
     this.#at = start;
     this.#end = start + length;
     return outer;
@@ -217,12 +228,15 @@ export class ByteReader {
   #field(last: number): number {
     const tag = this.varint();
     if (tag <= last) throw this.malformed('optional fields are out of order');
-    this.#take(this.count(1));
+    this.skip(this.count(1));
     return tag;
   }
 
   #text(length: number, read: typeof readText): string {
-    const start = this.#take(length);
+    return this.textAt(this.skip(length), length, read);
+  }
+
+  protected textAt(start: number, length: number, read: typeof readText): string {
     try {
       return read(this.#bytes, start, length);
     } catch (cause) {
@@ -232,12 +246,12 @@ export class ByteReader {
 
   /** Takes bytes. */
   #view(length: number): DataView {
-    const start = this.#take(length);
+    const start = this.skip(length);
     return new DataView(this.#bytes.buffer, this.#bytes.byteOffset + start, length);
   }
 
-  /** @returns the index of the first byte taken */
-  #take(length: number): number {
+  /** @returns the index of the first byte skipped */
+  skip(length: number): number {
     const start = this.#at;
     if (length > this.#end - start) throw this.malformed('it ends too early');
     this.#at = start + length;

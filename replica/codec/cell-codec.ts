@@ -3,8 +3,9 @@ import { aboveFloors, type Cell, compareCells } from '../crdt/counter.ts';
 import type { VoidCount, Voided, VoidReset } from '../crdt/voided.ts';
 import type { ByteReader } from './byte-reader.ts';
 import type { ByteWriter } from './byte-writer.ts';
+import type { SkippingReader } from './skipping-reader.ts';
 import type { StampReader, StampWriter } from './stamp-codec.ts';
-import { readNumber, readOrigin, readTotals, writeNumber, writeTotals } from './value-codec.ts';
+import { readNumber, readOrigin, readTotals, skipValue, writeNumber, writeTotals } from './value-codec.ts';
 
 /** Written in place of an origin. A cell's void counts and resets follow, and then the cell itself. */
 const noOrigin = '';
@@ -57,6 +58,14 @@ export function readCells(reader: ByteReader, stamps: StampReader, count: number
     cells.push(cell);
   }
   return cells;
+}
+
+/** Passes a cell that has no void amounts. */
+export function skipCell(reader: SkippingReader): void {
+  reader.skipString();
+  reader.skipVarint();
+  // Two totals, and their floors.
+  for (let left = 4; left > 0; left--) skipValue(reader, 0);
 }
 
 function readVoided(reader: ByteReader, stamps: StampReader): Voided {

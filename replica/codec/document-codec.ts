@@ -18,21 +18,21 @@ import { readKey, readNumber, readValue, writeNumber, writeValue } from './value
 
 const documentFormat = 3;
 /** Like 3, but cells may have void amounts. Written only if a cell has some. */
-const voidedDocumentFormat = 4;
+export const voidedDocumentFormat = 4;
 /** Like 3, except that a last writer may have no position. */
 const documentFormat2 = 2;
 /** The newest one that this version writes and reads. */
 export const newestDocumentFormat = voidedDocumentFormat;
 
 /** The parts of a node that follow. Each is a list that is not empty. */
-const parts = { registers: 1, presence: 2, children: 4, counterPresence: 8, bases: 16, cells: 32 } as const;
-const allParts = 63;
-const partsOfMaps = parts.presence + parts.children;
+export const parts = { registers: 1, presence: 2, children: 4, counterPresence: 8, bases: 16, cells: 32 } as const;
+export const allParts = 63;
+export const partsOfMaps = parts.presence + parts.children;
 /**
  * If the byte of parts is this or higher, the node is a single register, and the byte also holds the reference to its
  * stamp.
  */
-const loneRegister = 64;
+export const loneRegister = 64;
 const loneRegisters = 192;
 
 /** The stamp of maps in documents that have no entries, only cells. */

@@ -8,6 +8,7 @@ import { equalStamps, isSameWriter, makeStamp, type Stamp } from '../crdt/stamp.
 import type { ByteReader } from './byte-reader.ts';
 import type { ByteWriter } from './byte-writer.ts';
 import { sharedName } from './shared-names.ts';
+import type { SkippingReader } from './skipping-reader.ts';
 import { readOrigin } from './value-codec.ts';
 
 const flags = {
@@ -210,6 +211,19 @@ export class StampReader {
     this.#stamps.push(stamp);
     return stamp;
   }
+}
+
+/** Passes a stamp without making it. @param reference the reference, which was read before */
+export function skipStamp(reader: SkippingReader, reference: number): void {
+  if (reference > 0) return;
+  const has = reader.byte();
+  if (has & flags.inLog) {
+    if (!(has & flags.sameLog)) reader.skipString();
+    reader.skipVarint();
+  }
+  if (!(has & flags.sameOrigin)) reader.skipString();
+  reader.skipVarint();
+  if (!(has & flags.isDefault)) reader.skipVarint();
 }
 
 function readDifferent(reader: ByteReader, before: number, isLower: number): number {

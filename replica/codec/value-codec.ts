@@ -7,6 +7,7 @@ import { AttachmentToken, emptyObject, isValueObject, maximumInt64, type Value }
 import type { ByteReader } from './byte-reader.ts';
 import type { ByteWriter } from './byte-writer.ts';
 import { sharedName } from './shared-names.ts';
+import type { SkippingReader } from './skipping-reader.ts';
 
 const tags = {
   null: 0,
@@ -88,6 +89,23 @@ export function readValue(reader: ByteReader, levels: number): Value {
     default:
       throw reader.malformed(`a value has the unknown tag ${tag}`);
   }
+}
+
+/** Passes a value, or a number, without making it. @param levels as for `readValue` */
+export function skipValue(reader: SkippingReader, levels: number): void {
+  const tag = reader.byte();
+  if (tag >= integers || tag <= tags.true) return;
+  if (tag >= strings) reader.skipStringOf(tag - strings);
+  else if (tag === tags.positive || tag === tags.negative) reader.skipVarint();
+  else if (tag === tags.float || tag === tags.int64 || tag === tags.uint64) reader.skip(8);
+  else if (tag === tags.string || tag === tags.attachment) reader.skipString();
+  else if (tag !== tags.array && tag !== tags.object) throw reader.malformed(`a value has the unknown tag ${tag}`);
+  else if (levels === 0) throw reader.malformed('a value is too deep');
+  else
+    for (let left = reader.count(1); left > 0; left--) {
+      if (tag === tags.object) reader.skipString();
+      skipValue(reader, levels - 1);
+    }
 }
 
 function readArray(reader: ByteReader, levels: number): Value {

@@ -155,6 +155,24 @@ export function describeTable(name: string, open: () => Promise<{ readonly table
       expect(table.states('boats', '', 1)).toEqual([]);
     });
 
+    it('walks through the same states, if it can, as long as its visitor wants more', async () => {
+      const { tables } = await open();
+      const table = tables.begin();
+      const other = { ...document('e', 'e'), collection: 'cas' };
+      const names = { a: 'a', b: 'b'.repeat(300_000), '\u{1f600}': 'c', '\u{1f601}': 'd' };
+      const documents = Object.entries(names).map(([id, name]) => document(id, name));
+      await table.write({ ...nothing, documents: [other, ...documents] });
+      const walked = (after: string, most: number) => {
+        const found: unknown[] = [];
+        table.walk?.('cars', after, (id, state) => found.push([id, documentValue(decodeDocument(state)).name]) < most);
+        return found;
+      };
+
+      const expected = table.walk ? Object.entries(names) : [];
+      expect(walked('', 9)).toEqual(expected);
+      expect(walked('a', 2)).toEqual(expected.slice(1, 3));
+    });
+
     it('has exactly the records of indexes that were written, by number', async () => {
       const { tables } = await open();
       const table = tables.begin();

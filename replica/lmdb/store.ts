@@ -5,10 +5,14 @@ import { type Database, open, type RootDatabase } from 'lmdb';
 import { StoreUnavailableError } from '../../common/errors.ts';
 
 export type Table = Database<Buffer, Buffer>;
+/** A table whose ranges copy nothing: keys come as texts, and a value is valid until the next read of any table. */
+export type TableInPlace = Database<Uint8Array, Buffer | string>;
 /** Puts a value; an undefined value removes the key. */
 export type Write = readonly [table: Table, key: Buffer, value: Buffer | undefined];
 
 const binary = { encoding: 'binary', keyEncoding: 'binary' } as const;
+
+const same = (bytes: Uint8Array) => bytes;
 
 /** The magic number in LMDB's first page, after the page header. */
 const magic = { at: 24, value: 0xbeefc0de };
@@ -39,6 +43,18 @@ export class Store {
 
   table(name: string): Table {
     return this.#root.openDB<Buffer, Buffer>(name, binary);
+  }
+
+  /** @param readKey gets the bytes of a key, between two indexes */
+  tableInPlace(name: string, readKey: (bytes: Uint8Array, start: number, end: number) => string): TableInPlace {
+    const writeKey = (key: Buffer, target: Uint8Array, start: number) => {
+      target.set(key, start);
+      return start + key.length;
+    };
+    const encoder = { encode: same, decode: same };
+    // Undefined, because the root's encodings would count otherwise.
+    const options = { encoding: undefined, keyEncoding: undefined, encoder, keyEncoder: { writeKey, readKey } };
+    return this.#root.openDB<Uint8Array, Buffer | string>(name, options);
   }
 
   /** Runs a transaction that excludes all other processes. It blocks, so use it only for opening and closing. */

@@ -3,8 +3,7 @@
  * that says up to which position they are complete. The record exists only while they are. There are two places for a
  * table: one is written beside the whole one, and replaces it in one transaction. docs/internals/protocol.md, P33.
  */
-import { crc32 } from 'node:zlib';
-import { MalformedBytesError, StoreUnavailableError } from '../../common/errors.ts';
+import { StoreUnavailableError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
 import { limits } from '../../common/limits.ts';
 import type { StoredKeyBlock } from '../codec/idempotency-codec.ts';
@@ -18,14 +17,24 @@ import type {
   DocumentTable,
   LoadedTable,
   RecordsByDocument,
+  StateVisitor,
   StoredState,
   TableChange,
   TableDocument,
   TableEnd,
   Tables,
 } from '../table/table.ts';
-import { documentKey, documentOfKey, endOfCollection, maximumKeyBytes, numberKey, numberOfKey } from './keys.ts';
-import type { Store, Table, Write } from './store.ts';
+import {
+  documentKey,
+  documentOfKey,
+  endOfCollection,
+  idOfKey,
+  maximumKeyBytes,
+  numberKey,
+  numberOfKey,
+} from './keys.ts';
+import { malformed, sealRecord, unsealRecord, unsealState, viewFrom } from './sealed-records.ts';
+import type { Store, Table, TableInPlace, Write } from './store.ts';
 
 const format = 3;
 const besideSuffix = '-beside';
@@ -34,6 +43,7 @@ const besideSuffix = '-beside';
 interface Place {
   readonly wholeKey: Buffer;
   readonly states: Table;
+  readonly statesInPlace: TableInPlace;
   readonly origins: Table;
   readonly removed: Table;
   readonly runs: Table;
@@ -235,15 +245,21 @@ class LmdbTable extends LmdbRecords<Uint8Array> implements DocumentTable {
 
   states(collection: string, after: string, bytes: number): readonly StoredState[] {
     const states: StoredState[] = [];
-    if (!isWritten(this.use)) return states;
     let left = bytes;
-    for (const { key, value } of this.#place.states.getRange(rangeAfter(collection, after))) {
-      const { id } = documentOfKey(key);
-      states.push([id, unsealState(value, collection, id)]);
-      left -= value.length;
-      if (left <= 0) break;
-    }
+    this.walk(collection, after, (id, state) => {
+      states.push([id, state.slice()]);
+      left -= state.length;
+      return left > 0;
+    });
     return states;
+  }
+
+  walk(collection: string, after: string, visit: StateVisitor): void {
+    if (!isWritten(this.use)) return;
+    for (const { key, value } of this.#place.statesInPlace.getRange(rangeAfter(collection, after))) {
+      invariant(typeof key === 'string', 'the key is read as an id');
+      if (!visit(key, unsealState(value, collection, key))) return;
+    }
   }
 
   indexRecord(number: number): Uint8Array | undefined {
@@ -274,6 +290,7 @@ const wholeKeyOf = (suffix: string): Buffer => Buffer.from(`kept-prefix${suffix}
 const placeIn = (store: Store, suffix: string): Place => ({
   wholeKey: wholeKeyOf(suffix),
   states: store.table(`kept-states${suffix}`),
+  statesInPlace: store.tableInPlace(`kept-states${suffix}`, idOfKey),
   origins: store.table(`kept-origins${suffix}`),
   removed: store.table(`kept-removed${suffix}`),
   runs: store.table(`kept-entries${suffix}`),
@@ -283,7 +300,7 @@ const placeIn = (store: Store, suffix: string): Place => ({
 
 const indexesMarkKey = numberKey(0);
 
-const tablesIn = ({ wholeKey: _, ...tables }: Place): readonly Table[] => Object.values(tables);
+const tablesIn = ({ wholeKey: _, statesInPlace: __, ...tables }: Place): readonly Table[] => Object.values(tables);
 
 /** @throws {StoreUnavailableError} */
 async function clear(tables: readonly Table[]): Promise<void> {
@@ -304,52 +321,6 @@ function decodeRemoval(bytes: Uint8Array, collection: string, id: string): Remov
   return { collection, id, position, time };
 }
 
-/** P86. The first byte of a record with a checksum. */
-const sealedFormat = 4;
-const checksumAt = 1;
-const contentAt = 5;
-
-function sealRecord(content: Uint8Array): Buffer {
-  const bytes = Buffer.allocUnsafe(contentAt + content.length);
-  bytes[0] = sealedFormat;
-  bytes.writeUInt32BE(crc32(content), checksumAt);
-  bytes.set(content, contentAt);
-  return bytes;
-}
-
-/** A buffer that LMDB reuses knows its length only by the property, so a view of it needs both ends. */
-const viewFrom = (bytes: Uint8Array, start: number) =>
-  new Uint8Array(bytes.buffer, bytes.byteOffset + start, bytes.length - start);
-
-/** What stands behind the checksum; undefined if the checksum is wrong. */
-function checkedContent(bytes: Uint8Array): Uint8Array | undefined {
-  if (bytes.length <= contentAt) return undefined;
-  const content = viewFrom(bytes, contentAt);
-  let checksum = 0;
-  for (let at = checksumAt; at < contentAt; at += 1) checksum = checksum * 256 + (bytes[at] ?? 0);
-  return checksum === crc32(content) ? content : undefined;
-}
-
-/** @param nameOf names the record in an error */
-function unsealRecord(bytes: Uint8Array, nameOf: () => string): Uint8Array {
-  const content = bytes[0] === sealedFormat ? checkedContent(bytes) : undefined;
-  if (content === undefined) throw malformed(nameOf());
-  return content;
-}
-
-/** P86. States of document formats 1 to 3 may be stored as they are, without a checksum. */
-const isOfFormats1To3 = (format: number): boolean => format > 0 && format < sealedFormat;
-
-function unsealState(bytes: Uint8Array, collection: string, id: string): Uint8Array {
-  const format = bytes.length === 0 ? 0 : (bytes[0] ?? 0);
-  // If the checksum is right behind another first byte, that byte is damaged. Otherwise a later version may have
-  // written the record.
-  const isOfLaterFormat = format > sealedFormat && checkedContent(bytes) === undefined;
-  if (isOfFormats1To3(format) || isOfLaterFormat) return viewFrom(bytes, 0);
-  const what = () => `the state of document ${JSON.stringify(id)} of collection ${JSON.stringify(collection)}`;
-  return unsealRecord(bytes, what);
-}
-
 /** A view, as copying large values takes time. */
 const bufferOf = ({ buffer, byteOffset, byteLength }: Uint8Array): Buffer =>
   Buffer.from(buffer, byteOffset, byteLength);
@@ -366,6 +337,3 @@ function decodeWhole(bytes: Buffer): Omit<TableEnd, 'keptFrom'> {
   if (!isLogId(log) || position === undefined || !isMark(mark)) throw malformed('where it stands');
   return { head: { log, position, mark }, ...decodeBesideHead(body) };
 }
-
-const malformed = (what: string) =>
-  new MalformedBytesError(`the state in DATA_DIR is damaged: ${what} does not decode`);

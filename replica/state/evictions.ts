@@ -7,7 +7,7 @@ import type { Eviction } from '../log/journal.ts';
 import type { DocumentKey } from '../log/log.ts';
 import type { JournaledNumbers } from './journaled-numbers.ts';
 import { DocumentMap } from './prefix/document-map.ts';
-import type { States } from './prefix/overlay.ts';
+import type { States } from './prefix/states.ts';
 
 interface NumberedMark {
   readonly mark: Eviction;
@@ -46,9 +46,10 @@ export class Evictions {
     return this.#marks.has(collection, id);
   }
 
-  hides(collection: string, id: string, state: DocumentState): boolean {
+  /** @param states are asked only for a document with a mark: a scan does not read the last writers of the others */
+  hides(collection: string, id: string, states: Pick<States, 'state'>): boolean {
     const mark = this.#markOf(collection, id);
-    return mark !== undefined && namesLastWrite(mark, state);
+    return mark !== undefined && namesLastWrite(mark, states.state(collection, id));
   }
 
   /**

@@ -7,7 +7,8 @@ import type { Ancestry } from '../crdt/version.ts';
 import type { StagedTransaction } from '../history/staged.ts';
 import type { DocumentKey } from '../log/log.ts';
 import { OverlaidIndexes } from '../query/indexes/overlaid-indexes.ts';
-import { Overlay, type States } from './prefix/overlay.ts';
+import { Overlay } from './prefix/overlay.ts';
+import type { States } from './prefix/states.ts';
 import type { NextState } from './roles.ts';
 import { StagedKeys } from './staged-keys.ts';
 import { CurrentReader, type Hides, Views } from './views.ts';
@@ -41,7 +42,7 @@ export class Staging {
       indexes: (collection) => durable.indexes(collection),
       index: (collection, path) => this.#indexes.index(collection, path),
       documentsWith: (attachment) => durable.documentsWith(attachment),
-      noteQuery: (how) => durable.noteQuery(how),
+      noteQuery: (how, note) => durable.noteQuery(how, note),
     });
     this.#indexes = new OverlaidIndexes(durable, this.reader, (collection) => this.pending.touched(collection));
     this.views = new Views(this.reader, now, viewMilliseconds);

@@ -11,6 +11,7 @@ import { atOnce, type Steps } from '../environment/turns.ts';
 import type { StagedTransaction } from '../history/staged.ts';
 import type { Eviction, KnownHistory } from '../log/journal.ts';
 import type { DocumentKey } from '../log/log.ts';
+import { readObserver } from '../query/indexes/read-observer.ts';
 import type { DocumentChange } from '../query/live/result-change.ts';
 import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
 import { type CopyProgress, encodeToken, tokenMarkDigits } from '../token.ts';
@@ -63,14 +64,15 @@ export class ReplicaState implements LogPlace, Shown {
     const journaled = new Overlay(prefix.documents, ancestry, isVoid);
     this.#journaled = journaled;
     this.#evictions = new Evictions(() => [this.#prefix, journaled, this.staging.pending], this.#journaledNumbers);
-    const hides: Hides = (collection, id, state) => this.#evictions.hides(collection, id, state);
+    const hides: Hides = (collection, id, states) => this.#evictions.hides(collection, id, states);
     this.durable = new CurrentReader(journaled, hides, {
       count: (collection) => this.#counts.of(collection),
       indexes: (collection) => this.#prefix.documents.indexes.shapesOf(collection),
       index: (collection, path) => this.#indexes.get(collection, path),
       documentsWith: (attachment) => this.#indexes.documentsWith(attachment),
-      noteQuery: (how) => {
+      noteQuery: (how, note) => {
         this.queries[how] += 1;
+        if (note) readObserver()?.query(how, note);
       },
     });
     this.durableViews = new Views(this.durable, now, viewMilliseconds);
@@ -133,10 +135,8 @@ export class ReplicaState implements LogPlace, Shown {
 
   /** A document in the log's state, without journaled transactions. */
   logged(collection: string, id: string): StoredDocument | undefined {
-    const state = this.prefix.state(collection, id);
-    return documentExists(state) && !this.#evictions.hides(collection, id, state)
-      ? { collection, id, state }
-      : undefined;
+    if (this.#evictions.hides(collection, id, this.prefix)) return undefined;
+    return storedDocument(collection, id, this.prefix.state(collection, id));
   }
 
   /** The ids of documents that journaled transactions touch. */
@@ -166,7 +166,7 @@ export class ReplicaState implements LogPlace, Shown {
   reasonToBeMissing(collection: string, id: string) {
     const state = this.#journaled.state(collection, id);
     if (!documentExists(state)) return 'REMOVED';
-    return this.#evictions.hides(collection, id, state) ? 'EVICTED' : 'LEFT_RESULT';
+    return this.#evictions.hides(collection, id, this.#journaled) ? 'EVICTED' : 'LEFT_RESULT';
   }
 
   unstage(transaction: StagedTransaction): void {

@@ -5,19 +5,22 @@
 import { HistoryUnavailableError, StoreUnavailableError } from '../../common/errors.ts';
 import { documentExists } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
-import type { DocumentKey, DocumentReader } from '../query/indexes/document-reader.ts';
+import type { Selection } from '../query/filters/selection.ts';
+import type { DocumentKey, DocumentReader, QueryNote } from '../query/indexes/document-reader.ts';
 import type { IndexShape } from '../query/indexes/index-shape.ts';
 import { OverlaidIndexes } from '../query/indexes/overlaid-indexes.ts';
+import { observedSelection, readObserver } from '../query/indexes/read-observer.ts';
+import { allIn, ifMatch } from '../query/indexes/scan.ts';
 import type { SortedIndex } from '../query/indexes/sorted-index.ts';
-import type { StoredDocument } from '../query/stored-document.ts';
+import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
 import { SmallSet } from '../query/structures/small-set.ts';
 import type { Path } from '../values/keypath.ts';
 import type { View } from '../view.ts';
 import { DocumentMap } from './prefix/document-map.ts';
-import { isWithin, type States } from './prefix/overlay.ts';
+import { inRanges, type MatchesInRange, type States, withReplaced } from './prefix/states.ts';
 
-/** Whether a state that exists is hidden from readers. */
-export type Hides = (collection: string, id: string, state: DocumentState) => boolean;
+/** Whether a document is hidden from readers, as some states have it. */
+export type Hides = (collection: string, id: string, states: Pick<States, 'state'>) => boolean;
 
 /** A state, and whether it was hidden at that time. */
 export interface FormerState {
@@ -45,30 +48,35 @@ export class CurrentReader implements DocumentReader {
   }
 
   former(collection: string, id: string): FormerState {
+    readObserver()?.read(collection);
     const state = this.#states.state(collection, id);
-    return { state, hidden: state !== undefined && this.#hides(collection, id, state) };
+    return { state, hidden: this.#hides(collection, id, this.#states) };
   }
 
   get(collection: string, id: string): StoredDocument | undefined {
-    const state = this.#states.state(collection, id);
-    return documentExists(state) && !this.#hides(collection, id, state) ? { collection, id, state } : undefined;
+    readObserver()?.read(collection);
+    const document = storedDocument(collection, id, this.#states.state(collection, id));
+    return document && !this.#hides(collection, id, this.#states) ? document : undefined;
   }
 
-  *all(collection: string): Iterable<StoredDocument> {
-    for (const [id, state] of this.#states.states(collection))
-      if (documentExists(state) && !this.#hides(collection, id, state)) yield { collection, id, state };
+  select(collection: string, id: string, selection: Selection): StoredDocument | undefined {
+    readObserver()?.read(collection);
+    const match = this.#states.select(collection, id, selection);
+    return match && !this.#hides(collection, id, this.#states) ? match : undefined;
+  }
+
+  all(collection: string): Iterable<StoredDocument> {
+    return allIn(this, collection);
+  }
+
+  scan(collection: string, selection: Selection): Iterable<readonly StoredDocument[]> {
+    return inRanges((after) => this.range(collection, after, selection));
   }
 
   /** @see States.range */
-  range(
-    collection: string,
-    after: string,
-  ): { readonly documents: StoredDocument[]; readonly last: string | undefined } {
-    const { states, last } = this.#states.range(collection, after);
-    const documents: StoredDocument[] = [];
-    for (const [id, state] of states)
-      if (documentExists(state) && !this.#hides(collection, id, state)) documents.push({ collection, id, state });
-    return { documents, last };
+  range(collection: string, after: string, selection: Selection): MatchesInRange {
+    const { matches, last } = this.#states.range(collection, after, observedSelection(collection, selection));
+    return { matches: matches.filter(({ id }) => !this.#hides(collection, id, this.#states)), last };
   }
 
   *collections(): Iterable<string> {
@@ -91,8 +99,8 @@ export class CurrentReader implements DocumentReader {
     return this.#beside.documentsWith(attachment);
   }
 
-  noteQuery(how: 'index' | 'scan'): void {
-    this.#beside.noteQuery(how);
+  noteQuery(how: 'index' | 'scan', note?: QueryNote): void {
+    this.#beside.noteQuery(how, note);
   }
 }
 
@@ -205,19 +213,24 @@ export class OpenView implements View {
     return this.version.kept.idsOf(collection);
   }
 
-  /** An iteration may go on in later turns, as each range is read in one. */
-  *all(collection: string): Iterable<StoredDocument> {
-    for (let after: string | undefined = ''; after !== undefined; ) {
+  select(collection: string, id: string, selection: Selection): StoredDocument | undefined {
+    this.#check();
+    const kept = this.version.kept.get(collection, id);
+    return kept ? ifMatch(shown(collection, id, kept), selection) : this.#current.select(collection, id, selection);
+  }
+
+  all(collection: string): Iterable<StoredDocument> {
+    return allIn(this, collection);
+  }
+
+  /** Q4. It may go on in later turns, as each range is read in one. */
+  scan(collection: string, selection: Selection): Iterable<readonly StoredDocument[]> {
+    return inRanges((after) => {
       this.#check();
-      const { documents, last } = this.#current.range(collection, after);
-      const found = documents.filter(({ id }) => !this.version.kept.has(collection, id));
-      for (const [id, former] of this.version.kept.ofCollection(collection)) {
-        const document = isWithin(id, after, last) ? shown(collection, id, former) : undefined;
-        if (document) found.push(document);
-      }
-      yield* found;
-      after = last;
-    }
+      const present = this.#current.range(collection, after, selection);
+      const changed = this.version.kept.idsBetween(collection, after, present.last);
+      return withReplaced(present, changed, (id) => this.select(collection, id, selection));
+    });
   }
 
   *collections(): Iterable<string> {
@@ -244,8 +257,8 @@ export class OpenView implements View {
     return this.#current.documentsWith(attachment);
   }
 
-  noteQuery(how: 'index' | 'scan'): void {
-    this.#current.noteQuery(how);
+  noteQuery(how: 'index' | 'scan', note?: QueryNote): void {
+    this.#current.noteQuery(how, note);
   }
 
   close(): void {

@@ -35,6 +35,12 @@ export interface DocumentTable extends RecordsByDocument<Uint8Array> {
    * @param bytes the size @throws {MalformedBytesError} a record is damaged
    */
   states(collection: string, after: string, bytes: number): readonly StoredState[];
+  /**
+   * Like `states`, for a table that is faster if it copies nothing. Shows one state after the other, until `visit`
+   * returns false. Its bytes are valid until `visit` returns, which reads no table.
+   * @throws {MalformedBytesError} a record is damaged
+   */
+  walk?(collection: string, after: string, visit: StateVisitor): void;
   /** A record of an index, encoded (codec/index-codec.ts). @throws {MalformedBytesError} it is damaged */
   indexRecord(number: number): Uint8Array | undefined;
   /** The numbers of records of indexes from one on, rising: at most `limit`. */
@@ -48,6 +54,9 @@ export interface DocumentTable extends RecordsByDocument<Uint8Array> {
 
 /** A document of a known collection, encoded (codec/document-codec.ts). */
 export type StoredState = readonly [id: string, state: Uint8Array];
+
+/** @returns whether it wants the next state */
+export type StateVisitor = (id: string, state: Uint8Array) => boolean;
 
 /** The tables of a replica: one that is whole, and one that is written beside it. */
 export interface Tables {

@@ -1,15 +1,16 @@
 /** One run of a transaction's requests. Holds drafts of the documents that they write, over a view of staging. */
 import { DocumentNotFoundError, TransactionConflictError } from '../../common/errors.ts';
 import type { DocumentOperations } from '../crdt/delta.ts';
-import { documentExists } from '../crdt/document.ts';
 import type { Time, Writer } from '../crdt/version.ts';
 import { DraftWriter } from '../crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation, type WriteStrategy } from '../crdt/writes.ts';
 import type { Steps } from '../environment/turns.ts';
 import type { Eviction } from '../log/journal.ts';
-import { type DocumentKey, indexesOf } from '../query/indexes/document-reader.ts';
+import type { Selection } from '../query/filters/selection.ts';
+import { type DocumentKey, indexesOf, type QueryNote } from '../query/indexes/document-reader.ts';
 import type { IndexShape } from '../query/indexes/index-shape.ts';
 import { OverlaidIndexes } from '../query/indexes/overlaid-indexes.ts';
+import { allIn, ifMatch, matchesAmong } from '../query/indexes/scan.ts';
 import type { SortedIndex } from '../query/indexes/sorted-index.ts';
 import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
 import { DocumentMap } from '../state/prefix/document-map.ts';
@@ -108,10 +109,20 @@ export class PrivateView implements DocumentWriter {
     return storedDocument(collection, id, state);
   }
 
-  *all(collection: string): Iterable<StoredDocument> {
-    for (const document of this.#base.all(collection)) if (!this.#drafts.has(collection, document.id)) yield document;
-    for (const [id, { draft }] of this.#drafts.ofCollection(collection))
-      if (documentExists(draft.state)) yield { collection, id, state: draft.state };
+  select(collection: string, id: string, selection: Selection): StoredDocument | undefined {
+    if (!this.#drafts.has(collection, id)) return this.#base.select(collection, id, selection);
+    return ifMatch(this.get(collection, id), selection);
+  }
+
+  all(collection: string): Iterable<StoredDocument> {
+    return allIn(this, collection);
+  }
+
+  *scan(collection: string, selection: Selection): Iterable<readonly StoredDocument[]> {
+    for (const matches of this.#base.scan(collection, selection))
+      yield matches.filter(({ id }) => !this.#drafts.has(collection, id));
+    const drafts = Array.from(this.#drafts.idsOf(collection), (id) => this.get(collection, id));
+    yield* matchesAmong(drafts, selection);
   }
 
   *collections(): Iterable<string> {
@@ -138,8 +149,8 @@ export class PrivateView implements DocumentWriter {
     return this.#base.documentsWith(attachment);
   }
 
-  noteQuery(how: 'index' | 'scan'): void {
-    this.#base.noteQuery(how);
+  noteQuery(how: 'index' | 'scan', note?: QueryNote): void {
+    this.#base.noteQuery(how, note);
   }
 
   #former(collection: string, id: string): FormerState {

@@ -42,7 +42,7 @@ export async function problemOfStored(redis: SimulatedRedis, oracle: Oracle): Pr
   if (!isDeepStrictEqual(prefix.idempotencyKeys.blocksFrom(0), oracle.keys))
     return 'the idempotency keys are stored as others than in the log';
   let stored = 0;
-  for (const collection of prefix.documents.collections()) stored += [...prefix.documents.states(collection)].length;
+  stored += [...prefix.documents.statesAfter(undefined)].length;
   if (stored !== expected) return `${stored} documents are stored, and the log has ${expected}`;
   for (const [origin, number] of redis.origins())
     if (prefix.origins.get(origin) !== number)

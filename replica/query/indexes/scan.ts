@@ -1,5 +1,5 @@
-/** Reads the documents of a selection from any reader: from stored bytes if it can, and otherwise as `get` and `all` do. */
-import type { SelectingReader, Selection } from '../filters/selection.ts';
+/** Reads the documents of a selection from any reader: from stored bytes if it can, or else by `get` and `all`. */
+import { everything, type SelectingReader, type Selection } from '../filters/selection.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import type { DocumentReader } from './document-reader.ts';
 
@@ -24,6 +24,11 @@ export const selected = (
   selection: Selection,
 ): StoredDocument | undefined =>
   reader.select ? reader.select(collection, id, selection) : ifMatch(reader.get(collection, id), selection);
+
+/** `all` of a reader that scans. */
+export function* allIn(reader: SelectingReader, collection: string): Generator<StoredDocument, void, undefined> {
+  for (const documents of reader.scan(collection, everything)) yield* documents;
+}
 
 export const ifMatch = (document: StoredDocument | undefined, { isMatch }: Selection): StoredDocument | undefined =>
   document !== undefined && isMatch(document) ? document : undefined;

@@ -1,9 +1,20 @@
+import { partitionPoint } from '../../values/binary-search.ts';
+import { compareStrings, sortStrings } from '../../values/value.ts';
+
+/** The ids of a collection as they were sorted last, and those that came since. Some may be gone. */
+interface SortedIds {
+  readonly ids: readonly string[];
+  readonly added: string[];
+}
+
 const nothing: ReadonlyMap<string, never> = new Map<string, never>();
 
 /** A map by collection and id. Empty collections leave nothing behind, and an empty map takes next to no memory. */
 export class DocumentMap<Value> {
   #collections: Map<string, Map<string, Value>> | undefined;
   #size = 0;
+  /** Only of collections whose ids were asked for in order. */
+  #sorted: Map<string, SortedIds> | undefined;
 
   constructor(entries: Iterable<readonly [collection: string, id: string, value: Value]> = []) {
     for (const [collection, id, value] of entries) this.set(collection, id, value);
@@ -25,18 +36,24 @@ export class DocumentMap<Value> {
       this.#collections.set(collection, values);
     }
     const { size } = values;
-    this.#size += values.set(id, value).size - size;
+    if (values.set(id, value).size === size) return;
+    this.#size += 1;
+    const sorted = this.#sorted?.get(collection);
+    if (sorted && sorted.added.push(id) > sorted.ids.length) this.#sorted?.delete(collection);
   }
 
   delete(collection: string, id: string): void {
     const values = this.#collections?.get(collection);
     if (!values?.delete(id)) return;
     this.#size -= 1;
-    if (values.size === 0) this.#collections?.delete(collection);
+    if (values.size > 0) return;
+    this.#collections?.delete(collection);
+    this.#sorted?.delete(collection);
   }
 
   clear(): void {
     this.#collections = undefined;
+    this.#sorted = undefined;
     this.#size = 0;
   }
 
@@ -50,6 +67,28 @@ export class DocumentMap<Value> {
 
   idsOf(collection: string): Iterable<string> {
     return (this.#collections?.get(collection) ?? nothing).keys();
+  }
+
+  /**
+   * The ids that come after one and up to another, in their order.
+   * @param after '': from the first on @param last undefined: up to the end
+   */
+  idsBetween(collection: string, after: string, last: string | undefined): readonly string[] {
+    const values = this.#collections?.get(collection);
+    if (values === undefined) return [];
+    let sorted = this.#sorted?.get(collection);
+    if (sorted === undefined || sorted.added.length > 0) {
+      // What is nearly in order is sorted in linear time.
+      const all = sortStrings(sorted ? [...sorted.ids, ...sorted.added] : [...values.keys()]);
+      sorted = { ids: all.filter((id, place) => id !== all[place - 1] && values.has(id)), added: [] };
+      this.#sorted ??= new Map();
+      this.#sorted.set(collection, sorted);
+    }
+    const { ids } = sorted;
+    const countUpTo = (id: string) => partitionPoint(0, ids.length, (at) => compareStrings(ids[at] ?? '', id) <= 0);
+    return ids
+      .slice(countUpTo(after), last === undefined ? ids.length : countUpTo(last))
+      .filter((id) => values.has(id));
   }
 
   ofCollection(collection: string): Iterable<readonly [string, Value]> {

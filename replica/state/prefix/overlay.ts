@@ -9,30 +9,11 @@ import type { DocumentState } from '../../crdt/document-node.ts';
 import type { Ancestry, Origin, Writer } from '../../crdt/version.ts';
 import { DeltaWriter } from '../../crdt/writers.ts';
 import type { StagedTransaction } from '../../history/staged.ts';
-import { compareStrings } from '../../values/value.ts';
+import type { Selection } from '../../query/filters/selection.ts';
+import { ifMatch } from '../../query/indexes/scan.ts';
+import { type StoredDocument, storedDocument } from '../../query/stored-document.ts';
 import { DocumentMap } from './document-map.ts';
-
-/** Document states, including those of removed and hidden documents. */
-export interface States {
-  state(collection: string, id: string): DocumentState | undefined;
-  /** All documents of a collection, in arbitrary order, within one turn. */
-  states(collection: string): Iterable<readonly [string, DocumentState]>;
-  /**
-   * Some documents of a collection. Whoever walks through it in several turns reads one range after the other.
-   * @param after '': from the first on
-   */
-  range(collection: string, after: string): StatesRange;
-  collections(): Iterable<string>;
-}
-
-/** All documents whose ids come after one and up to `last`, or to the end of the collection if that is undefined. */
-export interface StatesRange {
-  readonly states: readonly (readonly [id: string, state: DocumentState])[];
-  readonly last: string | undefined;
-}
-
-export const isWithin = (id: string, after: string, last: string | undefined): boolean =>
-  (after === '' || compareStrings(id, after) > 0) && (last === undefined || compareStrings(id, last) <= 0);
+import { type MatchesInRange, type States, withReplaced } from './states.ts';
 
 /** What one transaction does to one document. */
 interface Laid {
@@ -179,23 +160,15 @@ export class Overlay implements States {
     return earlier.reduce(applied, this.#base.state(collection, id));
   }
 
-  *states(collection: string): Iterable<readonly [string, DocumentState]> {
-    for (const entry of this.#base.states(collection)) if (!this.#layers.has(collection, entry[0])) yield entry;
-    for (const [id, layer] of this.#layers.ofCollection(collection)) {
-      const state = this.#copyOf(layer, collection, id);
-      if (state) yield [id, state];
-    }
+  select(collection: string, id: string, selection: Selection): StoredDocument | undefined {
+    if (!this.#layers.has(collection, id)) return this.#base.select(collection, id, selection);
+    return ifMatch(storedDocument(collection, id, this.state(collection, id)), selection);
   }
 
-  range(collection: string, after: string): StatesRange {
-    const beneath = this.#base.range(collection, after);
-    const { last } = beneath;
-    const states = beneath.states.filter(([id]) => !this.#layers.has(collection, id));
-    for (const [id, layer] of this.#layers.ofCollection(collection)) {
-      const state = isWithin(id, after, last) ? this.#copyOf(layer, collection, id) : undefined;
-      if (state) states.push([id, state]);
-    }
-    return { states, last };
+  range(collection: string, after: string, selection: Selection): MatchesInRange {
+    const beneath = this.#base.range(collection, after, selection);
+    const ids = this.#layers.idsBetween(collection, after, beneath.last);
+    return withReplaced(beneath, ids, (id) => this.select(collection, id, selection));
   }
 
   *collections(): Iterable<string> {

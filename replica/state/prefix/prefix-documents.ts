@@ -3,30 +3,26 @@
  * a bounded number of those that were read lately; all others are at rest in the table.
  * P85. A document that is given to the table stays in memory until the table shows it.
  */
-import { MalformedBytesError, UnknownFormatError } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
-import { checkDocumentFormat, decodeDocument } from '../../codec/document-codec.ts';
+import { checkDocumentFormat } from '../../codec/document-codec.ts';
+import { documentExists } from '../../crdt/document.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import { each, type Steps } from '../../environment/turns.ts';
 import type { DocumentKey, DocumentRecord, RemovedDocument } from '../../log/log.ts';
-import { idPath } from '../../query/filters/fields.ts';
+import type { Selection } from '../../query/filters/selection.ts';
 import type { IndexOption } from '../../query/indexes/index-shape.ts';
+import { ifMatch } from '../../query/indexes/scan.ts';
+import { type StoredDocument, storedDocument } from '../../query/stored-document.ts';
 import type { DocumentTable, RecordsByDocument } from '../../table/table.ts';
-import { partitionPoint } from '../../values/binary-search.ts';
 import { compareStrings, sortStrings } from '../../values/value.ts';
 import { PrefixIndexes } from '../indexes/prefix-indexes.ts';
 import { DocumentMap } from './document-map.ts';
-import { isWithin, type States, type StatesRange } from './overlay.ts';
-import { type KnownState, RecentDocuments } from './recent-documents.ts';
+import { RecentDocuments } from './recent-documents.ts';
+import { type MatchesInRange, type States, withReplaced } from './states.ts';
+import { decoded, partlyDecoded, walkRange } from './stored-records.ts';
 
 /** Ids that are read from the table at a time. */
 const idsAtOnce = 256;
-/** A collection with at most so many documents is one range while it is in memory: they are read in a millisecond. */
-const smallCollection = 4_096;
-/** Bytes of documents that a scan reads from the table at a time: some hundred small ones, or a large one. */
-const scannedAtOnce = 16 * 1024;
-/** The same when only their checksums and formats are looked at. */
-const checkedAtOnce = 128 * 1024;
 
 export interface DocumentsOptions {
   /** What documents may take in memory that did not change. */
@@ -57,10 +53,6 @@ export class PrefixDocuments implements States {
   /** Given to the table, which may not show them yet. */
   #given = new DocumentMap<KeptRecord>();
   readonly #recent: RecentDocuments;
-  /** Collections that are in memory as a whole, unless recent documents were forgotten since. */
-  readonly #inMemorySince = new Map<string, number>();
-  /** The ids of a collection in `#changed` and `#given`, in order, until the next change. */
-  #sortedIds: { readonly collection: string; readonly ids: readonly string[] } | undefined;
 
   constructor(table: DocumentTable, { recentDocumentBytes, indexes = [], pageEntries }: DocumentsOptions) {
     this.table = table;
@@ -78,27 +70,40 @@ export class PrefixDocuments implements States {
     return state;
   }
 
-  /** A collection's documents in any order, within one turn. If they fit into memory, they stay there after a scan. */
-  *states(collection: string): Iterable<readonly [string, DocumentState]> {
-    const unwritten = new Map([...this.#given.ofCollection(collection), ...this.#changed.ofCollection(collection)]);
-    for (const [id, { state }] of unwritten) if (state) yield [id, state];
-    const others = this.#isInMemory(collection) ? this.#recent.ofCollection(collection) : this.#scan(collection);
-    for (const [id, { state }] of others) if (state && !unwritten.has(id)) yield [id, state];
+  /** A whole match counts as read, as in `state`. @throws as `state` does */
+  select(collection: string, id: string, selection: Selection): StoredDocument | undefined {
+    const known = this.#unwritten(collection, id) ?? this.#recent.get(collection, id);
+    if (known !== undefined) return ifMatch(storedDocument(collection, id, known.state), selection);
+    const bytes = this.table.get(collection, id);
+    if (bytes === undefined) return undefined;
+    const part = partlyDecoded(collection, id, bytes, selection.fields);
+    const match = ifMatch(storedDocument(collection, id, part ?? decoded(collection, id, bytes)), selection);
+    if (match === undefined || !selection.isWhole) return match;
+    if (part !== undefined) return storedDocument(collection, id, this.state(collection, id));
+    this.#recent.set(collection, id, match.state);
+    return match;
   }
 
-  range(collection: string, after: string): StatesRange {
-    if (after === '' && this.#isInMemory(collection)) {
-      const states: StatesRange['states'][number][] = [];
-      for (const entry of this.states(collection)) if (states.push(entry) > smallCollection) break;
-      if (states.length <= smallCollection) return { states, last: undefined };
-    }
-    const { ids, last } = this.#indexedAfter(collection, after) ?? this.#idsAfter(collection, after, this.table);
-    const states: StatesRange['states'][number][] = [];
-    for (const id of ids) {
-      const state = this.peek(collection, id);
-      if (state !== undefined) states.push([id, state]);
-    }
-    return { states, last };
+  /**
+   * Q71. A scan drives no document out of memory, and keeps only the matches that its caller wants whole: live queries
+   * with the same matches then hold each of them once.
+   * @throws as `state` does
+   */
+  range(collection: string, after: string, selection: Selection): MatchesInRange {
+    const stored: StoredDocument[] = [];
+    const last = walkRange(this.table, collection, after, (id, bytes) => {
+      if (this.#unwritten(collection, id)) return;
+      const state =
+        partlyDecoded(collection, id, bytes, selection.fields) ??
+        this.#recent.peek(collection, id)?.state ??
+        decoded(collection, id, bytes);
+      if (documentExists(state)) stored.push({ collection, id, state });
+    });
+    // After the walk, because a test may read other documents.
+    const found = stored.filter((document) => selection.isMatch(document));
+    const matches = selection.isWhole ? found.flatMap((match) => this.#kept(match, selection) ?? []) : found;
+    const unwritten = this.#unwrittenBetween(collection, after, last);
+    return withReplaced({ matches, last }, unwritten, (id) => this.select(collection, id, selection));
   }
 
   /**
@@ -108,9 +113,7 @@ export class PrefixDocuments implements States {
   *check(): Steps<void> {
     for (const collection of this.table.collections())
       for (let after: string | undefined = ''; after !== undefined; ) {
-        const records = this.table.states(collection, after, checkedAtOnce);
-        for (const [, bytes] of records) checkDocumentFormat(bytes);
-        after = records.at(-1)?.[0];
+        after = walkRange(this.table, collection, after, (_, bytes) => checkDocumentFormat(bytes));
         yield;
       }
     let removals = 0;
@@ -143,12 +146,14 @@ export class PrefixDocuments implements States {
   touchedIdsAfter(collection: string, after: string): SomeIds {
     const both = [this.table, this.table.removals].map((records) => this.#idsAfter(collection, after, records));
     const [last] = sortStrings(both.flatMap(({ last }) => last ?? []));
-    return { ids: [...new Set(both.flatMap(({ ids }) => ids))].filter((id) => isWithin(id, after, last)), last };
+    const ids = [...new Set(both.flatMap(({ ids }) => ids))];
+    return { ids: ids.filter((id) => last === undefined || compareStrings(id, last) <= 0), last };
   }
 
-  /** As `state`, but the document drives no other one out of memory. */
+  /** As `state`, but the document does not come into memory, nor stay there longer. */
   peek(collection: string, id: string): DocumentState | undefined {
-    return this.#scanned(collection, id, () => this.#atRest(collection, id)).state;
+    const known = this.#unwritten(collection, id) ?? this.#recent.peek(collection, id);
+    return known === undefined ? this.#atRest(collection, id) : known.state;
   }
 
   /** The documents of all collections that come after a key, in the order of collections, then of ids. */
@@ -186,8 +191,7 @@ export class PrefixDocuments implements States {
    * @throws {MalformedBytesError} @throws {UnknownFormatError} the table's record of it does not decode
    */
   put(collection: string, id: string, state: DocumentState | undefined): DocumentState | undefined {
-    const known = this.#unwritten(collection, id) ?? this.#recent.peek(collection, id);
-    const before = known === undefined ? this.#atRest(collection, id) : known.state;
+    const before = this.peek(collection, id);
     this.indexes.change({ collection, id, state }, before);
     this.set(collection, id, state);
     return before;
@@ -196,7 +200,6 @@ export class PrefixDocuments implements States {
   /** As `put`, if the indexes have the change. */
   set(collection: string, id: string, state: DocumentState | undefined, removed?: RemovedDocument): void {
     this.#changed.set(collection, id, { collection, id, state, removed });
-    this.#sortedIds = undefined;
   }
 
   /** How many changed since they were last given to the table. */
@@ -224,7 +227,6 @@ export class PrefixDocuments implements States {
     const keep = ({ collection, id, state }: KeptRecord) => this.#recent.set(collection, id, state);
     yield* each(this.#given.values(), keep, limits.keysPerTurn);
     this.#given = new DocumentMap();
-    this.#sortedIds = undefined;
   }
 
   /** The table did not take what was given: it counts as changed again. */
@@ -239,61 +241,18 @@ export class PrefixDocuments implements States {
     return this.#changed.get(collection, id) ?? this.#given.get(collection, id);
   }
 
-  #isInMemory(collection: string): boolean {
-    return this.#inMemorySince.get(collection) === this.#recent.forgotten;
-  }
-
-  /**
-   * Like `#idsAfter`, several times as fast; without ids of which nothing is left. Undefined if the index on
-   * `_id` is not whole.
-   */
-  #indexedAfter(collection: string, after: string): SomeIds | undefined {
-    const index = this.indexes.get(collection, idPath);
-    if (index === undefined) return undefined;
-    const from = after === '' ? 0 : index.countWhile((_, id) => compareStrings(id, after) <= 0);
-    const ids = [...index.ids(from, Math.min(index.length, from + idsAtOnce))];
-    return { ids, last: from + ids.length < index.length ? ids.at(-1) : undefined };
+  /** The whole of a match of a scan, which stays in memory if there is room. */
+  #kept({ collection, id, state: read }: StoredDocument, { fields }: Selection): StoredDocument | undefined {
+    const state = fields === undefined ? read : this.peek(collection, id);
+    if (state) this.#recent.fill(collection, id, state);
+    return storedDocument(collection, id, state);
   }
 
   /** Some ids in their order: all after one, up to the last; up to the end if that is undefined. */
   #idsAfter(collection: string, after: string, records: RecordsByDocument<unknown>): SomeIds {
     const atRest = records.ids(collection, after, idsAtOnce);
     const last = atRest.length < idsAtOnce ? undefined : atRest.at(-1);
-    return { ids: merged(atRest, this.#idsBetween(collection, after, last)), last };
-  }
-
-  /** A scan does not drive out what is read again and again. */
-  #scanned(
-    collection: string,
-    id: string,
-    read: () => DocumentState | undefined,
-  ): KnownState & { readonly isKept: boolean } {
-    const known = this.#unwritten(collection, id) ?? this.#recent.peek(collection, id);
-    if (known !== undefined) return { state: known.state, isKept: true };
-    const state = read();
-    return { state, isKept: this.#recent.fill(collection, id, state) };
-  }
-
-  /** The documents of a collection that are in the table. */
-  *#scan(collection: string): Generator<readonly [id: string, state: KnownState]> {
-    const { forgotten } = this.#recent;
-    let isInMemory = true;
-    for (let after = ''; ; ) {
-      // In one turn, so that no former state is kept as the present one.
-      const read = this.table.states(collection, after, scannedAtOnce).map(([id, bytes]) => {
-        const known = this.#scanned(collection, id, () => decoded(collection, id, bytes));
-        isInMemory &&= known.isKept;
-        return [id, known] as const;
-      });
-      yield* read;
-      const [last] = read.at(-1) ?? [];
-      if (last !== undefined) after = last;
-      else {
-        // A client may name any collection: remember none that does not exist.
-        if (isInMemory && after !== '') this.#inMemorySince.set(collection, forgotten);
-        return;
-      }
-    }
+    return { ids: merged(atRest, this.#unwrittenBetween(collection, after, last)), last };
   }
 
   #atRest(collection: string, id: string): DocumentState | undefined {
@@ -301,26 +260,9 @@ export class PrefixDocuments implements States {
     return bytes && decoded(collection, id, bytes);
   }
 
-  /** @param last undefined: up to the end */
-  #idsBetween(collection: string, after: string, last: string | undefined): readonly string[] {
-    if (this.#sortedIds?.collection !== collection) {
-      const ids = new Set([...this.#changed.idsOf(collection), ...this.#given.idsOf(collection)]);
-      this.#sortedIds = { collection, ids: sortStrings([...ids]) };
-    }
-    const { ids } = this.#sortedIds;
-    const countUpTo = (id: string) =>
-      partitionPoint(0, ids.length, (index) => compareStrings(ids[index] ?? '', id) <= 0);
-    return ids.slice(countUpTo(after), last === undefined ? ids.length : countUpTo(last));
-  }
-}
-
-function decoded(collection: string, id: string, bytes: Uint8Array): DocumentState {
-  try {
-    return decodeDocument(bytes);
-  } catch (error) {
-    const what = `the stored state of document ${JSON.stringify(id)} of collection ${JSON.stringify(collection)}`;
-    if (error instanceof UnknownFormatError) throw new UnknownFormatError(what, error.format);
-    throw new MalformedBytesError(`${what} does not decode`, { cause: error });
+  /** @see DocumentMap.idsBetween */
+  #unwrittenBetween(collection: string, after: string, last: string | undefined): readonly string[] {
+    return merged(this.#changed.idsBetween(collection, after, last), this.#given.idsBetween(collection, after, last));
   }
 }
 

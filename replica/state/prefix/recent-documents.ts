@@ -6,7 +6,7 @@ import { codeUnitAt } from '../../values/code-units.ts';
 import { DocumentMap } from './document-map.ts';
 
 /** A state, or that there is none. */
-export interface KnownState {
+interface KnownState {
   readonly state: DocumentState | undefined;
 }
 
@@ -37,10 +37,6 @@ class Generation {
     this.#shardOf(id).set(collection, id, kept);
   }
 
-  *ofCollection(collection: string): Generator<readonly [id: string, kept: Kept]> {
-    for (const shard of this.#shards) yield* shard.ofCollection(collection);
-  }
-
   /** Most ids differ at their end, and some only at their beginning. */
   #shardOf(id: string): DocumentMap<Kept> {
     const shard = this.#shards[(codeUnitAt(id, 0) + codeUnitAt(id, id.length - 1)) & (shards - 1)];
@@ -56,8 +52,6 @@ export class RecentDocuments {
   #older = new Generation();
   #youngerBytes = 0;
   #olderBytes = 0;
-  /** How often documents were forgotten. */
-  forgotten = 0;
 
   /** @param maximumBytes about what they may take in memory */
   constructor(maximumBytes: number) {
@@ -81,23 +75,13 @@ export class RecentDocuments {
     this.#keep(collection, id, keptOf(state));
   }
 
-  /**
-   * Takes a document that is not here, if there is room: no other one is forgotten for it.
-   * @returns whether there was
-   */
-  fill(collection: string, id: string, state: DocumentState | undefined): boolean {
+  /** Takes a document if it is not here, and there is room: no other one is forgotten for it. */
+  fill(collection: string, id: string, state: DocumentState): void {
+    if (this.peek(collection, id) !== undefined) return;
     const kept = keptOf(state);
-    if (this.#youngerBytes + this.#olderBytes + kept.memoryBytes > this.#maximumBytes) return false;
+    if (this.#youngerBytes + this.#olderBytes + kept.memoryBytes > this.#maximumBytes) return;
     this.#older.set(collection, id, kept);
     this.#olderBytes += kept.memoryBytes;
-    return true;
-  }
-
-  /** Documents that are read during the iteration come once all the same. */
-  *ofCollection(collection: string): Generator<readonly [id: string, state: KnownState]> {
-    const [younger, older] = [this.#younger, this.#older];
-    for (const [id, old] of older.ofCollection(collection)) yield [id, younger.get(collection, id) ?? old];
-    for (const [id, young] of younger.ofCollection(collection)) if (!older.get(collection, id)) yield [id, young];
   }
 
   #keep(collection: string, id: string, kept: Kept): void {
@@ -108,6 +92,5 @@ export class RecentDocuments {
     this.#olderBytes = this.#youngerBytes;
     this.#younger = new Generation();
     this.#youngerBytes = 0;
-    this.forgotten += 1;
   }
 }

@@ -10,8 +10,10 @@ import type { JournaledTransaction } from '../../log/journal.ts';
 import type { LogEntry } from '../../log/log.ts';
 import { decodeRun } from '../../log/run.ts';
 import type { GenerationName } from '../../log/snapshots.ts';
+import { everything } from '../../query/filters/selection.ts';
 import { type EarlierEntries, Prefix } from '../../state/prefix/prefix.ts';
 import { PrefixDocuments } from '../../state/prefix/prefix-documents.ts';
+import { inRanges } from '../../state/prefix/states.ts';
 import type { TableRun } from '../../table/table.ts';
 import { isWithin } from '../healing/rejoin-decision.ts';
 import { type LoadedPrefix, LoadInterrupted, type LoadParts, readManifest, readTail } from '../snapshots/load.ts';
@@ -126,7 +128,8 @@ export async function loadKept(
 
 /** P92. Decodes all documents. @throws {MalformedBytesError} @throws {UnknownFormatError} one does not decode */
 function* decodeDocuments(documents: PrefixDocuments): Steps<void> {
-  for (const collection of documents.collections()) for (const _ of documents.states(collection)) yield;
+  for (const collection of documents.collections())
+    for (const _ of inRanges((after) => documents.range(collection, after, everything))) yield;
 }
 
 /** The entries up to the prefix's head, without a gap. @throws {MalformedBytesError} @throws {UnknownFormatError} */

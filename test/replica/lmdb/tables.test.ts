@@ -55,6 +55,21 @@ describe('P33: a folder', () => {
     for (const id of ids) {
       expect(() => loaded?.table.get('cars', id)).toThrow(MalformedBytesError);
       expect(() => loaded?.table.get('cars', id)).toThrow(`document "${id}" of collection "cars"`);
+      const before = String(Number(id) - 1).padStart(2, '0');
+      expect(() => loaded?.table.walk?.('cars', before, () => true)).toThrow(`document "${id}" of collection "cars"`);
     }
+  });
+
+  it('P86: does not take a record whose first byte is damaged for a state without a checksum', async () => {
+    const path = await newPath();
+    await using disk = await underTest(path);
+    const documents = [{ collection: 'cars', id: 'vw', state: Buffer.from('a state'), removed: undefined }];
+    await disk.tables.begin().write({ documents, origins, runs: [], whole });
+    await disk[Symbol.asyncDispose]();
+    await damage(path, 'kept-states', (value) => Buffer.from([3, ...value.subarray(1)]));
+
+    await using again = await underTest(path);
+    const loaded = await again.tables.load();
+    expect(() => loaded?.table.get('cars', 'vw')).toThrow(MalformedBytesError);
   });
 });

@@ -21,11 +21,8 @@ function setUp() {
       read.documents += 1;
       return store.get(collection, id)?.state;
     },
-    states: () => [],
-    range: (collection: string) => ({
-      states: Array.from(store.all(collection), ({ id, state }) => [id, state] as const),
-      last: undefined,
-    }),
+    select: (collection: string, id: string) => store.get(collection, id),
+    range: (collection: string) => ({ matches: [...store.all(collection)], last: undefined }),
     collections: () => ['things'],
   };
   const views = new Views(new CurrentReader(states, () => false, store), () => 0, 1);

@@ -1,12 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { documentValue } from '../../../../replica/crdt/document.ts';
-import { Overlay, type States } from '../../../../replica/state/prefix/overlay.ts';
+import { everything } from '../../../../replica/query/filters/selection.ts';
+import { Overlay } from '../../../../replica/state/prefix/overlay.ts';
+import type { States } from '../../../../replica/state/prefix/states.ts';
 import { staged } from '../../transactions.ts';
 
 const nothing: States = {
   state: () => undefined,
-  states: () => [],
-  range: () => ({ states: [], last: undefined }),
+  select: () => undefined,
+  range: () => ({ matches: [], last: undefined }),
   collections: () => [],
 };
 
@@ -21,7 +23,8 @@ describe('transactions in an overlay', () => {
       if (gone < 1) continue;
       overlay.remove(staged(gone, idOf(gone)));
 
-      const shown = new Map(Array.from(overlay.states('cars'), ([id, state]) => [id, documentValue(state).n]));
+      const { matches } = overlay.range('cars', '', everything);
+      const shown = new Map(matches.map(({ id, state }) => [id, documentValue(state).n]));
       const expected = Array.from({ length: together }, (_, at) => gone + 1 + at);
       expect(shown).toEqual(new Map(expected.map((n) => [idOf(n), n])));
       expect(overlay.state('cars', idOf(gone))).toBeUndefined();

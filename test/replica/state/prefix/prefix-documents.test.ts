@@ -1,13 +1,15 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { encodeDocument } from '../../../../replica/codec/document-codec.ts';
 import { applyOperations, documentValue } from '../../../../replica/crdt/document.ts';
 import type { DocumentState } from '../../../../replica/crdt/document-node.ts';
 import { atOnce } from '../../../../replica/environment/turns.ts';
 import type { DocumentRecord } from '../../../../replica/log/log.ts';
+import { everything, selectionOf } from '../../../../replica/query/filters/selection.ts';
 import { PrefixDocuments } from '../../../../replica/state/prefix/prefix-documents.ts';
+import { inRanges } from '../../../../replica/state/prefix/states.ts';
 import { memoryTables } from '../../../../replica/table/memory.ts';
 
 function stateOf(value: number): DocumentState | undefined {
@@ -26,8 +28,13 @@ const step = fc.oneof(
 );
 
 const shownIn = (state: DocumentState | undefined) => state && documentValue(state).value;
-const valuesIn = (states: Iterable<readonly [string, DocumentState]>) =>
-  Array.from(states, ([key, state]) => [key, shownIn(state)]).sort();
+const scan = (documents: PrefixDocuments, selection = everything) =>
+  [...inRanges((after) => documents.range('cars', after, selection))].flat();
+const valuesIn = (documents: PrefixDocuments, selection = everything) =>
+  scan(documents, selection)
+    .map(({ id, state }) => [id, shownIn(state)])
+    .sort();
+const whole = selectionOf(undefined);
 
 /** Writes what was given to the table, as far as it is taken. */
 async function settle(documents: PrefixDocuments, given: readonly DocumentRecord[], isWritten: boolean): Promise<void> {
@@ -57,7 +64,7 @@ describe('P85: the documents of a prefix', () => {
           } else if (one.kind === 'read') {
             expect(shownIn(documents.state('cars', one.id))).toBe(expected.get(one.id));
           } else if (one.kind === 'scan') {
-            expect(valuesIn(documents.states('cars'))).toEqual([...expected].sort());
+            expect(valuesIn(documents, whole)).toEqual([...expected].sort());
           } else if (one.kind === 'give') {
             given ??= documents.give(one.limit);
           } else if (given) {
@@ -65,24 +72,32 @@ describe('P85: the documents of a prefix', () => {
             given = undefined;
           }
         }
-        expect(valuesIn(documents.states('cars'))).toEqual([...expected].sort());
+        expect(valuesIn(documents)).toEqual([...expected].sort());
         const inOrder = Array.from(documents.statesAfter({ collection: 'cars', id: 'b' }), (record) => record.id);
         expect(inOrder).toEqual([...expected.keys()].sort().filter((key) => key > 'b'));
       }),
     );
   });
 
-  it('of a collection that fits into memory are read from the table once', async () => {
+  it('Q71: stay in memory after a scan only if they are matches that its caller wants whole', async () => {
     const table = memoryTables.begin();
     const documents = new PrefixDocuments(table, { recentDocumentBytes: 1_000_000 });
-    const state = encodeDocument(stateOf(7) ?? expect.unreachable());
-    const records = ['a', 'b'].map((key) => ({ collection: 'cars', id: key, state, removed: undefined }));
+    const records = [7, 8].map((value) => {
+      const state = encodeDocument(stateOf(value) ?? expect.unreachable());
+      return { collection: 'cars', id: `car ${value}`, state, removed: undefined };
+    });
     await table.write({ documents: records, origins: new Map(), runs: [], whole: undefined });
-    expect([...documents.states('cars')]).toHaveLength(2);
-    table.get = table.states = () => expect.unreachable();
+    const seven = selectionOf({ kind: 'eq', path: ['value'], value: 7 });
 
-    expect([...documents.states('cars')]).toHaveLength(2);
-    expect(shownIn(documents.state('cars', 'a'))).toBe(7);
+    expect(scan(documents)).toHaveLength(2);
+    expect(scan(documents, selectionOf(undefined, [['value']]))).toHaveLength(2);
+    const [first] = scan(documents, seven);
+    const get = vi.spyOn(table, 'get');
+
+    expect(scan(documents, seven)[0]?.state).toBe(first?.state);
+    expect(shownIn(documents.state('cars', 'car 7'))).toBe(7);
+    expect(shownIn(documents.state('cars', 'car 8'))).toBe(8);
+    expect(get.mock.calls).toEqual([['cars', 'car 8']]);
   });
 
   it('take no more of the heap than they may', async () => {
@@ -103,7 +118,7 @@ describe('P85: the documents of a prefix', () => {
 
     const before = heapUsed();
     let count = 0;
-    for (const _ of documents.states('cars')) count += 1;
+    for (const matches of inRanges((after) => documents.range('cars', after, whole))) count += matches.length;
     const taken = heapUsed() - before;
 
     expect(count).toBe(records.length);

@@ -1,0 +1,145 @@
+/**
+ * Decodes some fields of a document, and passes the bytes of the others. docs/internals/codec.md, section "Documents".
+ * Q70. A partial document shows the values that the whole one shows in these fields, exists, and is settled. If the
+ *      bytes do not say so without the rules of merging, there is none, and the caller decodes the whole.
+ */
+import { limits } from '../../common/limits.ts';
+import type { DocumentState } from '../crdt/document-node.ts';
+import { MapNode } from '../crdt/map-node.ts';
+import { makeStamp } from '../crdt/stamp.ts';
+import { memoryOf } from '../values/memory-costs.ts';
+import { emptyObject, type Value } from '../values/value.ts';
+import { skipCell } from './cell-codec.ts';
+import {
+  allParts,
+  checkDocumentFormat,
+  loneRegister,
+  parts,
+  partsOfMaps,
+  voidedDocumentFormat,
+} from './document-codec.ts';
+import { documentRoomBytes } from './memory-room.ts';
+import { SkippingReader } from './skipping-reader.ts';
+import { skipStamp } from './stamp-codec.ts';
+import { readText } from './text.ts';
+import { readKey, readValue, skipValue } from './value-codec.ts';
+
+/** The stamp of all entries of a partial document. */
+const unknownStamp = makeStamp(undefined, 0, '', 0, 0, false);
+
+const encoder = new TextEncoder();
+
+export class PartialDecoder {
+  readonly #reader = new SkippingReader('a document');
+  /** The keys of the fields, in UTF-8. */
+  readonly #texts: readonly Uint8Array[];
+  readonly #keys: readonly string[];
+
+  /** @param fields keys at the top level, each once */
+  constructor(fields: readonly string[]) {
+    this.#texts = fields.map((key) => encoder.encode(key));
+    // Half a surrogate pair is encoded as another character, which is the one that a document has.
+    this.#keys = this.#texts.map((text) => readText(text, 0, text.length));
+  }
+
+  /**
+   * Undefined for a remnant, for a document with two creators or with void amounts, and if one of the fields has a
+   * counter or concurrent values. It stops at the last of the fields, so only a checksum tells of damage.
+   * @throws {MalformedBytesError} @throws {UnknownFormatError}
+   */
+  decode(bytes: Uint8Array): DocumentState | undefined {
+    checkDocumentFormat(bytes);
+    if (bytes[0] === voidedDocumentFormat) return undefined;
+    const reader = this.#reader;
+    reader.begin(bytes, 1);
+    reader.allow(documentRoomBytes);
+    const has = reader.byte();
+    if ((has & ~parts.children) !== parts.presence || skipStamps(reader, has & parts.presence) !== 1) return undefined;
+    const root = MapNode.present(unknownStamp);
+    let missing = this.#keys.length;
+    for (let left = countOf(reader, has & parts.children); left > 0 && missing > 0; left--) {
+      const index = reader.oneOf(this.#texts);
+      const key = index < 0 ? undefined : this.#keys[index];
+      if (key === undefined) {
+        skipNode(reader, 1);
+        continue;
+      }
+      const value = readPlainNode(reader, 1);
+      if (value === undefined) return undefined;
+      root.setRegister(key, unknownStamp, value);
+      missing -= 1;
+    }
+    return root;
+  }
+}
+
+/** The value of a single register, or of a map of such nodes; undefined for any other node. */
+function readPlainNode(reader: SkippingReader, depth: number): Value | undefined {
+  const has = partsOfNode(reader, depth);
+  if (has > allParts) skipStamp(reader, has - loneRegister);
+  else if ((has & ~partsOfMaps) === 0) return readPlainMap(reader, has, depth);
+  else if (has === parts.registers && reader.varint() === 1) skipStamp(reader, reader.varint());
+  else return undefined;
+  return readValue(reader, limits.documentDepth - depth);
+}
+
+function readPlainMap(reader: SkippingReader, has: number, depth: number): Value | undefined {
+  skipStamps(reader, has & parts.presence);
+  const count = countOf(reader, has & parts.children);
+  reader.spend(memoryOf.object + (memoryOf.key + memoryOf.scalar) * count);
+  const object = emptyObject();
+  for (let left = count; left > 0; left--) {
+    const key = readKey(reader);
+    const value = readPlainNode(reader, depth + 1);
+    if (value === undefined) return undefined;
+    object[key] = value;
+  }
+  return object;
+}
+
+function skipNode(reader: SkippingReader, depth: number): void {
+  const has = partsOfNode(reader, depth);
+  if (has <= allParts) {
+    skipParts(reader, has, depth);
+    return;
+  }
+  skipStamp(reader, has - loneRegister);
+  skipValue(reader, limits.documentDepth - depth);
+}
+
+function skipParts(reader: SkippingReader, has: number, depth: number): void {
+  skipEntries(reader, has & parts.registers, depth);
+  skipStamps(reader, has & parts.presence);
+  for (let left = countOf(reader, has & parts.children); left > 0; left--) {
+    reader.skipString();
+    skipNode(reader, depth + 1);
+  }
+  skipStamps(reader, has & parts.counterPresence);
+  skipEntries(reader, has & parts.bases, depth);
+  for (let left = countOf(reader, has & parts.cells); left > 0; left--) skipCell(reader);
+}
+
+function partsOfNode(reader: SkippingReader, depth: number): number {
+  if (depth > limits.documentDepth) throw reader.malformed('a node is too deep');
+  const has = reader.byte();
+  if (has === 0) throw reader.malformed('a node is empty');
+  return has;
+}
+
+/** @param has 0 if there is no list */
+const countOf = (reader: SkippingReader, has: number): number => (has === 0 ? 0 : reader.count(1));
+
+/** @param has 0 if there is no list @returns their number */
+function skipStamps(reader: SkippingReader, has: number): number {
+  const count = countOf(reader, has);
+  for (let left = count; left > 0; left--) skipStamp(reader, reader.varint());
+  return count;
+}
+
+/** @param has 0 if there is no list */
+function skipEntries(reader: SkippingReader, has: number, depth: number): void {
+  for (let left = countOf(reader, has); left > 0; left--) {
+    skipStamp(reader, reader.varint());
+    skipValue(reader, limits.documentDepth - depth);
+  }
+}
