@@ -13,6 +13,7 @@ import { type Cover, keysOfFilter, type Piece } from '../filters/filter-keys.ts'
 import { type Identity, type Interval, identityOf, type Key, soleKeyOf } from '../filters/key-set.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { SmallSet } from '../structures/small-set.ts';
+import { isSearchPath } from '../text/search.ts';
 import { type Combination, type CombinedKeys, combinedKeysOf, combinedKeysReader } from './combined-keys.ts';
 import { IntervalTree } from './interval-tree.ts';
 import type { DocumentChange } from './result-change.ts';
@@ -130,7 +131,8 @@ class CollectionQueries<Query extends NonNullable<unknown>> {
    * those with wide ranges.
    */
   #costOf({ path, keys }: Piece): number {
-    if (keys.length > limits.liveQueryKeys) return Number.POSITIVE_INFINITY;
+    // Each search has a keypath of its own, which every write of the collection would have to compute.
+    if (isSearchPath(path) || keys.length > limits.liveQueryKeys) return Number.POSITIVE_INFINITY;
     if (keys.length > countedQueries) return keys.length;
     const queries = this.#byPath.get(JSON.stringify(path));
     let cost = 0;
