@@ -419,8 +419,15 @@ export const limits = {
   removedMilliseconds: 30 * 24 * 60 * 60 * 1_000,
   /** How often older records are deleted, by the same clock: each time, all of them are read. */
   removedSweepMilliseconds: 24 * 60 * 60 * 1_000,
-  /** Documents that one page of `changes` tests against `where`: a fifth of a second, in turns. */
+  /** Documents that a page of `changes` tests in one version, before it takes the next: a fifth of a second, in turns. */
   changesLookedAt: 20_000,
+  /** The changes that pages of `changes` have found for the pages after them, of all clients together: some 20 MB. */
+  keptListings: 200_000,
+  /**
+   * Q42. The history of the fields that rules read, for each collection that is synced under a rule: its records, and
+   * the bytes of one. Most take under a hundred bytes; a map of some hundred members fits.
+   */
+  fieldHistory: { records: 100_000, bytes: 16 * kibibyte },
   /** The maximum size of the journal; above it, writes are refused. */
   journalBytes: 1024 * mebibyte,
   /** Bytes of log that an embedded store keeps for `transactions(after:)`. */

@@ -52,6 +52,20 @@ export function* each<Item>(items: Iterable<Item>, take: (item: Item) => void, i
   }
 }
 
+/** The result, unless a test fails first. It is made before each step but the first. */
+export function* asLongAs<Result>(goesOn: () => boolean, steps: Steps<Result | undefined>): Steps<Result | undefined> {
+  try {
+    for (;;) {
+      const step = steps.next();
+      if (step.done) return step.value;
+      yield;
+      if (!goesOn()) return undefined;
+    }
+  } finally {
+    steps.return(undefined);
+  }
+}
+
 /** Steps that several callers need: each of them does the next one, until there is none left. */
 export class SharedSteps<Result> {
   readonly #steps: Steps<Result>;
