@@ -14,6 +14,7 @@ import { type IndexedPath, KeptIndex, type SortedIndex } from '../../query/index
 import { type StoredDocument, storedDocument } from '../../query/stored-document.ts';
 import type { DocumentTable } from '../../table/table.ts';
 import type { Path } from '../../values/keypath.ts';
+import { FieldHistories, historyShape } from './field-histories.ts';
 import type { IndexDraft } from './index-draft.ts';
 import { IndexStore, type IndexStoreOptions } from './index-store.ts';
 import { atStart, type StoredIndex } from './stored-index.ts';
@@ -43,6 +44,7 @@ const documentsPerTurn = 200;
 export class PrefixIndexes {
   readonly store: IndexStore;
   readonly touches: TouchIndexes;
+  readonly histories: FieldHistories;
   readonly #shapes = new Map<string, readonly IndexShape[]>([[everything, [attachmentsShape]]]);
   readonly #byCollection = new Map<string, OfCollection>();
   /** Collections with an index that is not whole. */
@@ -56,10 +58,14 @@ export class PrefixIndexes {
     }
     this.store = new IndexStore(table, options);
     this.touches = new TouchIndexes(this.store);
+    this.histories = new FieldHistories(this.store);
     const shapeOf = ({ collection, path }: IndexedPath) =>
-      collection !== everything && path.length === 0 ? touchShape : this.#shapeOf(collection, JSON.stringify(path));
+      collection !== everything && path.length === 0
+        ? touchShape
+        : (historyShape(path) ?? this.#shapeOf(collection, JSON.stringify(path)));
     for (const index of this.store.load(shapeOf)) {
       if (index.shape === touchShape) this.touches.load(index);
+      else if (historyShape(index.shape.path)) this.histories.load(index);
       else this.#load(index);
     }
     const collections = new Set(table.collections());

@@ -6,6 +6,7 @@
  * L60. It is built in steps, in the order of ids. A write meanwhile changes it only if it has come that far.
  */
 import type { Position } from '../../crdt/version.ts';
+import type { Key } from '../../query/filters/key-set.ts';
 import { shapeOfPath } from '../../query/indexes/index-shape.ts';
 import { compareStrings } from '../../values/value.ts';
 import type { IndexDraft } from './index-draft.ts';
@@ -18,6 +19,12 @@ export const touchShape = shapeOfPath([]);
 export interface TouchPlace {
   readonly position: Position;
   readonly id: string;
+}
+
+/** A place in the order. An undefined id stands for the end of its position. */
+export interface Place {
+  readonly position: Position;
+  readonly id: string | undefined;
 }
 
 /** The places of all documents whose ids come after one, up to `last`; up to the end if that is undefined. */
@@ -75,23 +82,23 @@ export class TouchIndexes {
 
   /**
    * At most `limit` places behind a place, in order. Ask within a turn in which `buildSome` returned true.
-   * An undefined id stands for the end of its position.
    * @throws {MalformedBytesError} the index is damaged: the next request builds it again
    */
-  after(
-    collection: string,
-    { position, id }: { readonly position: Position; readonly id: string | undefined },
-    limit: number,
-  ): readonly TouchPlace[] {
+  after(collection: string, place: Place, limit: number): readonly TouchPlace[] {
     const entries = this.#byCollection.get(collection)?.entries;
     if (entries === undefined) return [];
-    const from = entries.countWhile((key, other) =>
-      key === position ? id === undefined || compareStrings(other, id) <= 0 : Number(key) < position,
-    );
+    const from = this.countUpTo(collection, place);
     return Array.from(entries.ids(from, from + limit), (next, at) => ({
       position: Number(entries.keyAt(from + at)),
       id: next,
     }));
+  }
+
+  /** How many documents are at a place, or before it. @throws {MalformedBytesError} like `after` */
+  countUpTo(collection: string, { position, id }: Place): number {
+    const isUpTo = (key: Key, other: string) =>
+      key === position ? id === undefined || compareStrings(other, id) <= 0 : Number(key) < position;
+    return this.#byCollection.get(collection)?.entries.countWhile(isUpTo) ?? 0;
   }
 
   /**

@@ -200,10 +200,11 @@ export class Prefix implements Touched {
   }
 
   /** @param earlier what a transaction that is prepared, but not applied, makes of the document */
-  #changeIndexes(record: ChangedRecord, earlier?: ChangedRecord, draft?: IndexDraft): void {
+  #changeIndexes(record: ChangedRecord, position: Position, earlier?: ChangedRecord, draft?: IndexDraft): void {
     const { indexes } = this.documents;
     const { collection, id, before } = record;
     indexes.change(record, before, draft);
+    indexes.histories.change(record, before, position, draft);
     if (!indexes.touches.has(collection)) return;
     const positionOf = ({ state, removedAt }: ChangedRecord) =>
       state ? touchPosition(state, this.#head.log) : removedAt;
@@ -232,7 +233,7 @@ export class Prefix implements Touched {
         const former = draft && earlier.states.get(touched.collection, touched.id);
         const record = this.#prepareDocument(transaction, touched, earlier);
         if (!draft || !record) continue;
-        this.#changeIndexes(record, former, draft);
+        this.#changeIndexes(record, transaction.position, former, draft);
         changes.push(...shownChanges([record]));
       }
     }
@@ -284,7 +285,7 @@ export class Prefix implements Touched {
     const areChanged = ahead !== undefined && indexes.take(ahead.indexes);
     for (const record of after) {
       const { collection, id, before, state, removedAt, bytes } = record;
-      if (!areChanged) this.#changeIndexes(record);
+      if (!areChanged) this.#changeIndexes(record, position);
       const removed =
         removedAt === undefined ? undefined : { collection, id, position: removedAt, time: this.removed.newest };
       this.documents.set(collection, id, state, removed);

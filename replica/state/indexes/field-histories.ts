@@ -1,0 +1,151 @@
+/**
+ * The former values of the fields that access rules read, at rest. They outlast a restart and recent history, because
+ * few writes change such fields.
+ * Q42. The history of a collection is an index. An entry stands for a write that created or removed a document, or
+ *      changed one of the fields. Its key has the position, and these fields as they were. The history has each such
+ *      write after the position of its first entry.
+ */
+import { isUndecodable } from '../../../common/errors.ts';
+import { limits } from '../../../common/limits.ts';
+import { decodeDocument, encodeDocument } from '../../codec/document-codec.ts';
+import { documentExists, valueAt } from '../../crdt/document.ts';
+import type { DocumentState } from '../../crdt/document-node.ts';
+import { isUnsettled } from '../../crdt/unsettled.ts';
+import type { Position } from '../../crdt/version.ts';
+import { withoutFields } from '../../crdt/without-fields.ts';
+import type { Steps } from '../../environment/turns.ts';
+import type { DocumentRecord } from '../../log/log.ts';
+import type { Key } from '../../query/filters/key-set.ts';
+import { type IndexShape, shapeOfPath } from '../../query/indexes/index-shape.ts';
+import type { Path } from '../../values/keypath.ts';
+import { equalValues, sortStrings } from '../../values/value.ts';
+import type { IndexDraft } from './index-draft.ts';
+import type { IndexStore } from './index-store.ts';
+import type { StoredIndex } from './stored-index.ts';
+
+/** No field has this name. The names of the fields follow it. */
+const nameOfHistory = '\u0000history';
+
+/** Undefined unless the path names a history. Only its name counts: the entries come from writes. */
+export const historyShape = (path: Path): IndexShape | undefined =>
+  path[0] === nameOfHistory ? shapeOfPath(path) : undefined;
+
+const fieldsOf = ({ shape }: StoredIndex): readonly string[] => shape.path.slice(1);
+
+/** The fields of a document before a write; undefined if it did not exist. */
+export interface FormerFields {
+  readonly position: Position;
+  readonly id: string;
+  readonly state: DocumentState | undefined;
+}
+
+/** Entries that are decoded in one step: a millisecond. */
+const entriesAtOnce = 256;
+
+export class FieldHistories {
+  readonly #store: IndexStore;
+  readonly #byCollection = new Map<string, StoredIndex>();
+  /** Once for each transaction is enough. */
+  readonly #trimmedAt = new WeakMap<StoredIndex, Position>();
+
+  constructor(store: IndexStore) {
+    this.#store = store;
+  }
+
+  /** Takes an index that the table has. */
+  load(index: StoredIndex): void {
+    this.#drop(index.collection);
+    this.#byCollection.set(index.collection, index);
+  }
+
+  /** Records the changes of these fields, too. If one of them is new, the history begins again at the head. */
+  keep(collection: string, fields: readonly string[], head: Position): void {
+    const known = this.#byCollection.get(collection);
+    const kept = known ? fieldsOf(known) : [];
+    if (known?.isDamaged === false && fields.every((field) => kept.includes(field))) return;
+    const shape = shapeOfPath([nameOfHistory, ...sortStrings([...new Set([...kept, ...fields])])]);
+    const index = this.#store.begin({ collection, shape, progress: undefined });
+    this.#store.change(index, ({ entries }) => entries.add({ key: [head], id: '' }));
+    this.load(index);
+  }
+
+  /** @param draft takes the change in place of the index */
+  change(record: DocumentRecord, before: DocumentState | undefined, position: Position, draft?: IndexDraft): void {
+    const index = this.#byCollection.get(record.collection);
+    if (index === undefined || !differ(before, record.state, fieldsOf(index))) return;
+    const add = ({ entries }: StoredIndex): void => {
+      if (this.#trimmedAt.get(index) !== position) trim(entries);
+      this.#trimmedAt.set(index, position);
+      entries.add({ key: keyOf(position, before, fieldsOf(index)), id: record.id });
+    };
+    this.#store.change(index, add, draft);
+    // The table must not keep a history that lacks a write.
+    if (index.isDamaged) this.#drop(record.collection);
+  }
+
+  /**
+   * The writes between two positions, oldest first; undefined if they are not known. Call `keep` first.
+   * @param upTo not after the head
+   */
+  *between(collection: string, since: Position, upTo: Position): Steps<readonly FormerFields[] | undefined> {
+    const index = this.#byCollection.get(collection);
+    if (index === undefined) return undefined;
+    try {
+      return yield* this.#read(index, since, upTo);
+    } catch (error) {
+      if (!isUndecodable(error)) throw error;
+      index.isDamaged = true;
+      return undefined;
+    }
+  }
+
+  *#read(index: StoredIndex, since: Position, upTo: Position): Steps<readonly FormerFields[] | undefined> {
+    const { entries } = index;
+    const formers: FormerFields[] = [];
+    // Old entries may go between two steps, so each step finds its place anew.
+    while (this.#byCollection.get(index.collection) === index && !index.isDamaged) {
+      const begin = entries.countWhile((key) => positionIn(key) <= since);
+      if (begin === 0) return undefined;
+      const end = entries.countWhile((key) => positionIn(key) <= upTo);
+      let place = begin + formers.length;
+      for (const id of entries.ids(place, Math.min(end, place + entriesAtOnce))) {
+        const key = entries.keyAt(place++);
+        const [, encoded] = Array.isArray(key) ? key : [];
+        if (encoded === undefined) return undefined;
+        const state = typeof encoded === 'string' ? decodeDocument(Buffer.from(encoded, 'base64')) : undefined;
+        formers.push({ position: positionIn(key), id, state });
+      }
+      if (place >= end) return formers;
+      yield;
+    }
+    return undefined;
+  }
+
+  #drop(collection: string): void {
+    const index = this.#byCollection.get(collection);
+    if (index !== undefined) this.#store.drop(index);
+    this.#byCollection.delete(collection);
+  }
+}
+
+function trim(entries: StoredIndex['entries']): void {
+  const ids = [...entries.ids(0, entries.length - limits.fieldHistory.records)];
+  for (const entry of ids.map((id, place) => ({ key: entries.keyAt(place), id }))) entries.delete(entry);
+}
+
+const positionIn = (key: Key): Position => (Array.isArray(key) ? Number(key[0]) : 0);
+
+/** R1, R2. A rule may judge an unsettled document otherwise after any write. */
+function differ(before: DocumentState | undefined, after: DocumentState | undefined, fields: readonly string[]) {
+  if (!documentExists(before) || !documentExists(after)) return documentExists(before) !== documentExists(after);
+  if (isUnsettled(before) || isUnsettled(after)) return true;
+  return fields.some((field) => !equalValues(valueAt(before, [field]), valueAt(after, [field])));
+}
+
+/** The position alone stands for fields that are too large to keep, and null for a document that did not exist. */
+function keyOf(position: Position, before: DocumentState | undefined, fields: readonly string[]): Key {
+  if (!documentExists(before)) return [position, null];
+  const others = [...(before.root.map ?? [])].flatMap(([field]) => (fields.includes(field) ? [] : [[field]]));
+  const bytes = encodeDocument(isUnsettled(before) ? before : withoutFields(before, others));
+  return bytes.length > limits.fieldHistory.bytes ? [position] : [position, Buffer.from(bytes).toString('base64')];
+}
