@@ -1,7 +1,7 @@
 /** Reads documents at one version, as far as a principal may see them. */
 import { limits } from '../common/limits.ts';
 import { namedAttachments } from '../replica/crdt/attachments.ts';
-import { mapped, SharedSteps, type Steps } from '../replica/environment/turns.ts';
+import { mapped, type Steps } from '../replica/environment/turns.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import type { DocumentKey, DocumentReader } from '../replica/query/indexes/document-reader.ts';
 import { matching } from '../replica/query/indexes/query-plan.ts';
@@ -11,23 +11,24 @@ import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { isSystemCollection } from '../replica/values/collections.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import { type AttachmentAccess, uploadId, uploadsCollection } from './attachments.ts';
-import type { ReadFrom } from './joined-live.ts';
-import { narrowedRule } from './narrowed-rule.ts';
 import type { Rights } from './rights.ts';
-import { filterOfRule, isPlain, tooManyBehind } from './rule-filter.ts';
-import { checkRead, seen, shownPart, visibleFilter } from './sight.ts';
+import { isPlain } from './rule-filter.ts';
+import { RulePlans } from './rule-plans.ts';
+import { both, checkQuery, checkRead, seen, shownPart } from './sight.ts';
+import type { Referred, Verdicts } from './verdicts.ts';
 
 export class GuardedReader {
   protected readonly rights: Rights;
   protected readonly subject: string | undefined;
   readonly #reader: DocumentReader;
-  /** By collection: the filter of a rule that follows references. All fields of an operation share its search. */
-  #searches: Map<string, SharedSteps<Filter>> | undefined;
+  /** What the rules have found behind references. All fields of an operation share it. */
+  #plans: RulePlans | undefined;
   /** In how many more documents `accessTo` may look. */
   #documentsLeft: number = limits.documentsSearchedForAttachments;
 
-  /** @param subject that of the principal */
-  constructor(reader: DocumentReader, rights: Rights, subject: string | undefined) {
+  /** @param subject that of the principal @param shared reads the same version */
+  constructor(reader: DocumentReader, rights: Rights, subject: string | undefined, shared?: GuardedReader) {
+    this.#plans = shared?.plans;
     this.#reader = reader;
     this.rights = rights;
     this.subject = subject;
@@ -41,7 +42,12 @@ export class GuardedReader {
   get(collection: string, id: string): StoredDocument | undefined {
     if (isSystemCollection(collection)) return undefined;
     const document = this.#reader.get(collection, id);
-    return document && seen(this.rights, document, this.#reader);
+    return document && seen(this.rights, document, this.referred);
+  }
+
+  /** The fields that the principal may not read in a collection. */
+  hidden(collection: string): readonly Path[] {
+    return this.rights.hidden(collection);
   }
 
   /** A document of a system collection. Rules do not cover these: the caller decides who may know its content. */
@@ -73,11 +79,12 @@ export class GuardedReader {
 
   /** A3. The cursor of an invisible document gets no values. @throws {BadUserInputError} */
   *page(request: PageRequest): Steps<Page> {
-    const rule = yield* this.ruleFilter(request.collection);
-    const hasLists = rule !== undefined && rule !== this.rights.visible(request.collection);
-    const visible = hasLists ? yield* narrowedRule(this.#reader, request, rule) : rule;
-    const filter = visibleFilter(this.rights, request, visible);
-    const page = yield* readPage(this.#reader, { ...request, filter }, (id) => this.get(request.collection, id));
+    checkQuery(this.rights, request);
+    const rule = this.rights.visible(request.collection);
+    const documentOf = (id: string) => this.get(request.collection, id);
+    const read = (visible: Filter | undefined) =>
+      readPage(this.#reader, { ...request, filter: both(visible, request.filter) }, documentOf);
+    const page = yield* rule === undefined || isPlain(rule) ? read(rule) : this.plans.page(request, rule, read);
     if (this.rights.hidden(request.collection).length === 0) return page;
     const documents = yield* mapped(page.documents, (document) => shownPart(this.rights, document));
     return { ...page, documents };
@@ -99,9 +106,15 @@ export class GuardedReader {
       yield matches.map((document) => shownPart(this.rights, document));
   }
 
-  /** The filter that finds only what the principal sees. @throws {BadUserInputError} it names a hidden field */
+  /**
+   * The filter that finds only what the principal sees in this version.
+   * @throws {BadUserInputError} it names a hidden field
+   */
   *visibleFilter(collection: string, filter: Filter | undefined): Steps<Filter | undefined> {
-    return visibleFilter(this.rights, { collection, filter }, yield* this.ruleFilter(collection));
+    const query = { collection, filter };
+    checkQuery(this.rights, query);
+    const rule = this.rights.visible(collection);
+    return both(rule === undefined || isPlain(rule) ? rule : yield* this.plans.filterFor(query, rule), filter);
   }
 
   /** The names of all collections in which the principal sees a document, in arbitrary order. */
@@ -114,7 +127,7 @@ export class GuardedReader {
 
   /** Whether the principal sees a document in the collection. */
   *hasDocuments(collection: string): Steps<boolean> {
-    const filter = yield* this.ruleFilter(collection);
+    const filter = yield* this.visibleFilter(collection, undefined);
     if (filter === undefined) return this.#reader.count(collection) > 0;
     for (const matches of matching(this.#reader, collection, filter)) {
       if (matches.length > 0) return true;
@@ -125,34 +138,23 @@ export class GuardedReader {
 
   /** A4. The number of visible documents. */
   *count(collection: string): Steps<number> {
-    const filter = yield* this.ruleFilter(collection);
+    const filter = yield* this.visibleFilter(collection, undefined);
     if (filter === undefined) return this.#reader.count(collection);
     return yield* (yield* readPage(this.#reader, { collection, filter, order: [], first: 0 })).totalCount();
   }
 
-  /** To be called after each write: it may change what rules find behind references. */
-  protected forgetSearches(): void {
-    this.#searches = undefined;
+  protected get plans(): RulePlans {
+    this.#plans ??= new RulePlans(this.#reader);
+    return this.#plans;
   }
 
-  /** A14. Undefined if all documents may be seen. @throws {PayloadTooLargeError} too many match behind a reference */
-  protected *ruleFilter(collection: string): Steps<Filter | undefined> {
-    const rule = this.rights.visible(collection);
-    if (rule === undefined || isPlain(rule)) return rule;
-    this.#searches ??= new Map();
-    const search = this.#searches.get(collection) ?? new SharedSteps(filterOfRule(rule, (one) => this.#idsOf(one)));
-    this.#searches.set(collection, search);
-    return yield* search.all();
+  protected get referred(): Referred {
+    return this.rights.followsReferences ? this.plans.verdicts : this.#reader;
   }
 
-  *#idsOf({ collection, filter }: ReadFrom): Steps<readonly string[]> {
-    const ids: string[] = [];
-    for (const matches of matching(this.#reader, collection, filter)) {
-      for (const { id } of matches) ids.push(id);
-      if (ids.length > limits.liveDocuments) throw tooManyBehind(collection);
-      yield;
-    }
-    return ids;
+  /** To be called after each write: it may change what rules find behind references. @param kept still hold */
+  protected forgetSearches(kept?: Verdicts): void {
+    this.#plans = kept && new RulePlans(this.#reader, kept);
   }
 
   *#all(): Generator<DocumentKey> {
@@ -162,6 +164,14 @@ export class GuardedReader {
   #hasUploaded(attachment: string): boolean {
     if (this.subject === undefined) return false;
     return this.#reader.get(uploadsCollection, uploadId(attachment, this.subject)) !== undefined;
+  }
+}
+
+/** Reads a transaction, whose writes may change any verdict between two reads. */
+export class TransactionReader extends GuardedReader {
+  protected override get plans(): RulePlans {
+    this.forgetSearches();
+    return super.plans;
   }
 }
 

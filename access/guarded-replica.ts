@@ -19,9 +19,9 @@ import type { ReplicaStatus } from '../replica/status.ts';
 import { decodeToken } from '../replica/token.ts';
 import { JoinedLiveQuery, preparedTogether } from './joined-live.ts';
 import type { Rights } from './rights.ts';
-import type { Referred } from './rule-filter.ts';
 import { checkRead, isWithin, seen, visibleFilter } from './sight.ts';
 import { isTokenOf, taggedFor, tokenFor } from './token-tags.ts';
+import { type Referred, Verdicts } from './verdicts.ts';
 import { type ReadsListener, WatchedReads } from './watched-reads.ts';
 import { presentFilter, watchRule } from './watched-rules.ts';
 
@@ -174,16 +174,12 @@ export class GuardedReplica {
 
   /** @see Replica.transactions */
   transactions(after: string | undefined, listener: TransactionListener): Disposable {
-    const present: Referred = {
-      get: (collection, id) => {
-        using view = this.#replica.read();
-        return view.get(collection, id);
-      },
-    };
     const stream = this.#replica.transactions(after, {
       ...listener,
       next: (transaction) => {
         try {
+          using view = this.#replica.read();
+          const present = new Verdicts(view);
           const changes = transaction.changes.flatMap((change) => seenChange(this.#rights, change, present) ?? []);
           if (changes.length > 0) listener.next(this.#tagged({ ...transaction, changes }));
         } catch (error) {

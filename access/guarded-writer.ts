@@ -30,6 +30,7 @@ import { isNamedByHidden } from './named-ids.ts';
 import { type Rights, refusal } from './rights.ts';
 import { checkFields, checkOperations, isVisible, shownPart } from './sight.ts';
 import { unusedCollection, unusedMark, useAttachment } from './unused.ts';
+import type { Referred, Written } from './verdicts.ts';
 
 /** Learns which documents somebody tries to write to, whether or not the rules allow it. */
 export interface Touched {
@@ -67,19 +68,23 @@ export class GuardedWriter extends GuardedReader {
     checkFields(rights, collection, fields);
     const before = this.#writer.stored(collection, id);
     const isTaken = before
-      ? !isVisible(rights, before, this.#writer)
+      ? !isVisible(rights, before, this.referred)
       : isNamedByHidden(rights, { collection, id }, this.#writer);
     if (isTaken) {
-      rights.checkUpsert(undefined, createdDocument(collection, id, fields, isCounter, defaults), fields, this.#writer);
+      rights.checkUpsert(
+        undefined,
+        createdDocument(collection, id, fields, isCounter, defaults),
+        fields,
+        this.referred,
+      );
       throw refusal('create', collection, id);
     }
-    const former = before && { document: before, rules: rights.updateRulesFor(before, this.#writer) };
+    const former = before && { document: before, rules: rights.updateRulesFor(before, this.referred) };
     // R1, R2. An upsert of nothing replaces the presence entries of the root, which tell of removals and creators.
     const isIdle = before !== undefined && !this.isUnlimited && Object.keys(fields).length === 0;
     const how = isIdle ? 'INSERT_IF_ABSENT' : strategy;
     const after = this.#united(before, this.#writer.upsert(collection, id, fields, how, isCounter, defaults));
-    this.forgetSearches();
-    rights.checkUpsert(former, after, fields, this.#writer);
+    this.#judge({ collection, id, before }, (referred) => rights.checkUpsert(former, after, fields, referred));
     return this.#shown(after);
   }
 
@@ -102,10 +107,9 @@ export class GuardedWriter extends GuardedReader {
     checkOperations(this.rights, collection, operations);
     const before = this.#visible(collection, id);
     if (before === undefined) throw new DocumentNotFoundError(collection, id);
-    const rules = this.rights.updateRulesFor(before, this.#writer);
+    const rules = this.rights.updateRulesFor(before, this.referred);
     const after = this.#united(before, this.#writer.update(collection, id, operations, isCounter));
-    this.forgetSearches();
-    this.rights.checkUpdate(after, operations, rules, this.#writer);
+    this.#judge({ collection, id, before }, (referred) => this.rights.checkUpdate(after, operations, rules, referred));
     return this.#shown(after);
   }
 
@@ -119,7 +123,7 @@ export class GuardedWriter extends GuardedReader {
     this.#touched?.add(collection, id);
     const before = this.#visible(collection, id);
     if (before === undefined) return false;
-    this.rights.checkRemove(before, this.#writer);
+    this.rights.checkRemove(before, this.referred);
     const isRemoved = this.#writer.remove(collection, id);
     yield* followRemoval(this.#writer, definitions, { collection, id }, (written) =>
       this.#touched?.add(written.collection, written.id),
@@ -133,7 +137,7 @@ export class GuardedWriter extends GuardedReader {
     this.#touched?.add(collection, id);
     const before = this.#visible(collection, id);
     if (before === undefined) return false;
-    this.rights.checkRemove(before, this.#writer);
+    this.rights.checkRemove(before, this.referred);
     this.forgetSearches();
     return this.#writer.evict(collection, id);
   }
@@ -153,6 +157,17 @@ export class GuardedWriter extends GuardedReader {
     if (isUnused) this.#writer.remove(unusedCollection, attachment);
     if (this.subject === undefined) return;
     this.#writer.upsert(uploadsCollection, uploadId(attachment, this.subject), {}, 'MERGE', () => false);
+  }
+
+  /** Judges a write that has been made. */
+  #judge(written: Written, check: (referred: Referred) => void): void {
+    if (!this.rights.followsReferences) {
+      check(this.#writer);
+      return;
+    }
+    const { verdicts } = this.plans;
+    this.forgetSearches(verdicts);
+    verdicts.afterWrite(written, () => check(verdicts));
   }
 
   /** Comes before all other checks: their answers would tell whether the attachment exists. */
@@ -178,7 +193,7 @@ export class GuardedWriter extends GuardedReader {
 
   #visible(collection: string, id: string): StoredDocument | undefined {
     const document = this.#writer.get(collection, id);
-    return document && isVisible(this.rights, document, this.#writer) ? document : undefined;
+    return document && isVisible(this.rights, document, this.referred) ? document : undefined;
   }
 
   /** The written document, also if the principal does not see it any more: this is what the principal wrote. */

@@ -15,13 +15,15 @@ import {
   type RulePath,
 } from '../definitions/rules.ts';
 import { isIdPath } from '../replica/query/filters/fields.ts';
+import type { Filter } from '../replica/query/filters/filter.ts';
+import { unsettledPath } from '../replica/query/filters/merge-paths.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { Value, ValueObject } from '../replica/values/value.ts';
-import type { RuleFilter } from './rule-filter.ts';
-import { pathsOf } from './sight.ts';
+import { pathsOf, type RuleFilter } from './rule-filter.ts';
 
 export const everything: RuleFilter = { kind: 'and', filters: [] };
 export const nothing: RuleFilter = { kind: 'or', filters: [] };
+export const unsettled: Filter = { kind: 'eq', path: unsettledPath, value: true };
 
 /** The documents for which a condition is certainly true or, if `truth` is false, certainly false. */
 export function certainly(truth: boolean, condition: Condition, claims: ValueObject): RuleFilter {
@@ -41,12 +43,32 @@ export function certainly(truth: boolean, condition: Condition, claims: ValueObj
       const filter: RuleFilter = { kind: 'is', path, collection, filter: holds };
       return truth ? filter : { kind: 'not', filter };
     }
+    case 'some': {
+      const { collection, reference } = condition;
+      const filter = truth
+        ? despiteMerges(certainly(true, condition.condition, claims))
+        : possibly(certainly(false, condition.condition, claims));
+      const some: RuleFilter = { kind: 'some', collection, reference, filter, countsDoubtful: !truth };
+      // Q31. Nothing tells to which creator of a document the referring ones belong, and a remnant was removed.
+      return allOf([negation(unsettled), truth ? some : negation(some)]);
+    }
     default: {
       const filter = filterOf(truth, condition, claims);
       if (filter === undefined) return nothing;
       return truth ? filter : { kind: 'not', filter };
     }
   }
+}
+
+/** The documents that may match, in a form that indexes serve. @param fails holds for those that certainly do not */
+function possibly(fails: RuleFilter): RuleFilter {
+  return allOf([anyOf([unsettled, negation(fails)]), negation(despiteMerges(fails))]);
+}
+
+/** Without a `not` above `and`, `or` or `not`: no index would serve it. */
+export function negation(filter: RuleFilter): RuleFilter {
+  if ('filters' in filter) return (filter.kind === 'and' ? anyOf : allOf)(filter.filters.map(negation));
+  return filter.kind === 'not' ? filter.filter : { kind: 'not', filter };
 }
 
 /** R1, R2. The filter by which a whole document is judged. No merge changes an `_id`. */

@@ -1,6 +1,6 @@
 /**
  * R3. References outlive the document that they name. Whoever creates a document with that `_id` decides who sees the
- * documents whose read rule follows them.
+ * documents whose read rule follows them, and the documents that `some` finds decide who sees the new one.
  */
 import { limits } from '../common/limits.ts';
 import type { DocumentKey, DocumentReader } from '../replica/query/indexes/document-reader.ts';
@@ -8,15 +8,17 @@ import { matching } from '../replica/query/indexes/query-plan.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Rights } from './rights.ts';
 import { isVisible } from './sight.ts';
+import { Verdicts } from './verdicts.ts';
 
 /** Whether documents that are hidden from the principal depend on this `_id`; also true if too many do to tell. */
 export function isNamedByHidden(rights: Rights, { collection, id }: DocumentKey, reader: DocumentReader): boolean {
   for (const way of rights.waysBack(collection)) {
+    const verdicts = new Verdicts(reader);
     let ids = [id];
     for (const link of way) {
       const found: StoredDocument[] = [];
       for (const documents of matching(reader, link.collection, { kind: 'in', path: link.path, values: ids })) {
-        if (link === way.at(-1) && documents.some((document) => !isVisible(rights, document, reader))) return true;
+        if (link === way.at(-1) && documents.some((document) => !isVisible(rights, document, verdicts))) return true;
         if (found.push(...documents) > limits.transactionDocuments) return true;
       }
       ids = found.map((document) => document.id);

@@ -10,7 +10,6 @@ import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import { GuardedReader } from './guarded-reader.ts';
 import type { Rights } from './rights.ts';
-import { isPlain } from './rule-filter.ts';
 
 /** What a read found at one version. */
 export interface Found {
@@ -24,8 +23,6 @@ export interface Found {
   readonly dependsOn: 'number' | 'each' | Predicate;
   /** True if the caller did not read to the end. */
   readonly isPartial?: boolean;
-  /** What the search behind a rule's references has made of the rule. No client sees it, so its change is no event. */
-  readonly rule?: Filter | undefined;
 }
 
 export interface Read extends Watched {
@@ -43,7 +40,6 @@ export interface Recorder {
 
 /** A read that throws is not recorded: its filter may name a hidden field, whose changes no event may tell of. */
 export class RecordingReader extends GuardedReader {
-  readonly #shared: GuardedReader;
   readonly #recorder: Recorder;
 
   /** @param shared reads `version` with these rights: all fields of the operation share its searches behind rules */
@@ -54,8 +50,7 @@ export class RecordingReader extends GuardedReader {
     shared: GuardedReader,
     recorder: Recorder,
   ) {
-    super(version, rights, subject);
-    this.#shared = shared;
+    super(version, rights, subject, shared);
     this.#recorder = recorder;
   }
 
@@ -71,8 +66,6 @@ export class RecordingReader extends GuardedReader {
   override *page(request: PageRequest): Steps<Page> {
     const { collection, filter, order, first, last, after, before } = request;
     const key = this.#keyOf('page', collection, spellFilter(filter), order, first, last, after, before);
-    // Even if the page is known: the rule's search stays as long as a page needs it.
-    yield* this.ruleFilter(collection);
     const page = new SharedSteps(super.page(request));
     const { documents } = yield* this.#read(key, request, () =>
       converted(page.all(), ({ documents }) => ({ documents, count: 0, dependsOn: placesOf(request, documents) })),
@@ -121,19 +114,6 @@ export class RecordingReader extends GuardedReader {
     }
   }
 
-  protected override *ruleFilter(collection: string): Steps<Filter | undefined> {
-    const rule = this.rights.visible(collection);
-    if (rule === undefined || isPlain(rule)) return rule;
-    const search = () =>
-      converted(this.#shared.visibleFilter(collection, undefined), (rule) => ({
-        documents: [],
-        count: 0,
-        dependsOn: none,
-        rule,
-      }));
-    return (yield* this.#read(this.#keyOf('rule', collection), { collection, filter: noDocument }, search)).rule;
-  }
-
   *#read(key: string, { collection, filter }: Watched, find: () => Steps<Found>): Steps<Found> {
     const read = this.#recorder.known(key) ?? { key, rights: this.rights, collection, filter, found: yield* find() };
     this.#recorder.record(read);
@@ -146,7 +126,6 @@ export class RecordingReader extends GuardedReader {
 }
 
 const idPath = ['_id'];
-const noDocument: Filter = { kind: 'or', filters: [] };
 const none: Predicate = () => false;
 
 /** A page that is full does not depend on the matches behind its end. */

@@ -18,9 +18,10 @@ import { formatKeypath, type Path } from '../replica/values/keypath.ts';
 import type { ValueObject } from '../replica/values/value.ts';
 import { anyOf, certainly, despiteMerges, everything, pathOf } from './judgement.ts';
 import { type Former, type Rights, refusal, type UpdateRules } from './rights.ts';
-import { compileRule, type Referred, type RuleFilter, type RulePredicate } from './rule-filter.ts';
+import type { RuleFilter } from './rule-filter.ts';
 import { isWithin } from './sight.ts';
 import { shortHash, textOf } from './text.ts';
+import { compileRule, type Referred, type RulePredicate } from './verdicts.ts';
 import { differences, type Write, writesOf } from './writes.ts';
 
 /** A principal, as far as the rules ask. */

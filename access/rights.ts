@@ -9,7 +9,8 @@ import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { ValueObject } from '../replica/values/value.ts';
-import type { Referred, RuleFilter } from './rule-filter.ts';
+import type { RuleFilter } from './rule-filter.ts';
+import type { Referred } from './verdicts.ts';
 
 /** Some of the rules of `update` that a principal has in a collection, by their places. */
 export type UpdateRules = readonly number[];

@@ -1,14 +1,14 @@
 /**
- * The condition of a rule for one principal: a filter that may follow references.
- * A14. One document is judged by reading the documents that it refers to. Only a list needs a search behind the
- *      references, which yields to other work (L65).
+ * The condition of a rule for one principal: a filter that may follow references, in both directions.
+ * A14. One document is judged by reading the documents that it refers to, and by looking up those that refer to it.
+ *      Only a list needs a search behind the references, which yields to other work (L65).
  */
 import { PayloadTooLargeError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
+import { isRemnant, rivalStates } from '../replica/crdt/unsettled.ts';
 import type { Steps } from '../replica/environment/turns.ts';
-import { fieldReader } from '../replica/query/filters/fields.ts';
-import { certain, compileWith, type Filter, type IfMissing, negated } from '../replica/query/filters/filter.ts';
-import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
+import { fieldReader, idPath } from '../replica/query/filters/fields.ts';
+import type { Filter } from '../replica/query/filters/filter.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { ReadFrom } from './joined-live.ts';
@@ -17,77 +17,88 @@ export type RuleFilter =
   | { readonly kind: 'and' | 'or'; readonly filters: readonly RuleFilter[] }
   | { readonly kind: 'not'; readonly filter: RuleFilter }
   | { readonly kind: 'certain'; readonly filter: RuleFilter }
-  /** The value at the path is the `_id` of a document of the collection that matches. */
-  | { readonly kind: 'is'; readonly path: Path; readonly collection: string; readonly filter: RuleFilter }
+  | Join
   | Extract<Filter, { readonly path: Path }>;
 
-/** Reads the documents behind references, whatever their own rules say. */
-export type Referred = Pick<DocumentReader, 'get'>;
+/** A condition on the documents of a collection, whatever their own rules say. */
+export type Join =
+  /** The value at the path is the `_id` of a document of the collection that matches. */
+  { readonly kind: 'is'; readonly path: Path; readonly collection: string; readonly filter: RuleFilter } | Some;
 
-export type RulePredicate = (document: StoredDocument, referred: Referred) => boolean;
-
-export function compileRule(rule: RuleFilter, ifMissing?: IfMissing): RulePredicate {
-  switch (rule.kind) {
-    case 'and': {
-      const members = rule.filters.map((member) => compileRule(member, ifMissing));
-      return (document, referred) => members.every((holds) => holds(document, referred));
-    }
-    case 'or': {
-      const members = rule.filters.map((member) => compileRule(member, ifMissing));
-      return (document, referred) => members.some((holds) => holds(document, referred));
-    }
-    case 'not': {
-      const holds = compileRule(rule.filter, negated(ifMissing));
-      return (document, referred) => !holds(document, referred);
-    }
-    case 'certain':
-      return certain<[Referred]>((ifMissing) => compileRule(rule.filter, ifMissing));
-    case 'is': {
-      const read = fieldReader(rule.path);
-      const holds = compileRule(rule.filter);
-      return (document, referred) => {
-        const id = read(document);
-        if (id === undefined) return ifMissing === true;
-        const other = typeof id === 'string' ? referred.get(rule.collection, id) : undefined;
-        return other !== undefined && holds(other, referred);
-      };
-    }
-    default:
-      return compileWith(rule, ifMissing);
-  }
+/** A document of the collection matches, and refers to this one. `none` is its negation. */
+export interface Some {
+  readonly kind: 'some';
+  readonly collection: string;
+  readonly reference: Path;
+  readonly filter: RuleFilter;
+  /** Q31. Whether a remnant counts, and a document whose creators disagree on the reference: they do for `none`. */
+  readonly countsDoubtful: boolean;
 }
+
+export const isJoin = (rule: RuleFilter): rule is Join => rule.kind === 'is' || rule.kind === 'some';
+
+/** Where the judged document has the id that a join is about. */
+export const pathOfJoin = (join: Join): Path => (join.kind === 'is' ? join.path : idPath);
 
 /** Whether a rule follows no reference. */
 export function isPlain(rule: RuleFilter): rule is Filter {
   if (rule.kind === 'not' || rule.kind === 'certain') return isPlain(rule.filter);
-  return 'filters' in rule ? rule.filters.every(isPlain) : rule.kind !== 'is';
+  return 'filters' in rule ? rule.filters.every(isPlain) : !isJoin(rule);
+}
+
+/** The keypaths that a rule or a filter reads in the judged document itself. */
+export function* pathsOf(rule: RuleFilter): Generator<Path> {
+  if (isJoin(rule)) yield pathOfJoin(rule);
+  else if ('path' in rule) yield rule.path;
+  else if ('filter' in rule) yield* pathsOf(rule.filter);
+  else for (const member of rule.filters) yield* pathsOf(member);
+}
+
+/** The joins of a rule, without those behind them. */
+export function joinsOf(rule: RuleFilter): readonly Join[] {
+  if (isJoin(rule)) return [rule];
+  if ('filters' in rule) return [...new Set(rule.filters.flatMap(joinsOf))];
+  return 'filter' in rule ? joinsOf(rule.filter) : [];
+}
+
+/** The rule with a filter in the place of each of its joins. */
+export function withoutJoins(rule: RuleFilter, filterOf: (join: Join) => Filter): Filter {
+  if (isJoin(rule)) return filterOf(rule);
+  if ('filters' in rule) return { ...rule, filters: rule.filters.map((member) => withoutJoins(member, filterOf)) };
+  return 'filter' in rule ? { ...rule, filter: withoutJoins(rule.filter, filterOf) } : rule;
+}
+
+/** The value of a reference as it is shown, and as each creator left it (R2). */
+const valuesAt = (document: StoredDocument, reference: Path) =>
+  [document, ...rivalStates(document.state).map((state) => ({ ...document, state }))].map(fieldReader(reference));
+
+/** The ids of all documents to which a document may refer. */
+export const referredIds = (document: StoredDocument, reference: Path): readonly string[] => [
+  ...new Set(valuesAt(document, reference).filter((value) => typeof value === 'string')),
+];
+
+/** The ids for which a join holds because of a document that matches its filter. */
+export function joinedIds(join: Join, match: StoredDocument): readonly string[] {
+  if (join.kind === 'is') return [match.id];
+  if (join.countsDoubtful) return referredIds(match, join.reference);
+  const [id, ...others] = valuesAt(match, join.reference);
+  return typeof id === 'string' && !isRemnant(match.state) && others.every((other) => other === id) ? [id] : [];
 }
 
 /**
- * The filter that finds the documents for which a rule holds: it has a list of ids for each reference.
- * @param findIds returns the `_id`s of the matching documents; all calls must read one version
+ * The filter that finds the documents for which a rule holds: it has a list of ids for each join.
+ * @param find returns the matching documents; all calls must read one version
  */
 export function* filterOfRule(
   rule: RuleFilter,
-  findIds: (source: ReadFrom) => Steps<readonly string[]>,
+  find: (source: ReadFrom) => Steps<readonly StoredDocument[]>,
 ): Steps<Filter> {
-  switch (rule.kind) {
-    case 'and':
-    case 'or': {
-      const filters: Filter[] = [];
-      for (const member of rule.filters) filters.push(yield* filterOfRule(member, findIds));
-      return { kind: rule.kind, filters };
-    }
-    case 'not':
-    case 'certain':
-      return { kind: rule.kind, filter: yield* filterOfRule(rule.filter, findIds) };
-    case 'is': {
-      const filter = yield* filterOfRule(rule.filter, findIds);
-      return { kind: 'in', path: rule.path, values: yield* findIds({ collection: rule.collection, filter }) };
-    }
-    default:
-      return rule;
+  const lists = new Map<Join, readonly string[]>();
+  for (const join of joinsOf(rule)) {
+    const matches = yield* find({ collection: join.collection, filter: yield* filterOfRule(join.filter, find) });
+    lists.set(join, [...new Set(matches.flatMap((match) => joinedIds(join, match)))]);
   }
+  return withoutJoins(rule, (join) => ({ kind: 'in', path: pathOfJoin(join), values: lists.get(join) ?? [] }));
 }
 
 /** The error for a search behind a reference that finds more than `limits.liveDocuments` documents. */

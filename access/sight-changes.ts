@@ -12,7 +12,8 @@ import type { DocumentChange, Watched } from '../replica/query/live/result-chang
 import type { Touched, Watch, Watcher } from '../replica/query/live/watches.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Path } from '../replica/values/keypath.ts';
-import { compileRule, isPlain, type RuleFilter, type RulePredicate } from './rule-filter.ts';
+import { isPlain, type RuleFilter } from './rule-filter.ts';
+import { compileRule, type RulePredicate } from './verdicts.ts';
 
 /** A reference that a rule follows. It watches the documents for which the rule's condition behind it may hold. */
 export interface Link extends Watch {

@@ -12,7 +12,8 @@ import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, type Path } from '../replica/values/keypath.ts';
 import { isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
 import type { Rights } from './rights.ts';
-import { compileRule, type Referred, type RuleFilter } from './rule-filter.ts';
+import { pathsOf, type RuleFilter } from './rule-filter.ts';
+import { compileRule, type Referred } from './verdicts.ts';
 
 /** Rights return the same filter for each call, so it is compiled once. */
 const predicateOf = memoized((filter: RuleFilter) => compileRule(filter));
@@ -40,22 +41,26 @@ interface Query {
 /**
  * The filter that finds only visible documents. It is combined before the query is planned, so that the condition of a
  * rule can use an index.
- * A1, A2. Neither the filter nor the order may depend on a hidden field.
  * @param visible the filter of the rules, as of the version that the query reads; undefined allows all documents
+ * @throws {BadUserInputError} like checkQuery
+ */
+export function visibleFilter(rights: Rights, query: Query, visible: Filter | undefined): Filter | undefined {
+  checkQuery(rights, query);
+  return both(visible, query.filter);
+}
+
+export const both = (one: Filter | undefined, other: Filter | undefined): Filter | undefined =>
+  one === undefined || other === undefined ? (one ?? other) : { kind: 'and', filters: [one, other] };
+
+/**
+ * A1, A2. Neither the filter nor the order may depend on a hidden field.
  * @throws {BadUserInputError} the query names a hidden field, or one above or below it
  */
-export function visibleFilter(
-  rights: Rights,
-  { collection, filter, order = [] }: Query,
-  visible: Filter | undefined,
-): Filter | undefined {
+export function checkQuery(rights: Rights, { collection, filter, order = [] }: Query): void {
   const hidden = rights.hidden(collection);
-  if (hidden.length > 0) {
-    if (filter !== undefined) for (const path of pathsOf(filter)) checkPath(path, hidden, 'where');
-    for (const { path } of order) checkPath(path, hidden, 'orderBy');
-  }
-  if (visible === undefined || filter === undefined) return visible ?? filter;
-  return { kind: 'and', filters: [visible, filter] };
+  if (hidden.length === 0) return;
+  if (filter !== undefined) for (const path of pathsOf(filter)) checkPath(path, hidden, 'where');
+  for (const { path } of order) checkPath(path, hidden, 'orderBy');
 }
 
 /**
@@ -96,9 +101,3 @@ function checkPath(path: Path, hidden: readonly Path[], argument: string): void 
 /** Whether a path is another one, or below it. */
 export const isWithin = (path: Path, other: Path): boolean =>
   path.length >= other.length && other.every((key, depth) => key === path[depth]);
-
-export function* pathsOf(filter: RuleFilter): Generator<Path> {
-  if ('path' in filter) yield filter.path;
-  else if ('filter' in filter) yield* pathsOf(filter.filter);
-  else for (const member of filter.filters) yield* pathsOf(member);
-}

@@ -44,12 +44,14 @@ export function withoutUnused(definitions: Definitions): (principal: Principal) 
 
 /** Whether a rule of any collection follows a reference. */
 export const followsReferences = ({ collections }: Definitions): boolean =>
-  collections.some(({ access }) => conditionsIn(access ?? noRules).some(({ kind }) => kind === 'is'));
+  collections.some(({ access }) => conditionsIn(access ?? noRules).some((one) => 'collection' in one));
 
 const rolesOf = (grantee: Grantee | undefined): readonly string[] => (grantee?.to === 'roles' ? grantee.roles : []);
 
 function claimsIn(rules: AccessRules): readonly ClaimReference[] {
-  const compared = conditionsIn(rules).flatMap((one): unknown[] => (one.kind === 'is' ? [] : [one.path, one.operand]));
+  const compared = conditionsIn(rules).flatMap((one): unknown[] =>
+    'collection' in one ? [] : [one.path, one.operand],
+  );
   const allowed = rules.update.flatMap(({ only }) => Object.values(only ?? {}).flat());
   return [...compared, ...allowed].flat().filter((part) => part instanceof ClaimReference);
 }

@@ -207,13 +207,6 @@ export class WatchedReads<Owner> implements Watcher, Disposable {
     this.#withdraw(watched);
   }
 
-  /** Takes a read from all its owners. Otherwise each might keep the lists of ids of another version. */
-  #drop(watched: WatchedRead<Owner>): void {
-    for (const owner of watched.owners) this.#byOwner.get(owner)?.delete(watched.read.key);
-    this.#weight -= (watched.owners.size - 1) * ownerWeight;
-    this.#end(watched);
-  }
-
   #withdraw(watched: WatchedRead<Owner>): void {
     if (this.#current.get(watched.read.key) === watched) this.#current.delete(watched.read.key);
   }
@@ -234,7 +227,6 @@ export class WatchedReads<Owner> implements Watcher, Disposable {
     for (const { collection, links, reads } of sights) {
       const referring = reads.size > 0 ? referringToTurned(links, touched) : undefined;
       if (referring === undefined) continue;
-      for (const watched of reads) if (watched.read.found.rule !== undefined) this.#drop(watched);
       judge(concerning(reads, changesOfSight(collection, referring, reads, touched)));
     }
   }

@@ -22,7 +22,7 @@ export function* watchRule(replica: Replica, rule: RuleFilter | undefined, keep:
     } catch (error) {
       throw error instanceof PayloadTooLargeError ? tooManyBehind(source.collection) : error;
     }
-    return presentIds(replica, source);
+    return watchedDocuments(replica, source);
   });
 }
 
@@ -30,12 +30,9 @@ export function* watchRule(replica: Replica, rule: RuleFilter | undefined, keep:
 export function presentFilter(replica: Replica, rule: RuleFilter | undefined): JoinedFilter {
   const sources: ReadFrom[] = [];
   if (rule === undefined || isPlain(rule)) return { filter: rule, sources };
-  const findIds = (source: ReadFrom) => {
+  const find = (source: ReadFrom) => {
     sources.push(source);
-    return done(presentIds(replica, source));
+    return done(watchedDocuments(replica, source));
   };
-  return { filter: atOnce(filterOfRule(rule, findIds)), sources };
+  return { filter: atOnce(filterOfRule(rule, find)), sources };
 }
-
-const presentIds = (replica: Replica, source: ReadFrom): readonly string[] =>
-  watchedDocuments(replica, source).map(({ id }) => id);

@@ -5,7 +5,7 @@ import { limits } from '../common/limits.ts';
 import { valueFromJson } from '../replica/values/json.ts';
 import { claimAs, parseClaimPath } from './claims.ts';
 import { testsByType, testsOf } from './comparisons.ts';
-import type { FieldDefinition, FieldDefinitions } from './definitions.ts';
+import type { FieldDefinition, FieldDefinitions, ReverseReference } from './definitions.ts';
 import { readAs } from './kinds.ts';
 import { referenceShownBy, storedKey } from './names.ts';
 import { ClaimReference, type Comparison, type Condition, type RulePath } from './rules.ts';
@@ -73,14 +73,12 @@ function fieldConditions(
 ): Condition[] {
   const reference = fieldAt(fields, name) === undefined ? referenceShownBy(fields, name) : undefined;
   if (reference !== undefined) return comparisons(source, [...above, reference], idField, testsByType.ID);
-  if (isReverseField(scope, fields, name)) {
-    throw new DefinitionError(
-      `${name} lists the documents that refer to this one, and a rule cannot test these by some or none: keep what it needs in the document, such as members: mapOf(boolean())`,
-    );
-  }
+  const reverses = reverseFields(scope, fields);
+  const reverse = reverses.find((one) => one.name === name);
+  if (reverse !== undefined) return reverseConditions(scope, reverse, source);
   const key = storedKey(fields, name);
   const path = [...above, key];
-  const field = definedField(fields, key, path);
+  const field = definedField(fields, key, path, reverses);
   if (field.kind === 'reference') return referenceConditions(scope, field.to, source, path);
   if (field.kind === 'map') {
     if (!isRecord(source)) throw new DefinitionError(`${path.join('.')} needs the conditions of its fields`);
@@ -97,10 +95,30 @@ function fieldConditions(
   return comparisons(source, path, field, tests);
 }
 
-const isReverseField = ({ others }: Scope, fields: FieldDefinitions, name: string): boolean =>
-  [...others.values()]
-    .flatMap((other) => definedFields({ fields: other }))
-    .some(({ field }) => field.kind === 'reference' && field.reverse === name && others.get(field.to) === fields);
+const reverseFields = ({ others }: Scope, fields: FieldDefinitions): readonly ReverseReference[] =>
+  [...others].flatMap(([collection, other]) =>
+    definedFields({ fields: other }).flatMap(({ path, field }) =>
+      field.kind === 'reference' && field.reverse !== undefined && others.get(field.to) === fields
+        ? { name: field.reverse, collection, path }
+        : [],
+    ),
+  );
+
+/** `{ some: … }` and `{ none: … }` of a reverse field. As in a filter, an empty condition holds for all documents. */
+function reverseConditions(scope: Scope, { name, collection, path }: ReverseReference, source: unknown): Condition[] {
+  const remedy = `{ ${name}: { some: … } } or { ${name}: { none: … } }`;
+  if (!isRecord(source) || isClaim(source) || Object.keys(source).length === 0)
+    throw new DefinitionError(`${name} lists the documents that refer to this one: write ${remedy}`);
+  return Object.entries(source).map(([test, member]) => {
+    if (test !== 'some' && test !== 'none') throw new DefinitionError(`${name}.${test} is no test: write ${remedy}`);
+    const condition: Condition =
+      isRecord(member) && Object.keys(member).length === 0
+        ? { kind: 'and', conditions: [] }
+        : checkCondition(member, { ...scope, fields: scope.others.get(collection) });
+    const some: Condition = { kind: 'some', reference: path, collection, condition };
+    return test === 'some' ? some : { kind: 'not', condition: some };
+  });
+}
 
 /** `{ is: … }` and `{ exists: … }` of a reference. */
 function referenceConditions(scope: Scope, to: string, source: unknown, path: readonly string[]): Condition[] {
@@ -117,10 +135,16 @@ function referenceConditions(scope: Scope, to: string, source: unknown, path: re
   return [allOf(conditions, place)];
 }
 
-function definedField(fields: FieldDefinitions, name: string, path: readonly string[]): FieldDefinition {
+function definedField(
+  fields: FieldDefinitions,
+  name: string,
+  path: readonly string[],
+  reverses: readonly ReverseReference[] = [],
+): FieldDefinition {
   const field = fieldAt(fields, name);
   if (field !== undefined) return field;
-  throw new DefinitionError(`the field ${path.join('.')} is not defined: ${suggestion(name, Object.keys(fields))}`);
+  const names = [...Object.keys(fields), ...reverses.map((reverse) => reverse.name)];
+  throw new DefinitionError(`the field ${path.join('.')} is not defined: ${suggestion(name, names)}`);
 }
 
 function allOf(conditions: readonly Condition[], place: string): Condition {
@@ -142,8 +166,10 @@ function comparisons(
   const made = Object.entries(source).map(([test, operand]): Condition => {
     const kind = tests.find((known) => known === test);
     if (kind !== undefined) return comparison(kind, path, field, operand);
-    if (['is', 'some', 'none'].includes(test)) {
-      throw new DefinitionError(`${name}.${test}: a rule follows only a field that is a reference, and only by is`);
+    if (test === 'is') throw new DefinitionError(`${name}.is: a rule follows only a field that is a reference`);
+    if (test === 'some' || test === 'none') {
+      const remedy = "name one in the other collection's reference(…, { reverse: … })";
+      throw new DefinitionError(`${name}.${test}: only a reverse field has some and none: ${remedy}`);
     }
     throw new DefinitionError(`${name}.${test} is not a comparison: ${suggestion(test, tests)}`);
   });

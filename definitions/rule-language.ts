@@ -85,6 +85,14 @@ interface ReferenceCondition {
   readonly exists?: boolean;
 }
 
+/** Other collections name the reverse fields, so these are checked at the start, too. */
+interface ReverseConditions {
+  /** Without `length`, a list would pass: it has a method `some`. */
+  readonly [reverse: string]:
+    | { readonly some: LooseCondition; readonly length?: never }
+    | { readonly none: LooseCondition };
+}
+
 type FieldCondition<Field> = Field extends { readonly kind: 'map'; readonly fields: infer Fields }
   ? FieldConditions<Fields>
   : Field extends { readonly kind: 'reference' }
@@ -164,7 +172,10 @@ type LooseCondition = object;
 /** A filter over the documents of a collection, as `where` takes it, or a test of a keypath. */
 export type Condition<Fields> = string extends keyof Fields
   ? LooseCondition
-  : (FieldConditions<Fields> & Combined<Fields> & { readonly _id?: IdComparisons }) | PathTests<Fields>;
+  :
+      | (FieldConditions<Fields> & Combined<Fields> & { readonly _id?: IdComparisons })
+      | ReverseConditions
+      | PathTests<Fields>;
 
 /** The conditions for a document before and after an update. */
 interface Sides<Fields> {

@@ -1,10 +1,12 @@
-/** What the read rules reach: the references that they follow, and the indexes that they need. */
+/** What rules reach: the references that they follow, in both directions, and the indexes that they need. */
 import { unsettledPath } from '../replica/query/filters/merge-paths.ts';
+import type { IndexField } from '../replica/query/indexes/index-fields.ts';
 import type { IndexDefinition } from '../replica/query/indexes/index-shape.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { CollectionDefinition } from './definitions.ts';
-import { sortedPath } from './field-comparison.ts';
-import type { AccessRules, Comparison, Condition } from './rules.ts';
+import { comparedPath, sortedPath } from './field-comparison.ts';
+import { type AccessRules, ClaimReference, type Comparison, type Condition, hasClaims, noRules } from './rules.ts';
+import { fieldBelow, rootOf } from './values.ts';
 
 /** A reference of the documents of a collection. */
 export interface Link {
@@ -12,70 +14,130 @@ export interface Link {
   readonly path: Path;
 }
 
-/**
- * A condition of one field, and the references by which its rule got to that field's collection: the last one first.
- */
-interface Reached {
-  readonly condition: Comparison | Extract<Condition, { readonly kind: 'is' }>;
+/** How a rule got to the documents of a collection. */
+interface Way {
   readonly collection: string;
+  /** The references that `is` followed since the last `some`, the last one first. */
   readonly through: readonly Link[];
+  /** The reference by which `some` found these documents. */
+  readonly foundBy?: Path;
 }
 
-function* reachedBy(
-  condition: Condition | undefined,
-  collection: string,
-  through: readonly Link[] = [],
-): Generator<Reached> {
-  if (condition === undefined) return;
-  if ('conditions' in condition) {
-    for (const member of condition.conditions) yield* reachedBy(member, collection, through);
-  } else if (condition.kind === 'not') yield* reachedBy(condition.condition, collection, through);
-  else yield { condition, collection, through };
-  if (condition.kind === 'is')
-    yield* reachedBy(condition.condition, condition.collection, [{ collection, path: condition.path }, ...through]);
+/** A condition of one field. */
+interface Reached extends Way {
+  readonly condition: Comparison | Extract<Condition, { readonly kind: 'is' | 'some' }>;
 }
+
+function* reachedBy(condition: Condition | undefined, way: Way): Generator<Reached> {
+  if (condition === undefined) return;
+  if ('conditions' in condition) for (const member of condition.conditions) yield* reachedBy(member, way);
+  else if (condition.kind === 'not') yield* reachedBy(condition.condition, way);
+  else yield { ...way, condition };
+  if (condition.kind === 'is') {
+    const through = [{ collection: way.collection, path: condition.path }, ...way.through];
+    yield* reachedBy(condition.condition, { collection: condition.collection, through });
+  } else if (condition.kind === 'some') {
+    const { collection, reference } = condition;
+    yield* reachedBy(condition.condition, { collection, through: [], foundBy: reference });
+  }
+}
+
+const reachedIn = (collection: string, conditions: readonly (Condition | undefined)[]): readonly Reached[] =>
+  conditions.flatMap((whole) => [...reachedBy(whole, { collection, through: [] })]);
+
+const ofReads = ({ read }: AccessRules) => read.map(({ where }) => where);
+
+const ofWrites = ({ create, update, remove }: AccessRules) => [
+  ...[...create, ...remove].map(({ where }) => where),
+  ...update.flatMap(({ before, after }) => [before, after]),
+];
 
 /** The conditions of single fields in all the rules. */
-export const conditionsIn = ({ read, create, update, remove }: AccessRules): readonly Reached['condition'][] =>
-  [
-    ...[...read, ...create, ...remove].map(({ where }) => where),
-    ...update.flatMap(({ before, after }) => [before, after]),
-  ].flatMap((whole) => Array.from(reachedBy(whole, ''), ({ condition }) => condition));
+export const conditionsIn = (rules: AccessRules): readonly Reached['condition'][] =>
+  reachedIn('', [...ofReads(rules), ...ofWrites(rules)]).map(({ condition }) => condition);
 
-const reachedByReads = (collections: readonly CollectionDefinition[]): readonly Reached[] =>
-  collections.flatMap(({ name, access }) => (access?.read ?? []).flatMap(({ where }) => [...reachedBy(where, name)]));
+/** All that read rules reach, and of the other rules `some` and `none`: these search, too. */
+const searchedBy = (collections: readonly CollectionDefinition[]): readonly Reached[] =>
+  collections.flatMap(({ name, access = noRules }) => [
+    ...reachedIn(name, ofReads(access)),
+    ...reachedIn(name, ofWrites(access)).filter(({ condition }) => condition.kind === 'some'),
+  ]);
 
-/** R3. By collection: the ways back from its documents to those whose read rule depends on them. */
+/**
+ * R3. By collection: the ways back from its documents to those whose read rule depends on them, and to those that `some`
+ * and `none` find.
+ */
 export function waysBack(collections: readonly CollectionDefinition[]): ReadonlyMap<string, readonly Link[][]> {
   const ways = new Map<string, Link[][]>();
-  for (const { condition, collection, through } of reachedByReads(collections)) {
-    if (condition.kind !== 'is') continue;
-    const way = [{ collection, path: condition.path }, ...through];
-    ways.set(condition.collection, distinct([...(ways.get(condition.collection) ?? []), way]));
+  const add = (to: string, way: Link[]) => ways.set(to, distinct([...(ways.get(to) ?? []), way]));
+  const reserved = new Set(collections.filter(hasReservedIds).map(({ name }) => name));
+  for (const { condition, collection, through } of searchedBy(collections)) {
+    if (condition.kind === 'is') add(condition.collection, [{ collection, path: condition.path }, ...through]);
+    if (condition.kind === 'some' && !reserved.has(collection))
+      add(collection, [{ collection: condition.collection, path: condition.reference }]);
   }
   return ways;
 }
 
+/** Whether the token decides the `_id` of each new document. Then what refers to an id means its future creator. */
+const hasReservedIds = ({ access = noRules }: CollectionDefinition): boolean =>
+  access.create.every(({ where }) => where !== undefined && fixesId(where));
+
+function fixesId(condition: Condition): boolean {
+  if (condition.kind === 'and') return condition.conditions.some(fixesId);
+  return condition.kind === 'eq' && condition.path.join() === '_id' && hasClaims(condition.operand);
+}
+
 /**
- * The declared indexes, and those of the rules: one for each reference that a read rule follows (R3), and one of the
- * unsettled documents wherever an index serves a read rule (R1, R2).
+ * Q36. The declared indexes, and those of the rules: one for each reference that a search follows, one for each field
+ * in which a read rule looks for a claim, and one of the unsettled documents wherever an index serves a rule (R1, R2).
  */
 export function withIndexesOfRules(
   collections: readonly CollectionDefinition[],
   declared: readonly IndexDefinition[],
 ): readonly IndexDefinition[] {
-  const on = (collection: string, path: Path): IndexDefinition => ({ collection, fields: [{ kind: 'value', path }] });
+  const byName = new Map(collections.map((definition) => [definition.name, definition]));
   const names = new Set(
     declared.flatMap(({ collection, fields }) => fields.map(({ path }) => JSON.stringify({ collection, path }))),
   );
-  const needed = reachedByReads(collections).flatMap(({ condition, collection }): readonly IndexDefinition[] => {
-    const unsettled = on(collection, unsettledPath);
-    if (condition.kind === 'is') return [on(collection, condition.path), unsettled];
-    const keys = condition.path.filter((key) => typeof key === 'string');
-    return names.has(JSON.stringify({ collection, path: sortedPath(keys, condition.fieldKind) })) ? [unsettled] : [];
+  const needed = searchedBy(collections).flatMap(({ condition, collection, foundBy }): readonly IndexDefinition[] => {
+    if (condition.kind === 'is') return [on(collection, valueAt(condition.path)), unsettledOf(collection)];
+    if (condition.kind === 'some') {
+      const { collection: other, reference } = condition;
+      return [on(other, valueAt(reference)), unsettledOf(other), unsettledOf(collection)];
+    }
+    const field = fieldWithClaim(condition, byName.get(collection));
+    if (field === undefined) {
+      const keys = condition.path.filter((key) => typeof key === 'string');
+      const name = JSON.stringify({ collection, path: sortedPath(keys, condition.fieldKind) });
+      return names.has(name) ? [unsettledOf(collection)] : [];
+    }
+    // With the reference after the user, one index has a user's memberships, and the one in a given workspace.
+    const after = foundBy === undefined || foundBy.join() === field.path.join() ? [] : [valueAt(foundBy)];
+    return [on(collection, field, ...after), unsettledOf(collection)];
   });
   return distinct([...declared, ...needed]);
 }
+
+/** The field in which an index finds the documents that have a claim; undefined if the comparison looks for none. */
+function fieldWithClaim(
+  { kind, path, operand, fieldKind }: Comparison,
+  definition: CollectionDefinition | undefined,
+): IndexField | undefined {
+  const place = path.findIndex((key) => key instanceof ClaimReference);
+  const keys = path.slice(0, place < 0 ? undefined : place).map(String);
+  const field = fieldBelow(rootOf(definition), keys);
+  if (field === undefined) return undefined;
+  if (place >= 0) return field.kind === 'mapOf' ? { kind: 'keys', path: keys } : undefined;
+  if (!hasClaims(operand)) return undefined;
+  if (field.kind === 'list')
+    return kind === 'contains' ? { kind: 'members', path: comparedPath(keys, field) } : undefined;
+  return kind === 'eq' || kind === 'in' ? valueAt(sortedPath(keys, fieldKind)) : undefined;
+}
+
+const valueAt = (path: Path): IndexField => ({ kind: 'value', path });
+const on = (collection: string, ...fields: readonly IndexField[]): IndexDefinition => ({ collection, fields });
+const unsettledOf = (collection: string): IndexDefinition => on(collection, valueAt(unsettledPath));
 
 const distinct = <Item>(items: readonly Item[]): Item[] => [
   ...new Map(items.map((item) => [JSON.stringify(item), item])).values(),

@@ -3,7 +3,7 @@
  * empty, because any write may create it. If warnings are on, `extensions.warnings` of the response lists such names.
  */
 import type { GuardedReader } from '../access/guarded-reader.ts';
-import { pathsOf } from '../access/sight.ts';
+import { pathsOf } from '../access/rule-filter.ts';
 import { limits } from '../common/limits.ts';
 import type { Definitions } from '../definitions/definitions.ts';
 import { atOnce } from '../replica/environment/turns.ts';

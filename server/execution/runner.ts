@@ -1,6 +1,6 @@
 /** What queries, mutations and the events of subscriptions share: the context of their resolvers, and its execution. */
 import { createSourceEventStream, type ExecutionResult, execute, type GraphQLError, type GraphQLSchema } from 'graphql';
-import { GuardedReader } from '../../access/guarded-reader.ts';
+import { GuardedReader, TransactionReader } from '../../access/guarded-reader.ts';
 import { GuardedReplica } from '../../access/guarded-replica.ts';
 import { GuardedTransaction } from '../../access/guarded-writer.ts';
 import type { Principal } from '../../access/principal.ts';
@@ -67,7 +67,7 @@ export class Runner {
     const { principal, touched } = request;
     const { replica, definitions, attachments, rightsOf, warns } = this.#options;
     const rights = rightsOf(principal);
-    const shown = new GuardedReader(reader, rights, principal.subject);
+    const shown = new (transaction ? TransactionReader : GuardedReader)(reader, rights, principal.subject);
     return {
       principal,
       replica: new GuardedReplica(replica, rights),

@@ -4,18 +4,18 @@ import { GuardedReplica } from '../../access/guarded-replica.ts';
 import { rightsByRules } from '../../access/rules.ts';
 import { limits } from '../../common/limits.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
-import { boolean, claim, collection, int, mapOf, path, reference, signedIn } from '../../definitions/language.ts';
+import { claim, collection, int, reference, signedIn, string } from '../../definitions/language.ts';
 import { atOnce } from '../../replica/environment/turns.ts';
 import { type Api, openApi } from '../schema/api.ts';
 import { searchesOf, turnsOfSearch } from '../schema/turns-of-search.ts';
 import { operator, person } from './rights.ts';
 
-const member = signedIn({ project: { is: path('members', claim('sub')).exists() } });
+const member = signedIn({ project: { is: { members: { contains: claim('sub') } } } });
 const access = { read: member, create: member, update: member, remove: member };
 const definitions = checkDefinitions({
   notes: collection('Note', { n: int(), project: reference('projects', { index: true }) }, { access }),
   tasks: collection('Task', { note: reference('notes') }, { access: { read: signedIn } }),
-  projects: collection('Project', { members: mapOf(boolean()) }, { access: { read: signedIn } }),
+  projects: collection('Project', { members: string() }, { access: { read: signedIn } }),
 });
 
 async function openWith(projects: number, turnMilliseconds: number): Promise<Api> {
@@ -24,7 +24,7 @@ async function openWith(projects: number, turnMilliseconds: number): Promise<Api
   const step = 5_000;
   for (let first = 0; first < projects; first += step) {
     const numbers = Array.from({ length: Math.min(step, projects - first) }, (_, n) => first + n);
-    const all = numbers.map((n) => ({ _id: `p${n}`, members: { [`user${n}`]: true, owner: true } }));
+    const all = numbers.map((n) => ({ _id: `p${n}`, members: `owner user${n}.` }));
     await opened.as(operator).run(upsert, { all });
   }
   await opened.as(operator).run(`mutation {
@@ -37,11 +37,15 @@ async function openWith(projects: number, turnMilliseconds: number): Promise<Api
 describe('A14: a rule that follows a reference', () => {
   let api: Api;
   beforeAll(async () => {
-    api = await openWith(8_000, 0);
+    api = await openWith(4_000, 0);
+    // With fewer notes than projects, a query would test each note instead.
+    const all = Array.from({ length: 4_000 }, () => ({ project: 'gone' }));
+    const upsert = 'mutation ($all: [JSON!]!) { upsertMany(collection: "notes", documents: $all) { __typename } }';
+    await api.as(operator).run(upsert, { all });
   });
   afterAll(() => api[Symbol.asyncDispose]());
 
-  const user = () => api.as(person('user1'));
+  const user = () => api.as(person('user1.'));
   const subscribe = async (field: string) =>
     (await user().subscribe(`subscription { ${field} }`))[Symbol.asyncDispose]();
 
@@ -83,9 +87,9 @@ describe('A14: a rule that follows a reference', () => {
   });
 
   it('searches only for the notes again when a document behind the reference changes', async () => {
-    await using watched = await api.as(person('user2')).subscribe('subscription { notes { nodes { _id } } }');
+    await using watched = await api.as(person('user2.')).subscribe('subscription { notes { nodes { _id } } }');
     expect(await watched.next()).toEqual({ notes: { nodes: [{ _id: 'two' }] } });
-    const join = 'upsert(collection: "projects", document: { _id: "p1", members: { user2: true } }) { __typename }';
+    const join = 'upsert(collection: "projects", document: { _id: "p1", members: "user1. user2." }) { __typename }';
 
     const searches = await searchesBy(async () => {
       await api.as(operator).run(`mutation { ${join} }`);
@@ -108,7 +112,7 @@ describe('A14: a rule that follows a reference', () => {
   });
 
   it('yields while it searches for `changes`, and hides what the user loses meanwhile (A12)', async () => {
-    const replica = new GuardedReplica(api.replica, rightsByRules(definitions)(person('user2')));
+    const replica = new GuardedReplica(api.replica, rightsByRules(definitions)(person('user2.')));
     const steps = replica.changes({ collection: 'notes', filter: undefined, after: undefined, first: 10 });
     const before = searchesOf(api);
     while (searchesOf(api) === before) expect(steps.next().done).toBe(false);
@@ -121,12 +125,12 @@ describe('A14: a rule that follows a reference', () => {
   });
 });
 
-it('A14: a list is refused if its rule holds for too many documents behind a reference, and one document is not', async () => {
+it('A14: `changes` is refused if its rule holds for too many documents behind a reference, and a query is not', async () => {
   await using api = await openWith(limits.liveDocuments + 1, 10);
   const owner = api.as(person('owner'));
   const refusal = { code: 'PAYLOAD_TOO_LARGE', message: expect.stringContaining('access rule finds in projects') };
 
-  expect(await owner.refused('{ notes { nodes { _id } } }')).toMatchObject(refusal);
+  expect(await owner.run('{ notes { totalCount } }')).toEqual({ notes: { totalCount: 2 } });
   expect(await owner.refused('{ changes(collection: "notes") { __typename } }')).toMatchObject(refusal);
   expect(await owner.run('{ note(id: "one") { _id } }')).toEqual({ note: { _id: 'one' } });
 }, 120_000);

@@ -2,7 +2,8 @@
 import { anonymous, type Principal } from '../../access/principal.ts';
 import type { Rights, UpdateRules } from '../../access/rights.ts';
 import { allRights } from '../../access/rights.ts';
-import type { Referred } from '../../access/rule-filter.ts';
+import type { Referred } from '../../access/verdicts.ts';
+import { SampleDocuments } from '../../cli/access/access-trial.ts';
 import { ForbiddenError } from '../../common/errors.ts';
 import { compileFilter, type Filter } from '../../replica/query/filters/filter.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
@@ -45,7 +46,7 @@ export function rightsBy(key: string, rules: Readonly<Record<string, RulesByHand
 }
 
 /** For rules that follow no reference. */
-export const noReferred: Referred = { get: () => undefined };
+export const noReferred: Referred = new SampleDocuments();
 
 export const person = (subject: string): Principal => ({ ...anonymous, subject, claims: { sub: subject } });
 

@@ -54,10 +54,14 @@ describe('the start refuses', () => {
     expect(() => definitionsWith({ update: signedIn(true, options) })).toThrow(`access.update: ${problem}`);
   });
 
-  it.each(['some', 'none'])('%s over a reverse field, and says why', (test) => {
-    const read = signedIn({ tasks: { [test]: { _id: { eq: claim('sub') } } } });
-    expect(() => definitionsWith({ read })).toThrow(
-      'tasks lists the documents that refer to this one, and a rule cannot',
-    );
+  it.each([
+    [{ tasks: {} }, 'tasks lists the documents that refer to this one: write { tasks: { some: … } } or'],
+    [{ tasks: { every: {} } }, 'tasks.every is no test: write { tasks: { some: … } } or'],
+    [{ tasks: { some: undefined } }, 'a filter must be an object'],
+    [{ tasks: { none: { projectI: { eq: 'a' } } } }, 'the field projectI is not defined: did you mean project?'],
+    [{ taks: { some: {} } }, 'the field taks is not defined: did you mean tasks?'],
+    [{ _id: { some: {} } }, '_id.some: only a reverse field has some and none'],
+  ])('%j over a reverse field, and says why', (where, problem) => {
+    expect(() => definitionsWith({ read: signedIn(where) })).toThrow(problem);
   });
 });

@@ -1,5 +1,6 @@
 /** Tells watchers which changes may concern their filters. Unlike a live query, a watch reads and keeps no document. */
 import type { DocumentReader } from '../indexes/document-reader.ts';
+import { OverlaidIndexes } from '../indexes/overlaid-indexes.ts';
 import { QueryIndex } from './query-index.ts';
 import type { DocumentChange, Watched } from './result-change.ts';
 
@@ -8,7 +9,7 @@ export interface Touched {
   /** For each watch, at least the changes of documents that match its filter before or after. */
   readonly changes: ReadonlyMap<Watched, readonly DocumentChange[]>;
   /** Reads the earlier version. */
-  readonly before: Pick<DocumentReader, 'get'>;
+  readonly before: DocumentReader;
   /** Reads the later version, which is the present one. */
   readonly after: DocumentReader;
 }
@@ -89,11 +90,23 @@ function readerBefore(changes: readonly DocumentChange[], present: DocumentReade
     byCollection.set(collection, byId);
     return byId;
   };
+  const get: DocumentReader['get'] = (collection, id) => {
+    const change = changesOf(collection).get(id);
+    return change === undefined ? present.get(collection, id) : change.before;
+  };
+  const indexes = new OverlaidIndexes(present, { get }, (collection) => changesOf(collection).keys());
   return {
-    get(collection, id) {
-      const change = changesOf(collection).get(id);
-      return change === undefined ? present.get(collection, id) : change.before;
+    get,
+    *all(collection) {
+      const changed = changesOf(collection);
+      for (const document of present.all(collection)) if (!changed.has(document.id)) yield document;
+      for (const { before } of changed.values()) if (before !== undefined) yield before;
     },
+    collections: () => new Set([...present.collections(), ...changes.map(({ collection }) => collection)]),
+    count: (collection) => indexes.count(collection),
+    index: (...named) => indexes.index(...named),
+    documentsWith: (attachment) => present.documentsWith(attachment),
+    noteQuery: (how) => present.noteQuery(how),
   };
 }
 

@@ -1,8 +1,9 @@
 /** Reads under a rule through a reference, after merges and after a replaced state: two replicas without I/O. */
 import { describe, expect, it } from 'vitest';
 import { GuardedReader } from '../../../access/guarded-reader.ts';
-import { narrowedRule } from '../../../access/narrowed-rule.ts';
+import { nothing } from '../../../access/judgement.ts';
 import { type Read, RecordingReader } from '../../../access/recording-reader.ts';
+import { RulePlans } from '../../../access/rule-plans.ts';
 import { rightsByRules } from '../../../access/rules.ts';
 import { WatchedReads } from '../../../access/watched-reads.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
@@ -56,16 +57,15 @@ function openSite() {
 }
 
 describe('the page of one project', () => {
-  it('R2: is planned with that id alone of all that the rule allows, unless one of its tasks has two creators', () => {
-    const { durable } = openSite().a.state;
-    const path = ['project'];
-    const rule = { kind: 'in', path, values: Array.from({ length: 20 }, (_, n) => `p${n}`) } as const;
+  it('Q35, R2: is planned without the rule, unless one of its tasks has two creators', () => {
+    const plans = new RulePlans(openSite().a.state.durable);
+    const rule = rights.visible('tasks') ?? nothing;
     const ruleFor = (value: string) =>
-      atOnce(narrowedRule(durable, { collection: 'tasks', filter: { kind: 'eq', path, value } }, rule));
+      atOnce(plans.filterFor({ collection: 'tasks', filter: { kind: 'eq', path: ['project'], value } }, rule));
 
-    expect(ruleFor('p2')).toEqual({ ...rule, values: ['p2'] });
-    expect(ruleFor('unknown')).toEqual({ ...rule, values: [] });
-    expect([ruleFor('p0'), ruleFor('p1')]).toContain(rule);
+    expect(ruleFor('p2')).toBeUndefined();
+    expect(ruleFor('unknown')).toEqual(nothing);
+    expect([ruleFor('p0')?.kind, ruleFor('p1')?.kind]).toContain('certain');
   });
 });
 

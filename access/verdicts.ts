@@ -1,0 +1,121 @@
+/**
+ * Judges single documents by rules, at one version.
+ * Q32. Each verdict behind a reference is reached once. `some` looks its documents up from the cheaper end: among those
+ *      that refer to the judged one, or among those that match.
+ */
+import { limits } from '../common/limits.ts';
+import { memoized } from '../common/memoized.ts';
+import { compileFilter, type Filter, type Predicate } from '../replica/query/filters/filter.ts';
+import type { DocumentKey, DocumentReader } from '../replica/query/indexes/document-reader.ts';
+import { matching } from '../replica/query/indexes/query-plan.ts';
+import type { StoredDocument } from '../replica/query/stored-document.ts';
+import { unsettled } from './judgement.ts';
+import {
+  isPlain,
+  type Join,
+  joinedIds,
+  joinsOf,
+  pathOfJoin,
+  type RuleFilter,
+  type Some,
+  withoutJoins,
+} from './rule-filter.ts';
+import { textOf } from './text.ts';
+
+/** The version in which a rule follows references. Whoever judges many documents in it keeps one `Verdicts`. */
+export type Referred = DocumentReader | Verdicts;
+
+export type RulePredicate = (document: StoredDocument, referred: Referred) => boolean;
+
+export function compileRule(rule: RuleFilter): RulePredicate {
+  if (isPlain(rule)) return compileFilter(rule);
+  return (document, referred) =>
+    (referred instanceof Verdicts ? referred : new Verdicts(referred)).allows(rule, document);
+}
+
+/** A document that has just been written. */
+export interface Written extends DocumentKey {
+  readonly before: StoredDocument | undefined;
+}
+
+/** Equal for joins that ask the same, as the rules of several collections do. */
+export const nameOf = memoized((join: Join) => textOf(join));
+
+const readsIn = (join: Join, collection: string): boolean =>
+  join.collection === collection || joinsOf(join.filter).some((behind) => readsIn(behind, collection));
+
+export class Verdicts {
+  readonly #reader: DocumentReader;
+  readonly #predicates = new Map<RuleFilter, Predicate>();
+  readonly #byName = new Map<string, { readonly join: Join; readonly byId: Map<string, boolean> }>();
+  #written: Written | undefined;
+
+  constructor(reader: DocumentReader) {
+    this.#reader = reader;
+  }
+
+  allows(rule: RuleFilter, document: StoredDocument): boolean {
+    const holds = this.#predicates.get(rule) ?? compileFilter(this.#tested(rule));
+    this.#predicates.set(rule, holds);
+    return holds(document);
+  }
+
+  /** Whether a join holds for a reference with this id or, if it is `some`, for the document with this id. */
+  holds(join: Join, id: string): boolean {
+    const name = nameOf(join);
+    const known = this.#byName.get(name) ?? { join, byId: new Map<string, boolean>() };
+    let verdict = known.byId.get(id);
+    if (verdict === undefined) {
+      verdict = join.kind === 'some' ? this.#hasSome(join, id) : this.#isMatch(join, id);
+      if (known.byId.size === limits.liveDocuments) known.byId.clear();
+      known.byId.set(id, verdict);
+      this.#byName.set(name, known);
+    }
+    return verdict;
+  }
+
+  /** The filter that asks for a verdict on each document that it tests. */
+  testOf(join: Join): Filter {
+    return { kind: 'passes', path: pathOfJoin(join), test: (id) => typeof id === 'string' && this.holds(join, id) };
+  }
+
+  /** To be called after a write to the collection. */
+  forget(collection: string): void {
+    for (const [name, { join }] of this.#byName) if (readsIn(join, collection)) this.#byName.delete(name);
+  }
+
+  /** Q33. While `judge` runs, `some` and `none` see the written document as it was: it cannot vouch for itself. */
+  afterWrite(written: Written, judge: () => void): void {
+    this.forget(written.collection);
+    this.#written = written;
+    try {
+      judge();
+    } finally {
+      this.#written = undefined;
+      this.forget(written.collection);
+    }
+  }
+
+  #tested(rule: RuleFilter): Filter {
+    return withoutJoins(rule, (join) => this.testOf(join));
+  }
+
+  #isMatch({ collection, filter }: Join, id: string): boolean {
+    const document = this.#reader.get(collection, id);
+    return document !== undefined && this.allows(filter, document);
+  }
+
+  #hasSome(some: Some, id: string): boolean {
+    const { collection, reference, filter, countsDoubtful } = some;
+    const counts = (match: StoredDocument) => joinedIds(some, match).includes(id);
+    const written = this.#written?.collection === collection ? this.#written : undefined;
+    if (written?.before !== undefined && counts(written.before) && this.allows(filter, written.before)) return true;
+    const refers: Filter = { kind: 'eq', path: reference, value: id };
+    // R2. An index has a document with two creators only under the reference of one.
+    const mayRefer: Filter = countsDoubtful ? { kind: 'or', filters: [refers, unsettled] } : refers;
+    const wanted: Filter = { kind: 'and', filters: [mayRefer, this.#tested(filter)] };
+    for (const matches of matching(this.#reader, collection, wanted))
+      if (matches.some((match) => match.id !== written?.id && counts(match))) return true;
+    return false;
+  }
+}
