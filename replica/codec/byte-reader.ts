@@ -12,7 +12,7 @@ import { readRareText, readText } from './text.ts';
  * @throws {UnknownFormatError} this version does not read that format @throws {MalformedBytesError}
  */
 export function checkFormat(bytes: Uint8Array, what: string, format: number): void {
-  const [first] = bytes;
+  const first = bytes[0];
   if (first === undefined || first === 0) throw new MalformedBytesError(`${what} does not begin with a format number`);
   if (first !== format) throw new UnknownFormatError(what, first);
 }

@@ -60,14 +60,14 @@ export function encodeDocument(state: DocumentState): Uint8Array {
  * @throws {MalformedBytesError} @throws {UnknownFormatError}
  */
 export function checkDocumentFormat(bytes: Uint8Array): void {
-  const [format] = bytes;
+  const format = bytes[0];
   if (format !== documentFormat2 && format !== voidedDocumentFormat) checkFormat(bytes, 'a document', documentFormat);
 }
 
 /** @throws {MalformedBytesError} @throws {UnknownFormatError} */
 export function decodeDocument(bytes: Uint8Array): DocumentState {
   checkDocumentFormat(bytes);
-  const [format] = bytes;
+  const format = bytes[0];
   const reader = new ByteReader(bytes, 'a document', 1, 'FIRST_USE');
   const stamps = new StampReader(format !== documentFormat2, format === voidedDocumentFormat);
   const state = readDocument(reader, stamps);

@@ -3,7 +3,7 @@
  * (FIRST_USE), so it notes where each one lies. One reader serves many inputs.
  */
 import { ByteReader } from './byte-reader.ts';
-import { readText } from './text.ts';
+import { readRareText } from './text.ts';
 
 const noBytes = new Uint8Array();
 
@@ -24,9 +24,10 @@ export class SkippingReader extends ByteReader {
     this.#count = 0;
   }
 
-  override stringOf(head: number, read = readText): string {
+  /** Nobody keeps what this reader makes for long, so equal strings need not be one. */
+  override stringOf(head: number): string {
     const place = this.skipStringOf(head);
-    return this.textAt(this.#starts[place] ?? 0, this.#lengths[place] ?? 0, read);
+    return this.textAt(this.#starts[place] ?? 0, this.#lengths[place] ?? 0, readRareText);
   }
 
   /** Reads a string, and returns its index among some texts in UTF-8; -1 if it is none of them. */

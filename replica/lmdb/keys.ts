@@ -1,6 +1,6 @@
 /** The keys of the tables in a data folder: bytes that sort as ranges need, and far shorter than LMDB's limit. */
 import { MalformedBytesError } from '../../common/errors.ts';
-import { readRareText, writeText } from '../codec/text.ts';
+import { writeText } from '../codec/text.ts';
 
 /** LMDB throws if it is asked for a longer key. */
 export const maximumKeyBytes = 1_978;
@@ -46,20 +46,15 @@ export function documentKey(collection: string, id: string): Buffer {
 
 /** @throws {MalformedBytesError} */
 export function documentOfKey(key: Buffer): { collection: string; id: string } {
-  const length = key.length < 2 ? Number.POSITIVE_INFINITY : key.readUInt16BE();
-  if (2 + length >= key.length) throw new MalformedBytesError(`the key ${key.toString('hex')} names no document`);
-  return { collection: key.toString('utf8', 2, 2 + length), id: key.toString('utf8', 2 + length) };
+  const id = idOfKey(key, 0, key.length);
+  return { collection: key.toString('utf8', 2, 2 + key.readUInt16BE()), id };
 }
 
 /** The id in the key of a document, which lies between two indexes. @throws {MalformedBytesError} */
-export function idOfKey(bytes: Uint8Array, start: number, end: number): string {
+export function idOfKey(bytes: Buffer, start: number, end: number): string {
   const idAt = start + 2 + (bytes[start] ?? 0) * 256 + (bytes[start + 1] ?? 0);
-  try {
-    if (idAt < end) return readRareText(bytes, idAt, end - idAt);
-  } catch {
-    // It is not UTF-8.
-  }
-  throw new MalformedBytesError(`the key ${Buffer.from(bytes.subarray(start, end)).toString('hex')} names no document`);
+  if (idAt >= end) throw new MalformedBytesError(`the key ${bytes.toString('hex', start, end)} names no document`);
+  return bytes.toString('utf8', idAt, end);
 }
 
 /** Behind the keys of all documents of a collection: no text has this byte. */

@@ -46,7 +46,7 @@ export class Store {
   }
 
   /** @param readKey gets the bytes of a key, between two indexes */
-  tableInPlace(name: string, readKey: (bytes: Uint8Array, start: number, end: number) => string): TableInPlace {
+  tableInPlace(name: string, readKey: (bytes: Buffer, start: number, end: number) => string): TableInPlace {
     const writeKey = (key: Buffer, target: Uint8Array, start: number) => {
       target.set(key, start);
       return start + key.length;
