@@ -15,6 +15,7 @@ export const slowFiles: readonly string[] = [
   'test/replica/codec/delta-codec.test.ts',
   'test/replica/codec/document-codec.test.ts',
   'test/replica/crdt/convergence.test.ts',
+  'test/replica/query/indexes/compound-plans.test.ts',
   'test/replica/query/indexes/paged-index.test.ts',
   'test/replica/query/indexes/query-plan.test.ts',
   'test/replica/query/live-histories.test.ts',

@@ -107,16 +107,23 @@ export class Grouping {
   }
 
   add(document: StoredDocument): void {
-    const rank = valuesOf(this.#ranks, document);
-    const name = textOf(rank);
-    let group = this.#groups.get(name);
-    if (group === undefined) {
-      group = { rank, spellings: new Map(), accumulators: this.#computations.map(({ begin }) => begin()), count: 0 };
-      this.#groups.set(name, group);
-      this.#retained.bytes += this.#bytesOf(name);
-    }
-    this.#count(group, document, 1);
+    const group = this.#opened(valuesOf(this.#ranks, document));
+    this.#count(group, this.#keys && valuesOf(this.#keys, document), 1);
     this.#eachValue(group, document, (accumulator, value) => accumulator.add(value));
+  }
+
+  /**
+   * Adds documents that have the same values, each of which is its own key. Each computation gets its value only once.
+   * @param values at the `readPaths` of the definition
+   */
+  addAlike(values: readonly (Value | undefined)[], count: number): void {
+    const rank = this.#ranks.map((_, place) => values[place] ?? null);
+    const group = this.#opened(rank);
+    this.#count(group, this.#keys && rank, count);
+    for (const [place, accumulator] of group.accumulators.entries()) {
+      const value = values[rank.length + place];
+      if (value !== undefined && value !== null) accumulator.add(value);
+    }
   }
 
   /** Takes out a document that was added. */
@@ -124,7 +131,7 @@ export class Grouping {
     const name = this.nameOf(document);
     const group = this.#groups.get(name);
     if (group === undefined) return;
-    this.#count(group, document, -1);
+    this.#count(group, this.#keys && valuesOf(this.#keys, document), -1);
     this.#eachValue(group, document, (accumulator, value) => accumulator.remove(value));
     if (group.count > 0) return;
     this.#groups.delete(name);
@@ -160,11 +167,22 @@ export class Grouping {
     return name.length + groupBytes * (1 + this.#computations.length);
   }
 
-  #count(group: OpenGroup, document: StoredDocument, change: 1 | -1): void {
+  #opened(rank: readonly Value[]): OpenGroup {
+    const name = textOf(rank);
+    let group = this.#groups.get(name);
+    if (group === undefined) {
+      group = { rank, spellings: new Map(), accumulators: this.#computations.map(({ begin }) => begin()), count: 0 };
+      this.#groups.set(name, group);
+      this.#retained.bytes += this.#bytesOf(name);
+    }
+    return group;
+  }
+
+  /** @param key of the documents; undefined if ranks are the keys */
+  #count(group: OpenGroup, key: readonly Value[] | undefined, change: number): void {
     group.count += change;
-    if (this.#keys === undefined) return;
+    if (key === undefined) return;
     const { spellings } = group;
-    const key = valuesOf(this.#keys, document);
     const text = textOf(key);
     const { size } = spellings;
     const count = (spellings.get(text)?.count ?? 0) + change;
@@ -189,7 +207,19 @@ const valuesOf = (readers: readonly FieldReader[], document: StoredDocument): re
   readers.map((read) => read(document) ?? null);
 
 /** Equal for equal keys, although a whole number may be a float or a bigint. */
-const textOf = (key: readonly Value[]): string => canonicalJson(key.map((value) => jsonFromValue(doubleOf(value))));
+function textOf(key: readonly Value[]): string {
+  let text = '';
+  for (const value of key) {
+    // Each document needs its text, so the usual values take no detour through JSON.
+    if (typeof value === 'string') text += `${value.length}"${value}`;
+    else if (typeof value === 'object' && value !== null) text += canonicalJson(jsonFromValue(doubleOf(value)));
+    else {
+      const scalar = doubleOf(value);
+      text += typeof scalar === 'bigint' ? `${scalar}n` : `${scalar},`;
+    }
+  }
+  return text;
+}
 
 function doubleOf(value: Value): Value {
   if (typeof value === 'bigint') return BigInt(Number(value)) === value ? Number(value) : value;

@@ -36,7 +36,7 @@ export type FilterKeys =
   | {
       readonly kind: 'some';
       readonly cover: Cover | undefined;
-      /** By keypath as JSON: no document matches that has any other key there. */
+      /** By keypath: no document matches that has any other key there. */
       readonly byPath: ReadonlyMap<string, Piece>;
       /** Set if the filter holds exactly for the documents with these keys. */
       readonly exactly: Piece | undefined;
@@ -88,7 +88,7 @@ function analyse(filter: Filter, costOf: CostOf): Analysis {
 }
 
 /** Undefined if keys alone do not decide the comparison. */
-function keysOfComparison(filter: Extract<Filter, { readonly path: Path }>): KeySet | undefined {
+export function keysOfComparison(filter: Extract<Filter, { readonly path: Path }>): KeySet | undefined {
   switch (filter.kind) {
     case 'eq':
       return onlyKey(filter.value);
@@ -117,7 +117,7 @@ function negate(analysis: Analysis, costOf: CostOf): Analysis {
 
 /** The analysis of a filter that holds for exactly these keys. */
 function exactly(piece: Piece, costOf: CostOf): Analysis {
-  const text = JSON.stringify(piece.path);
+  const text = textOf(piece.path);
   return some(new Map([[text, piece]]), text, undefined, costOf);
 }
 
@@ -185,11 +185,17 @@ function together(members: readonly Some[]): Cover | undefined {
     if (cover === undefined) return undefined;
     cost += cover.cost;
     for (const { path, keys } of cover.pieces) {
-      const text = JSON.stringify(path);
+      const text = textOf(path);
       const known = sets.get(text);
       if (known === undefined) sets.set(text, { path, keys: [keys] });
       else known.keys.push(keys);
     }
   }
   return { pieces: Array.from(sets.values(), ({ path, keys }) => ({ path, keys: unionOf(keys) })), cost };
+}
+
+/** Equal for equal keypaths. Most have one key, and then need no new text. */
+function textOf(path: Path): string {
+  const [key = '['] = path;
+  return path.length === 1 && !key.startsWith('[') ? key : JSON.stringify(path);
 }

@@ -4,6 +4,7 @@
  * `not` over one keypath yield one set. Why cuts: an interval ends between two values, before or behind one. The end of
  * all strings, or of all strings with one prefix, is then a cut like any other, although no string is the last.
  */
+import { partitionPoint } from '../../values/binary-search.ts';
 import { AttachmentToken, compareValues, type Value } from '../../values/value.ts';
 import { valueType } from './fields.ts';
 
@@ -55,15 +56,24 @@ export function isBefore(key: Key, cut: Cut | undefined): boolean {
 
 export const holdsKey = ({ from, to }: Interval, key: Key): boolean => !isBefore(key, from) && isBefore(key, to);
 
+export function hasKey(keys: KeySet, key: Key): boolean {
+  const found = keys[partitionPoint(0, keys.length, (at) => !isBefore(key, keys[at]?.to))];
+  return found !== undefined && !isBefore(key, found.from);
+}
+
 const interval = (from: Cut, to: Cut | undefined): KeySet => (compareEnds(from, to) < 0 ? [{ from, to }] : []);
 
 export const onlyKey = (key: Key): KeySet => [{ from: before(key), to: behind(key) }];
 
+const isSole = ({ from, to }: Interval): boolean =>
+  !from.isBehind && to?.isBehind === true && compareValues(from.key, to.key) === 0;
+
 /** The key of an interval that contains a single key. */
-export function soleKeyOf({ from, to }: Interval): { readonly key: Key } | undefined {
-  const isSole = !from.isBehind && to?.isBehind === true && compareValues(from.key, to.key) === 0;
-  return isSole ? { key: from.key } : undefined;
-}
+export const soleKeyOf = (interval: Interval): { readonly key: Key } | undefined =>
+  isSole(interval) ? { key: interval.from.key } : undefined;
+
+/** Whether each interval contains a single key. */
+export const isList = (keys: KeySet): boolean => keys.every(isSole);
 
 /** The interval of all values of one type: comparisons hold within it (L7). */
 function ofType(value: Value): { readonly from: Cut; readonly to: Cut | undefined } {
@@ -133,20 +143,18 @@ export function unionOf(sets: readonly KeySet[]): KeySet {
   return union;
 }
 
+/** It searches in the longer set, so one key and a rule's long list cost little. */
 export function intersectionOf(a: KeySet, b: KeySet): KeySet {
+  const [few, many] = a.length < b.length ? [a, b] : [b, a];
   const shared: Interval[] = [];
-  let indexOfA = 0;
-  let indexOfB = 0;
-  for (;;) {
-    const [ofA, ofB] = [a[indexOfA], b[indexOfB]];
-    if (ofA === undefined || ofB === undefined) return shared;
-    const from = compareCuts(ofA.from, ofB.from) < 0 ? ofB.from : ofA.from;
-    const endsFirst = compareEnds(ofA.to, ofB.to) < 0;
-    const to = endsFirst ? ofA.to : ofB.to;
-    if (compareEnds(from, to) < 0) shared.push({ from, to });
-    if (endsFirst) indexOfA += 1;
-    else indexOfB += 1;
+  for (const one of few) {
+    let at = partitionPoint(0, many.length, (place) => compareEnds(many[place]?.to, one.from) <= 0);
+    for (let other = many[at]; other !== undefined && compareEnds(other.from, one.to) < 0; other = many[++at]) {
+      const from = compareCuts(one.from, other.from) < 0 ? other.from : one.from;
+      shared.push({ from, to: compareEnds(one.to, other.to) < 0 ? one.to : other.to });
+    }
   }
+  return shared;
 }
 
 export function complementOf(set: KeySet): KeySet {

@@ -20,8 +20,8 @@ export interface OrderField {
 export type OrderKeys = readonly (Value | undefined)[];
 
 /** A document with its sort keys, read once for many comparisons. */
-export interface Ranked {
-  readonly document: StoredDocument;
+export interface Ranked<Document extends Pick<StoredDocument, 'id'> = Pick<StoredDocument, 'id'>> {
+  readonly document: Document;
   readonly keys: OrderKeys;
 }
 
@@ -66,6 +66,6 @@ export function* sortDocuments(
   order: readonly OrderField[],
 ): Steps<readonly StoredDocument[]> {
   const keysOf = compileKeys(order);
-  const ranked = yield* mapped(documents, (document): Ranked => ({ document, keys: keysOf(document) }));
+  const ranked = yield* mapped(documents, (document): Ranked<StoredDocument> => ({ document, keys: keysOf(document) }));
   return yield* mapped(yield* sorted(ranked, compileRankedOrder(order)), ({ document }) => document);
 }

@@ -7,15 +7,15 @@
 import { PayloadTooLargeError } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
 import type { Steps } from '../../environment/turns.ts';
+import { groupMatches } from '../aggregates/group-matches.ts';
 import {
   checkGroupCount,
   compareGroups,
   type Group,
-  Grouping,
+  type Grouping,
   type GroupingDefinition,
 } from '../aggregates/grouping.ts';
 import { compileFilter, type Predicate } from '../filters/filter.ts';
-import { matching } from '../indexes/query-plan.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { CountedList, itemsBetween, type ListNode } from '../structures/counted-list.ts';
 import type { FirstVersion } from './missed-changes.ts';
@@ -76,11 +76,8 @@ function checkSizes(count: number, bytes: number): void {
     );
 }
 
-/** Computations in one step: a millisecond, or some if they sort decimals. */
-const computationsAtOnce = 512;
-
 export class LiveAggregate implements LiveQuery<Groups, GroupsChange> {
-  readonly isServedByIndex = false;
+  readonly isServedByIndex: boolean;
   readonly #definition: Watched;
   readonly #isMatch: Predicate;
   readonly #grouping: Grouping;
@@ -92,29 +89,20 @@ export class LiveAggregate implements LiveQuery<Groups, GroupsChange> {
    */
   static *read(definition: LiveAggregateDefinition, first: FirstVersion): Steps<LiveAggregate> {
     const { reader, missed, hasReaders } = first;
-    const { collection, filter } = definition;
-    const grouping = new Grouping(definition.grouping, true);
-    let matches = 0;
-    const atOnce = Math.ceil(computationsAtOnce / (1 + definition.grouping.compute.length));
-    for (const documents of matching(reader, collection, filter)) {
-      for (const [index, document] of documents.entries()) {
-        if (index % atOnce === atOnce - 1) yield;
-        grouping.add(document);
-      }
-      matches += documents.length;
-      if (!hasReaders) {
-        checkMatches(definition, matches);
-        checkSizes(grouping.size, grouping.bytes);
-      }
-      yield;
-    }
-    const aggregate = new LiveAggregate(definition, grouping, new CountedList(grouping.groups()));
+    const check = (grouping: Grouping, documentsRead: number) => {
+      if (hasReaders) return;
+      checkMatches(definition, documentsRead);
+      checkSizes(grouping.size, grouping.bytes);
+    };
+    const { grouping, isFromKeys } = yield* groupMatches(reader, definition, { mayShrink: true, check });
+    const aggregate = new LiveAggregate(definition, grouping, new CountedList(grouping.groups()), isFromKeys);
     aggregate.apply(yield* missed.take((changes) => aggregate.apply(changes)));
     if (!hasReaders) checkSize(aggregate.result);
     return aggregate;
   }
 
-  private constructor(definition: Watched, grouping: Grouping, sorted: CountedList<Group>) {
+  private constructor(definition: Watched, grouping: Grouping, sorted: CountedList<Group>, isServedByIndex = false) {
+    this.isServedByIndex = isServedByIndex;
     this.#definition = definition;
     this.#isMatch = compileFilter(definition.filter);
     this.#grouping = grouping;

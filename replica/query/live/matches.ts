@@ -10,8 +10,9 @@ import { compileFilter, type Predicate } from '../filters/filter.ts';
 import { compilePrecedes, type Precedes } from '../filters/order.ts';
 import { withoutHidden } from '../hidden-fields.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
-import { costOfMatching, inOrder, orderedPlan, sortedMatches } from '../indexes/query-plan.ts';
-import { readPage } from '../pages/page.ts';
+import { inOrder, orderedPlan, sortedMatches } from '../indexes/ordered-plan.ts';
+import { Planner } from '../indexes/planner.ts';
+import { costOfMatching, countMatches } from '../indexes/query-plan.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { CountedList } from '../structures/counted-list.ts';
 import { DocumentList } from './document-list.ts';
@@ -133,12 +134,11 @@ export class Matches {
   }
 
   *#readFirst(reader: DocumentReader, most: number): Steps<void> {
-    const { collection, filter, order, isCounted } = this.#definition;
+    const { collection, filter, isCounted } = this.#definition;
     if (this.#isCount) this.#isIndexed = costOfMatching(reader, collection, filter).isExact;
     const total = this.#isCount ? undefined : yield* this.#read(reader, this.#first + this.#slack, most);
     if (total !== undefined) this.#total = total;
-    else if (this.#isCount || isCounted !== false)
-      this.#total = yield* (yield* readPage(reader, { collection, filter, order, first: 0 })).totalCount();
+    else if (this.#isCount || isCounted !== false) this.#total = yield* countMatches(reader, collection, filter);
   }
 
   /**
@@ -166,9 +166,9 @@ export class Matches {
    */
   *#window(reader: DocumentReader, wanted: number): Steps<Window | undefined> {
     const { collection, filter, order } = this.#definition;
-    const plan = orderedPlan(reader, collection, filter, order, wanted);
+    const plan = orderedPlan(new Planner(reader, collection, filter), order, wanted);
     if (plan === undefined) return undefined;
-    const isExact = plan.isMatch === undefined;
+    const { isExact } = plan;
     const entries = plan.entries.length;
     const to = isExact ? entries : Math.min(entries, plan.longestWalk);
     // Empty ranges tell nothing about their length: a successor begins with them, whatever its state has (P95).
@@ -176,13 +176,13 @@ export class Matches {
     // Only exact ranges tell at which place the list ends.
     const from = isExact ? this.#list.length : 0;
     const found: StoredDocument[] = [];
-    for (const documents of inOrder(reader, collection, plan, [from, to], wanted - from, plan.entries)) {
+    for (const documents of inOrder(plan, [from, to], wanted - from)) {
       for (const document of documents) found.push(document);
       yield;
     }
     const isFull = from + found.length === wanted;
     if (!isFull && to < entries) return undefined;
-    reader.noteQuery('index');
+    plan.planner.note(plan.ranges, order);
     const next = found.slice(this.#list.length - from);
     return { next, total: isExact ? entries : isFull ? undefined : found.length };
   }

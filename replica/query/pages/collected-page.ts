@@ -1,32 +1,40 @@
-/** A page read without an index of its order: gathers all matches, and sorts them as far as the page needs. */
-import { done, type Steps } from '../../environment/turns.ts';
-import { compileKeys, compileRankedOrder } from '../filters/order.ts';
-import type { DocumentReader } from '../indexes/document-reader.ts';
-import { matching } from '../indexes/query-plan.ts';
+/**
+ * A page read without an index of its order: gathers the sort keys of all matches, and sorts them as far as the page
+ * needs. The keys come from an index if it has them.
+ */
+import { BadUserInputError } from '../../../common/errors.ts';
+import { limits } from '../../../common/limits.ts';
+import { done, mapped, type Steps } from '../../environment/turns.ts';
+import { compileKeys, compileRankedOrder, type OrderField, type Ranked } from '../filters/order.ts';
+import { compileEntryKeys } from '../indexes/index-order.ts';
+import { entriesAtOnce, passingEntries } from '../indexes/index-ranges.ts';
+import type { Planner } from '../indexes/planner.ts';
+import { candidatesOf, matchesBy } from '../indexes/query-plan.ts';
+import type { StoredDocument } from '../stored-document.ts';
 import { compileCursorOrder } from './cursor.ts';
 import { Least } from './least.ts';
-import type { Page, PageCut, PageRequest } from './page-request.ts';
+import type { Page, PageCut } from './page-request.ts';
 
+/** @throws {BadUserInputError} the offset skips too many matches */
 export function* collectedPage(
-  reader: DocumentReader,
-  request: PageRequest,
-  { first, last, after, before }: PageCut,
+  planner: Planner,
+  order: readonly OrderField[],
+  { first, last, after, before, offset }: PageCut,
 ): Steps<Page> {
-  const { collection, filter, order } = request;
   const compareToCursor = compileCursorOrder(order);
-  const keysOf = compileKeys(order);
   const compare = compileRankedOrder(order);
   // Without `first`, the last documents are the least in the reverse order.
   const isFromEnd = first === undefined && last !== undefined;
-  const least = new Least(first ?? last ?? Number.POSITIVE_INFINITY, isFromEnd ? (a, b) => compare(b, a) : compare);
+  const size = first ?? last ?? Number.POSITIVE_INFINITY;
+  const least = new Least(offset + size, isFromEnd ? (a, b) => compare(b, a) : compare);
+  const whole = new Map<string, StoredDocument>();
   let totalCount = 0;
   let passedBefore = 0;
   let passedAfter = 0;
   let between = 0;
-  for (const matches of matching(reader, collection, filter)) {
+  for (const matches of rankedMatches(planner, order, size, whole)) {
     totalCount += matches.length;
-    for (const document of matches) {
-      const ranked = { document, keys: keysOf(document) };
+    for (const ranked of matches) {
       if (after !== undefined && (compareToCursor(ranked, after) ?? 1) <= 0) passedBefore += 1;
       else if (before !== undefined && (compareToCursor(ranked, before) ?? -1) >= 0) passedAfter += 1;
       else {
@@ -34,18 +42,55 @@ export function* collectedPage(
         least.add(ranked);
       }
     }
+    if (Math.min(between, offset) > limits.sortedOffset) throw offsetTooLarge();
     if (least.isFull) yield* least.reduce();
     yield;
   }
 
-  const documents = (yield* least.reduce()).map(({ document }) => document);
-  if (isFromEnd) documents.reverse();
+  const cut = (yield* least.reduce()).slice(offset);
+  if (isFromEnd) cut.reverse();
+  else if (last !== undefined) cut.splice(0, cut.length - last);
+  const { reader, collection } = planner;
+  const read = ({ document: { id } }: Ranked) => whole.get(id) ?? reader.get(collection, id);
+  const skipped = Math.min(between, offset);
   return {
-    documents:
-      first !== undefined && last !== undefined ? documents.slice(Math.max(0, documents.length - last)) : documents,
+    documents: (yield* mapped(cut, read, entriesAtOnce)).filter((document) => document !== undefined),
     order,
-    hasNextPage: () => done(first === undefined ? passedAfter > 0 : between > first),
-    hasPreviousPage: () => done(last === undefined ? passedBefore > 0 : between > last),
+    hasNextPage: () => done(first === undefined ? passedAfter > 0 : between > offset + first),
+    hasPreviousPage: () => done(last === undefined ? passedBefore + skipped > 0 : between > last),
     totalCount: () => done(totalCount),
   };
 }
+
+/**
+ * @param size of the page
+ * @param whole gets the matches, if the page takes so many of them that a second reading would cost more
+ */
+function* rankedMatches(
+  planner: Planner,
+  order: readonly OrderField[],
+  size: number,
+  whole: Map<string, StoredDocument>,
+): Generator<readonly Ranked[], void, undefined> {
+  const paths = order.map(({ path }) => path);
+  const search = planner.search(paths, order);
+  if (planner.isFromKeys(search, paths)) {
+    const keysOf = compileEntryKeys(search.fit.shape, planner.conjunction, paths);
+    for (const entries of passingEntries(search))
+      yield entries.map((entry) => ({ document: entry, keys: keysOf(entry.key, entry.id) }));
+    return;
+  }
+  const keysOf = compileKeys(order);
+  const candidates = search === undefined ? planner.reader.count(planner.collection) : candidatesOf(search);
+  const isWhole = candidates <= 2 * size;
+  for (const matches of matchesBy(planner, search, isWhole ? undefined : paths)) {
+    if (isWhole) for (const document of matches) whole.set(document.id, document);
+    yield matches.map((document) => ({ document: { id: document.id }, keys: keysOf(document) }));
+  }
+}
+
+const offsetTooLarge = () =>
+  new BadUserInputError(
+    'offset',
+    `may be at most ${limits.sortedOffset} unless an index has the order: add one, or continue with a cursor`,
+  );

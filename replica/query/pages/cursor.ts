@@ -88,7 +88,7 @@ export function compileCursorOrder(
 }
 
 /** @returns less than 0 if the value is before the cursor's; undefined if the cursor cannot tell */
-export function compareToKey(value: Value | undefined, key: CursorKey): number | undefined {
+function compareToKey(value: Value | undefined, key: CursorKey): number | undefined {
   if (key.shortened !== undefined && value !== undefined && valueType(value) === key.shortened) {
     const known = typeof value === 'string' && typeof key.value === 'string' && !value.startsWith(key.value);
     if (!known) return undefined;

@@ -1,34 +1,31 @@
 /** A page read from an index that has the order of the query, whether all entries match or each must be tested. */
 import { done, type Steps } from '../../environment/turns.ts';
-import { compareValues } from '../../values/value.ts';
 import type { OrderField } from '../filters/order.ts';
-import type { DocumentReader } from '../indexes/document-reader.ts';
-import type { OrderedEntries } from '../indexes/ordered-entries.ts';
-import { inOrder, matching, type OrderedPlan } from '../indexes/query-plan.ts';
+import { compileEntryKeys } from '../indexes/index-order.ts';
+import { inOrder, type OrderedPlan } from '../indexes/ordered-plan.ts';
+import { countMatches } from '../indexes/query-plan.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { collectedPage } from './collected-page.ts';
-import { type Cursor, compareToKey } from './cursor.ts';
-import type { Page, PageCut, PageRequest } from './page-request.ts';
+import { type Cursor, compileCursorOrder } from './cursor.ts';
+import { answer, type Page, type PageCut } from './page-request.ts';
 
-export function* orderedPage(
-  reader: DocumentReader,
-  request: PageRequest,
-  cut: PageCut,
-  plan: OrderedPlan,
-): Steps<Page> {
-  const { order } = request;
-  const { first, last } = cut;
-  reader.noteQuery('index');
-  const matches = new OrderedMatches(reader, request, cut, plan);
-  const { length } = plan.entries;
-  const [start, end] = placesBetween(plan.entries, order, cut);
+type Places = readonly [from: number, to: number];
+
+export function* orderedPage(plan: OrderedPlan, order: readonly OrderField[], cut: PageCut): Steps<Page> {
+  const { planner, entries, isExact } = plan;
+  const { first, last, offset } = cut;
+  const matches = new OrderedMatches(plan, order, cut);
+  const [start, end] = placesBetween(plan, order, cut);
   const isFromEnd = first === undefined && last !== undefined;
-  // One document more than wanted tells whether there is another page.
-  const enough = (first ?? last ?? Number.POSITIVE_INFINITY) + 1;
-  const found = yield* matches.read(isFromEnd ? [end, start] : [start, end], enough, plan.entries);
-  if (found === undefined) return yield* collectedPage(reader, request, cut);
-  const hasMore = found.length === enough;
-  if (hasMore) found.pop();
+  const size = first ?? last ?? Number.POSITIVE_INFINITY;
+  // Q25. Exact entries tell where the page begins, and whether there is another. Otherwise, one more match tells.
+  const begin = isExact ? Math.min(end, start + offset) : start;
+  const places: Places = isFromEnd ? [end, begin] : [begin, end];
+  const found = yield* isExact ? matches.read(places, size) : matches.read(places, size + 1, offset);
+  if (found === undefined) return yield* collectedPage(planner, order, cut);
+  planner.note(plan.ranges, order);
+  const hasMore = isExact ? end - begin > size : found.length > size;
+  if (found.length > size) found.pop();
   const documents = isFromEnd
     ? found.reverse()
     : found.slice(last === undefined ? 0 : Math.max(0, found.length - last));
@@ -36,14 +33,21 @@ export function* orderedPage(
   return {
     documents,
     order,
-    hasNextPage: () => (first === undefined ? matches.areAtLeast(1, [end, length], 'hasNextPage') : done(hasMore)),
+    hasNextPage: () =>
+      first === undefined ? matches.areAtLeast(1, [end, entries.length], 'hasNextPage') : done(hasMore),
     hasPreviousPage() {
       if (isFromEnd) return done(hasMore);
+      // An offset has skipped the first match before the end, if a cursor has not.
+      if (offset > 0) return found.length > 0 ? done(true) : matches.areAtLeast(1, [end, 0], 'hasPreviousPage');
       if (last === undefined) return matches.areAtLeast(1, [start, 0], 'hasPreviousPage');
       if (found.length > last) return done(true);
       return hasMore ? matches.areAtLeast(last + 1, [start, end], 'hasPreviousPage') : done(false);
     },
-    totalCount: () => (plan.isMatch === undefined ? done(length) : matches.count()),
+    totalCount() {
+      if (isExact) return done(entries.length);
+      const hasAll = !hasMore && offset === 0 && end - start === entries.length;
+      return hasAll ? done(found.length) : countMatches(planner.reader, planner.collection, planner.filter);
+    },
   };
 }
 
@@ -52,28 +56,22 @@ export function* orderedPage(
  * function a hidden class in the old generation, which would keep the whole request alive until a full collection.
  */
 class OrderedMatches {
-  readonly #reader: DocumentReader;
-  readonly #request: PageRequest;
-  readonly #cut: PageCut;
   readonly #plan: OrderedPlan;
+  readonly #order: readonly OrderField[];
+  readonly #cut: PageCut;
 
-  constructor(reader: DocumentReader, request: PageRequest, cut: PageCut, plan: OrderedPlan) {
-    this.#reader = reader;
-    this.#request = request;
-    this.#cut = cut;
+  constructor(plan: OrderedPlan, order: readonly OrderField[], cut: PageCut) {
     this.#plan = plan;
+    this.#order = order;
+    this.#cut = cut;
   }
 
   /** As many as are wanted, if there are so many. L22: undefined if the plan's longest walk does not tell. */
-  *read(
-    [from, to]: readonly [from: number, to: number],
-    wanted: number,
-    entries?: OrderedEntries,
-  ): Steps<StoredDocument[] | undefined> {
+  *read([from, to]: Places, wanted: number, skipped = 0): Steps<StoredDocument[] | undefined> {
     const { longestWalk } = this.#plan;
     const end = from < to ? Math.min(to, from + longestWalk) : Math.max(to, from - longestWalk);
     const found: StoredDocument[] = [];
-    for (const matches of inOrder(this.#reader, this.#request.collection, this.#plan, [from, end], wanted, entries)) {
+    for (const matches of inOrder(this.#plan, [from, end], wanted, skipped)) {
       for (const document of matches) found.push(document);
       if (found.length < wanted) yield;
     }
@@ -84,52 +82,31 @@ class OrderedMatches {
    * Whether at least `count` documents match between two places.
    * @param question the property of the page that this answers
    */
-  *areAtLeast(
-    count: number,
-    [from, to]: readonly [from: number, to: number],
-    question: 'hasNextPage' | 'hasPreviousPage',
-  ): Steps<boolean> {
-    if (this.#plan.isMatch === undefined) return Math.abs(to - from) >= count;
+  *areAtLeast(count: number, [from, to]: Places, question: 'hasNextPage' | 'hasPreviousPage'): Steps<boolean> {
+    if (this.#plan.isExact) return Math.abs(to - from) >= count;
     const found = yield* this.read([from, to], count);
     if (found !== undefined) return found.length === count;
-    const page = yield* collectedPage(this.#reader, this.#request, this.#cut);
-    return yield* page[question]();
-  }
-
-  *count(): Steps<number> {
-    const { collection, filter } = this.#request;
-    let count = 0;
-    for (const matches of matching(this.#reader, collection, filter)) {
-      count += matches.length;
-      yield;
-    }
-    return count;
+    return yield* answer(collectedPage(this.#plan.planner, this.#order, this.#cut), question);
   }
 }
 
 /** The range of places between the cursors. */
-function placesBetween(
-  entries: OrderedEntries,
-  order: readonly OrderField[],
-  { after, before }: PageCut,
-): readonly [start: number, end: number] {
-  const start = after === undefined ? 0 : placeOf(entries, order, after, (compared) => (compared ?? 1) <= 0);
+function placesBetween(plan: OrderedPlan, order: readonly OrderField[], { after, before }: PageCut): Places {
+  const start = after === undefined ? 0 : placeOf(plan, order, after, (compared) => (compared ?? 1) <= 0);
   const end =
-    before === undefined ? entries.length : placeOf(entries, order, before, (compared) => (compared ?? -1) < 0);
+    before === undefined ? plan.entries.length : placeOf(plan, order, before, (compared) => (compared ?? -1) < 0);
   return [start, Math.max(start, end)];
 }
 
 /** The number of entries before a cursor, or up to it: `passes` decides by the comparison with the cursor. */
 function placeOf(
-  entries: OrderedEntries,
+  { planner, ranges, entries }: OrderedPlan,
   order: readonly OrderField[],
-  { id: cursorId, keys: [cursorKey] }: Cursor,
+  cursor: Cursor,
   passes: (compared: number | undefined) => boolean,
 ): number {
-  const sign = order[0]?.direction === 'DESC' ? -1 : 1;
-  return entries.countWhile((key, id) => {
-    const compared = cursorKey === undefined ? 0 : compareToKey(key, cursorKey);
-    if (compared === 0) return passes(compareValues(id, cursorId));
-    return passes(compared && compared * sign);
-  });
+  const compareToCursor = compileCursorOrder(order);
+  const paths = order.map(({ path }) => path);
+  const keysOf = compileEntryKeys(ranges.fit.shape, planner.conjunction, paths);
+  return entries.countWhile((key, id) => passes(compareToCursor({ document: { id }, keys: keysOf(key, id) }, cursor)));
 }

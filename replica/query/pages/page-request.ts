@@ -14,6 +14,8 @@ export interface PageRequest {
   readonly after?: string | undefined;
   readonly last?: number | undefined;
   readonly before?: string | undefined;
+  /** How many matches are left out at the start, or after the cursor `after`. It cannot be combined with `last`. */
+  readonly offset?: number | undefined;
 }
 
 /** What is beside `documents` may cost more than they do, so it is computed when it is asked for. */
@@ -31,4 +33,10 @@ export interface PageCut {
   readonly last: number | undefined;
   readonly after: Cursor | undefined;
   readonly before: Cursor | undefined;
+  readonly offset: number;
+}
+
+/** Reads a page to learn one thing about it. */
+export function* answer(page: Steps<Page>, question: 'hasNextPage' | 'hasPreviousPage'): Steps<boolean> {
+  return yield* (yield* page)[question]();
 }

@@ -5,40 +5,74 @@
  * L22. If an index has the order, a page costs its length, plus the entries that do not match among as many matches;
  *      but at most twice the documents that the filter's own indexes find. The properties beside the page are
  *      computed on demand.
+ * Q25. `offset` leaves out matches after the cursors have cut them, and before `first` does.
  */
 
 import { BadUserInputError } from '../../../common/errors.ts';
+import { limits } from '../../../common/limits.ts';
 import type { Steps } from '../../environment/turns.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
-import { orderedPlan } from '../indexes/query-plan.ts';
+import { orderedPlan } from '../indexes/ordered-plan.ts';
+import { Planner } from '../indexes/planner.ts';
+import { countMatches } from '../indexes/query-plan.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { collectedPage } from './collected-page.ts';
 import { type Cursor, completeCursor, decodeCursor } from './cursor.ts';
 import { orderedPage } from './ordered-page.ts';
-import type { Page, PageRequest } from './page-request.ts';
+import { answer, type Page, type PageCut, type PageRequest } from './page-request.ts';
 
 /**
  * @param documentOf finds the document of a cursor; undefined if the reader of the page may not know its values
- * @throws {BadUserInputError} if `after` or `before` is not a cursor of this order, or `first` or `last` is below 0
+ * @throws {BadUserInputError} if `after` or `before` is not a cursor of this order, a number is below 0, `offset` comes
+ * with `last`, or it is too large to sort for
  */
 export function* readPage(
   reader: DocumentReader,
   request: PageRequest,
   documentOf: DocumentOf = (id) => reader.get(request.collection, id),
 ): Steps<Page> {
-  const { collection, filter, order, first, last } = request;
+  const { first, last, offset = 0 } = request;
   checkCount(first, 'first');
   checkCount(last, 'last');
+  checkOffset(offset, last);
   const after = cursorGiven(documentOf, request, 'after');
   const before = cursorGiven(documentOf, request, 'before');
-  const cut = { first, last, after, before };
-  const plan = orderedPlan(reader, collection, filter, order, (first ?? last ?? Number.POSITIVE_INFINITY) + 1);
-  return yield* plan === undefined ? collectedPage(reader, request, cut) : orderedPage(reader, request, cut, plan);
+  const cut = { first, last, after, before, offset };
+  return (first ?? last) === 0 ? emptyPage(reader, request, cut) : yield* plannedPage(reader, request, cut);
+}
+
+function plannedPage(reader: DocumentReader, { collection, filter, order }: PageRequest, cut: PageCut): Steps<Page> {
+  const { first, last, offset } = cut;
+  const planner = new Planner(reader, collection, filter);
+  const wanted = offset > limits.sortedOffset ? undefined : offset + (first ?? last ?? Number.POSITIVE_INFINITY) + 1;
+  const plan = orderedPlan(planner, order, wanted);
+  return plan === undefined ? collectedPage(planner, order, cut) : orderedPage(plan, order, cut);
+}
+
+/** Nearly always, the caller only wants the count, which needs no order. */
+function emptyPage(reader: DocumentReader, request: PageRequest, cut: PageCut): Page {
+  return {
+    documents: [],
+    order: request.order,
+    hasNextPage: () => answer(plannedPage(reader, request, cut), 'hasNextPage'),
+    hasPreviousPage: () => answer(plannedPage(reader, request, cut), 'hasPreviousPage'),
+    totalCount: () => countMatches(reader, request.collection, request.filter),
+  };
 }
 
 /** @throws {BadUserInputError} */
-export function checkCount(count: number | undefined, argument: 'first' | 'last'): void {
+export function checkCount(count: number | undefined, argument: 'first' | 'last' | 'offset'): void {
   if (count !== undefined && count < 0) throw new BadUserInputError(argument, `must be 0 or more, not ${count}`);
+}
+
+function checkOffset(offset: number, last: number | undefined): void {
+  checkCount(offset, 'offset');
+  if (!Number.isSafeInteger(offset)) throw new BadUserInputError('offset', `must be a whole number, not ${offset}`);
+  if (offset > 0 && last !== undefined)
+    throw new BadUserInputError(
+      'offset',
+      'counts from the start: give `first` instead of `last`, or reverse the order',
+    );
 }
 
 type DocumentOf = (id: string) => StoredDocument | undefined;

@@ -20,6 +20,8 @@ import { AttachmentToken, type Value, type ValueObject } from '../../../replica/
 
 export type Write =
   | { readonly kind: 'upsert'; readonly id: string; readonly fields: ValueObject }
+  /** Creates the document on a replica that has seen nothing of it, so it has two creators. */
+  | { readonly kind: 'rival'; readonly id: string; readonly fields: ValueObject }
   | { readonly kind: 'set'; readonly id: string; readonly path: Path; readonly value: Value }
   /** Increments the counter `counted`. */
   | { readonly kind: 'count'; readonly id: string; readonly by: number }
@@ -123,6 +125,12 @@ export class Store implements DocumentReader {
       case 'remove':
         draft.remove();
         break;
+      case 'rival': {
+        const rival = { ...writer(this.#number), origin: 'rival.aaaaaaaa', covers: () => false };
+        const created = new DocumentDraft(undefined, rival);
+        created.upsert(write.fields, 'MERGE', isCounter);
+        return applyOperations(state, created.operations, rival);
+      }
       case 'rewrite':
         return applyOperations(state, [], writer(this.#number));
     }

@@ -262,6 +262,7 @@ function counting(store: Store): DocumentReader & { read: number; scans: number 
     },
     collections: () => store.collections(),
     count: (collection) => store.count(collection),
+    indexes: (collection) => store.indexes(collection),
     index: (collection, path) => store.index(collection, path),
     documentsWith: (attachment) => store.documentsWith(attachment),
     noteQuery: (how) => store.noteQuery(how),

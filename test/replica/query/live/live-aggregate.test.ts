@@ -119,8 +119,8 @@ describe('LiveAggregate', () => {
       aggregate.apply(store.turn(added.map(({ id }) => ({ kind: 'remove', id }))));
       return [...bytes, aggregate.result.bytes];
     };
-    expect(bytesOf([{ kind: 'sum', path: ['a'] }])).toEqual([514, 514, 514]);
-    expect(bytesOf([{ kind: 'max', path: ['a'] }])).toEqual([530, 16_530, 530]);
+    expect(bytesOf([{ kind: 'sum', path: ['a'] }])).toEqual([512, 512, 512]);
+    expect(bytesOf([{ kind: 'max', path: ['a'] }])).toEqual([528, 16_528, 528]);
   });
 
   it('L68: refuses to take more memory than the limit, also if it grows later', () => {
@@ -144,7 +144,11 @@ describe('LiveAggregate', () => {
     const store = storeOf(Object.fromEntries(fields));
     const byA = define({ grouping: { groupBy: [['a']], compute: [] } });
     expect(() => atOnce(read(store, byA))).toThrow(/more than 10000 groups/);
-    expect(() => atOnce(read(store, define({ most: limits.pageSize })))).toThrow(/at most 10000 documents/);
-    expect(shownBy(atOnce(read(store, define({}))))).toEqual(['[[],10001,[]]']);
+    const summed = { groupBy: [], compute: [{ kind: 'sum', path: ['a'] }] } as const;
+    expect(() => atOnce(read(store, define({ grouping: summed, most: limits.pageSize })))).toThrow(
+      /at most 10000 documents/,
+    );
+    // A count comes from an index, and reads none.
+    expect(shownBy(atOnce(read(store, define({ most: limits.pageSize }))))).toEqual(['[[],10001,[]]']);
   });
 });

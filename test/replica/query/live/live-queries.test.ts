@@ -32,6 +32,7 @@ const viewOf =
   (): DocumentReader & Disposable => ({
     ...withoutIndexes(store),
     all: (collection) => all.all(collection),
+    indexes: (collection) => store.indexes(collection),
     index: (collection, path) => store.index(collection, path),
     noteQuery: (how) => store.noteQuery(how),
     [Symbol.dispose]: () => {},
@@ -193,9 +194,7 @@ describe('LiveQueries', () => {
     for (const first of [undefined, 3]) {
       const definition = define({ order: [{ path: ['a'], direction: 'ASC' }], first });
       const prepare = () => atOnce(live.documents.prepare(definition, viewOf(store, tooMany)));
-      expect(prepare).toThrow(
-        /at most 100000 documents: filter more narrowly, or give `first`, .* and filter by no other/,
-      );
+      expect(prepare).toThrow(/at most 100000 documents: filter more narrowly, or give `first` and add an index/);
     }
     expect(live.size).toEqual({ queries: 0, readers: 0 });
     const counted = define({ filter: { kind: 'exists', path: ['a'], value: true }, first: 0, isCounted: true });

@@ -1,0 +1,97 @@
+/**
+ * Groups the matches of a filter.
+ * Q22. If one index decides the filter and has all fields that the groups read, counts, minima and maxima come from its
+ *      keys. They cost by the number of different keys, and read no document.
+ */
+import type { Steps } from '../../environment/turns.ts';
+import { formAt, isIdPath } from '../filters/fields.ts';
+import type { Filter } from '../filters/filter.ts';
+import type { Key } from '../filters/key-set.ts';
+import type { DocumentReader } from '../indexes/document-reader.ts';
+import { placeOfValue } from '../indexes/index-fit.ts';
+import { compileEntryKeys } from '../indexes/index-order.ts';
+import { alikeEntries, type IndexRanges } from '../indexes/index-ranges.ts';
+import { Planner } from '../indexes/planner.ts';
+import { matchesBy } from '../indexes/query-plan.ts';
+import { Grouping, type GroupingDefinition, readPaths } from './grouping.ts';
+
+export interface GroupedQuery {
+  readonly collection: string;
+  readonly filter: Filter | undefined;
+  readonly grouping: GroupingDefinition;
+}
+
+export interface GroupingOptions {
+  /** Whether documents will be removed from the groups. */
+  readonly mayShrink: boolean;
+  /** Is called after each batch, and may throw. */
+  readonly check: (grouping: Grouping, documentsRead: number) => void;
+}
+
+/** Computations in one step: a millisecond, or some if they sort decimals. */
+const computationsAtOnce = 512;
+
+export function* groupMatches(
+  reader: DocumentReader,
+  { collection, filter, grouping: definition }: GroupedQuery,
+  options: GroupingOptions,
+): Steps<{ readonly grouping: Grouping; readonly isFromKeys: boolean }> {
+  const paths = readPaths(definition);
+  const planner = new Planner(reader, collection, filter);
+  const wanted = mayUseKeys(definition, options.mayShrink) ? paths : undefined;
+  const search = planner.search(
+    wanted,
+    paths.map((path) => ({ path, direction: 'ASC' })),
+  );
+  if (planner.isFromKeys(search, wanted)) {
+    const grouping = yield* groupKeys(planner, search, definition, options);
+    if (grouping !== undefined) return { grouping, isFromKeys: true };
+  }
+  const grouping = new Grouping(definition, options.mayShrink);
+  const atOnce = Math.ceil(computationsAtOnce / (1 + definition.compute.length));
+  let read = 0;
+  for (const documents of matchesBy(planner, search, paths)) {
+    for (const document of documents) {
+      grouping.add(document);
+      read += 1;
+      if (read % atOnce === 0) yield;
+    }
+    options.check(grouping, read);
+    yield;
+  }
+  return { grouping, isFromKeys: false };
+}
+
+/** A key does not tell how a decimal is spelt, and extremes that may shrink keep a value for each document. */
+const mayUseKeys = (definition: GroupingDefinition, mayShrink: boolean): boolean =>
+  definition.compute.every(({ kind }) => !mayShrink && (kind === 'min' || kind === 'max')) &&
+  readPaths(definition).every((path) => formAt(path) !== 'decimal' && !isIdPath(path));
+
+/** Undefined if a key does not tell the values of its documents. */
+function* groupKeys(
+  { conjunction }: Planner,
+  ranges: IndexRanges,
+  definition: GroupingDefinition,
+  { mayShrink, check }: GroupingOptions,
+): Steps<Grouping | undefined> {
+  const { shape } = ranges.fit;
+  const paths = readPaths(definition);
+  const keysOf = compileEntryKeys(shape, conjunction, paths);
+  const grouping = new Grouping(definition, mayShrink);
+  for (const batch of alikeEntries(ranges, Math.max(0, ...paths.map((path) => placeOfValue(shape, path) + 1)))) {
+    for (const { key, count } of batch) {
+      const keys = keysOf(key, '');
+      if (!keys.every(isOwnValue)) return undefined;
+      grouping.addAlike(keys, count);
+    }
+    check(grouping, 0);
+    yield;
+  }
+  return grouping;
+}
+
+/** A large number may be a float or an integer, and a form puts a text that it cannot read into a list. */
+function isOwnValue(key: Key): boolean {
+  if (typeof key === 'number') return Math.abs(key) <= Number.MAX_SAFE_INTEGER;
+  return key === null || (typeof key !== 'object' && typeof key !== 'bigint');
+}

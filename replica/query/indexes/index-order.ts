@@ -1,0 +1,58 @@
+/** Whether the entries of an index have the order of a query, and what they tell about it. */
+import type { Path } from '../../values/keypath.ts';
+import { isIdPath } from '../filters/fields.ts';
+import type { Key } from '../filters/key-set.ts';
+import type { OrderField, OrderKeys } from '../filters/order.ts';
+import { type Conjunction, fixedKeyAt, samePath } from './conditions.ts';
+import { type IndexFit, placeOfValue } from './index-fit.ts';
+import type { IndexShape } from './index-shape.ts';
+import type { IndexOrder } from './ordered-entries.ts';
+
+/** An order without the fields that decide nothing among the matches. */
+export interface PlainOrder extends Omit<IndexOrder, 'leading'> {
+  readonly paths: readonly Path[];
+}
+
+/** Undefined if no index can have the order: its fields go in both directions, or one comes after `_id`. */
+export function plainOrder(order: readonly OrderField[], conjunction: Conjunction): PlainOrder | undefined {
+  const last = order.at(-1);
+  const tie = last !== undefined && isIdPath(last.path) ? last : undefined;
+  const areIdsFalling = tie?.direction === 'DESC';
+  const paths: Path[] = [];
+  let areKeysFalling: boolean | undefined;
+  for (const { path, direction } of tie === undefined ? order : order.slice(0, -1)) {
+    if (isIdPath(path)) return undefined;
+    if (fixedKeyAt(conjunction, path) !== undefined || paths.some((other) => samePath(other, path))) continue;
+    areKeysFalling ??= direction === 'DESC';
+    if (areKeysFalling !== (direction === 'DESC')) return undefined;
+    paths.push(path);
+  }
+  return { paths, areKeysFalling: areKeysFalling ?? areIdsFalling, areIdsFalling };
+}
+
+/** Q1. The index must end with the order's fields, and the filter must list the keys of all fields before them. */
+export function orderIn({ shape, equal }: IndexFit, order: PlainOrder): IndexOrder | undefined {
+  const { paths, areKeysFalling, areIdsFalling } = order;
+  const { fields } = shape;
+  const isById = fields.length === 1 && fields.every(({ path }) => isIdPath(path));
+  const leading = (isById ? 0 : fields.length) - paths.length;
+  const hasOrder =
+    leading >= 0 && leading <= equal && paths.every((path, at) => placeOfValue(shape, path) === leading + at);
+  return hasOrder ? { leading, areKeysFalling, areIdsFalling } : undefined;
+}
+
+/** Reads from an entry the keys that its match has at some keypaths. @param paths see `Planner.isFromKeys` */
+export function compileEntryKeys(
+  shape: IndexShape,
+  conjunction: Conjunction | undefined,
+  paths: readonly Path[],
+): (key: Key, id: string) => OrderKeys {
+  const readers = paths.map((path): ((key: Key, id: string) => Key) => {
+    if (isIdPath(path)) return (_, id) => id;
+    // Even if the index has the field: entries that fail a test must not disturb the order.
+    const fixed = conjunction && fixedKeyAt(conjunction, path);
+    const place = placeOfValue(shape, path);
+    return fixed === undefined ? (key) => shape.keyAt(key, place) : () => fixed.key;
+  });
+  return (key, id) => readers.map((read) => read(key, id));
+}

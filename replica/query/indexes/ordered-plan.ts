@@ -1,0 +1,144 @@
+/** Plans that read the matches of a query in its order, from an index that has this order. */
+import { PayloadTooLargeError } from '../../../common/errors.ts';
+import type { Steps } from '../../environment/turns.ts';
+import type { Filter } from '../filters/filter.ts';
+import { type OrderField, sortDocuments } from '../filters/order.ts';
+import { selectionOf } from '../filters/selection.ts';
+import type { StoredDocument } from '../stored-document.ts';
+import type { DocumentReader } from './document-reader.ts';
+import { orderIn, plainOrder } from './index-order.ts';
+import type { IndexRanges } from './index-ranges.ts';
+import { type IndexOrder, OrderedEntries } from './ordered-entries.ts';
+import { costOfEntry, costs, isExact, Planner } from './planner.ts';
+import { type Batches, candidatesOf, matchesBy, restOf } from './query-plan.ts';
+import { selected } from './scan.ts';
+
+/** In a view, a plan holds in every turn. */
+export interface OrderedPlan {
+  readonly planner: Planner;
+  readonly ranges: IndexRanges;
+  readonly entries: OrderedEntries;
+  /** Whether all entries match, so that places count matches. */
+  readonly isExact: boolean;
+  /** The most entries that a page tests. Beyond that, it is cheaper to find all matches and sort them. */
+  readonly longestWalk: number;
+}
+
+/** Each run costs a search for a cursor, in one turn, and a read of a leaf. */
+const mostRuns = 1_000;
+/** A walk in vain adds a tenth to the scan that follows it, but it may always go so far. */
+const shortWalk = 2_000;
+
+/**
+ * Undefined if no index has the order, or if the matches are so few that sorting them is cheaper.
+ * @param wanted the most matches that the caller walks past; undefined if it takes any walk rather than a sort
+ */
+export function orderedPlan(
+  planner: Planner,
+  order: readonly OrderField[],
+  wanted: number | undefined,
+): OrderedPlan | undefined {
+  const plain = planner.conjunction && plainOrder(order, planner.conjunction);
+  if (plain === undefined) return undefined;
+  const walks = planner.fits.flatMap((fit) => {
+    const sorted = orderIn(fit, plain);
+    return sorted === undefined || (sorted.leading > 0 && fit.rangeCount > mostRuns) ? [] : { fit, sorted };
+  });
+  if (walks.length === 0) return undefined;
+  for (const { fit, sorted } of walks) {
+    const ranges = fit.rest.length + fit.tests.length === 0 ? planner.ranges(fit) : undefined;
+    if (ranges !== undefined && isExact(ranges)) return planOf(planner, ranges, sorted, ranges.length);
+  }
+
+  const paths = order.map(({ path }) => path);
+  const search = planner.cheapest(paths);
+  const all = planner.reader.count(planner.collection);
+  const searchCost = search === undefined ? all * costs.scanned : planner.costOf(search, paths);
+  const matches = Math.min(planner.estimate(), search === undefined ? all : candidatesOf(search));
+  let least = wanted === undefined ? Number.POSITIVE_INFINITY : searchCost + matches * costs.sorted;
+  let best: { readonly ranges: IndexRanges; readonly sorted: IndexOrder; readonly each: number } | undefined;
+  for (const { fit, sorted } of walks) {
+    const ranges = fit.rangeCount * costs.range <= least ? planner.ranges(fit) : undefined;
+    if (ranges === undefined) continue;
+    const each = costOfEntry(ranges, ranges.rest.length > 0);
+    // If the matches are spread evenly over the order, a share of them takes the same share of the entries.
+    const share = Math.min(1, (wanted ?? matches) / matches || 1);
+    const cost = fit.rangeCount * costs.range + share * ranges.length * each;
+    if (cost <= least) [best, least] = [{ ranges, sorted, each }, cost];
+  }
+  if (best === undefined) return undefined;
+  const { ranges, sorted, each } = best;
+  if (wanted === undefined || ranges === search) return planOf(planner, ranges, sorted, ranges.length);
+  const longestWalk = search === undefined ? Math.max(shortWalk, searchCost / each / 10) : searchCost / each;
+  return planOf(planner, ranges, sorted, Math.floor(longestWalk));
+}
+
+function planOf(planner: Planner, found: IndexRanges, sorted: IndexOrder, longestWalk: number): OrderedPlan {
+  const ranges = planner.settled(found);
+  return { planner, ranges, entries: new OrderedEntries(ranges, sorted), isExact: isExact(ranges), longestWalk };
+}
+
+/**
+ * The matches at the places between two: from the first up to the second, or down to it.
+ * @param wanted at most so many documents
+ * @param skipped so many matches are left out before these
+ */
+export function* inOrder(
+  { planner: { reader, collection }, ranges, entries }: OrderedPlan,
+  [from, to]: readonly [from: number, to: number],
+  wanted: number,
+  skipped = 0,
+): Batches {
+  const rest = restOf(ranges);
+  const selection = rest && selectionOf(rest);
+  let taken = 0;
+  for (const batch of entries.walk(from, to, skipped + wanted)) {
+    const matches: StoredDocument[] = [];
+    for (const { key, id } of batch) {
+      if (taken === skipped + wanted) break;
+      if (!(ranges.passes?.(key) ?? true)) continue;
+      if (selection === undefined && taken < skipped) {
+        taken += 1;
+        continue;
+      }
+      const document = selection ? selected(reader, collection, id, selection) : reader.get(collection, id);
+      if (document === undefined) continue;
+      if (taken >= skipped) matches.push(document);
+      taken += 1;
+    }
+    yield matches;
+    if (taken === skipped + wanted) return;
+  }
+}
+
+/** All matching documents, sorted. @throws {PayloadTooLargeError} there are more than `most` */
+export function* sortedMatches(
+  reader: DocumentReader,
+  collection: string,
+  filter: Filter | undefined,
+  order: readonly OrderField[],
+  most = Number.POSITIVE_INFINITY,
+): Steps<readonly StoredDocument[]> {
+  const planner = new Planner(reader, collection, filter);
+  const plan = orderedPlan(planner, order, Number.POSITIVE_INFINITY);
+  if (plan !== undefined) planner.note(plan.ranges, order);
+  const documents: StoredDocument[] = [];
+  const batches = plan
+    ? inOrder(plan, [0, plan.entries.length], Number.POSITIVE_INFINITY)
+    : matchesBy(planner, planner.search(undefined, order));
+  for (const matches of batches) {
+    for (const document of matches) documents.push(document);
+    if (documents.length > most) throw tooManyMatches(most);
+    yield;
+  }
+  return plan ? documents : yield* sortDocuments(documents, order);
+}
+
+const tooManyMatches = (most: number) =>
+  new PayloadTooLargeError(
+    'a live query that keeps all of its matches',
+    undefined,
+    most,
+    'filter more narrowly, or give `first` and add an index of the fields of the filter, then those of the order; with `first: 0` it only counts',
+    'documents',
+  );

@@ -1,0 +1,225 @@
+/**
+ * Chooses how a query finds its matches: by ids, by ranges of one index, by a search for each branch of an `or`, or by
+ * a scan. Indexes count their entries, so the sizes of ranges are measured, not estimated.
+ * L21. Results do not depend on which indexes exist.
+ */
+import type { Path } from '../../values/keypath.ts';
+import { isIdPath } from '../filters/fields.ts';
+import { type Filter, ifSettled } from '../filters/filter.ts';
+import type { OrderField } from '../filters/order.ts';
+import { type Condition, type Conjunction, conjunctionOf, fixedKeyAt, listedIds } from './conditions.ts';
+import { type DocumentReader, indexesOf } from './document-reader.ts';
+import { fitsOf, type IndexFit, placeOfValue } from './index-fit.ts';
+import { type IndexRanges, rangesOf } from './index-ranges.ts';
+import type { IndexShape } from './index-shape.ts';
+import { settledRanges } from './settled-entries.ts';
+import { suggestedIndex } from './suggested-index.ts';
+
+/** A way to all matches, and perhaps to other documents. */
+export type Search =
+  | IndexRanges
+  | { readonly kind: 'ids'; readonly ids: readonly string[] }
+  | { readonly kind: 'union'; readonly branches: readonly Branch[] };
+
+/** Ranges that leave nothing to test on documents. */
+type KeyRanges = IndexRanges & { readonly rest: { readonly length: 0 } };
+
+/** The search finds all matches for which this member of an `or` holds. */
+export interface Branch {
+  readonly filter: Filter;
+  readonly search: Search;
+}
+
+/** What the steps of a plan cost, if reading a document by its id costs 1. */
+export const costs = { range: 0.5, entry: 0.05, scanned: 0.3, sorted: 0.05 } as const;
+
+/** The share of documents that is assumed to pass a condition which no range has measured. */
+export const guessedShare = 0.3;
+
+/** The lists of several fields multiply. Beyond this number of ranges, the later lists are tested on the keys. */
+const mostRanges = 1_000;
+
+const nothing: Search = { kind: 'ids', ids: [] };
+
+/** Plans one query, in one turn. It measures each index at most once. */
+export class Planner {
+  readonly reader: DocumentReader;
+  readonly collection: string;
+  readonly filter: Filter | undefined;
+  /** The filter as it holds for settled documents; undefined if it holds for none. */
+  readonly conjunction: Conjunction | undefined;
+  /** Those with the fewest ranges first, which are the cheapest to measure. */
+  readonly fits: readonly IndexFit[];
+  readonly #shapes: readonly IndexShape[];
+  readonly #hasCertain: boolean;
+  readonly #measured = new Map<IndexFit, IndexRanges | undefined>();
+
+  constructor(reader: DocumentReader, collection: string, filter: Filter | undefined) {
+    this.reader = reader;
+    this.collection = collection;
+    this.filter = filter;
+    this.#shapes = indexesOf(reader, collection);
+    const settled = ifSettled(filter);
+    this.#hasCertain = settled !== filter;
+    this.conjunction = conjunctionOf(settled);
+    this.fits = this.conjunction === undefined ? [] : this.#fitsOf(this.conjunction, mostRanges);
+  }
+
+  /** Undefined if the index is not whole. */
+  ranges(fit: IndexFit): IndexRanges | undefined {
+    if (!this.#measured.has(fit)) this.#measured.set(fit, rangesOf(this.reader, this.collection, fit));
+    return this.#measured.get(fit);
+  }
+
+  /** Q20. Ranges take the filter's `certain` for granted until they pass through here. */
+  settled(ranges: IndexRanges): IndexRanges {
+    const { reader, collection, filter } = this;
+    return this.#hasCertain && filter !== undefined ? settledRanges(reader, collection, filter, ranges) : ranges;
+  }
+
+  /**
+   * The cheapest search, whose ranges are not yet `settled`; undefined if only a scan finds all matches.
+   * @param paths all that the caller reads in the matches besides their ids; undefined if it needs whole documents
+   */
+  cheapest(paths?: readonly Path[]): Search | undefined {
+    const { conjunction } = this;
+    return conjunction === undefined ? nothing : this.#cheapest(conjunction, this.fits, paths, mostRanges);
+  }
+
+  /** Like `cheapest`, ready to be read. It tells the reader how the query is served. */
+  search(paths?: readonly Path[], order: readonly OrderField[] = []): Search | undefined {
+    const search = this.cheapest(paths);
+    if (this.conjunction !== undefined) this.note(search, order);
+    return search?.kind === 'ranges' ? this.settled(search) : search;
+  }
+
+  note(search: Search | undefined, order: readonly OrderField[]): void {
+    const { reader, collection, conjunction } = this;
+    const isScan = search === undefined || isScanById(search);
+    reader.noteQuery(isScan ? 'scan' : 'index', {
+      collection,
+      indexes: isScan ? [] : indexesIn(search),
+      suggest: (fieldFor) => conjunction && suggestedIndex(conjunction, order, fieldFor, this.#shapes),
+    });
+  }
+
+  /** @param paths as for `cheapest` */
+  costOf(search: Search, paths?: readonly Path[]): number {
+    if (search.kind === 'ids') return search.ids.length;
+    if (search.kind === 'union') return search.branches.reduce((sum, branch) => sum + this.costOf(branch.search), 0);
+    return search.fit.rangeCount * costs.range + search.length * costOfEntry(search, !this.isFromKeys(search, paths));
+  }
+
+  /** Whether the entries of a search tell which documents match, and their keys at some keypaths. */
+  isFromKeys(search: Search | undefined, paths: readonly Path[] | undefined): search is KeyRanges {
+    return search?.kind === 'ranges' && search.rest.length === 0 && this.#hasKeysOf(search.fit.shape, paths);
+  }
+
+  #hasKeysOf(shape: IndexShape, paths: readonly Path[] | undefined): boolean {
+    const { conjunction } = this;
+    const isKnown = (path: Path) =>
+      isIdPath(path) || placeOfValue(shape, path) >= 0 || (conjunction && fixedKeyAt(conjunction, path)) !== undefined;
+    return paths?.every(isKnown) ?? false;
+  }
+
+  /**
+   * Q23. Estimates the number of matches from the ranges that were measured. It takes conditions on different fields as
+   * independent.
+   */
+  estimate(): number {
+    const all = this.reader.count(this.collection);
+    let left = this.conjunction?.conditions ?? [];
+    let matches = all;
+    const measured = [...this.#measured.values()].filter((ranges) => ranges !== undefined);
+    for (const { fit, length } of measured.sort((a, b) => a.length - b.length)) {
+      const narrowing = this.conjunction?.conditions.filter((condition) => isInLevels(fit, condition)) ?? [];
+      if (narrowing.length === 0 || !narrowing.every((condition) => left.includes(condition))) continue;
+      matches *= length / Math.max(1, all);
+      left = left.filter((condition) => !narrowing.includes(condition));
+    }
+    return matches * guessedShare ** Math.min(left.length, 2);
+  }
+
+  #fitsOf(conjunction: Conjunction, most: number): readonly IndexFit[] {
+    const fits: IndexFit[] = [];
+    for (const shape of this.#shapes) fits.push(...fitsOf(shape, conjunction, most));
+    return fits.sort((a, b) => a.rangeCount - b.rangeCount || looseness(a) - looseness(b));
+  }
+
+  #cheapest(
+    conjunction: Conjunction,
+    fits: readonly IndexFit[],
+    paths: readonly Path[] | undefined,
+    most: number,
+  ): Search | undefined {
+    const ids = listedIds(conjunction);
+    let best: Search | undefined = ids && { kind: 'ids', ids };
+    let least = ids?.length ?? Number.POSITIVE_INFINITY;
+    for (const fit of fits) {
+      if (fit.rangeCount * costs.range >= least) break;
+      const hasKeys = fit.rest.length === 0 && this.#hasKeysOf(fit.shape, paths);
+      // To read documents in the order of an index that cuts nothing off costs more than a scan.
+      if (fit.levels.length === 0 && !hasKeys) continue;
+      const ranges = this.ranges(fit);
+      const cost = ranges === undefined ? least : this.costOf(ranges, paths);
+      if (ranges === undefined || cost >= least) continue;
+      [best, least] = [ranges, cost];
+      if (isExact(ranges) && (hasKeys || paths === undefined)) return best;
+    }
+    for (const { filter, exactly } of conjunction.conditions) {
+      if (filter.kind !== 'or' || exactly !== undefined) continue;
+      const union = this.#union(filter.filters, conjunction, least, most);
+      if (union !== undefined) [best, least] = [union, this.costOf(union)];
+    }
+    return best;
+  }
+
+  /** Undefined if a member needs a scan, or if all together cost `least` or more. */
+  #union(members: readonly Filter[], around: Conjunction, least: number, most: number): Search | undefined {
+    const mostEach = Math.max(1, most / members.length);
+    // The conditions beside the `or` narrow each member, unless their lists are too long to repeat.
+    const beside = {
+      conditions: around.conditions.filter(({ filter }) => filter.kind !== 'or'),
+      pieces: around.pieces.filter(({ keys }) => keys.length <= mostEach),
+    };
+    const branches: Branch[] = [];
+    let cost = 0;
+    for (const filter of members) {
+      const conjunction = conjunctionOf(filter, beside);
+      if (conjunction === undefined) continue;
+      const search = this.#cheapest(conjunction, this.#fitsOf(conjunction, mostEach), undefined, mostEach);
+      if (search === undefined) return undefined;
+      cost += this.costOf(search);
+      if (cost >= least) return undefined;
+      branches.push({ filter, search });
+    }
+    return { kind: 'union', branches };
+  }
+}
+
+/** Whether the ranges have the entries of the matches, and no others. */
+export const isExact = ({ passes, rest }: IndexRanges): boolean => passes === undefined && rest.length === 0;
+
+/** What it costs to go past one entry. @param readsDocuments whether those that pass the test of keys are read */
+export const costOfEntry = ({ passes }: IndexRanges, readsDocuments: boolean): number =>
+  costs.entry + (readsDocuments ? (passes === undefined ? 1 : guessedShare) : 0);
+
+const looseness = ({ rest, tests }: IndexFit): number => 2 * rest.length + tests.length;
+
+function isInLevels({ shape, levels, rest }: IndexFit, condition: Condition): boolean {
+  if (rest.includes(condition)) return false;
+  const place = condition.exactly && placeOfValue(shape, condition.exactly.path);
+  return (place === undefined || place < 0 ? (shape.several ?? 0) : place) < levels.length;
+}
+
+/** To test all documents in the order of their ids is a scan, even if it ends early. */
+const isScanById = (search: Search): boolean =>
+  search.kind === 'ranges' &&
+  search.fit.levels.length === 0 &&
+  search.rest.length > 0 &&
+  isIdPath(search.fit.shape.path);
+
+function indexesIn(search: Search): readonly IndexShape[] {
+  if (search.kind === 'union') return [...new Set(search.branches.flatMap((branch) => indexesIn(branch.search)))];
+  return search.kind === 'ranges' ? [search.fit.shape] : [];
+}
