@@ -5,15 +5,16 @@ import type { Path } from '../values/keypath.ts';
 import type { Value } from '../values/value.ts';
 import { ByteReader, checkFormat } from './byte-reader.ts';
 import { ByteWriter } from './byte-writer.ts';
+import { EntryReader, EntryWriter, longestTuple } from './entry-codec.ts';
 import { StringTable } from './strings.ts';
-import { longestTuple, type Tuple, TupleReader, TupleWriter } from './tuple-codec.ts';
-import { readValue, writeValue } from './value-codec.ts';
+import { readValue } from './value-codec.ts';
 
-const indexFormat = 1;
-/** Like 1, but a branch has buffers. Written only if a change waits in one. */
+/** Each entry of a page is written as what it adds to the one before. */
+const indexFormat = 3;
+/** Only read: entries are written in full. */
+const plainFormat = 1;
+/** Only read: like 1, but a branch has buffers. */
 const bufferedFormat = 2;
-/** A page whose keys are all tuples of one length, as in a compound index. */
-const tupleFormat = 3;
 
 /** What an index is of, and how far it is. */
 export interface IndexHeader {
@@ -66,33 +67,42 @@ const header = 0;
 const hasIds = 1;
 const hasKeys = 2;
 const hasPages = 4;
+/** What the first byte of a change says. */
+const adds = 1;
+const hasKey = 2;
 
 const strings = new StringTable('SECOND_USE');
-// Ids differ, and equal keys are written once: a search for repeated strings would find few.
+// Neighbours share what they have in common: a search for repeated strings would find few.
 strings.clear(true);
 const writer = new ByteWriter(strings);
 
 export function encodeIndexRecord(record: IndexRecord): Uint8Array {
-  if (isPage(record) && hasTuples(record)) return encodeTuplePage(record);
-  const hasChanges = isPage(record) && record.below?.buffers.some((buffer) => buffer.length > 0);
-  writer.byte(hasChanges ? bufferedFormat : indexFormat);
+  writer.byte(indexFormat);
   if (isPage(record)) writePage(record);
   else writeHeader(record);
-  if (hasChanges) writeBuffers(record);
   return writer.take();
 }
 
+export const hasNewestFormat = (bytes: Uint8Array): boolean => bytes[0] === indexFormat;
+
 /** @throws {MalformedBytesError} @throws {UnknownFormatError} */
 export function decodeIndexRecord(bytes: Uint8Array): IndexRecord {
-  if (bytes[0] === tupleFormat) return decodeTuplePage(bytes);
-  const hasChanges = bytes[0] === bufferedFormat;
-  if (!hasChanges) checkFormat(bytes, 'a record of an index', indexFormat);
+  const [format] = bytes;
+  if (format !== plainFormat && format !== bufferedFormat) checkFormat(bytes, 'a record of an index', indexFormat);
   const reader = new ByteReader(bytes, 'a record of an index', 1, 'SECOND_USE');
-  const kind = reader.byte();
-  const record = kind === header ? readHeader(reader) : readPage(reader, kind);
-  if (hasChanges && isPage(record)) readBuffers(reader, record);
+  const record = readRecord(reader, format);
   reader.fieldsToEnd();
   return record;
+}
+
+function readRecord(reader: ByteReader, format: number | undefined): IndexRecord {
+  const kind = reader.byte();
+  if (kind === header) return readHeader(reader);
+  if (kind % 2 !== hasIds || kind > hasIds + hasKeys + hasPages) throw reader.malformed(`the unknown kind ${kind}`);
+  if (format === indexFormat) return readPage(reader, kind);
+  const page = readPageOfFormat1(reader, kind);
+  if (format === bufferedFormat) readBuffersOfFormat2(reader, page);
+  return page;
 }
 
 function writeHeader({ collection, path, nextPage, progress }: IndexHeader): void {
@@ -116,39 +126,60 @@ function readHeader(reader: ByteReader): IndexHeader {
   return { collection, path, nextPage, progress };
 }
 
-function writePage({ ids, keys, below }: IndexPage): void {
+function writePage(page: IndexPage): void {
+  const { ids, keys, below } = page;
+  const fields = fieldsOfKeys(page);
+  const entries = new EntryWriter(writer, fields);
   writer.byte(hasIds + (keys ? hasKeys : 0) + (below ? hasPages : 0));
+  writer.byte(fields);
   writer.varint(ids.length);
-  for (const id of ids) writer.text(id);
-  if (keys) writeKeys(keys);
-  if (below) writeBelow(below);
-}
-
-function writeBelow({ pages, counts }: PagesBelow): void {
-  for (const [at, page] of pages.entries()) {
-    writer.varint(page);
-    writer.varint(counts[at] ?? 0);
+  for (const id of ids) entries.id(id);
+  for (const key of keys ?? []) entries.key(key);
+  for (const [at, number] of below?.pages.entries() ?? []) {
+    writer.varint(number);
+    writer.varint(below?.counts[at] ?? 0);
+  }
+  for (const buffer of below?.buffers ?? []) {
+    writer.varint(buffer.length);
+    for (const { key, id, isAdded } of buffer) {
+      writer.byte(isAdded ? adds : 0);
+      entries.id(id);
+      if (keys) entries.key(key);
+    }
   }
 }
 
+/** The length of all keys, if they are tuples of one length as in a compound index; otherwise 0. */
+function fieldsOfKeys({ keys = [], below }: IndexPage): number {
+  const [first] = keys;
+  if (!Array.isArray(first) || first.length > longestTuple) return 0;
+  const fits = (key: Value | undefined) => Array.isArray(key) && key.length === first.length;
+  const allFit = keys.every(fits) && (below?.buffers ?? []).every((buffer) => buffer.every(({ key }) => fits(key)));
+  return allFit ? first.length : 0;
+}
+
 function readPage(reader: ByteReader, kind: number): IndexPage {
-  if (kind % 2 !== hasIds || kind > hasIds + hasKeys + hasPages) throw reader.malformed(`the unknown kind ${kind}`);
+  const entries = new EntryReader(reader, reader.byte());
+  const ids = reader.list(1, () => entries.id());
+  const keys = (kind & hasKeys) === 0 ? undefined : ids.map(() => entries.key());
+  const below = (kind & hasPages) === 0 ? undefined : readBelow(reader, ids.length);
+  const readChange = (): EntryChange => {
+    const change = reader.byte();
+    if (change > adds) throw reader.malformed(`a change has the unknown kind ${change}`);
+    const id = entries.id();
+    return { key: keys === undefined ? id : entries.key(), id, isAdded: change === adds };
+  };
+  if (below) for (const child of below.pages.keys()) below.buffers[child] = reader.list(2, readChange);
+  return { ids, keys, below };
+}
+
+function readPageOfFormat1(reader: ByteReader, kind: number): IndexPage {
   const ids = reader.list(1, () => reader.rareText());
   const keys = (kind & hasKeys) === 0 ? undefined : readKeys(reader, ids.length);
   return { ids, keys, below: (kind & hasPages) === 0 ? undefined : readBelow(reader, ids.length) };
 }
 
-/** Each key once for all entries in a row that have it. */
-function writeKeys(keys: readonly (Value | undefined)[]): void {
-  for (let at = 0; at < keys.length; ) {
-    const key = keys[at];
-    const from = at;
-    while (at < keys.length && keys[at] === key) at += 1;
-    writer.varint(2 * (at - from) + (key === undefined ? 0 : 1));
-    if (key !== undefined) writeValue(writer, key);
-  }
-}
-
+/** Each key stands once for all entries in a row that have it. */
 function readKeys(reader: ByteReader, count: number): (Value | undefined)[] {
   const keys: (Value | undefined)[] = [];
   while (keys.length < count) {
@@ -171,23 +202,7 @@ function readBelow(reader: ByteReader, count: number): PagesBelow {
   return { pages, counts, buffers: pages.map(() => []) };
 }
 
-/** What the first byte of a change says. */
-const adds = 1;
-const hasKey = 2;
-
-function writeBuffers({ keys, below }: IndexPage): void {
-  for (const buffer of below?.buffers ?? []) {
-    writer.varint(buffer.length);
-    for (const { key, id, isAdded } of buffer) {
-      const isKeyed = keys !== undefined && key !== undefined;
-      writer.byte((isAdded ? adds : 0) + (isKeyed ? hasKey : 0));
-      writer.text(id);
-      if (isKeyed) writeValue(writer, key);
-    }
-  }
-}
-
-function readBuffers(reader: ByteReader, { keys, below }: IndexPage): void {
+function readBuffersOfFormat2(reader: ByteReader, { keys, below }: IndexPage): void {
   if (below === undefined) throw reader.malformed('a leaf has buffers');
   const readChange = (): EntryChange => {
     const kind = reader.byte();
@@ -197,61 +212,4 @@ function readBuffers(reader: ByteReader, { keys, below }: IndexPage): void {
     return { key: keys === undefined ? id : key, id, isAdded: (kind & adds) !== 0 };
   };
   for (const child of below.pages.keys()) below.buffers[child] = reader.list(2, readChange);
-}
-
-interface TuplePage extends IndexPage {
-  readonly keys: Tuple[];
-  readonly below: TuplesBelow | undefined;
-}
-
-interface TuplesBelow extends PagesBelow {
-  readonly buffers: (readonly (EntryChange & { readonly key: Tuple })[])[];
-}
-
-function hasTuples(page: IndexPage): page is TuplePage {
-  const { keys = [], below } = page;
-  const [first] = keys;
-  if (!Array.isArray(first) || first.length === 0 || first.length > longestTuple) return false;
-  const fits = (key: Value | undefined) => Array.isArray(key) && key.length === first.length;
-  return keys.every(fits) && (below?.buffers ?? []).every((buffer) => buffer.every(({ key }) => fits(key)));
-}
-
-function encodeTuplePage({ ids, keys, below }: TuplePage): Uint8Array {
-  const tuples = new TupleWriter(writer);
-  writer.byte(tupleFormat);
-  writer.byte(hasIds + hasKeys + (below ? hasPages : 0));
-  writer.byte(keys[0]?.length ?? 0);
-  writer.varint(ids.length);
-  for (const id of ids) tuples.id(id);
-  for (const key of keys) tuples.key(key);
-  if (below === undefined) return writer.take();
-  writeBelow(below);
-  for (const buffer of below.buffers) {
-    writer.varint(buffer.length);
-    for (const { key, id, isAdded } of buffer) {
-      writer.byte(isAdded ? adds : 0);
-      tuples.id(id);
-      tuples.key(key);
-    }
-  }
-  return writer.take();
-}
-
-function decodeTuplePage(bytes: Uint8Array): IndexPage {
-  const reader = new ByteReader(bytes, 'a record of an index', 1, 'SECOND_USE');
-  const kind = reader.byte();
-  if ((kind & ~hasPages) !== hasIds + hasKeys) throw reader.malformed(`the unknown kind ${kind}`);
-  const tuples = new TupleReader(reader, reader.byte());
-  const ids = reader.list(3, () => tuples.id());
-  const keys = ids.map(() => tuples.key());
-  const below = (kind & hasPages) === 0 ? undefined : readBelow(reader, ids.length);
-  const readChange = (): EntryChange => {
-    const change = reader.byte();
-    if (change > adds) throw reader.malformed(`a change has the unknown kind ${change}`);
-    const id = tuples.id();
-    return { key: tuples.key(), id, isAdded: change === adds };
-  };
-  if (below) for (const child of below.pages.keys()) below.buffers[child] = reader.list(4, readChange);
-  reader.fieldsToEnd();
-  return { ids, keys, below };
 }

@@ -33,6 +33,7 @@ import {
   log,
   manifest,
   messages,
+  newestIndexRecords,
   partToken,
   plainToken,
   state,
@@ -100,14 +101,16 @@ const formats: Readonly<Record<string, Format>> = {
   ...Object.fromEntries(
     Object.entries(indexRecords).map(([kind, record]): [string, Format] => [
       `record of an index 1, ${kind}`,
+      { read: decodeIndexRecord, value: record },
+    ]),
+  ),
+  'record of an index 2, a branch with buffers': { read: decodeIndexRecord, value: bufferedBranch },
+  ...Object.fromEntries(
+    Object.entries(newestIndexRecords).map(([kind, record]): [string, Format] => [
+      `record of an index 3, ${kind}`,
       { write: () => encodeIndexRecord(record), read: decodeIndexRecord, value: record },
     ]),
   ),
-  'record of an index 2, a branch with buffers': {
-    write: () => encodeIndexRecord(bufferedBranch),
-    read: decodeIndexRecord,
-    value: bufferedBranch,
-  },
   'stored chunk 1, with idempotency keys': {
     write: () => encodeStoredChunk({ ...keyedChunk, end: 'NO_RANGE' }),
     read: (bytes) => ({

@@ -8,6 +8,7 @@ import { type Dot, noOthers } from '../../../replica/crdt/version.ts';
 import { makeEntry, markAtStart } from '../../../replica/log/entry.ts';
 import type { LogEntry } from '../../../replica/log/log.ts';
 import type { Generation, Manifest } from '../../../replica/log/snapshots.ts';
+import { tupleOf } from '../../../replica/query/indexes/index-shape.ts';
 import { IdempotencyKeys } from '../../../replica/state/prefix/idempotency-keys.ts';
 import type { Token } from '../../../replica/token.ts';
 import { AttachmentToken } from '../../../replica/values/value.ts';
@@ -111,6 +112,16 @@ export const bufferedBranch: IndexRecord = {
     pages: [2, 300],
     counts: [64, 2],
     buffers: [[{ key: undefined, id: 'bmw', isAdded: false }], [{ key: 'Bern', id: 'fiat', isAdded: true }]],
+  },
+};
+
+export const newestIndexRecords: Readonly<Record<string, IndexRecord>> = {
+  ...indexRecords,
+  'a branch with buffers': bufferedBranch,
+  'a leaf with tuples': {
+    ids: ['0123456789abcdef', 'vw', 'vw golf'],
+    keys: [tupleOf([undefined, 7]), tupleOf(['Bern', 7]), tupleOf(['Berne', null])],
+    below: undefined,
   },
 };
 
