@@ -35,7 +35,7 @@ export class IndexBuilder {
       while (!indexes.isBuilt && this.#documents === documents) {
         indexes.build(documents);
         this.#advanced();
-        if (indexes.store.excess > 0) await makeRoom();
+        if (indexes.store.excess > 0 || indexes.store.isCrowded) await makeRoom();
         // The disk does not take them now.
         if (indexes.store.excess > 0) break;
         await this.#turns.pause('background');

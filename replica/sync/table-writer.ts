@@ -34,6 +34,8 @@ export interface TableWriterOptions {
 
 /** Between two tries to write all of a prefix to a disk that did not take it. */
 const intervalsUntilAgain = 60;
+/** Writes go on while indexes are settled, but each round leaves less than the one before. */
+const settlingRounds = 3;
 /** Blocks of idempotency keys that are written at a time: half a mebibyte. */
 export const keyBlocksAtOnce = 32;
 
@@ -191,6 +193,7 @@ export class TableWriter {
     const isOver = () => this.#prefix !== prefix || this.#stopped;
     const { documents } = prefix;
     while (!isOver() && documents.changedCount > limits.chunkDocuments) await writePart(prefix, this.#options.turns);
+    await this.#settleIndexes(prefix);
     while (!isOver() && documents.indexes.store.changedCount > limits.keysPerTurn)
       await writePart(prefix, this.#options.turns, limits.keysPerTurn);
     await this.#writeKeys(prefix);
@@ -223,6 +226,8 @@ export class TableWriter {
   async #writeChanged(): Promise<void> {
     const prefix = this.#prefix;
     if (!prefix) return;
+    await this.#settleIndexes(prefix);
+    if (this.#prefix !== prefix) return;
     const origins = this.#changedOrigins;
     const onceKept = this.#onceKept.splice(0);
     if (origins.size + prefix.documents.changedCount === 0 && !prefix.documents.indexes.store.hasChanged) {
@@ -256,6 +261,13 @@ export class TableWriter {
     for (const work of onceKept) work();
   }
 
+  /** Q80. What is still pending afterwards is settled in one turn. */
+  async #settleIndexes({ documents }: Prefix): Promise<void> {
+    const { store } = documents.indexes;
+    for (let round = 0; round < settlingRounds && store.pendingCount > limits.keysPerTurn; round += 1)
+      await this.#options.turns.inBackground(store.settle());
+  }
+
   #takeBack(origins: ReadonlyMap<Origin, number>): void {
     for (const [origin, number] of origins)
       if (!this.#changedOrigins.has(origin)) this.#changedOrigins.set(origin, number);
@@ -279,17 +291,15 @@ const nothingBeside: Omit<TableChange, 'documents'> = { origins: new Map(), runs
  * @param records the records of indexes that are written, too; as many as there are too many in memory, unless given
  * @throws {StoreUnavailableError}
  */
-export function writePart(
-  prefix: Prefix,
-  turns: Turns,
-  records: number = prefix.documents.indexes.store.excess,
-): Promise<void> {
+export async function writePart(prefix: Prefix, turns: Turns, records?: number): Promise<void> {
   const { documents } = prefix;
+  const { store } = documents.indexes;
+  if (store.isCrowded) await turns.inBackground(store.settle());
   const given = {
     documents: documents.give(limits.chunkDocuments),
-    indexRecords: documents.indexes.store.give(records),
+    indexRecords: store.give(records ?? store.excess),
   };
-  return writeGiven(prefix, turns, given, nothingBeside, []);
+  await writeGiven(prefix, turns, given, nothingBeside, []);
 }
 
 /** What a prefix gave to its table. */

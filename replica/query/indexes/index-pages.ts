@@ -82,8 +82,8 @@ export function mergeChanges(older: readonly EntryChange[], newer: readonly Entr
   let length = 0;
   let taken = 0;
   for (const change of newer) {
-    const end = placeAmong(older, change.key, change.id, taken);
     let next = older[taken];
+    const end = next && compareEntries(next, change) < 0 ? placeAmong(older, change.key, change.id, taken + 1) : taken;
     for (; next !== undefined && taken < end; next = older[++taken]) merged[length++] = next;
     if (next !== undefined && next.isAdded !== change.isAdded && compareEntries(next, change) === 0) taken += 1;
     else merged[length++] = change;
@@ -104,7 +104,10 @@ export function changedLeaf(leaf: IndexPage, changes: readonly EntryChange[]): I
     }
   };
   for (const change of changes) {
-    takeUpTo(placeAfter(leaf, change, taken));
+    // In a batch, the neighbour of a change is mostly another change.
+    const next = leaf.ids[taken];
+    if (next !== undefined && compareToEntry(keyIn(leaf, taken), next, change) <= 0)
+      takeUpTo(placeAfter(leaf, change, taken + 1));
     const last = ids.length - 1;
     const isThere = last >= 0 && ids[last] === change.id && compareEntries(entryIn(changed, last), change) === 0;
     if (isThere === change.isAdded) return undefined;
@@ -186,10 +189,11 @@ export function bytesOfKeys(keys: readonly Key[]): number {
   return bytes;
 }
 
-/** The usual keys, short texts and numbers, take no longer than a look at their types. */
+/** The usual keys, texts, numbers and tuples of them, take no longer than a look at their types. */
 export function bytesOfKey(key: Key): number {
   if (typeof key === 'string') return memoryOf.text + key.length;
   if (typeof key !== 'object' || key === null) return 0;
+  if (Array.isArray(key)) return memoryOf.array + memoryOf.scalar * key.length + bytesOfKeys(key);
   const tally = new Tally();
   tally.addValue(key);
   return tally.memoryBytes;

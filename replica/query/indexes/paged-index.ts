@@ -1,6 +1,8 @@
 /**
  * Sorted index in pages: a counted B-epsilon tree whose nodes are read when they are needed, so its memory does not
  * depend on its length. Finding costs the depth.
+ * Q80. Changes are pending in memory until the index is read or settled. They then enter the tree as sorted batches,
+ *      which pass each page once. A batch beyond the last entry becomes leaves, and the branches grow above them.
  * P94. A change waits in a buffer of the root. A branch with too many changes hands its fullest buffer to the page
  *      below, so a page is read and written once for dozens of changes, wherever in the index they are.
  * Invariants: each page below a branch begins at the branch's entry for it, or after that; only the first one may begin
@@ -10,6 +12,7 @@
  * replica/query/structures/counted-list.ts.
  */
 import type { EntryChange, IndexPage, PagesBelow } from '../../codec/index-codec.ts';
+import { atOnce, type Steps } from '../../environment/turns.ts';
 import { partitionPoint } from '../../values/binary-search.ts';
 import type { Key } from '../filters/key-set.ts';
 import {
@@ -31,6 +34,7 @@ import {
   removeChild,
   sliceOf,
 } from './index-pages.ts';
+import { PendingChanges } from './pending-changes.ts';
 import type { IndexEntry, SortedIndex } from './sorted-index.ts';
 
 /** The most entries of a leaf, and the most changes in a branch: with short ids, either fits into a disk page. */
@@ -52,6 +56,8 @@ export interface Pages {
   add(content: IndexPage): number;
   /** Takes note that the pages contradict each other. @returns the error to throw */
   malformed(problem: string): Error;
+  /** Takes note that the pages have missed changes, so that nobody may load them again. */
+  lose(): void;
 }
 
 /** The page at which every index begins. */
@@ -70,6 +76,9 @@ export class PagedIndex implements SortedIndex {
   readonly #width: number;
   /** Readers mostly ask for neighbours. It holds until the root changes, as it does when a draft changes the index. */
   readonly #lastFound = new WeakMap<IndexPage, FoundLeaf>();
+  #pending: PendingChanges | undefined;
+  /** Gives older pending changes to the pages. A reader does its remaining steps at once. */
+  #settling: Steps<void> | undefined;
 
   /** @param width the most entries of a leaf */
   constructor(pages: Pages, width = usualWidth) {
@@ -78,7 +87,7 @@ export class PagedIndex implements SortedIndex {
   }
 
   get length(): number {
-    return countOf(this.#pages.get(rootPage));
+    return countOf(this.#root());
   }
 
   idAt(place: number): string | undefined {
@@ -102,7 +111,7 @@ export class PagedIndex implements SortedIndex {
   }
 
   countWhile(test: (key: Key, id: string) => boolean): number {
-    let page = this.#pages.get(rootPage);
+    let page = this.#root();
     let passed = 0;
     while (page.below !== undefined) {
       const child = partition(page, 1, test) - 1;
@@ -117,17 +126,63 @@ export class PagedIndex implements SortedIndex {
 
   /** @param entry must not be in the index yet */
   add({ key, id }: IndexEntry): void {
-    this.#change({ key, id, isAdded: true });
+    this.#pend({ key, id, isAdded: true });
   }
 
   /** @param entry must be in the index */
   delete({ key, id }: IndexEntry): void {
-    this.#change({ key, id, isAdded: false });
+    this.#pend({ key, id, isAdded: false });
+  }
+
+  /** The number of changes since settling began last. */
+  get pendingCount(): number {
+    return this.#pending?.count ?? 0;
+  }
+
+  get isSettled(): boolean {
+    return this.#pending === undefined && this.#settling === undefined;
+  }
+
+  /** Gives the pages all changes up to now. Those that come between its steps may stay pending. */
+  *settle(): Steps<void> {
+    while (this.#settleSome()) yield;
+    const pending = this.#pending;
+    this.#pending = undefined;
+    this.#settling = pending?.give((batch) => this.#change(batch));
+    while (this.#settleSome()) yield;
+  }
+
+  /** Forgets the pending changes, as the pages are given up. */
+  abandon(): void {
+    this.#pending = undefined;
+    this.#settling = undefined;
+  }
+
+  #pend(change: EntryChange): void {
+    this.#pending ??= new PendingChanges();
+    this.#pending.add(change);
+  }
+
+  /** @returns whether a step may be left */
+  #settleSome(): boolean {
+    try {
+      if (this.#settling?.next().done) this.#settling = undefined;
+      return this.#settling !== undefined;
+    } catch (error) {
+      this.abandon();
+      this.#pages.lose();
+      throw error;
+    }
+  }
+
+  #root(): IndexPage {
+    if (!this.isSettled) atOnce(this.settle());
+    return this.#pages.get(rootPage);
   }
 
   /** For a place out of range, this is the first or the last leaf. */
   #leafAt(place: number): FoundLeaf {
-    const root = this.#pages.get(rootPage);
+    const root = this.#root();
     if (root.below === undefined) return { leaf: root, from: 0 };
     const last = this.#lastFound.get(root);
     if (last !== undefined && place >= last.from && place < last.from + last.leaf.ids.length) return last;
@@ -152,14 +207,16 @@ export class PagedIndex implements SortedIndex {
     }
   }
 
-  #change(change: EntryChange): void {
-    let root = this.#give(rootPage, [change]);
+  /** @param batch sorted */
+  #change(batch: readonly EntryChange[]): void {
+    const isLarge = batch.some(hasLargeKey);
+    let root = this.#give(rootPage, batch, isLarge);
     this.#lastFound.delete(root);
-    while (this.#piecesOf(root) > 1) {
+    while (this.#piecesOf(root, isLarge) > 1) {
       const content = root;
       root = { ...emptyPage(root.keys === undefined), below: { pages: [], counts: [], buffers: [] } };
       insertChild(root, 0, this.#pages.add(content), content);
-      this.#split(root, 0, content);
+      this.#split(root, 0, content, isLarge);
       this.#pages.set(rootPage, root);
     }
     while (root.below !== undefined && root.ids.length <= 1 && !root.below.buffers[0]?.length) {
@@ -170,8 +227,12 @@ export class PagedIndex implements SortedIndex {
     }
   }
 
-  /** Hands sorted changes to a page. @returns the page, which may be empty or too wide now */
-  #give(number: number, changes: readonly EntryChange[]): IndexPage {
+  /**
+   * Hands sorted changes to a page.
+   * @param mayBeLarge false if none of them has a large key
+   * @returns the page, which may be empty or too wide now
+   */
+  #give(number: number, changes: readonly EntryChange[], mayBeLarge: boolean): IndexPage {
     const page = this.#pages.get(number);
     if (page.below === undefined) {
       const leaf = this.#changedLeaf(page, changes);
@@ -181,11 +242,11 @@ export class PagedIndex implements SortedIndex {
     const branch = this.#pages.own(number);
     distribute(branch, changes);
     // A large key would be written again with each change of the branch.
-    const room = changes.some(hasLargeKey) ? 0 : this.#width;
+    const isLarge = mayBeLarge && changes.some(hasLargeKey);
     for (;;) {
-      const child = dueChild(belowOf(branch), room);
+      const child = dueChild(belowOf(branch), isLarge ? 0 : this.#width);
       if (child === undefined) return branch;
-      this.#flush(branch, child);
+      this.#flush(branch, child, isLarge);
     }
   }
 
@@ -196,17 +257,17 @@ export class PagedIndex implements SortedIndex {
   }
 
   /** Hands a buffer to the page below. */
-  #flush(branch: IndexPage, child: number): void {
+  #flush(branch: IndexPage, child: number, mayBeLarge: boolean): void {
     const below = belowOf(branch);
     const number = pageAt(below, child);
     const { length: formerWidth } = this.#pages.get(number).ids;
-    const content = this.#give(number, below.buffers[child] ?? []);
+    const content = this.#give(number, below.buffers[child] ?? [], mayBeLarge);
     below.buffers[child] = [];
     const { length: width } = content.ids;
     if (width === 0) {
       this.#pages.set(number, undefined);
       removeChild(branch, child);
-    } else if (this.#piecesOf(content) > 1) this.#split(branch, child, content);
+    } else if (this.#piecesOf(content, mayBeLarge) > 1) this.#split(branch, child, content, mayBeLarge);
     else if (width < formerWidth && width < this.#narrowOf(content) && !this.#join(branch, child - 1))
       this.#join(branch, child);
   }
@@ -220,17 +281,17 @@ export class PagedIndex implements SortedIndex {
     return (this.#widthOf(page) * 5) >>> 3;
   }
 
-  /** How many pages the entries of a page need, by their number and by their bytes. */
-  #piecesOf(page: IndexPage): number {
+  /** How many pages the entries of a page need, by their number. @param isLarge whether their bytes count too */
+  #piecesOf(page: IndexPage, isLarge: boolean): number {
     const { ids, keys = [] } = page;
-    const byBytes = Math.min(ids.length >>> 1, Math.ceil(bytesOfKeys(keys) / mostKeyBytes));
+    const byBytes = isLarge ? Math.min(ids.length >>> 1, Math.ceil(bytesOfKeys(keys) / mostKeyBytes)) : 0;
     return Math.max(byBytes, Math.ceil(ids.length / this.#widthOf(page)));
   }
 
   /** Cuts a page below a branch into equal pieces. Its buffer must be empty. */
-  #split(branch: IndexPage, child: number, content: IndexPage): void {
+  #split(branch: IndexPage, child: number, content: IndexPage, isLarge: boolean): void {
     const below = belowOf(branch);
-    const pieces = this.#piecesOf(content);
+    const pieces = this.#piecesOf(content, isLarge);
     const startOf = (piece: number) => Math.ceil((piece * content.ids.length) / pieces);
     const first = sliceOf(content, 0, startOf(1));
     this.#pages.set(pageAt(below, child), first);

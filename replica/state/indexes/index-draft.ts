@@ -3,6 +3,7 @@
  * which costs one step for each page that changes.
  */
 import type { IndexRecord } from '../../codec/index-codec.ts';
+import { atOnce, type Steps } from '../../environment/turns.ts';
 import type { Records } from './index-records.ts';
 import type { StoredIndex } from './stored-index.ts';
 
@@ -44,9 +45,20 @@ export class IndexDraft implements Records {
   copyOf(index: StoredIndex): StoredIndex {
     const known = this.indexes.get(index);
     if (known !== undefined) return known;
-    const copy = (this.#earlier?.latest(index) ?? index).over(this);
+    const latest = this.#earlier?.latest(index) ?? index;
+    atOnce(latest.settle());
+    this.isFailed ||= latest.isDamaged;
+    const copy = latest.over(this);
     this.indexes.set(index, copy);
     return copy;
+  }
+
+  /** Q80. Gives its pages their pending changes. */
+  *settle(): Steps<void> {
+    for (const copy of this.indexes.values()) {
+      if (!this.isFailed) yield* copy.settle();
+      this.isFailed ||= copy.isDamaged;
+    }
   }
 
   /** An index after this transaction, if it or one before changes it. */

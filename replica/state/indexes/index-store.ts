@@ -1,7 +1,8 @@
 /** Keeps a prefix's indexes in its table: numbers them, deletes the records of dropped ones, and takes over drafts. */
 import { isUndecodable } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
-import { type IndexHeader, isPage } from '../../codec/index-codec.ts';
+import { hasNewestFormat, type IndexHeader, isPage } from '../../codec/index-codec.ts';
+import { atOnce, type Steps } from '../../environment/turns.ts';
 import type { IndexShape } from '../../query/indexes/index-shape.ts';
 import type { IndexedPath } from '../../query/indexes/sorted-index.ts';
 import type { DocumentTable } from '../../table/table.ts';
@@ -18,6 +19,8 @@ export interface IndexStoreOptions {
 
 /** About the memory of a page of short texts. */
 const pageBytes = 12 * 1024;
+/** About the memory of a pending change with its key. */
+const pendingBytes = 128;
 
 export class IndexStore {
   readonly #table: DocumentTable;
@@ -27,6 +30,9 @@ export class IndexStore {
   readonly #dropped: number[] = [];
   readonly #free: number[] = [];
   readonly #damaged: IndexedPath[] = [];
+  /** Q80. The indexes that got changes since they were last settled here, and about the number of these. */
+  readonly #unsettled = new Set<StoredIndex>();
+  #pendingCount = 0;
   #nextNumber = 1;
   /** See IndexDraft; undefined if no draft may fit. */
   #version: object | undefined;
@@ -50,8 +56,15 @@ export class IndexStore {
       const header = this.#headerOf(number);
       const shape = header && shapeOf(header);
       if (header === undefined || shape === undefined) this.#drop(number);
-      else yield new StoredIndex(this.#records, number, header, shape, this.#options.pageEntries);
+      else yield this.#loaded(number, header, shape);
     }
+  }
+
+  #loaded(number: number, header: IndexHeader, shape: IndexShape): StoredIndex {
+    const bytes = this.#table.indexRecord(number * recordsOfIndex);
+    // Its pages get the newest format as they change. By the header, an earlier version knows to build it again.
+    if (bytes && !hasNewestFormat(bytes)) this.#records.set(number * recordsOfIndex, header);
+    return new StoredIndex(this.#records, number, header, shape, this.#options.pageEntries);
   }
 
   /** Begins an index without entries. */
@@ -65,11 +78,10 @@ export class IndexStore {
    * @param draft takes the change in place of the index
    */
   change(index: StoredIndex, change: (index: StoredIndex) => void, draft?: IndexDraft): void {
-    if (draft === undefined) this.#version = undefined;
-    else if (draft.isFailed) return;
-    const changed = draft?.copyOf(index) ?? index;
+    if (index.isDamaged || draft?.isFailed) return;
     try {
-      if (!index.isDamaged) change(changed);
+      if (draft) change(draft.copyOf(index));
+      else this.#changeNow(index, change);
     } catch (error) {
       if (!isUndecodable(error)) throw error;
       if (draft) draft.isFailed = true;
@@ -77,8 +89,55 @@ export class IndexStore {
     }
   }
 
-  drop({ number, collection, shape, isDamaged }: StoredIndex): void {
+  #changeNow(index: StoredIndex, change: (index: StoredIndex) => void): void {
+    this.#version = undefined;
+    const { entries } = index;
+    const { pendingCount } = entries;
+    change(index);
+    if (entries.pendingCount === pendingCount) return;
+    this.#unsettled.add(index);
+    this.#pendingCount += entries.pendingCount - pendingCount;
+    // Settling in steps has not kept up.
+    if (this.#pendingCount > 2 * this.#mostPending) atOnce(this.settle());
+  }
+
+  /** Whether an index has no entries; false if it turns out to be damaged. */
+  isEmpty(index: StoredIndex): boolean {
+    atOnce(index.settle());
+    try {
+      return !index.isDamaged && index.entries.length === 0;
+    } catch (error) {
+      if (!isUndecodable(error)) throw error;
+      return false;
+    }
+  }
+
+  /** Q80. Gives the pages of all indexes their pending changes. Those that come between its steps may stay pending. */
+  *settle(): Steps<void> {
+    this.#pendingCount = 0;
+    for (const index of [...this.#unsettled]) {
+      yield* index.settle();
+      if (index.entries.isSettled) this.#unsettled.delete(index);
+    }
+  }
+
+  /** About the number of pending changes. */
+  get pendingCount(): number {
+    return this.#pendingCount;
+  }
+
+  /** Whether pending changes take too much memory. */
+  get isCrowded(): boolean {
+    return this.#pendingCount > this.#mostPending;
+  }
+
+  get #mostPending(): number {
+    return this.#options.recentBytes / pendingBytes;
+  }
+
+  drop({ number, collection, shape, isDamaged, entries }: StoredIndex): void {
     if (isDamaged) this.#damaged.push({ collection, path: shape.path });
+    entries.abandon();
     this.#drop(number);
   }
 
@@ -98,7 +157,9 @@ export class IndexStore {
 
   /** Takes over a draft. @returns false if it does not fit any more, and was not taken */
   take(draft: IndexDraft): boolean {
-    if (this.#version !== draft.from || draft.isFailed) return false;
+    if (this.#version !== draft.from) return false;
+    atOnce(draft.settle());
+    if (draft.isFailed) return false;
     this.#version = draft.to;
     for (const [number, record] of draft.records) this.#records.set(number, record);
     for (const [index, changed] of draft.indexes) index.become(changed);
@@ -107,7 +168,7 @@ export class IndexStore {
 
   /** Whether records changed since they were last given to the table. */
   get hasChanged(): boolean {
-    return this.changedCount > 0 || this.#dropped.length > 0;
+    return this.changedCount > 0 || this.#unsettled.size > 0 || this.#dropped.length > 0;
   }
 
   /** How many records changed since they were last given to the table. */
@@ -120,9 +181,13 @@ export class IndexStore {
     return Math.max(0, this.changedCount - Math.floor(this.#options.recentBytes / pageBytes));
   }
 
-  /** Gives the table up to `limit` changed records. Call `written` or `notWritten` before calling this again. */
-  give(limit = Number.POSITIVE_INFINITY): readonly ChangedRecord[] {
-    return [...this.#records.give(limit), ...this.#deletions()];
+  /**
+   * Gives the table changed records. Call `written` or `notWritten` before calling this again.
+   * @param limit undefined: all, with every change that was pending
+   */
+  give(limit?: number): readonly ChangedRecord[] {
+    if (limit === undefined) atOnce(this.settle());
+    return [...this.#records.give(limit ?? Number.POSITIVE_INFINITY), ...this.#deletions()];
   }
 
   /** The table shows what was given. */

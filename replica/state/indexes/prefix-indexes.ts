@@ -7,7 +7,6 @@
 import type { IndexProgress } from '../../codec/index-codec.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import type { DocumentKey, DocumentRecord } from '../../log/log.ts';
-import { idPath } from '../../query/filters/fields.ts';
 import { attachmentsShape, documentsIn, keyOfText } from '../../query/indexes/attachment-index.ts';
 import { type IndexOption, type IndexShape, idShape, shapeOfOption } from '../../query/indexes/index-shape.ts';
 import { type IndexedPath, KeptIndex, type SortedIndex } from '../../query/indexes/sorted-index.ts';
@@ -202,7 +201,8 @@ export class PrefixIndexes {
 
   /** A client may use any number of collections, one after the other. */
   #endIfEmpty(collection: string): void {
-    if (this.get(collection, idPath)?.length === 0) this.#end(collection);
+    const index = this.#byCollection.get(collection)?.get(idShape.text);
+    if (index && index.progress === undefined && this.store.isEmpty(index)) this.#end(collection);
   }
 
   /** Drops the indexes of a collection that has no documents any more. */

@@ -1,6 +1,7 @@
 /** One index of a prefix: its header and its pages, at consecutive numbers among the records of all indexes. */
 import { isUndecodable, MalformedBytesError } from '../../../common/errors.ts';
 import { type IndexHeader, type IndexPage, type IndexProgress, isPage } from '../../codec/index-codec.ts';
+import type { Steps } from '../../environment/turns.ts';
 import { isIdPath } from '../../query/filters/fields.ts';
 import { emptyPage, sliceOf } from '../../query/indexes/index-pages.ts';
 import type { IndexShape } from '../../query/indexes/index-shape.ts';
@@ -96,6 +97,21 @@ export class StoredIndex implements Pages {
     const { gone, come } = this.shape.changes(before, after);
     for (const entry of gone) this.entries.delete(entry);
     for (const entry of come) this.entries.add(entry);
+  }
+
+  /** Q80. Gives the pages their pending changes. Afterwards, `isDamaged` says whether it has to be begun again. */
+  *settle(): Steps<void> {
+    try {
+      yield* this.entries.settle();
+    } catch (error) {
+      if (!isUndecodable(error)) throw error;
+    }
+  }
+
+  /** Without its header, the table's records of it are nobody's. */
+  lose(): void {
+    this.isDamaged = true;
+    this.#records.set(this.#numberOf(0), undefined);
   }
 
   get(page: number): IndexPage {

@@ -77,7 +77,7 @@ export class TouchIndexes {
       if (to !== undefined) entries.add({ key: to, id });
     };
     this.#store.change(index, move, draft);
-    if (draft === undefined) this.#dropIfUseless(index);
+    if (draft === undefined && (to === undefined || index.isDamaged)) this.#dropIfUseless(index);
   }
 
   /**
@@ -127,7 +127,7 @@ export class TouchIndexes {
   }
 
   #dropIfUseless(index: StoredIndex): void {
-    if (!index.isDamaged && index.entries.length > 0) return;
+    if (!this.#store.isEmpty(index) && !index.isDamaged) return;
     this.#store.drop(index);
     this.#byCollection.delete(index.collection);
   }

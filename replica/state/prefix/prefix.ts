@@ -222,6 +222,8 @@ export class Prefix implements Touched {
     const { indexes } = this.documents;
     const earlier = { states: new DocumentMap<ChangedRecord>(), keys: new Set<string>() };
     const transactions: PreparedTransaction[] = [];
+    // A draft begins from settled pages.
+    if (options?.isAhead) yield* indexes.store.settle();
     for (const delta of deltas) {
       const changes: DocumentChange[] = [];
       const draft = options?.isAhead ? indexes.store.draft(transactions.at(-1)?.ahead?.indexes) : undefined;
@@ -236,6 +238,7 @@ export class Prefix implements Touched {
         this.#changeIndexes(record, transaction.position, former, draft);
         changes.push(...shownChanges([record]));
       }
+      if (draft) yield* draft.settle();
     }
     return { entry, transactions };
   }

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decodeIndexRecord, encodeIndexRecord, type IndexPage, isPage } from '../../../../replica/codec/index-codec.ts';
+import { atOnce } from '../../../../replica/environment/turns.ts';
 import { emptyPage } from '../../../../replica/query/indexes/index-pages.ts';
 import { PagedIndex, type Pages, rootPage } from '../../../../replica/query/indexes/paged-index.ts';
 import { compareEntries, type IndexEntry } from '../../../../replica/query/indexes/sorted-index.ts';
@@ -47,6 +48,8 @@ class EncodedPages implements Pages {
     return new Error(problem);
   }
 
+  lose(): void {}
+
   /** Writes what the index owns. */
   settle(): void {
     for (const [number, content] of this.#owned) this.bytes.set(number, encodeIndexRecord(content));
@@ -83,6 +86,8 @@ class CountedPages implements Pages {
   malformed(problem: string): Error {
     return new Error(problem);
   }
+
+  lose(): void {}
 }
 
 const scattered = (at: number): IndexEntry => ({ id: `${at}`, key: (at * 7_919) % 100_003 });
@@ -94,7 +99,8 @@ function* pagesBelow(pages: Pages, page: number): Generator<number> {
 
 const ids = fc.constantFrom(...'abcdefghijklmnopqrstuvwxyz', '\uffee', '\u{1f600}');
 const keys = fc.option(values, { nil: undefined });
-const toggles = fc.array(fc.tuple(ids, keys), { maxLength: 120, size: 'max' });
+/** The last part: whether the index is settled after the change. */
+const toggles = fc.array(fc.tuple(ids, keys, fc.boolean()), { maxLength: 120, size: 'max' });
 
 describe('an index in pages', () => {
   it('L19: equals a sorted array after every change, whatever the size of its pages', () => {
@@ -109,7 +115,7 @@ describe('an index in pages', () => {
           const pages = new EncodedPages(isById);
           const index = new PagedIndex(pages, widest);
           const expected = new Map<string, IndexEntry>();
-          for (const [changed, value] of changes) {
+          for (const [changed, value, isSettled] of changes) {
             const there = expected.get(changed);
             if (there) {
               index.delete(there);
@@ -119,6 +125,7 @@ describe('an index in pages', () => {
               index.add(entry);
               expected.set(changed, entry);
             }
+            if (isSettled) atOnce(index.settle());
           }
           expectEntries(index, [...expected.values()].sort(compareEntries), key, id);
           pages.settle();
@@ -149,6 +156,7 @@ describe('an index in pages', () => {
           expect([...index.ids(0, index.length)].map(Number)).toEqual([...present].sort((a, b) => a - b));
         }
         for (const key of present) index.delete(entryOf(key));
+        atOnce(index.settle());
         expect([...pages.contents.values()]).toEqual([emptyPage(false)]);
       }),
       { numRuns: scaled(200) },
@@ -159,9 +167,52 @@ describe('an index in pages', () => {
     const pages = new CountedPages();
     const index = new PagedIndex(pages);
     for (let at = 0; at < 200_000; at += 1) index.add(scattered(at));
+    atOnce(index.settle());
     pages.changed.clear();
-    for (let at = 200_000; at < 201_000; at += 1) index.add(scattered(at));
+    for (let at = 200_000; at < 201_000; at += 1) {
+      index.add(scattered(at));
+      atOnce(index.settle());
+    }
     expect(pages.changed.size).toBeLessThan(200);
+  });
+
+  it('Q80: has all changes whenever it is read, however far it has come with settling them', () => {
+    const keyOf = (at: number) => [at, `${at % 7}`, [`${at % 7}`, at], undefined, `${at}`][at % 5];
+    const run = fc.tuple(fc.nat(5_000), fc.nat(4_000), fc.nat(4), fc.boolean());
+    fc.assert(
+      fc.property(fc.constantFrom(4, 160), fc.array(run, { maxLength: 5 }), (width, runs) => {
+        const index = new PagedIndex(new CountedPages(), width);
+        const present = new Map<number, IndexEntry>();
+        const check = () => {
+          const expected = [...present.values()].sort(compareEntries).map(({ id }) => id);
+          expect([...index.ids(0, index.length)].join()).toBe(expected.join());
+        };
+        for (const [from, length, steps, isRead] of runs) {
+          for (let at = from; at < from + length; at += 1) {
+            const entry = { id: `${at}`, key: keyOf(at) };
+            if (present.delete(at)) index.delete(entry);
+            else {
+              present.set(at, entry);
+              index.add(entry);
+            }
+          }
+          const settling = index.settle();
+          for (let step = 0; step < steps; step += 1) settling.next();
+          if (isRead) check();
+        }
+        check();
+      }),
+      { numRuns: scaled(20) },
+    );
+  });
+
+  it('Q80: builds full leaves from entries that come at once, in any order', () => {
+    const pages = new CountedPages();
+    const index = new PagedIndex(pages);
+    for (let at = 0; at < 32_000; at += 1) index.add(scattered(at));
+    expect([pages.contents.size, index.length]).toEqual([1, 32_000]);
+    const leaves = [...pages.contents.values()].filter(({ below }) => below === undefined);
+    expect(leaves.length).toBeLessThan((1.1 * 32_000) / 160);
   });
 
   it.each([
@@ -170,6 +221,7 @@ describe('an index in pages', () => {
   ])('fails where it is read after an entry was %s', (_, change) => {
     const index = new PagedIndex(new CountedPages());
     for (let at = 0; at < 1_000; at += 1) index.add(scattered(at));
+    atOnce(index.settle());
     change(index);
     expect(() => [...index.ids(0, index.length)]).toThrow('other entries than the documents');
   });
