@@ -24,6 +24,7 @@ import type {
   TableEnd,
   Tables,
 } from '../table/table.ts';
+import { fillingPages } from './gaps.ts';
 import {
   documentKey,
   documentOfKey,
@@ -164,16 +165,17 @@ export class LmdbTables implements Tables {
 }
 
 function* writesOfDocuments(place: Place, documents: readonly TableDocument[]): Steps<Write[]> {
+  const states: Write[] = [];
   const writes: Write[] = [];
   const [anyRemoval] = place.removed.getKeys({ limit: 1 });
   for (const { collection, id, state, removed } of documents) {
     const key = documentKey(collection, id);
-    writes.push([place.states, key, state && sealRecord(state)]);
+    states.push([place.states, key, state && sealRecord(state)]);
     if (removed) writes.push([place.removed, key, Buffer.from(`${removed.position}\n${removed.time}`)]);
     else if (anyRemoval && place.removed.doesExist(key)) writes.push([place.removed, key, undefined]);
     yield;
   }
-  return writes;
+  return [...fillingPages(place.states, states), ...writes];
 }
 
 /** Whether a table may be read. */

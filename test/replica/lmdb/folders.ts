@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { open } from 'lmdb';
 import { onTestFinished } from 'vitest';
+import { z } from 'zod';
 import { type DataFolder, type DataFolderOptions, openDataFolder } from '../../../replica/lmdb/folder.ts';
 import type { Log } from '../../../replica/log/log.ts';
 import { seal, unseal } from '../../../replica/log/sealed.ts';
@@ -87,4 +88,15 @@ export async function putRaw(path: string, records: readonly RawRecord[]): Promi
   const root = openFile(path);
   for (const { table, key, value } of records) await root.openDB<Buffer, Buffer>(table, binary).put(key, value);
   await root.close();
+}
+
+/** The bytes of the pages that have the records of a table in a closed folder. */
+export async function leafBytesOf(path: string, table: string): Promise<number> {
+  const root = openFile(path);
+  const statistics = root.openDB<Buffer, Buffer>(table, binary).getStats();
+  await root.close();
+  const { treeLeafPageCount, pageSize } = z
+    .object({ treeLeafPageCount: z.number(), pageSize: z.number() })
+    .parse(statistics);
+  return treeLeafPageCount * pageSize;
 }

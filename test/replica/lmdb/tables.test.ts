@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { MalformedBytesError } from '../../../common/errors.ts';
 import { describeLastingTables, type TablesUnderTest } from '../../../replica/contracts/table.ts';
-import { damage, newPath, openFolder } from './folders.ts';
+import { damage, leafBytesOf, newPath, openFolder } from './folders.ts';
 
 describeLastingTables('tables on LMDB', async () => underTest(await newPath()));
 
@@ -71,5 +71,42 @@ describe('P33: a folder', () => {
     await using again = await underTest(path);
     const loaded = await again.tables.load();
     expect(() => loaded?.table.get('cars', 'vw')).toThrow(MalformedBytesError);
+  });
+});
+
+describe('Q83: documents in the order of their keys', () => {
+  const documentOf = (collection: string, id: string, state: Buffer | undefined) => ({
+    collection,
+    id,
+    state,
+    removed: undefined,
+  });
+  const state = Buffer.alloc(300, 3);
+  const carsFrom = (from: number) =>
+    Array.from({ length: 1_000 }, (_, at) => documentOf('cars', String(10_000 + from + at), state));
+  const people = ['ann', 'bob', 'cy'].map((id) => documentOf('people', id, Buffer.from(id)));
+
+  it('fill their pages, although another collection follows them', async () => {
+    const path = await newPath();
+    await using disk = await underTest(path);
+    const table = disk.tables.begin();
+    for (const documents of [people, carsFrom(0), carsFrom(1_000)])
+      await table.write({ documents, origins, runs: [], whole });
+    await disk[Symbol.asyncDispose]();
+
+    expect((2_000 * state.length) / (await leafBytesOf(path, 'kept-states'))).toBeGreaterThan(0.75);
+  });
+
+  it('leave the documents behind them as the transaction has them', async () => {
+    await using disk = await underTest(await newPath());
+    const table = disk.tables.begin();
+    await table.write({ documents: people, origins, runs: [], whole });
+
+    const [changed, gone] = [documentOf('people', 'ann', Buffer.from('anna')), documentOf('people', 'bob', undefined)];
+    await table.write({ documents: [changed, ...carsFrom(0), gone], origins, runs: [], whole });
+
+    const stored = table.states('people', '', 1_000).map(([id, bytes]) => [id, Buffer.from(bytes).toString()]);
+    expect(Object.fromEntries(stored)).toEqual({ ann: 'anna', cy: 'cy' });
+    expect(table.ids('cars', '', 2_000)).toHaveLength(1_000);
   });
 });
