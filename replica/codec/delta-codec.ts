@@ -114,6 +114,10 @@ function takeOutput(): Output {
   return output;
 }
 
+/** A large delta is appended alone, and then has the same frame and table as when it was encoded in full. */
+const partsOfLarge = new WeakMap<Delta, { readonly shared: Uint8Array; readonly frame: Uint8Array }>();
+const largeFrameBytes = 16 * 1024;
+
 /**
  * @param log the log to which the deltas are appended
  * @param batchFormat the lowest format; deltas with idempotency keys need the one that has keys
@@ -123,6 +127,16 @@ export function* encodeBatch(
   deltas: readonly Delta[],
   batchFormat: BatchFormat = format,
 ): Steps<EncodedBatch> {
+  const firstByte = deltas.some(isKeyed) ? keyedFormat : batchFormat;
+  const [only] = deltas;
+  const parts = deltas.length === 1 && only?.context.log === log ? partsOfLarge.get(only) : undefined;
+  if (parts !== undefined) {
+    const body = new Uint8Array(parts.shared.length + parts.frame.length);
+    body.set(parts.shared);
+    body.set(parts.frame, parts.shared.length);
+    body[0] = firstByte;
+    return new EncodedBatch(body, parts.shared.length, [0]);
+  }
   const output = takeOutput();
   const { strings, frames, whole } = output;
   strings.clear(runsOf(deltas) > runsWithTable);
@@ -133,7 +147,7 @@ export function* encodeBatch(
     starts.push(frames.length);
     yield* writeFrame(frames, delta, log, base);
   }
-  writeShared(output, base, deltas.some(isKeyed) ? keyedFormat : batchFormat);
+  writeShared(output, base, firstByte);
   const framesStart = whole.length;
   whole.copyOf(frames);
   spare = output;
@@ -173,12 +187,17 @@ export function* encodeDelta(delta: Delta): Steps<Uint8Array> {
   frames.clear();
   yield* writeFrame(frames, delta, context.log, base);
   writeShared(output, base, isKeyed(delta) ? keyedFormat : format);
+  const sharedBytes = whole.length;
   whole.text(origin);
   whole.varint(number);
   whole.text(context.log);
   whole.copyOf(frames);
+  const frameBytes = frames.length;
   spare = output;
-  return whole.take();
+  const bytes = whole.take();
+  if (frameBytes >= largeFrameBytes)
+    partsOfLarge.set(delta, { shared: bytes.subarray(0, sharedBytes), frame: bytes.subarray(-frameBytes) });
+  return bytes;
 }
 
 /** @throws {MalformedBytesError} @throws {UnknownFormatError} */

@@ -5,7 +5,7 @@
 import { codeUnitAt } from '../values/code-units.ts';
 
 /** From this number of strings on, an index is faster than a search. */
-const indexedStrings = 16;
+const indexedStrings = 48;
 const inFull = -1;
 
 /**

@@ -57,8 +57,12 @@ export function keepsDigits(integer: string): boolean {
 export const lostDigits = (integer: string): string =>
   `the integer ${integer.length > 40 ? `${integer.slice(0, 40)}…` : integer} would lose digits: write {"$int64": "…"} or {"$uint64": "…"}, or a float with an exponent`;
 
-/** A cheap pre-check: a double holds every number of up to fifteen digits, unless it is next to 0. */
-export const hasManyDigits = (text: string): boolean => /[\d.]{16}|\d[eE]-\d{3}/.test(text);
+/**
+ * A cheap pre-check: a double holds every number of up to fifteen digits, unless it is next to 0. It looks only where a
+ * number may begin, as the digits in ids would match too.
+ */
+export const hasManyDigits = (text: string): boolean =>
+  /(?:^|[:,[])\s*-?(?:[\d.]{16}|[\d.]{1,15}[eE]-\d{3})/.test(text);
 
 /** How far an array or an object has been read: the index of the item, or where the last key is in the text. */
 type Place = { index: number } | { keyStart: number; keyEnd: number };

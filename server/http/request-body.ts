@@ -5,7 +5,7 @@ import { PayloadTooLargeError, ServerBusyError } from '../../common/errors.ts';
 import { withoutByteOrderMark } from '../../common/http/byte-order-mark.ts';
 import { askForBody, isBodyHeldBack } from '../../common/http/expectation.ts';
 import { limits } from '../../common/limits.ts';
-import { checkIntegers, jsonProblem, keepDigits } from '../../replica/values/json-text.ts';
+import { checkIntegers, hasManyDigits, jsonProblem, keepDigits } from '../../replica/values/json-text.ts';
 import type { HasRoom } from '../../uploads/http/form.ts';
 import { requestError } from '../operation/graphql-errors.ts';
 
@@ -46,6 +46,7 @@ function parse(bytes: Buffer): unknown {
   } catch {
     throw requestError('the body is not valid JSON', 'BAD_REQUEST');
   }
+  if (!hasManyDigits(text)) return body;
   checkIntegers(text, '', ['variables']);
   keepDigits(body, text);
   return body;
