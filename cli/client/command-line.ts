@@ -12,9 +12,12 @@ export const interruptedExitCode = 130;
 export const adminSecretIn = ({ ADMIN_SECRET: secret }: NodeJS.ProcessEnv): string | undefined =>
   secret?.trim() || undefined;
 
+export const userTokenIn = ({ TIDELINE_TOKEN: token }: NodeJS.ProcessEnv): string | undefined =>
+  token?.trim() || undefined;
+
 /** What a command that users may run signs in with: a user's token, or else the secret of the admin. */
 export const bearerIn = (environment: NodeJS.ProcessEnv): string | undefined =>
-  environment.TIDELINE_TOKEN?.trim() || adminSecretIn(environment);
+  userTokenIn(environment) ?? adminSecretIn(environment);
 
 /** By default, the address of a server that was started with the same environment. */
 export function urlOption(): Option {

@@ -68,7 +68,12 @@ export class Server {
    * @throws {RefusedError} @throws {UnusableServerError}
    */
   ask(query: string, variables: Readonly<Record<string, unknown>>): Promise<Record<string, unknown>> {
-    return this.#patiently(() => this.#askOnce(query, variables));
+    return this.askWithJson(query, JSON.stringify(variables));
+  }
+
+  /** Like `ask`. @param variables a JSON object */
+  askWithJson(query: string, variables: string): Promise<Record<string, unknown>> {
+    return this.#patiently(() => this.#askOnce(query, withNumbersUnmarked(variables)));
   }
 
   /**
@@ -114,9 +119,10 @@ export class Server {
     }
   }
 
-  async #askOnce(query: string, variables: Readonly<Record<string, unknown>>): Promise<Record<string, unknown>> {
-    const extensions = { causality: { token: this.#token } };
-    const { status, body } = await this.#post(withNumbersUnmarked(JSON.stringify({ query, variables, extensions })));
+  async #askOnce(query: string, variables: string): Promise<Record<string, unknown>> {
+    const extensions = JSON.stringify({ causality: { token: this.#token } });
+    const json = `{"query":${JSON.stringify(query)},"variables":${variables},"extensions":${extensions}}`;
+    const { status, body } = await this.#post(json);
     if (!isRecord(body) || !('data' in body || 'errors' in body)) {
       if (status === 429 || status >= 500) throw new AwayError(`it answers with status ${status}`);
       const problem = `it answers with status ${status}, but not with a GraphQL response`;

@@ -2,7 +2,7 @@
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { limits } from '../../common/limits.ts';
 import { type Path, parseKeypath } from '../../replica/values/keypath.ts';
-import { bearerIn, quoted, stopOnInterrupt, urlOption, wholeNumber } from '../client/command-line.ts';
+import { bearerIn, quoted, stopOnInterrupt, urlOption, userTokenIn, wholeNumber } from '../client/command-line.ts';
 import { dateOrders, decimalMarks } from '../client/notation.ts';
 import type { FileOptions } from '../client/reading.ts';
 import { isEncoding } from '../formats/decoding.ts';
@@ -14,6 +14,7 @@ interface Options extends FileOptions {
   readonly url: string;
   readonly batch: number;
   readonly from: number;
+  readonly fromId?: string;
   readonly verbose?: true;
   readonly keepCounters?: true;
 }
@@ -44,6 +45,7 @@ export const command = new Command('import')
   )
   .option('--from <line>', 'the first line (or element) to import', line, 1)
   .option('--to <line>', 'the last one', line)
+  .option('--from-id <id>', 'leaves out documents with a lesser _id, to continue a large import')
   .option('--keep-counters', 'documents that exist keep their counters; new ones get those of the file')
   .option('--verbose', 'lists each rejected document, also if many have the same cause')
   .optionsGroup('If the file leaves it open:')
@@ -77,17 +79,20 @@ export const command = new Command('import')
       collection,
       path,
       bearer: bearerIn(process.env),
+      keepOrder: userTokenIn(process.env) !== undefined,
       idField: id,
       batchDocuments: batch,
       stopped: stopOnInterrupt(),
-      commandFrom: (next) => commandFrom(process.argv.slice(2), options.url, next),
+      commandFrom: (next, nextId) => commandFrom(process.argv.slice(2), options.url, next, nextId),
     });
   });
 
-/** The command as it was typed, with another `--from`, and with the address, which may have come from PORT. */
-function commandFrom(typed: readonly string[], url: string, next: number): string {
+/** The command as it was typed, with another place to begin at, and with the address, which may have come from PORT. */
+function commandFrom(typed: readonly string[], url: string, next: number, nextId = ''): string {
   const isReplaced = (word: string, index: number) =>
-    /^--(?:from|url)(?:=|$)/.test(word) || /^--(?:from|url)$/.test(typed[index - 1] ?? '');
+    /^--(?:from|from-id|url)(?:=|$)/.test(word) || /^--(?:from|from-id|url)$/.test(typed[index - 1] ?? '');
   const kept = typed.filter((word, index) => !isReplaced(word, index));
-  return `npx tideline ${[...kept, '--url', url].map(quoted).join(' ')} --from ${next}`;
+  // Only what can be printed and typed again. The beginning of an id is less than the id, so nothing is left out.
+  const [id = ''] = /^[\p{L}\p{N}\p{P}\p{S} ]*/u.exec(nextId) ?? [];
+  return `npx tideline ${[...kept, '--url', url, ...(id === '' ? [] : ['--from-id', id])].map(quoted).join(' ')} --from ${next}`;
 }

@@ -2,12 +2,14 @@
  * Imports one file into one collection, for `tideline import` and `npm run sample`: prints the outcome and returns an
  * exit code.
  */
+import { limits } from '../../common/limits.ts';
 import { printable } from '../../common/printable.ts';
 import { interruptedExitCode } from '../client/command-line.ts';
 import { definitionOf } from '../client/fields.ts';
 import { count, reportProgress, timeAndRate } from '../client/progress.ts';
 import type { FileOptions } from '../client/reading.ts';
 import { messageOf, RefusedError, Server, UnusableServerError } from '../client/server.ts';
+import type { Place } from './batches.ts';
 import { openSource } from './document-source.ts';
 import { importDocuments, type Progress } from './import-documents.ts';
 import { readDocuments } from './read-documents.ts';
@@ -22,19 +24,24 @@ export interface FileImport extends FileOptions {
   readonly batchDocuments: number;
   /** The first line, or element of an array, to import. */
   readonly from: number;
+  /** Documents with a lesser `_id` are left out. */
+  readonly fromId?: string | undefined;
+  /** Whether documents must be written in the order of the file, because a rule may need an earlier one. */
+  readonly keepOrder?: boolean | undefined;
   /** Whether to print each rejected document, also if many have the same cause. */
   readonly verbose?: boolean | undefined;
   /** Whether documents that exist keep the values of their defined counters. */
   readonly keepCounters?: boolean | undefined;
   readonly stopped: AbortSignal;
   /** The command with which the user continues from an item after an interruption. */
-  readonly commandFrom: (next: number) => string;
+  readonly commandFrom: (next: number, id: string | undefined) => string;
 }
 
 /** @returns 0 if all are imported; 1 if any is not; 130 after an interruption */
 export async function importFile(work: FileImport): Promise<number> {
-  const { stopped, url, bearer, from, collection } = work;
-  const progress: Progress = { imported: 0, rejected: 0, withNewId: 0, repeated: 0, next: from };
+  const { stopped, url, bearer, from, fromId, collection } = work;
+  const start: Place = { number: from, id: fromId };
+  const progress: Progress = { imported: 0, rejected: 0, withNewId: 0, repeated: 0, next: start };
   const started = performance.now();
   let failure: string | undefined;
   let unit = 'line';
@@ -52,17 +59,20 @@ export async function importFile(work: FileImport): Promise<number> {
     ({ unit } = file);
     using rejections = new Rejections(unit, work.verbose === true, (line) => report.say(line));
     const onRejected = (rejection: Rejection) => rejections.add(rejection);
-    const onProgress = ({ imported }: Readonly<Progress>) => report.update(source.bytesRead(), imported);
+    const onProgress = (share: number) => report.update(source.bytesRead() * share, progress.imported);
+    // A pipe may have no end.
+    const isSorted = work.keepOrder !== true && (source.bytes ?? 0) >= limits.importSortedBytes;
     const keptCounters = work.keepCounters ? definition : undefined;
     if (work.keepCounters && !definition)
       throw new Error(`--keep-counters: ${collection} has no definition of counters`);
-    await importDocuments({ ...work, ...file, keptCounters, server, warn, onRejected, onProgress }, progress);
+    const parts = { keptCounters, isSorted, server, warn, onRejected, onProgress };
+    await importDocuments({ ...work, ...file, ...parts }, progress);
     if (progress.imported + progress.rejected === 0 && !stopped.aborted) warn('empty', 'the file has no documents');
   } catch (error) {
     if (!stopped.aborted) failure = messageOf(error);
     // If the file cannot be read from its beginning, there is nothing to continue.
     const isOfServer = error instanceof UnusableServerError || error instanceof RefusedError;
-    if (!stopped.aborted && !isOfServer && progress.next === from) progress.next = undefined;
+    if (!stopped.aborted && !isOfServer && progress.next === start) progress.next = undefined;
   }
   return conclude(work, unit, progress, performance.now() - started, failure);
 }
@@ -83,7 +93,7 @@ function conclude(
   if (failure !== undefined) console.error(failure);
   if (failure !== undefined && next === undefined) return 1;
   if (next !== undefined) {
-    console.error(`not finished: continue from ${unit} ${next} with\n  ${commandFrom(next)}`);
+    console.error(`not finished: continue from ${unit} ${next.number} with\n  ${commandFrom(next.number, next.id)}`);
     return stopped.aborted ? interruptedExitCode : 1;
   }
   return rejected > 0 ? 1 : 0;

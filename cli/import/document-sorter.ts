@@ -1,0 +1,152 @@
+/**
+ * Sorts any number of documents by `_id` in bounded memory: sorted runs go to a temporary file, and are merged.
+ * Q81. Documents with the same `_id` keep their order. Those without one of their own come last, in their order.
+ * Source: external merge sort, Knuth, The Art of Computer Programming, volume 3, section 5.4.
+ */
+import type { FileHandle } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { partitionPoint } from '../../replica/values/binary-search.ts';
+import { messageOf } from '../client/server.ts';
+import { openSpool } from '../client/spool.ts';
+
+/** A document as it is sent. */
+export interface Outgoing {
+  /** Its line, or its place in a list. */
+  readonly number: number;
+  /** Undefined if its `_id` is no string. */
+  readonly id: string | undefined;
+  readonly hasNewId: boolean;
+  readonly json: string;
+}
+
+/** The `_id` that the file gives a document. A generated one is another in each import, so it must decide nothing. */
+export const ownIdOf = ({ id, hasNewId }: Outgoing): string | undefined => (hasNewId ? undefined : id);
+
+/** By UTF-16 unit, which is fastest, and nearly always the server's order too. */
+function compare(a: Outgoing, b: Outgoing): number {
+  const one = ownIdOf(a);
+  const other = ownIdOf(b);
+  if (one === other) return 0;
+  return other === undefined || (one !== undefined && one < other) ? -1 : 1;
+}
+
+/** The memory of a document besides its JSON. */
+const overheadBytes = 128;
+/** A block is written or read at once. The merge keeps one block of each run in memory. */
+const blocksPerRun = 256;
+
+/** Sorted documents: those in memory, then those that the blocks have. */
+interface Run {
+  documents: readonly Outgoing[];
+  readonly blocks: { readonly position: number; readonly bytes: number }[];
+}
+
+export class DocumentSorter implements AsyncDisposable {
+  readonly #runBytes: number;
+  readonly #runs: Run[] = [];
+  #documents: Outgoing[] = [];
+  #bytes = 0;
+  #file: FileHandle | undefined;
+  #fileBytes = 0;
+  count = 0;
+
+  constructor(runBytes: number) {
+    this.#runBytes = runBytes;
+  }
+
+  /** @returns whether the memory is full: then await `putAway` before the next call */
+  add(document: Outgoing): boolean {
+    this.#documents.push(document);
+    this.count += 1;
+    this.#bytes += overheadBytes + document.json.length;
+    return this.#bytes >= this.#runBytes;
+  }
+
+  /** Moves the documents from memory to the file. @throws {Error} there is no room for it */
+  async putAway(): Promise<void> {
+    const run: Run = { documents: [], blocks: [] };
+    try {
+      this.#file ??= await openSpool();
+      for (const block of blocksOf(this.#documents.sort(compare), this.#runBytes / blocksPerRun)) {
+        const bytes = Buffer.from(encodeBlock(block));
+        await this.#file.appendFile(bytes);
+        run.blocks.push({ position: this.#fileBytes, bytes: bytes.length });
+        this.#fileBytes += bytes.length;
+      }
+    } catch (cause) {
+      const remedy = 'set TMPDIR to a folder with room for it, or pipe it in to import it unsorted';
+      throw new Error(`the file cannot be sorted in ${tmpdir()} (${messageOf(cause)}): ${remedy}`, { cause });
+    }
+    this.#runs.push(run);
+    this.#documents = [];
+    this.#bytes = 0;
+  }
+
+  /** All documents in their order, some at a time. */
+  async *sorted(): AsyncGenerator<readonly Outgoing[]> {
+    if (this.#runs.length === 0) {
+      yield this.#documents.sort(compare);
+      return;
+    }
+    await this.putAway();
+    for (let runs = this.#runs; ; ) {
+      for (const run of runs) if (run.documents.length === 0) run.documents = await this.#nextBlock(run);
+      runs = runs.filter(({ documents }) => documents.length > 0);
+      if (runs.length === 0) return;
+      yield takeLeast(runs);
+    }
+  }
+
+  async #nextBlock({ blocks }: Run): Promise<readonly Outgoing[]> {
+    const block = blocks.shift();
+    if (block === undefined || this.#file === undefined) return [];
+    const { buffer, bytesRead } = await this.#file.read(
+      Buffer.allocUnsafe(block.bytes),
+      0,
+      block.bytes,
+      block.position,
+    );
+    if (bytesRead < block.bytes) throw new Error('the temporary file of the sort is incomplete');
+    return decodeBlock(buffer.toString());
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#file?.close();
+  }
+}
+
+/** Takes the documents that come before all in later blocks: those up to the least of the runs' last ones. */
+function takeLeast(runs: readonly Run[]): readonly Outgoing[] {
+  const lasts = runs.flatMap(({ documents }) => documents.slice(-1));
+  const bound = lasts.reduce((least, last) => (compare(last, least) < 0 ? last : least));
+  const boundRun = lasts.indexOf(bound);
+  const taken = runs.flatMap((run, place) => {
+    const { documents } = run;
+    // Of equal ones, those of a later run wait until the bound's run has no more.
+    const isTaken = (order: number) => order < 0 || (order === 0 && place <= boundRun);
+    const end = partitionPoint(0, documents.length, (at) => isTaken(compare(documents[at] ?? bound, bound)));
+    run.documents = documents.slice(end);
+    return documents.slice(0, end);
+  });
+  return taken.sort(compare);
+}
+
+function* blocksOf(documents: readonly Outgoing[], blockCharacters: number): Generator<readonly Outgoing[]> {
+  for (let from = 0, to = 0; from < documents.length; from = to) {
+    for (let characters = 0; characters < blockCharacters && to < documents.length; to += 1)
+      characters += documents[to]?.json.length ?? 0;
+    yield documents.slice(from, to);
+  }
+}
+
+/** A line with the numbers and ids of all documents, then a line for each: JSON has no line feed. */
+function encodeBlock(documents: readonly Outgoing[]): string {
+  const heads = documents.map(({ number, id, hasNewId }) => [number, id, hasNewId]);
+  return `${JSON.stringify(heads)}\n${documents.map(({ json }) => json).join('\n')}`;
+}
+
+function decodeBlock(text: string): readonly Outgoing[] {
+  const [first = '', ...lines] = text.split('\n');
+  const heads: readonly (readonly [number, string | null, boolean])[] = JSON.parse(first);
+  return heads.map(([number, id, hasNewId], at) => ({ number, id: id ?? undefined, hasNewId, json: lines[at] ?? '' }));
+}
