@@ -73,14 +73,21 @@ export interface PageArguments {
   readonly after?: string | null | undefined;
   readonly last?: number | null | undefined;
   readonly before?: string | null | undefined;
+  readonly offset?: number | null | undefined;
 }
 
 /** Without `first` and `last` the page is the whole result, up to limits.pageSize. @throws {BadUserInputError} */
-export function checkPage({ first, after, last, before }: PageArguments) {
+export function checkPage({ first, after, last, before, offset }: PageArguments) {
   const sizes = { first: checkPageSize(first, 'first'), last: checkPageSize(last, 'last') };
   if (sizes.first === undefined && sizes.last === undefined) sizes.first = limits.pageSize;
   // No spread: Node 20 would create hidden classes for each such object, in the old generation.
-  return { first: sizes.first, last: sizes.last, after: after ?? undefined, before: before ?? undefined };
+  return {
+    first: sizes.first,
+    last: sizes.last,
+    after: after ?? undefined,
+    before: before ?? undefined,
+    offset: offset ?? undefined,
+  };
 }
 
 /** @throws {BadUserInputError} */
