@@ -1,7 +1,12 @@
-/** Writes documents as their definition asks: new ones get its defaults, and required fields keep a value. */
+/**
+ * Writes documents as their definition asks: new ones get its defaults, required fields keep a value, and indexed lists
+ * and maps stay within their limit.
+ */
 import type { GuardedWriter } from '../access/guarded-writer.ts';
 import { BadUserInputError } from '../common/errors.ts';
+import { limits } from '../common/limits.ts';
 import type { CollectionDefinition } from '../definitions/definitions.ts';
+import { hasLimitedFields, overfullField } from '../definitions/index-entries.ts';
 import { defaultsFor, fieldLost } from '../definitions/required.ts';
 import type { UpdateOperation, WriteStrategy } from '../replica/crdt/writes.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
@@ -26,7 +31,10 @@ export class DefinedWriter {
     this.#isCounter = (path) => definitions.isCounter(collection, path);
   }
 
-  /** @throws {BadUserInputError} a required field has no value @see GuardedWriter.upsert */
+  /**
+   * @throws {BadUserInputError} a required field has no value, or an index too many entries
+   * @see GuardedWriter.upsert
+   */
   upsert(id: string, fields: ValueObject, strategy: WriteStrategy, argumentOf: ArgumentOf): StoredDocument {
     const before = this.#before(id);
     const defaults = defaultsFor(this.#definition, fields);
@@ -34,16 +42,21 @@ export class DefinedWriter {
     return this.#checked(before, after, argumentOf, defaults);
   }
 
-  /** @throws {BadUserInputError} a required field would lose its value @see GuardedWriter.update */
+  /**
+   * @throws {BadUserInputError} a required field would lose its value, or an index get too many entries
+   * @see GuardedWriter.update
+   */
   update(id: string, operations: readonly UpdateOperation[], argumentOf: ArgumentOf): StoredDocument {
     const before = this.#before(id);
     const after = this.#writer.update(this.#collection, id, operations, this.#isCounter);
     return this.#checked(before, after, argumentOf);
   }
 
-  /** The document before a write, if the check of required fields needs it. */
+  /** The document before a write, if a check needs it. */
   #before(id: string): StoredDocument | undefined {
-    return this.#definition?.required === undefined ? undefined : this.#writer.get(this.#collection, id);
+    const definition = this.#definition;
+    const isNeeded = definition !== undefined && (definition.required !== undefined || hasLimitedFields(definition));
+    return isNeeded ? this.#writer.get(this.#collection, id) : undefined;
   }
 
   #checked(
@@ -52,6 +65,14 @@ export class DefinedWriter {
     argumentOf: ArgumentOf,
     defaults?: ValueObject,
   ): StoredDocument {
+    const overfull = this.#definition && overfullField(this.#definition, before, after);
+    if (overfull !== undefined) {
+      const { path, kind, count } = overfull;
+      throw new BadUserInputError(
+        argumentOf(path),
+        `${formatKeypath(path)} would have ${count} ${kind}, and its index takes at most ${limits.indexEntries} of one document: keep them as documents of another collection, or remove the index`,
+      );
+    }
     const required = this.#definition?.required;
     if (required === undefined) return after;
     const lost = fieldLost({ required, defaults }, before, after);

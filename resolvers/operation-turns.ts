@@ -1,5 +1,6 @@
 /** An operation's turns. A small one needs only one; one that reads many documents, in any fields, yields to others. */
 import { each, type MaybePromise, type Meter, type Steps, type Turns } from '../replica/environment/turns.ts';
+import type { Profile } from './profile.ts';
 
 /** What one read costs besides its documents, in documents. */
 const costOfRead = 16;
@@ -11,18 +12,22 @@ const itemsAtOnce = 16;
 const ignore = () => {};
 
 export class OperationTurns {
+  /** Undefined for events of subscriptions, except the first of one that is explained. */
+  readonly profile: Profile | undefined;
   readonly #turns: Turns;
   readonly #meter: Meter | undefined;
   #cost = 0;
 
   /** @param meter is told of the turns after the first */
-  constructor(turns: Turns, meter?: Meter) {
+  constructor(turns: Turns, meter?: Meter, profile?: Profile) {
+    this.profile = profile;
     this.#turns = turns;
     this.#meter = meter;
   }
 
   /** Returns a promise only if the work does not end in this turn. */
-  run<Result>(steps: Steps<Result>): MaybePromise<Result> {
+  run<Result>(work: Steps<Result>): MaybePromise<Result> {
+    const steps = this.profile?.steps(work) ?? work;
     this.#cost += costOfRead;
     const mustWait = this.#cost > smallCost && this.#turns.isOver;
     const running = mustWait ? this.#turns.runLater(steps, this.#meter) : this.#turns.run(steps, this.#meter);

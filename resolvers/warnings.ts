@@ -11,6 +11,7 @@ import { fieldReader, isIdPath, storedPath } from '../replica/query/filters/fiel
 import type { Filter } from '../replica/query/filters/filter.ts';
 import { mergeTestAt } from '../replica/query/filters/merge-paths.ts';
 import type { OrderField } from '../replica/query/filters/order.ts';
+import { observed } from '../replica/query/indexes/read-observer.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import { formatKeypath } from '../replica/values/keypath.ts';
 import { type DocumentName, describeGlobalId } from './global-ids.ts';
@@ -39,7 +40,7 @@ export class Warnings {
   }
 
   query({ collection, filter, order = [] }: GenericQuery): void {
-    if (!this.#exists(collection)) return;
+    if (!observed(undefined, () => this.#exists(collection))) return;
     if (filter !== undefined) for (const path of pathsOf(filter)) this.keypath(collection, storedPath(path));
     for (const { path } of order) this.keypath(collection, storedPath(path));
   }
@@ -54,7 +55,11 @@ export class Warnings {
   keypath(collection: string, path: Path): void {
     if (isIdPath(path) || mergeTestAt(path) || this.#definitions.isDefined(collection, path)) return;
     const keypath = formatKeypath(path);
-    if (!this.#isNew(`${collection} ${keypath}`)) return;
+    // `explain` leaves out these reads, which production does not make.
+    if (this.#isNew(`${collection} ${keypath}`)) observed(undefined, () => this.#lookFor(collection, path, keypath));
+  }
+
+  #lookFor(collection: string, path: Path, keypath: string): void {
     const read = fieldReader(path);
     let looked = 0;
     for (const documents of this.#reader.matching(collection, undefined)) {

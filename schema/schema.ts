@@ -10,6 +10,7 @@ import { addCollection } from './collections/collection.ts';
 import { SharedTypes } from './collections/shared-types.ts';
 import { prepareCustomFields } from './extension.ts';
 import { paceLists } from './paced-lists.ts';
+import { profileFields } from './profiled-fields.ts';
 import { addAggregates } from './types/aggregate.ts';
 import { addAttachment } from './types/attachment.ts';
 import { addChanges } from './types/changes.ts';
@@ -38,6 +39,7 @@ export function buildSchema(definitions: Definitions): GraphQLSchema {
       ? generatedSchema(definitions, new ApiNames(collections, []))
       : extendedBy(extend, definitions);
   schema.description = description;
+  profileFields(schema);
   paceLists(schema);
   return schema;
 }

@@ -60,6 +60,7 @@ export function createApi(parts: ApiParts): Router {
     elapsed,
     turns: replica.turns,
     warns: isDevelopment(policy),
+    slowMilliseconds: configuration.slowOperationMilliseconds,
   });
   return new Router({
     policy,

@@ -80,6 +80,8 @@ export interface SettingOptions {
   readonly access?: 'open' | undefined;
   /** The lowest level that is logged: `fatal`, `error`, `warn`, `info`, `debug`, `trace`, `silent`. Default: `info`. */
   readonly logLevel?: 'fatal' | 'error' | 'warn' | 'info' | 'debug' | 'trace' | 'silent' | undefined;
+  /** The log names an operation whose queries take this long. Default: `200`. */
+  readonly slowOperationMilliseconds?: number | undefined;
   /** A file for the audit log; `/dev/stdout` for standard output. */
   readonly auditLog?: string | undefined;
 }

@@ -259,6 +259,13 @@ export const commonSettings = {
     default: 'info',
     help: `The lowest level that is logged: ${logLevels.map((level) => `\`${level}\``).join(', ')}.`,
   },
+  slowOperationMilliseconds: {
+    variable: 'SLOW_OPERATION_MILLISECONDS',
+    kind: wholeNumber(0, 3_600_000, 'give a number of milliseconds from 0 to 3600000'),
+    default: '200',
+    help: 'The log names an operation whose queries take this long.',
+    see: 'indexes.md#find-slow-operations',
+  },
   auditFile: {
     variable: 'AUDIT_LOG',
     kind: anyPath,

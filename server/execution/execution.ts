@@ -20,6 +20,7 @@ import { TouchedDocuments } from '../operation/touched-documents.ts';
 import { sharingKey } from '../subscriptions/sharing-key.ts';
 import { Subscription } from '../subscriptions/subscription.ts';
 import { type Reader, Subscriptions } from '../subscriptions/subscriptions.ts';
+import { asksForExplain, Explainer, type ExplainerOptions } from './explainer.ts';
 import { eventExecutor } from './live-events.ts';
 import { Mutations } from './mutations.ts';
 import { Runner, type RunnerOptions } from './runner.ts';
@@ -32,12 +33,10 @@ export interface ExecutionObserver {
   subscriptions(change: 1 | -1): void;
 }
 
-export interface ExecutionOptions extends RunnerOptions {
+export interface ExecutionOptions extends RunnerOptions, ExplainerOptions {
   readonly documents: PersistedDocuments;
   readonly observer: ExecutionObserver;
   readonly audit?: AuditLog | undefined;
-  /** A monotonic clock, in milliseconds. */
-  readonly elapsed: () => number;
 }
 
 export class Execution {
@@ -45,8 +44,10 @@ export class Execution {
   readonly #operations: Operations;
   readonly #runner: Runner;
   readonly #mutations: Mutations;
+  readonly #explainer: Explainer;
   readonly #subscriptions: Subscriptions;
   #running = 0;
+  #explainedSubscriptions = 0;
   /** Resolves the callers that wait until nothing is running. */
   readonly #settled: (() => void)[] = [];
 
@@ -55,6 +56,7 @@ export class Execution {
     this.#operations = new Operations(options.schema, { hideSuggestions: !options.isSchemaPublic });
     this.#runner = new Runner(options);
     this.#mutations = new Mutations(options, this.#runner);
+    this.#explainer = new Explainer(options);
     this.#subscriptions = new Subscriptions({
       token: () => options.replica.token,
       publicError: (error) => publicError(error, options.logger),
@@ -87,12 +89,14 @@ export class Execution {
 
   /** Runs a query or a mutation. Never rejects: errors are part of the answer. */
   run({ operation, request: asked }: Prepared): Promise<Answer> {
-    const request = this.#options.audit === undefined ? asked : { ...asked, touched: new TouchedDocuments() };
+    const profile = this.#explainer.begin(asked);
+    const request = { ...asked, profile, touched: this.#options.audit && new TouchedDocuments() };
+    const isMutation = operation.definition.operation === 'mutation';
     return this.#observed(
       operation,
       request,
       () => this.#run(operation, request),
-      (result) => answerTo(request, result, operation.definition.operation === 'mutation'),
+      (result) => answerTo(request, this.#explainer.shown(result, profile, asksForExplain(request)), isMutation),
     );
   }
 
@@ -100,11 +104,12 @@ export class Execution {
    * Opens a subscription, whose events are then sent over the reader's connection. Returns the error if that fails.
    * Never rejects.
    */
-  subscribe(prepared: Prepared, reader: Reader): Promise<Result | Subscription> {
+  subscribe({ operation, request: asked }: Prepared, reader: Reader): Promise<Result | Subscription> {
+    const request = { ...asked, profile: this.#explainer.begin(asked) };
     return this.#observed(
-      prepared.operation,
-      prepared.request,
-      () => this.#subscribe(prepared, reader),
+      operation,
+      request,
+      () => this.#subscribe(new Prepared(operation, request), reader),
       (opened) => opened,
     );
   }
@@ -126,7 +131,7 @@ export class Execution {
   }
 
   /**
-   * Every prepared operation passes here: it is counted for the shutdown, timed for metrics, and audited.
+   * Every prepared operation passes here: it is counted for the shutdown, timed, audited, and logged if slow.
    * @param give converts the outcome, which saves the caller a promise
    */
   #observed<Outcome extends Result | Subscription, Given>(
@@ -144,6 +149,7 @@ export class Execution {
       const result: Result = outcome instanceof Subscription ? {} : outcome;
       observer.finished(operation.definition.operation, codeOf(result), elapsed() - begun);
       audit?.operation(operation, request, result);
+      if (request.profile) this.#explainer.log(operation, request.profile);
       return give(outcome);
     };
     const failed = (error: unknown) => finished(this.#runner.failed([error]));
@@ -189,7 +195,9 @@ export class Execution {
     const { replica, rightsOf, spending } = this.#options;
     const runner = this.#runner;
     spending?.admit(operation, request);
-    const key = sharingKey(operation, request, rightsOf(request.principal));
+    const shared = sharingKey(operation, request, rightsOf(request.principal));
+    // Its first event is for no other reader.
+    const key = asksForExplain(request) ? `${shared} ${this.#explainedSubscriptions++}` : shared;
     this.#subscriptions.check(key, reader.connection);
     const tokens = tokensOf(request);
     if (tokens.length > 0) await this.#waitFor(tokens);
@@ -199,7 +207,7 @@ export class Execution {
     if (!(source instanceof Source)) return runner.failed('errors' in source ? (source.errors ?? []) : []);
     using _ = source;
     if (!reader.isWaiting()) return {};
-    const execute = eventExecutor(this.#options, runner, prepared, context.warnings);
+    const execute = eventExecutor(this.#options, runner, this.#explainer, prepared, context.warnings);
     return runner.metered(request, () => this.#subscriptions.open({ key, source, execute }, reader));
   }
 }

@@ -9,6 +9,7 @@ import type { Prepared } from '../operation/request.ts';
 import { type Result, shows } from '../operation/result.ts';
 import { Payload } from '../subscriptions/payload.ts';
 import { jsonText } from '../traffic/json-pieces.ts';
+import { asksForExplain, type Explainer } from './explainer.ts';
 import type { Runner, RunnerOptions } from './runner.ts';
 
 /**
@@ -18,6 +19,7 @@ import type { Runner, RunnerOptions } from './runner.ts';
 export function eventExecutor(
   { replica, rightsOf, turns }: RunnerOptions,
   runner: Runner,
+  explainer: Explainer,
   { operation, request: asked }: Prepared,
   warnings: Warnings | undefined,
 ): (event: unknown) => Result | Promise<Payload> {
@@ -25,23 +27,30 @@ export function eventExecutor(
   // No client pays for events, as several may share them.
   const request = { operationName, principal, variables, client: undefined };
   const hasToken = isTokenAsked(asked);
+  let firstProfile = asksForExplain(asked) ? asked.profile : undefined;
   const run = (context: Context, event: unknown) => runner.execute(operation, request, context, event);
 
   /** The result shows at least the event's version, and has the event's own token if there is one. */
   const show = (event: unknown): MaybePromise<Result> => {
+    const profile = firstProfile;
+    firstProfile = undefined;
     try {
       const view = replica.read();
-      const context = runner.contextOf(request, view);
+      const context = runner.contextOf(profile ? { ...request, profile } : request, view);
       const token = hasToken ? (tokenOf(event) ?? context.replica.tokenFor(view.token)) : undefined;
+      const complete = (result: Result): Result => {
+        const extended = shows(token, result, warnings);
+        return profile ? explainer.shown(extended, profile, true) : extended;
+      };
       const shown = executeEvent(event, { view, context, rightsOf, run });
       if (shown instanceof Promise) {
         return shown
-          .then((result) => shows(token, result, warnings))
+          .then(complete)
           .catch((error: unknown) => runner.failed([error]))
           .finally(() => view.close());
       }
       view.close();
-      return shows(token, shown, warnings);
+      return complete(shown);
     } catch (error) {
       return runner.failed([error]);
     }

@@ -34,12 +34,15 @@ export interface RunnerOptions {
   /** Whether everybody may read the schema; otherwise the admin alone. */
   readonly isSchemaPublic: boolean;
   readonly turns: Turns;
-  /** Whether responses list names that do not exist, in `extensions.warnings`. */
+  /** Whether responses list names that do not exist, and large scans, in `extensions.warnings`. */
   readonly warns: boolean;
 }
 
 /** The parts of a request that an execution needs: an open subscription keeps only these. */
-type RunRequest = Pick<OperationRequest, 'operationName' | 'principal' | 'variables' | 'client' | 'touched'>;
+type RunRequest = Pick<
+  OperationRequest,
+  'operationName' | 'principal' | 'variables' | 'client' | 'touched' | 'profile'
+>;
 
 /** An operation that selects only the schema needs no more of a context. */
 type SchemaContext = Pick<Context, 'turns'>;
@@ -83,7 +86,7 @@ export class Runner {
   }
 
   turnsOf(request: RunRequest): OperationTurns {
-    return new OperationTurns(this.#options.turns, this.#options.spending?.meter(request));
+    return new OperationTurns(this.#options.turns, this.#options.spending?.meter(request), request.profile);
   }
 
   /**

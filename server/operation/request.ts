@@ -1,5 +1,6 @@
 /** A GraphQL operation as requested, and as prepared for execution. */
 import type { Principal } from '../../access/principal.ts';
+import type { Profile } from '../../resolvers/profile.ts';
 import type { Operation } from './operation-cache.ts';
 import type { TouchedDocuments } from './touched-documents.ts';
 
@@ -24,6 +25,8 @@ export interface OperationRequest {
   readonly mayWrite: boolean;
   /** Set while a mutation runs, if there is an audit log. */
   readonly touched?: TouchedDocuments | undefined;
+  /** Set while the operation runs. */
+  readonly profile?: Profile | undefined;
 }
 
 /** An idempotency key that may be for several operations: those of a batch. */

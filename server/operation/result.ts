@@ -11,13 +11,25 @@ export interface Causality {
   readonly write?: string | undefined;
 }
 
+/** What one field has read in one collection. docs/guide/indexes.md, section "Explain a query". */
+export interface Explanation {
+  readonly path: string;
+  readonly collection: string;
+  /** Null for a scan. */
+  readonly index: string | null;
+  readonly documentsRead: number;
+  readonly milliseconds: number;
+  readonly suggestedIndex: string | null;
+}
+
 export type ResultExtensions = {
   /** Left out for clients that opt out. */
   readonly causality?: Causality;
   /** Only if the mutation was carried out before. */
   readonly idempotency?: { readonly replayed: true };
-  /** Names in the operation that do not exist. */
+  /** Names in the operation that do not exist, and scans of large collections. */
   readonly warnings?: readonly string[];
+  readonly explain?: readonly Explanation[];
 };
 
 /** The result as the client receives it. */

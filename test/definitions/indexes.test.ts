@@ -1,7 +1,8 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, expectTypeOf, it } from 'vitest';
 import { limits } from '../../common/limits.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import {
+  type CollectionOptions,
   claim,
   collection,
   dateTime,
@@ -53,10 +54,12 @@ describe('the option indexes', () => {
   });
 
   it('has typed names', () => {
-    // @ts-expect-error there is no such field
-    const orders = collection('Order', fields, { indexes: [['shop', 'address.town']] });
+    type Options = Exclude<CollectionOptions<typeof fields>, string>;
 
-    expect(() => checkDefinitions({ shops, orders })).toThrow('there is no field address.town');
+    expectTypeOf<NonNullable<Options['indexes']>[number][number]>().toEqualTypeOf<
+      'shop' | 'title' | 'placedAt' | 'prices' | 'notes' | 'address.city' | 'address.floor'
+    >();
+    expect(() => withIndexes([['shop', 'address.town']])).toThrow('there is no field address.town');
   });
 
   it.each([

@@ -1,0 +1,119 @@
+/** Turns the profiles of operations into `extensions.explain`, lines about slow operations, and warnings of scans. */
+import { limits } from '../../common/limits.ts';
+import type { Logger } from '../../common/logger.ts';
+import type { Definitions } from '../../definitions/definitions.ts';
+import { indexName, suggestedLine } from '../../definitions/index-names.ts';
+import { idShape } from '../../replica/query/indexes/index-shape.ts';
+import { isSystemCollection } from '../../replica/values/collections.ts';
+import { Profile, type Reads } from '../../resolvers/profile.ts';
+import type { Operation } from '../operation/operation-cache.ts';
+import type { OperationRequest } from '../operation/request.ts';
+import type { Explanation, Result } from '../operation/result.ts';
+import { OncePerShape } from './once-per-shape.ts';
+import type { RunnerOptions } from './runner.ts';
+
+export interface ExplainerOptions extends Pick<RunnerOptions, 'rightsOf' | 'warns'> {
+  readonly definitions: Definitions;
+  readonly logger: Logger;
+  /** A monotonic clock, in milliseconds. */
+  readonly elapsed: () => number;
+  /** An operation whose queries take so long is logged; undefined: none is. */
+  readonly slowMilliseconds?: number | undefined;
+}
+
+export const asksForExplain = ({ extensions }: Pick<OperationRequest, 'extensions'>): boolean =>
+  extensions?.explain === true;
+
+const refusal = 'explain is for the admin only, as it tells of documents that others may not see: send ADMIN_SECRET';
+
+export class Explainer {
+  readonly #options: ExplainerOptions;
+  readonly #slow: OncePerShape;
+  readonly #scans: OncePerShape;
+
+  constructor(options: ExplainerOptions) {
+    this.#options = options;
+    this.#slow = new OncePerShape(options.elapsed, limits.slowOperationLines, limits.slowOperationWindowMilliseconds);
+    this.#scans = new OncePerShape(options.elapsed, limits.scanWarningLines, Number.POSITIVE_INFINITY);
+  }
+
+  /** Q15. Only those whom no rule limits get an explanation: its counts tell of documents that rules hide. */
+  begin(request: OperationRequest): Profile {
+    const { rightsOf, elapsed } = this.#options;
+    return new Profile(asksForExplain(request) && rightsOf(request.principal).isUnlimited, elapsed);
+  }
+
+  /** The result with the explanation that its client asked for, and with warnings. */
+  shown(result: Result, profile: Profile, isAsked: boolean): Result {
+    if (!isAsked && !this.#options.warns) return result;
+    const scans = this.#largeScans(profile).map((reads) => this.#warningOf(reads));
+    const added = isAsked && !profile.isExplained ? [refusal, ...scans] : scans;
+    if (!isAsked && added.length === 0) return result;
+    const warnings = [...(result.extensions?.warnings ?? []), ...added].slice(0, limits.warnings);
+    const explain = profile.isExplained && profile.reads.filter(isShown).map((reads) => this.#explanationOf(reads));
+    return {
+      ...result,
+      extensions: { ...result.extensions, ...(warnings.length > 0 && { warnings }), ...(explain && { explain }) },
+    };
+  }
+
+  /** Q16. A line has names from the operation and the definitions, and no values. */
+  log({ definition }: Operation, profile: Profile): void {
+    const { logger, slowMilliseconds = Number.POSITIVE_INFINITY } = this.#options;
+    if (!profile.reads.some(isQuery)) return;
+    const operation = definition.name?.value.slice(0, limits.loggedNameCharacters);
+    for (const reads of this.#largeScans(profile)) {
+      const line = this.#loggedOf(reads);
+      if (this.#scans.admits(shapeOf(line))) logger.warn({ operation, ...line }, 'a query scans a large collection');
+    }
+    const queries = profile.reads.filter(isQuery);
+    const milliseconds = queries.reduce((sum, reads) => sum + reads.milliseconds, 0);
+    if (milliseconds < slowMilliseconds) return;
+    const slowest = queries.sort((a, b) => b.milliseconds - a.milliseconds).slice(0, limits.slowOperationFields);
+    const fields = slowest.map((reads) => this.#loggedOf(reads));
+    if (!this.#slow.admits(`${operation} ${fields.map(shapeOf).sort()}`)) return;
+    const kind = definition.operation;
+    logger.warn({ operation, kind, milliseconds: rounded(milliseconds), fields }, 'an operation is slow');
+  }
+
+  #largeScans({ reads }: Profile): readonly Reads[] {
+    if (!this.#options.warns) return [];
+    return reads.filter((one) => one.lastScan && one.documents >= limits.scanWarningDocuments && isShown(one));
+  }
+
+  #warningOf(reads: Reads): string {
+    const { path, collection, suggestedIndex } = this.#explanationOf(reads);
+    const remedy = suggestedIndex === null ? '' : `: add ${suggestedIndex} to its definition`;
+    return `${path} scans the collection ${collection}${remedy}`;
+  }
+
+  #explanationOf(reads: Reads): Explanation {
+    const { field, collection, lastQuery, lastScan, indexes } = reads;
+    const definition = this.#options.definitions.get(collection);
+    const used = indexes?.size ? [...indexes] : [idShape];
+    const query = lastScan ?? lastQuery;
+    return {
+      path: field.path,
+      collection,
+      index: lastScan ? null : used.map(({ fields }) => indexName(definition, fields)).join(' and '),
+      documentsRead: reads.documents,
+      milliseconds: rounded(reads.milliseconds),
+      suggestedIndex: (query && suggestedLine(definition, query)) ?? null,
+    };
+  }
+
+  /** A client chooses the aliases of a path. */
+  #loggedOf(reads: Reads): Explanation {
+    const explanation = this.#explanationOf(reads);
+    return { ...explanation, path: explanation.path.slice(0, limits.loggedNameCharacters) };
+  }
+}
+
+const isShown = ({ collection }: Reads): boolean => !isSystemCollection(collection);
+
+const isQuery = (reads: Reads): boolean => reads.lastQuery !== undefined && isShown(reads);
+
+const shapeOf = ({ path, collection, index, suggestedIndex }: Explanation): string =>
+  JSON.stringify([path, collection, index, suggestedIndex]);
+
+const rounded = (milliseconds: number): number => Math.round(milliseconds * 100) / 100;
