@@ -70,7 +70,7 @@ function relevanceOf(state: DocumentState, { fields, words }: Search): number {
 }
 
 /** The words of a string, or of the strings in a list or a map. */
-export function wordsAt(state: DocumentState, path: Path): readonly string[] {
+export function wordsAt(state: DocumentState, path: Path): string[] {
   const value = valueAt(state, path);
   if (typeof value === 'string') return wordsOf(value);
   const members: readonly unknown[] = isValueObject(value) ? Object.values(value) : Array.isArray(value) ? value : [];

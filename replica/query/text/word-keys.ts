@@ -6,7 +6,7 @@
  */
 import type { DocumentState } from '../../crdt/document-node.ts';
 import type { Path } from '../../values/keypath.ts';
-import { sortStrings, type Value } from '../../values/value.ts';
+import { compareStrings, sortStrings, type Value } from '../../values/value.ts';
 import { mostOccurrences, wordsAt } from './search.ts';
 
 /** The field of a text index. All of it is part of the index's name, so the index is built again if any changes. */
@@ -30,24 +30,26 @@ const noOccurrence = '0'.charCodeAt(0);
 
 /** Distinct and ascending. */
 export function wordKeys(state: DocumentState, paths: readonly Path[], tenant: Value | undefined): readonly string[] {
-  const countsByWord = new Map<string, number[]>();
-  for (const [field, path] of paths.entries()) {
-    for (const word of wordsAt(state, path)) {
-      let counts = countsByWord.get(word);
-      if (counts === undefined) {
-        counts = paths.map(() => noOccurrence);
-        countsByWord.set(word, counts);
-      }
-      counts[field] = Math.min((counts[field] ?? 0) + 1, noOccurrence + mostOccurrences);
-    }
-  }
+  const fields = paths.map((path) => ({ words: sortStrings(wordsAt(state, path)), taken: 0 }));
   const middle = separator + tenantOf(tenant);
   const keys: string[] = [];
-  for (const [word, counts] of countsByWord) {
-    const head = headOf(word);
-    keys.push(head + middle + word.slice(head.length) + separator + String.fromCharCode(...counts));
+  // Merges the fields. Keys sort as their words do.
+  for (;;) {
+    let least: string | undefined;
+    for (const { words, taken } of fields) {
+      const word = words[taken];
+      if (word !== undefined && (least === undefined || compareStrings(word, least) < 0)) least = word;
+    }
+    if (least === undefined) return keys;
+    let counts = separator;
+    for (const field of fields) {
+      const from = field.taken;
+      while (field.words[field.taken] === least) field.taken += 1;
+      counts += String.fromCharCode(noOccurrence + Math.min(field.taken - from, mostOccurrences));
+    }
+    const head = headOf(least);
+    keys.push(head + middle + (least.slice(head.length) + counts));
   }
-  return sortStrings(keys);
 }
 
 /** How often the word of a key occurs in a field. @param fromEnd 1 for the last field of the index */

@@ -34,7 +34,7 @@ const plainLetters = new Map(Object.entries({ æ: 'ae', œ: 'oe', ø: 'o', ł: '
 const specialLetters = new RegExp(`[${[...plainLetters.keys()].join('')}]`, 'g');
 
 /** In the order of the text, with repetitions. A longer word than `limits.wordCharacters` counts as several. */
-export function wordsOf(text: string): readonly string[] {
+export function wordsOf(text: string): string[] {
   if (isAscii(text)) return text.toLowerCase().match(asciiWords) ?? [];
   const words: string[] = [];
   for (const run of text.match(runs) ?? [])
