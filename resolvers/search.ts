@@ -2,7 +2,6 @@
 import { isWithin } from '../access/sight.ts';
 import { BadUserInputError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
-import { definedFields } from '../definitions/values.ts';
 import { idPath } from '../replica/query/filters/fields.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import type { OrderField } from '../replica/query/filters/order.ts';
@@ -46,9 +45,7 @@ export function checkSearch(
   const words = wordsOf(search);
   if (words.length > limits.searchWords)
     throw new BadUserInputError('search', `may have at most ${limits.searchWords} words, not ${words.length}`);
-  const hidden = definedFields({ fields: definitions.get(collection)?.fields ?? {} })
-    .filter(({ field }) => field.read !== undefined && !reader.isUnlimited)
-    .map(({ path }) => path);
+  const hidden = reader.hidden(collection);
   const fields = defined.filter((path) => !hidden.some((other) => isWithin(path, other) || isWithin(other, path)));
   if (fields.length === 0)
     throw new BadUserInputError(

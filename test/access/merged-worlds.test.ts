@@ -19,6 +19,7 @@ import { atOnce } from '../../replica/environment/turns.ts';
 import type { OrderField } from '../../replica/query/filters/order.ts';
 import { LiveQueries } from '../../replica/query/live/live-queries.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import { searchPath } from '../../replica/query/text/search.ts';
 import type { Value, ValueObject } from '../../replica/values/value.ts';
 import { Site, SiteReplica, settleAll } from '../replica/query/site.ts';
 import { replicaOf } from '../resolvers/state-replica.ts';
@@ -42,12 +43,15 @@ const definitionsBy = (read: object): Definitions => {
     projects: collection(
       'Project',
       { owner: string({ index: true }), isPrivate: boolean(), members: mapOf(boolean()), text: string() },
-      { access: { read: anyone(read), create: mine, update: mine, remove: mine } },
+      { search: ['text'], access: { read: anyone(read), create: mine, update: mine, remove: mine } },
     ),
     tasks: collection(
       'Task',
       { project: reference('projects'), text: string() },
-      { access: { read: anyone({ project: { is: read } }), create: inMine, update: inMine, remove: inMine } },
+      {
+        search: ['text'],
+        access: { read: anyone({ project: { is: read } }), create: inMine, update: inMine, remove: inMine },
+      },
     ),
   });
 };
@@ -98,6 +102,9 @@ const beginning: readonly Step[] = [
   { do: 'settle' },
 ];
 
+/** All texts begin with this word. */
+const search = { kind: 'gt', path: searchPath({ fields: [['text']], words: ['of'] }), value: 0 } as const;
+
 const noCounters = () => false;
 const shown = ({ id, state }: StoredDocument) => ({
   id,
@@ -130,7 +137,7 @@ class Place {
     }
   }
 
-  /** What the reader is told. Lists, counts and live queries must agree with single reads. */
+  /** What the reader is told. Lists, searches, counts and live queries must agree with single reads. */
   told(): unknown {
     const reader = new GuardedReader(this.replica.state.durable, this.#rights, undefined);
     return Object.entries(orders).map(([collection, order]) => {
@@ -140,11 +147,13 @@ class Place {
       const listed = page.documents.map(shown);
       expect({
         listed: listed.toSorted((one, other) => (one.id < other.id ? -1 : 1)),
+        found: atOnce(reader.page({ collection, filter: search, order: [] })).documents.map(shown),
         counts: [atOnce(page.totalCount()), atOnce(reader.count(collection))],
         window: this.#live.get(`${collection} 1`),
         live: this.#live.get(`${collection} undefined`),
       }).toEqual({
         listed: single,
+        found: single.filter(({ fields }) => fields?.text !== undefined),
         counts: [single.length, single.length],
         window: [single.length, ...listed.slice(0, 1)],
         live: [single.length, ...listed],
@@ -192,7 +201,7 @@ class World {
 
   #write(writer: GuardedWriter, { do: action, user, collection, isShared, isInShared, isPrivate }: Write): void {
     const id = isShared ? 'both' : user;
-    const text = user === 'ann' ? this.#secret : 'of Bob';
+    const text = user === 'ann' ? `of ${this.#secret}` : 'of Bob';
     const members = { [user]: true, [user === 'ann' ? 'cy' : 'eve']: true };
     const set = (key: string, value: Value) =>
       writer.update(collection, id, [{ kind: 'set', path: [key], value, as: undefined }], noCounters);

@@ -39,6 +39,7 @@ const fieldsOf = ({ secret, pin, likes }: HiddenFrom) => ({
   team: int({ index: true }),
   text: string({ index: true }),
   secret: int({ index: true, read: secret }),
+  note: string({ read: secret }),
   profile: map({ name: string(), pin: int({ read: pin }) }),
   members: mapOf(boolean()),
   likes: counter({ read: likes }),
@@ -46,7 +47,9 @@ const fieldsOf = ({ secret, pin, likes }: HiddenFrom) => ({
   friend: reference('items', { reverse: 'friends' }),
 });
 
-export const itemsWithoutRules = checkDefinitions(defineCollections({ items: collection('Item', fieldsOf({})) }));
+export const itemsWithoutRules = checkDefinitions(
+  defineCollections({ items: collection('Item', fieldsOf({}), { search: ['note', 'text', 'profile.name'] }) }),
+);
 
 const own = { owner: { eq: claim('sub') } };
 const member = path('members', claim('sub')).exists();

@@ -39,6 +39,7 @@ export const fields = fc.record({
   team: numbers,
   text: texts,
   secret: anyType,
+  note: texts,
   profile: fc.record({ name: texts, pin: anyType }),
   members: fc.dictionary(owners, fc.constant(true), { maxKeys: 2 }),
   photo,
@@ -80,6 +81,7 @@ const fitting = fc.oneof(
   fc.record({ path: fc.constant('owner'), eq: owners }),
   fc.record({ path: fc.constantFrom('team', 'secret', 'profile.pin', 'likes'), lte: numbers }),
   fc.record({ path: fc.constantFrom('text', 'profile.name'), startsWith: fc.constantFrom('r', 'long', '') }),
+  fc.record({ path: fc.constantFrom('text', 'note'), contains: fc.constant('RE'), mode: fc.constant('INSENSITIVE') }),
   fc.record({ path: fc.constantFrom('members.ann', 'secret', 'likes'), exists: fc.boolean() }),
 );
 const wild = fc.oneof(
@@ -98,6 +100,7 @@ const filters = fc.oneof(
   { weight: 1, arbitrary: fc.record({ not: comparisons }) },
 );
 const where = fc.option(filters, { nil: undefined, freq: 2 });
+const search = fc.constantFrom(undefined, undefined, undefined, 'red', 'lo', 'long 1', 'green r');
 const direction = fc.constantFrom('ASC' as const, 'DESC' as const);
 const orders = fc.oneof(
   fc.record({ path: fc.constant('text'), direction }).map((order) => [order]),
@@ -112,11 +115,18 @@ const item = `id _id owner secret likes profile { name pin } members photo { id 
 const page = `totalCount pageInfo { hasNextPage hasPreviousPage startCursor endCursor } edges { cursor node { ${document} } }`;
 
 const pages = fc
-  .record({ where, orderBy: orders, first: sizes, last: sizes, cursor: fc.option(anyId, { nil: undefined, freq: 2 }) })
+  .record({
+    where,
+    search,
+    orderBy: orders,
+    first: sizes,
+    last: sizes,
+    cursor: fc.option(anyId, { nil: undefined, freq: 2 }),
+  })
   .map(
     ({ cursor, ...variables }): Request => ({
-      query: `query ($where: Filter, $orderBy: [Order!], $first: Int, $last: Int, $after: String) {
-      documents(collection: "items", where: $where, orderBy: $orderBy, first: $first, last: $last, after: $after) { ${page} } }`,
+      query: `query ($where: Filter, $search: String, $orderBy: [Order!], $first: Int, $last: Int, $after: String) {
+      documents(collection: "items", where: $where, search: $search, orderBy: $orderBy, first: $first, last: $last, after: $after) { ${page} } }`,
       variables,
       cursor: cursor === undefined ? undefined : { id: cursor, order: orderOf(variables.orderBy) },
     }),
@@ -142,11 +152,12 @@ const typedFilters = fc.option(
 const typedPages = fc
   .record({
     where: typedFilters,
+    search,
     orderBy: fc.constantFrom([], [{ text: 'DESC' }], [{ secret: 'ASC' }], [{ profile: { pin: 'ASC' } }]),
   })
   .map(
     (variables): Request => ({
-      query: `query ($where: ItemFilter, $orderBy: [ItemOrder!]) { items(where: $where, orderBy: $orderBy) { totalCount nodes { ${item} } } }`,
+      query: `query ($where: ItemFilter, $search: String, $orderBy: [ItemOrder!]) { items(where: $where, search: $search, orderBy: $orderBy) { totalCount nodes { ${item} } } }`,
       variables,
     }),
   );
@@ -174,6 +185,7 @@ const single = fc.oneof(
 
 const aggregated = fc.record({
   where,
+  search,
   groupBy: fc.array(
     fc.oneof({ weight: 3, arbitrary: fc.constantFrom('team', 'text') }, { weight: 1, arbitrary: paths }),
     {
@@ -189,8 +201,8 @@ const aggregated = fc.record({
   first: sizes,
 });
 const ofAggregate = {
-  types: '$where: Filter, $groupBy: [String!], $compute: [Computation!], $first: Int',
-  values: 'collection: "items", where: $where, groupBy: $groupBy, compute: $compute, first: $first',
+  types: '$where: Filter, $search: String, $groupBy: [String!], $compute: [Computation!], $first: Int',
+  values: 'collection: "items", where: $where, search: $search, groupBy: $groupBy, compute: $compute, first: $first',
 };
 const aggregates = fc.oneof(
   aggregated.map(
@@ -322,10 +334,10 @@ const live = `initial merged nodes { ${document} } inserted { index node { _id }
   removed { index _id reason } moved { _id from to }`;
 
 export const subscriptions = fc.oneof(
-  fc.record({ where, orderBy: orders, first: sizes }).map(
+  fc.record({ where, search, orderBy: orders, first: sizes }).map(
     (variables): Request => ({
-      query: `subscription ($where: Filter, $orderBy: [Order!], $first: Int, $after: CausalToken) {
-      documents(collection: "items", where: $where, orderBy: $orderBy, first: $first, after: $after) { ${live} } }`,
+      query: `subscription ($where: Filter, $search: String, $orderBy: [Order!], $first: Int, $after: CausalToken) {
+      documents(collection: "items", where: $where, search: $search, orderBy: $orderBy, first: $first, after: $after) { ${live} } }`,
       variables,
     }),
   ),

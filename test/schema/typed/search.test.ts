@@ -115,10 +115,10 @@ describe('a search', () => {
   });
 
   it('Q64: neither finds nor sorts by a field that the reader may not read', async () => {
-    const editor = api.as(operator);
+    const editor = api.as({ ...person('ann'), roles: ['editor'] });
 
     expect([await found(ann, 'on'), await found(ann, 'fire')]).toEqual(['', 'bcda']);
-    expect([await found(editor, 'on'), await found(editor, 'fire')]).toEqual(['e', 'ebcdfa']);
+    expect([await found(editor, 'on'), await found(editor, 'fire')]).toEqual(['e', 'ebcda']);
     expect(await ann.refused('{ loans(search: "x") { totalCount } }')).toMatchObject({ argument: 'search' });
   });
 
