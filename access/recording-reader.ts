@@ -64,8 +64,8 @@ export class RecordingReader extends GuardedReader {
   }
 
   override *page(request: PageRequest): Steps<Page> {
-    const { collection, filter, order, first, last, after, before } = request;
-    const key = this.#keyOf('page', collection, spellFilter(filter), order, first, last, after, before);
+    const { collection, filter, order, first, last, after, before, offset } = request;
+    const key = this.#keyOf('page', collection, spellFilter(filter), order, first, last, after, before, offset);
     const page = new SharedSteps(super.page(request));
     const { documents } = yield* this.#read(key, request, () =>
       converted(page.all(), ({ documents }) => ({ documents, count: 0, dependsOn: placesOf(request, documents) })),
