@@ -59,21 +59,27 @@ const applied = (document: Fields, operation: UpdateOperation): Fields => {
 
 const runs = { numRuns: scaled(500) };
 
-const setting = fc.record({ restricted: restrictions, rules: access, who: principal, document: fields });
+const setting = fc.record({ restricted: restrictions, rules: access, who: principal, document: fields, other: fields });
 
 type Made<Of> = Of extends fc.Arbitrary<infer Type> ? Type : never;
 
 const claimsOf = ({ subject, claims }: Made<typeof principal>) =>
   subject === undefined ? claims : { ...claims, sub: subject };
 
-/** The compiled rules and the naive ones for the same principal, and a document of the id `ann`. */
-function open({ restricted, rules, who, document }: Made<typeof setting>) {
+const allOf = (document: Fields, other: Fields) => [
+  { _id: 'ann', ...document },
+  { _id: 'cy', ...other },
+];
+
+/** The compiled rules and the naive ones for the same principal, a document of the id `ann`, and another one. */
+function open({ restricted, rules, who, document, other }: Made<typeof setting>) {
   const definitions = checkDefinitions({ things: things(restricted, rules) });
   const asking = { ...anonymous, ...who, claims: claimsOf(who) };
   const documents = new SampleDocuments();
   const isCounter = (path: Keys) => definitions.isCounter('things', path);
   documents.add('things', 'ann', document, isCounter);
-  const naive = new NaiveRights(rules, restricted, asking);
+  documents.add('things', 'cy', other, isCounter);
+  const naive = new NaiveRights(rules, restricted, asking, allOf(document, other));
   const shown = (plain: unknown) =>
     naive.withheld('read').reduce((rest, path) => withValue(rest, path, undefined), plain);
   return {
@@ -92,7 +98,7 @@ describe('compiled rules agree with a naive evaluation of each document', () => 
         const expected = naive.sees({ _id: 'ann', ...made.document }) ? shown(made.document) : undefined;
         expect(valuesOf(writer.get('things', 'ann'))).toEqual(expected);
         const page = atOnce(writer.page({ collection: 'things', filter: undefined, order: [] }));
-        expect(atOnce(page.totalCount())).toBe(expected ? 1 : 0);
+        expect(atOnce(page.totalCount())).toBe(allOf(made.document, made.other).filter((one) => naive.sees(one)).length);
       }),
       runs,
     );
@@ -152,11 +158,11 @@ describe('compiled rules agree with a naive evaluation of each document', () => 
 
 it('A document that passes without some claims would not be refused if the token had them', () => {
   fc.assert(
-    fc.property(condition, fields, principal, principal, (where, document, who, others) => {
+    fc.property(condition, fields, fields, principal, principal, (where, document, other, who, others) => {
       const rules = { read: [anyone(where)], create: [], update: [], remove: [] };
-      fc.pre(open({ restricted: {}, rules, who, document }).writer.get('things', 'ann') !== undefined);
+      fc.pre(open({ restricted: {}, rules, who, document, other }).writer.get('things', 'ann') !== undefined);
       const complete = { sub: 'bob', team: 'ann', level: 0, ...others.claims, ...claimsOf(who) };
-      expect(truthOf(where, { _id: 'ann', ...document }, complete)).not.toBe(false);
+      expect(truthOf(where, { _id: 'ann', ...document }, complete, allOf(document, other))).not.toBe(false);
     }),
     runs,
   );

@@ -62,8 +62,11 @@ export class NaiveRights {
   readonly #rules: SourceAccess;
   readonly #restrictions: SourceRestrictions;
   readonly #who: Asking;
+  readonly #all: readonly Fields[];
 
-  constructor(rules: SourceAccess, restrictions: SourceRestrictions, who: Asking) {
+  /** @param all the documents of the collection before any write, to which `parent` and `children` lead */
+  constructor(rules: SourceAccess, restrictions: SourceRestrictions, who: Asking, all: readonly Fields[]) {
+    this.#all = all;
     this.#rules = rules;
     this.#restrictions = restrictions;
     this.#who = who;
@@ -109,7 +112,7 @@ export class NaiveRights {
   }
 
   #holds(where: unknown, document: Fields): boolean {
-    return truthOf(where, document, this.#who.claims) === true;
+    return truthOf(where, document, this.#who.claims, this.#all) === true;
   }
 
   /** Whether `only` names the field of a write, or one above it. */
@@ -127,16 +130,24 @@ const and = (truths: readonly Truth[]): Truth =>
   truths.includes(false) ? false : truths.includes(undefined) ? undefined : true;
 const or = (truths: readonly Truth[]): Truth => not(and(truths.map(not)));
 
-export function truthOf(condition: unknown, document: Fields, claims: Fields): Truth {
+export function truthOf(condition: unknown, document: Fields, claims: Fields, all: readonly Fields[]): Truth {
   if (!isObject(condition)) return condition === true || condition === undefined;
   const { $path, ...members } = condition;
-  const of = (member: unknown) => truthOf(member, document, claims);
+  const of = (member: unknown) => truthOf(member, document, claims, all);
+  const forSome = (inner: unknown, isJoined: (other: Fields) => boolean) =>
+    or(all.filter(isJoined).map((other) => truthOf(inner, other, claims, all)));
   if ($path !== undefined) return testsHold(keysOf($path, claims), members, document, claims);
   return and(
     Object.entries(members).map(([name, member]) => {
       if (name === 'not') return not(of(member));
       if (name === 'and') return and(listOf(member).map(of));
       if (name === 'or') return or(listOf(member).map(of));
+      if (name === 'parent') return forSome(valueIn(member, ['is']), ({ _id }) => _id === document.parent);
+      if (name === 'children') {
+        const [some, none] = [valueIn(member, ['some']), valueIn(member, ['none'])];
+        const truth = forSome(some ?? none, ({ parent }) => parent === document._id);
+        return some === undefined ? not(truth) : truth;
+      }
       return testsHold([name], member, document, claims);
     }),
   );

@@ -12,6 +12,7 @@ import {
   map,
   mapOf,
   path,
+  reference,
   role,
   signedIn,
   string,
@@ -37,6 +38,9 @@ export const condition = fc.letrec<{ condition: object }>((tie) => ({
     fc.tuple(text, fc.boolean()).map(([key, value]) => path('members', key).eq(value)),
     fc.tuple(text, text).map(([key, value]) => path('extra', key).contains(value)),
     fc.record({ not: tie('condition') }),
+    fc.record({ parent: fc.record({ is: tie('condition') }) }),
+    fc.record({ children: fc.record({ some: fc.oneof(fc.constant({}), tie('condition')) }) }),
+    fc.record({ children: fc.record({ none: fc.oneof(fc.constant({}), tie('condition')) }) }),
     fc.record({ and: fc.array(tie('condition'), { minLength: 1, maxLength: 3 }) }),
     fc.record({ or: fc.array(tie('condition'), { minLength: 1, maxLength: 3 }), not: tie('condition') }),
   ),
@@ -90,6 +94,7 @@ export const things = (restricted: Restrictions, rules: Made<typeof access>) =>
       members: mapOf(boolean(), restricted.members),
       tags: list(string()),
       extra: json(),
+      parent: reference('things', { reverse: 'children' }),
       address: map({ city: string(), floor: int(restricted['address.floor']) }, restricted.address),
     },
     { access: rules },
@@ -111,6 +116,8 @@ const members = fc.dictionary(people, fc.boolean(), { ...few, noNullPrototype: t
 const address = fc.record({ city: people, floor: fc.nat(2) }, optional);
 const mergedFields = {
   owner: fc.constantFrom('ann', 'bob', null),
+  /** Nothing names `bob`, the id of new documents (R3). */
+  parent: fc.constantFrom('ann', 'ann', 'cy', 'gone'),
   members,
   address,
   tags: fc.array(people, few),
@@ -125,6 +132,7 @@ const set = (path: readonly string[], value: fc.Arbitrary<ValueObject[string]>) 
 export const operations = fc.uniqueArray(
   fc.oneof(
     set(['owner'], people),
+    set(['parent'], fc.constantFrom('ann', 'cy')),
     set(['members', 'ann'], fc.boolean()),
     set(['address'], address),
     set(['address', 'floor'], fc.nat(2)),
