@@ -2,9 +2,11 @@
 import { limits } from '../common/limits.ts';
 import { namedAttachments } from '../replica/crdt/attachments.ts';
 import { mapped, type Steps } from '../replica/environment/turns.ts';
+import { type GroupedQuery, groupMatches } from '../replica/query/aggregates/group-matches.ts';
+import { checkGroupCount, type Group, type Grouping, readPaths } from '../replica/query/aggregates/grouping.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import type { DocumentKey, DocumentReader } from '../replica/query/indexes/document-reader.ts';
-import { matching } from '../replica/query/indexes/query-plan.ts';
+import { countMatches, matching } from '../replica/query/indexes/query-plan.ts';
 import { readPage } from '../replica/query/pages/page.ts';
 import type { Page, PageRequest } from '../replica/query/pages/page-request.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
@@ -106,6 +108,14 @@ export class GuardedReader {
       yield matches.map((document) => shownPart(this.rights, document));
   }
 
+  /** @throws {BadUserInputError} there are too many groups, or the query names a hidden field */
+  *groups({ collection, filter, grouping }: GroupedQuery): Steps<readonly Group[]> {
+    checkRead(this.rights, collection, readPaths(grouping));
+    const query = { collection, filter: yield* this.visibleFilter(collection, filter), grouping };
+    const options = { mayShrink: false, check: ({ size }: Grouping) => checkGroupCount(size) };
+    return (yield* groupMatches(this.#reader, query, options)).grouping.groups();
+  }
+
   /**
    * The filter that finds only what the principal sees in this version.
    * @throws {BadUserInputError} it names a hidden field
@@ -140,7 +150,7 @@ export class GuardedReader {
   *count(collection: string): Steps<number> {
     const filter = yield* this.visibleFilter(collection, undefined);
     if (filter === undefined) return this.#reader.count(collection);
-    return yield* (yield* readPage(this.#reader, { collection, filter, order: [], first: 0 })).totalCount();
+    return yield* countMatches(this.#reader, collection, filter);
   }
 
   protected get plans(): RulePlans {

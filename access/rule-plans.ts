@@ -62,7 +62,8 @@ export class RulePlans {
    * @param read reads the page with a filter of the rule
    */
   *page(request: PageRequest, rule: RuleFilter, read: (visible: Filter | undefined) => Steps<Page>): Steps<Page> {
-    const plan = yield* this.#plan(request, rule, (request.first ?? request.last ?? Number.POSITIVE_INFINITY) + 1);
+    const { first, last, offset = 0 } = request;
+    const plan = yield* this.#plan(request, rule, offset + (first ?? last ?? Number.POSITIVE_INFINITY) + 1);
     if (plan?.next === undefined) return yield* read(plan?.filter);
     const steps = plan.next.documents / documentsInStep;
     const listed = new SharedSteps(this.#listedPage(request, rule, read));
