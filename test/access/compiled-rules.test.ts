@@ -98,7 +98,9 @@ describe('compiled rules agree with a naive evaluation of each document', () => 
         const expected = naive.sees({ _id: 'ann', ...made.document }) ? shown(made.document) : undefined;
         expect(valuesOf(writer.get('things', 'ann'))).toEqual(expected);
         const page = atOnce(writer.page({ collection: 'things', filter: undefined, order: [] }));
-        expect(atOnce(page.totalCount())).toBe(allOf(made.document, made.other).filter((one) => naive.sees(one)).length);
+        expect(atOnce(page.totalCount())).toBe(
+          allOf(made.document, made.other).filter((one) => naive.sees(one)).length,
+        );
       }),
       runs,
     );

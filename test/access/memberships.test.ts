@@ -9,7 +9,8 @@ import { operator, person } from './rights.ts';
 import { noCounters, openSite, put, tracker } from './tracker.ts';
 
 const rightsOf = rightsByRules(tracker);
-const upsert = (name: string, fields: string) => `upsert(collection: "${name}", document: { ${fields} }) { __typename }`;
+const upsert = (name: string, fields: string) =>
+  `upsert(collection: "${name}", document: { ${fields} }) { __typename }`;
 const join = (workspace: string, user: string, role = 'MEMBER') =>
   upsert('memberships', `_id: "${workspace}:${user}", workspace: "${workspace}", user: "${user}", role: "${role}"`);
 const found = (workspace: string, user: string) => upsert('workspaces', `_id: "${workspace}", founder: "${user}"`);
@@ -36,7 +37,9 @@ describe('a tracker with memberships', () => {
     for (const [workspace, owner] of Object.entries({ acme: 'ann', zeta: 'cy' })) {
       const issue = upsert('issues', `_id: "in ${workspace}", workspace: "${workspace}"`);
       const comment = upsert('comments', `_id: "on ${workspace}", issue: "in ${workspace}"`);
-      expect(await write(owner, found(workspace, owner), join(workspace, owner, 'OWNER'), issue, comment)).toBe(undefined);
+      expect(await write(owner, found(workspace, owner), join(workspace, owner, 'OWNER'), issue, comment)).toBe(
+        undefined,
+      );
     }
     await write('ann', join('acme', 'bob'));
   });
@@ -126,8 +129,9 @@ describe('a tracker with memberships', () => {
 
   it('A10: lets a member use the files of the workspace, until the membership ends', async () => {
     const file = await api.file('a photo');
-    const attach = 'mutation ($file: File!) { updateIssue(id: "in acme", attach: { photo: $file }) { issue { photo { id } } } }';
-    const [, photo = ''] = /"id":"([^"]+)"/.exec(JSON.stringify(await api.as(operator).run(attach, { file }))) ?? [];
+    const upload = 'mutation ($file: File!) { uploadAttachment(file: $file) { id } }';
+    const [, photo = ''] = /"id":"([^"]+)"/.exec(JSON.stringify(await api.as(operator).run(upload, { file }))) ?? [];
+    await api.as(operator).run(`mutation { updateIssue(id: "in acme", set: { photo: "${photo}" }) { __typename } }`);
     const mayUse = (user: string) => {
       using view = api.replica.read();
       return new GuardedReader(view, rightsOf(person(user)), user).accessTo(photo) !== undefined;

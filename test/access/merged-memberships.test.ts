@@ -36,7 +36,9 @@ describe.each([
       /** One replica removes a document while the other writes these fields. */
       leaveRemnant(name: string, id: string, fields: ValueObject) {
         a.write((view) => view.remove(name, id));
-        const sets = Object.entries(fields).map(([key, value]) => ({ kind: 'set', path: [key], value, as: undefined }) as const);
+        const sets = Object.entries(fields).map(
+          ([key, value]) => ({ kind: 'set', path: [key], value, as: undefined }) as const,
+        );
         b.write((view) => view.update(name, id, sets, noCounters));
         settle();
         expect(a.state.durable.get(name, id)).toBeDefined();
@@ -76,7 +78,9 @@ describe.each([
     leaveRemnant('workspaces', 'acme', { name: 'Acme' });
     leaveRemnant('workspaces', 'zeta', { founder: 'cy' });
 
-    writeAs('cy', a, (writer) => writer.upsert('memberships', 'cy', { workspace: 'zeta', user: 'cy' }, 'MERGE', noCounters));
+    writeAs('cy', a, (writer) =>
+      writer.upsert('memberships', 'cy', { workspace: 'zeta', user: 'cy' }, 'MERGE', noCounters),
+    );
     settle();
 
     expect(readersOf('one', 'acme')).toEqual([]);
