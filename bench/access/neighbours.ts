@@ -35,7 +35,9 @@ const documents = 1_000;
 const page = 'query ($first: Int!) { documents(collection: "bench", first: $first) { nodes { _id value } } }';
 /** Of a page with all documents: each is an object, as the connection is, and the operation itself costs 10. */
 const cost = 10 + 1 + documents;
-const busyPerSecond = (100 * limits.clientCostPerMinute) / 60 / cost;
+/** A tenth of the default: one client process cannot ask for a hundred times the default. */
+const costPerMinute = 60_000;
+const busyPerSecond = (100 * costPerMinute) / 60 / cost;
 /** So many that the busy client keeps its rate, however the server slows down its answers. */
 const busyConnections = Math.ceil(busyPerSecond * (1 + limits.longestSlowdownMilliseconds / 1_000));
 
@@ -44,7 +46,8 @@ const busyConnections = Math.ceil(busyPerSecond * (1 + limits.longestSlowdownMil
  * @param seconds of each turn; in less than a minute, the burst that a client may use once a minute weighs too much
  */
 export async function measureNeighbours(compiled: Compiled, definitions: string, seconds: number): Promise<Neighbours> {
-  await using server = new Child(compiled.start('bench/access/server', [definitions]));
+  const settings = JSON.stringify({ CLIENT_COST_PER_MINUTE: `${costPerMinute}` });
+  await using server = new Child(compiled.start('bench/access/server', [definitions, settings]));
   await using quiet = new Child(compiled.start('bench/access/client', []));
   await using busy = new Child(compiled.start('bench/access/client', []));
   const port = await server.askNumber('port');
@@ -84,7 +87,7 @@ export async function measureNeighbours(compiled: Compiled, definitions: string,
     const { delays, refusals, sent } = await stop(busy);
     // The requests that the server has slowed down must not count for the next turn.
     await sleep(limits.longestSlowdownMilliseconds);
-    const asked = (sent * cost) / ((limits.clientCostPerMinute * duration) / 60);
+    const asked = (sent * cost) / ((costPerMinute * duration) / 60);
     return { ...felt, refused: refusals / delays.length, asked };
   };
   // V8 compiles what is hot first, and once more when it meets large pages.
