@@ -86,7 +86,7 @@ async function measurePair(compiled: Compiled): Promise<void> {
       CLIENT_COST_PER_MINUTE: '1000000000',
       LOG_LEVEL: 'warn',
     };
-    return new Side(compiled, new Child(compiled.start('bench/compare/server', [checkout], [], environment)));
+    return new Side(compiled, new Child(compiled.start('bench/built-server', [checkout], [], environment)));
   };
   await using ours = open(root, 'ours');
   await using theirs = open(other, 'theirs');

@@ -69,9 +69,13 @@ export class Child implements AsyncDisposable {
     return Number(await this.ask(name, value));
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.#child.kill('SIGKILL');
+  async end(signal: NodeJS.Signals): Promise<void> {
+    this.#child.kill(signal);
     await this.#ended;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.end('SIGKILL');
   }
 }
 
