@@ -171,8 +171,9 @@ export class Matches {
     const { isExact } = plan;
     const entries = plan.entries.length;
     const to = isExact ? entries : Math.min(entries, plan.longestWalk);
-    // Empty ranges tell nothing about their length: a successor begins with them, whatever its state has (P95).
-    if (!isExact && (entries === 0 || to > limits.liveDocuments)) return undefined;
+    // A walk in vain is followed by a search. A successor begins with empty ranges, whatever its state has (P95).
+    const mostRead = () => (to === entries ? to : Math.max(to, costOfMatching(reader, collection, filter).documents));
+    if (!isExact && (entries === 0 || mostRead() > limits.liveDocuments)) return undefined;
     // Only exact ranges tell at which place the list ends.
     const from = isExact ? this.#list.length : 0;
     const found: StoredDocument[] = [];
