@@ -145,13 +145,18 @@ interface Query<Source extends Sources[string]> {
   readonly first?: number | null | undefined;
 }
 
+interface Offset {
+  /** Leaves out this many documents at the beginning. */
+  readonly offset?: number | null | undefined;
+}
+
 /** Reads the version that the whole operation shows; in a mutation, with what the operation has written so far. */
 interface Reader<Collections extends Sources> {
   /** Undefined if there is no such document, or the caller may not see it. @param id `_id` or global id */
   get<Name extends keyof Collections>(collection: Name, id: string): DocumentOf<Collections[Name]> | undefined;
   find<Name extends keyof Collections>(
     collection: Name,
-    query?: Query<Collections[Name]>,
+    query?: Query<Collections[Name]> & Offset,
   ): Promise<readonly DocumentOf<Collections[Name]>[]>;
 }
 

@@ -26,6 +26,7 @@ interface ResolverEvent {
 
 interface ResolverQuery extends TypedQueryArguments {
   readonly first?: number | null | undefined;
+  readonly offset?: number | null | undefined;
 }
 
 function definitionOf({ definitions }: Context, collection: string): CollectionDefinition {
@@ -46,7 +47,7 @@ const reader = (context: Context) => ({
 
   async find(collection: string, query: ResolverQuery = {}): Promise<readonly ResolverDocument[]> {
     const request = await context.turns.run(typedReads(definitionOf(context, collection)).query(query, context));
-    const page = context.reader.page({ ...request, ...checkPage({ first: query.first }) });
+    const page = context.reader.page({ ...request, ...checkPage({ first: query.first, offset: query.offset }) });
     return (await context.turns.run(page)).documents.map((document) => shown(document, context));
   },
 });

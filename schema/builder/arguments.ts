@@ -52,12 +52,13 @@ export const allArgument = (arg: Arguments) =>
       'True to select all documents of the collection; `where` is then empty. Without it an empty filter is BAD_USER_INPUT, as an absent variable may have emptied it.',
   });
 
-/** Relay's arguments: a page from the beginning or from the end of the result. */
+/** Relay's arguments, and `offset`: a page from the beginning or from the end of the result. */
 export const pageArguments = (arg: Arguments) => ({
   first: arg.int({ description: 'At most this many, from the beginning, or after `after`.' }),
   after: arg.string({ description: 'A cursor: the page starts after it. Pass `endCursor` for the next page.' }),
   last: arg.int({ description: 'At most this many, from the end, or before `before`.' }),
   before: arg.string({ description: 'A cursor: the page ends before it. Pass `startCursor` for the page before.' }),
+  offset: arg.int({ description: 'Leaves out this many at the beginning, or after `after`. Not with `last`.' }),
 });
 
 /** The argument by which a subscription resumes. */

@@ -78,8 +78,8 @@ function updateOperation(step: Step): object {
   }
 }
 
-export const findQuery = `query($collection:String!,$where:Filter,$search:String,$orderBy:[Order!],$first:Int,$after:String){
-  documents(collection:$collection,where:$where,search:$search,orderBy:$orderBy,first:$first,after:$after){
+export const findQuery = `query($collection:String!,$where:Filter,$search:String,$orderBy:[Order!],$first:Int,$after:String,$offset:Int){
+  documents(collection:$collection,where:$where,search:$search,orderBy:$orderBy,first:$first,after:$after,offset:$offset){
     nodes{value} pageInfo{hasNextPage endCursor}
   }
 }`;

@@ -112,6 +112,7 @@ export const findSchema = z
     orderBy: z.array(orderSchema).optional(),
     first: z.int().min(0).max(limits.pageSize).optional().meta({ description: 'The size of the page.' }),
     after: z.string().optional().meta({ description: 'The `next` of the page before.' }),
+    offset: z.int32().min(0).optional().meta({ description: 'Leaves out this many documents before the page.' }),
   })
   .register(components, { id: 'FindRequest' });
 export const foundSchema = z

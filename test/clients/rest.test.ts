@@ -121,6 +121,7 @@ describe('the API without GraphQL', () => {
     expect(first.answer.documents).toEqual([{ _id: '3', size: 3 }]);
     const second = await post('store/find', { ...page, first: 1, after: first.answer.next }, headers);
     expect(second.answer).toEqual({ documents: [{ _id: '2', size: 2 }], next: null });
+    expect((await post('store/find', { ...page, offset: 1 }, headers)).answer).toEqual(second.answer);
   });
 
   it('counts a write once for each Idempotency-Key', async () => {
