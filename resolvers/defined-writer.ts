@@ -1,10 +1,9 @@
 /**
- * Writes documents as their definition asks: new ones get its defaults, required fields keep a value, and indexed lists
- * and maps stay within their limit.
+ * Writes documents as their definition asks: new ones get its defaults, required fields keep a value, and indexed
+ * lists, maps and texts stay within their limit.
  */
 import type { GuardedWriter } from '../access/guarded-writer.ts';
 import { BadUserInputError } from '../common/errors.ts';
-import { limits } from '../common/limits.ts';
 import type { CollectionDefinition } from '../definitions/definitions.ts';
 import { hasLimitedFields, overfullField } from '../definitions/index-entries.ts';
 import { defaultsFor, fieldLost } from '../definitions/required.ts';
@@ -67,10 +66,10 @@ export class DefinedWriter {
   ): StoredDocument {
     const overfull = this.#definition && overfullField(this.#definition, before, after);
     if (overfull !== undefined) {
-      const { path, kind, count } = overfull;
+      const { path, kind, most, count } = overfull;
       throw new BadUserInputError(
         argumentOf(path),
-        `${formatKeypath(path)} would have ${count} ${kind}, and its index takes at most ${limits.indexEntries} of one document: keep them as documents of another collection, or remove the index`,
+        `${formatKeypath(path)} would have ${count} ${kind}, and its index takes at most ${most} of one document: keep them as documents of another collection, or remove the index`,
       );
     }
     const required = this.#definition?.required;

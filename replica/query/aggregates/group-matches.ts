@@ -11,8 +11,9 @@ import type { DocumentReader } from '../indexes/document-reader.ts';
 import { placeOfValue } from '../indexes/index-fit.ts';
 import { compileEntryKeys } from '../indexes/index-order.ts';
 import { alikeEntries, type IndexRanges } from '../indexes/index-ranges.ts';
-import { Planner } from '../indexes/planner.ts';
+import type { Planner } from '../indexes/planner.ts';
 import { matchesBy } from '../indexes/query-plan.ts';
+import { plannerFor } from '../indexes/searching-planner.ts';
 import { Grouping, type GroupingDefinition, readPaths } from './grouping.ts';
 
 export interface GroupedQuery {
@@ -37,7 +38,7 @@ export function* groupMatches(
   options: GroupingOptions,
 ): Steps<{ readonly grouping: Grouping; readonly isFromKeys: boolean }> {
   const paths = readPaths(definition);
-  const planner = new Planner(reader, collection, filter);
+  const planner = yield* plannerFor(reader, collection, filter);
   const wanted = mayUseKeys(definition, options.mayShrink) ? paths : undefined;
   const search = planner.search(
     wanted,

@@ -36,13 +36,15 @@ export const entriesAtOnce = 256;
 
 /** Undefined if the index is not whole. */
 export function rangesOf(reader: DocumentReader, collection: string, fit: IndexFit): IndexRanges | undefined {
-  const { path } = fit.shape;
-  const index = reader.index(collection, path);
-  return index && rangesIn(index, fit, () => reader.index(collection, path) ?? isGone());
+  const index = reader.index(collection, fit.shape.path);
+  return index && rangesIn(index, fit, () => indexNow(reader, collection, fit.shape));
 }
 
-function isGone(): never {
-  throw new HistoryUnavailableError('an index that this operation reads is built again');
+/** An index that was whole when the query began. @throws {HistoryUnavailableError} it is gone */
+export function indexNow(reader: DocumentReader, collection: string, { path }: IndexShape): SortedIndex {
+  const index = reader.index(collection, path);
+  if (index === undefined) throw new HistoryUnavailableError('an index that this operation reads is built again');
+  return index;
 }
 
 export function rangesIn(index: SortedIndex, fit: IndexFit, indexAgain: () => SortedIndex): IndexRanges {

@@ -9,9 +9,10 @@ import type { DocumentReader } from './document-reader.ts';
 import { orderIn, plainOrder } from './index-order.ts';
 import type { IndexRanges } from './index-ranges.ts';
 import { type IndexOrder, OrderedEntries } from './ordered-entries.ts';
-import { costOfEntry, costs, isExact, Planner } from './planner.ts';
+import { costOfEntry, costs, isExact, type Planner } from './planner.ts';
 import { type Batches, candidatesOf, matchesBy, restOf } from './query-plan.ts';
 import { selected } from './scan.ts';
+import { plannerFor } from './searching-planner.ts';
 
 /** In a view, a plan holds in every turn. */
 export interface OrderedPlan {
@@ -119,7 +120,7 @@ export function* sortedMatches(
   order: readonly OrderField[],
   most = Number.POSITIVE_INFINITY,
 ): Steps<readonly StoredDocument[]> {
-  const planner = new Planner(reader, collection, filter);
+  const planner = yield* plannerFor(reader, collection, filter);
   const plan = orderedPlan(planner, order, Number.POSITIVE_INFINITY);
   if (plan !== undefined) planner.note(plan.ranges, order);
   const documents: StoredDocument[] = [];

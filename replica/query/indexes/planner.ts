@@ -10,9 +10,10 @@ import type { OrderField } from '../filters/order.ts';
 import { type Condition, type Conjunction, conjunctionOf, fixedKeyAt, listedIds } from './conditions.ts';
 import { type DocumentReader, indexesOf } from './document-reader.ts';
 import { fitsOf, type IndexFit, placeOfValue } from './index-fit.ts';
-import { type IndexRanges, rangesOf } from './index-ranges.ts';
+import { type IndexRanges, rangesIn, rangesOf } from './index-ranges.ts';
 import type { IndexShape } from './index-shape.ts';
 import { settledRanges } from './settled-entries.ts';
+import type { SortedIndex } from './sorted-index.ts';
 import { suggestedIndex } from './suggested-index.ts';
 
 /** A way to all matches, and perhaps to other documents. */
@@ -28,6 +29,14 @@ type KeyRanges = IndexRanges & { readonly rest: { readonly length: 0 } };
 export interface Branch {
   readonly filter: Filter;
   readonly search: Search;
+}
+
+/** An index that was made for one query, and has at least its matches. */
+export interface MadeIndex {
+  readonly shape: IndexShape;
+  readonly index: SortedIndex;
+  /** The stored index that it was made from. */
+  readonly source: IndexShape;
 }
 
 /** What the steps of a plan cost, if reading a document by its id costs 1. */
@@ -52,13 +61,16 @@ export class Planner {
   readonly fits: readonly IndexFit[];
   readonly #shapes: readonly IndexShape[];
   readonly #hasCertain: boolean;
+  readonly #made: MadeIndex | undefined;
   readonly #measured = new Map<IndexFit, IndexRanges | undefined>();
 
-  constructor(reader: DocumentReader, collection: string, filter: Filter | undefined) {
+  constructor(reader: DocumentReader, collection: string, filter: Filter | undefined, made?: MadeIndex) {
+    this.#made = made;
     this.reader = reader;
     this.collection = collection;
     this.filter = filter;
-    this.#shapes = indexesOf(reader, collection);
+    const shapes = indexesOf(reader, collection);
+    this.#shapes = made ? [...shapes, made.shape] : shapes;
     const settled = ifSettled(filter);
     this.#hasCertain = settled !== filter;
     this.conjunction = conjunctionOf(settled);
@@ -67,7 +79,10 @@ export class Planner {
 
   /** Undefined if the index is not whole. */
   ranges(fit: IndexFit): IndexRanges | undefined {
-    if (!this.#measured.has(fit)) this.#measured.set(fit, rangesOf(this.reader, this.collection, fit));
+    if (!this.#measured.has(fit)) {
+      const made = fit.shape === this.#made?.shape ? this.#made.index : undefined;
+      this.#measured.set(fit, made ? rangesIn(made, fit, () => made) : rangesOf(this.reader, this.collection, fit));
+    }
     return this.#measured.get(fit);
   }
 
@@ -96,10 +111,13 @@ export class Planner {
   note(search: Search | undefined, order: readonly OrderField[]): void {
     const { reader, collection, conjunction } = this;
     const isScan = search === undefined || isScanById(search);
+    const used = isScan ? [] : indexesIn(search);
+    const made = this.#made;
     reader.noteQuery(isScan ? 'scan' : 'index', {
       collection,
-      indexes: isScan ? [] : indexesIn(search),
-      suggest: (fieldFor) => conjunction && suggestedIndex(conjunction, order, fieldFor, this.#shapes),
+      indexes: made ? [made.source, ...used.filter((shape) => shape !== made.shape)] : used,
+      suggest: (fieldFor) =>
+        made ? undefined : conjunction && suggestedIndex(conjunction, order, fieldFor, this.#shapes),
     });
   }
 

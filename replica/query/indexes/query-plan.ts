@@ -8,9 +8,17 @@ import type { DocumentReader } from './document-reader.ts';
 import { alikeEntries, entriesAtOnce, type IndexRanges, passingEntries } from './index-ranges.ts';
 import { isExact, Planner, type Search } from './planner.ts';
 import { scanned, selected } from './scan.ts';
+import { plannerFor } from './searching-planner.ts';
 
 /** Documents in batches, some empty. The caller may pause after each. */
 export type Batches = Generator<readonly StoredDocument[], void, undefined>;
+
+/** Does steps within a search, whose caller may pause after each batch. */
+export function* asEmptyBatches<Result>(steps: Steps<Result>): Generator<readonly never[], Result, undefined> {
+  let step = steps.next();
+  for (; !step.done; step = steps.next()) yield [];
+  return step.value;
+}
 
 /**
  * All matches in a collection.
@@ -22,7 +30,7 @@ export function* matching(
   filter: Filter | undefined,
   paths?: readonly Path[],
 ): Batches {
-  const planner = new Planner(reader, collection, filter);
+  const planner = yield* asEmptyBatches(plannerFor(reader, collection, filter));
   yield* matchesBy(planner, planner.search(), paths);
 }
 
@@ -66,7 +74,7 @@ const noPaths: readonly Path[] = [];
 
 /** Q21. The number of matches. It reads no document if the fields of one index decide the filter. */
 export function* countMatches(reader: DocumentReader, collection: string, filter: Filter | undefined): Steps<number> {
-  const planner = new Planner(reader, collection, filter);
+  const planner = yield* plannerFor(reader, collection, filter);
   const search = planner.search(noPaths);
   if (search?.kind === 'ranges' && isExact(search)) return search.length;
   let count = 0;

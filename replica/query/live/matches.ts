@@ -11,8 +11,8 @@ import { compilePrecedes, type Precedes } from '../filters/order.ts';
 import { withoutHidden } from '../hidden-fields.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
 import { inOrder, orderedPlan, sortedMatches } from '../indexes/ordered-plan.ts';
-import { Planner } from '../indexes/planner.ts';
 import { costOfMatching, countMatches } from '../indexes/query-plan.ts';
+import { plannerFor } from '../indexes/searching-planner.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { CountedList } from '../structures/counted-list.ts';
 import { DocumentList } from './document-list.ts';
@@ -166,7 +166,7 @@ export class Matches {
    */
   *#window(reader: DocumentReader, wanted: number): Steps<Window | undefined> {
     const { collection, filter, order } = this.#definition;
-    const plan = orderedPlan(new Planner(reader, collection, filter), order, wanted);
+    const plan = orderedPlan(yield* plannerFor(reader, collection, filter), order, wanted);
     if (plan === undefined) return undefined;
     const { isExact } = plan;
     const entries = plan.entries.length;

@@ -13,8 +13,8 @@ import { limits } from '../../../common/limits.ts';
 import type { Steps } from '../../environment/turns.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
 import { orderedPlan } from '../indexes/ordered-plan.ts';
-import { Planner } from '../indexes/planner.ts';
 import { countMatches } from '../indexes/query-plan.ts';
+import { plannerFor } from '../indexes/searching-planner.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { collectedPage } from './collected-page.ts';
 import { type Cursor, completeCursor, decodeCursor } from './cursor.ts';
@@ -41,12 +41,12 @@ export function* readPage(
   return (first ?? last) === 0 ? emptyPage(reader, request, cut) : yield* plannedPage(reader, request, cut);
 }
 
-function plannedPage(reader: DocumentReader, { collection, filter, order }: PageRequest, cut: PageCut): Steps<Page> {
+function* plannedPage(reader: DocumentReader, { collection, filter, order }: PageRequest, cut: PageCut): Steps<Page> {
   const { first, last, offset } = cut;
-  const planner = new Planner(reader, collection, filter);
+  const planner = yield* plannerFor(reader, collection, filter);
   const wanted = offset > limits.sortedOffset ? undefined : offset + (first ?? last ?? Number.POSITIVE_INFINITY) + 1;
   const plan = orderedPlan(planner, order, wanted);
-  return plan === undefined ? collectedPage(planner, order, cut) : orderedPage(plan, order, cut);
+  return yield* plan === undefined ? collectedPage(planner, order, cut) : orderedPage(plan, order, cut);
 }
 
 /** Nearly always, the caller only wants the count, which needs no order. */

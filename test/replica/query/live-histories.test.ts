@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import { describe, it } from 'vitest';
 import type { Filter } from '../../../replica/query/filters/filter.ts';
+import type { IndexOption } from '../../../replica/query/indexes/index-shape.ts';
 import * as boards from './boards.ts';
 import { groupings } from './groups.ts';
 import { assertHistories, historiesMilliseconds } from './histories.ts';
@@ -9,6 +10,7 @@ import { type Step, World } from './live-world.ts';
 import { filters, orders } from './queries.ts';
 import type { Question } from './questions.ts';
 import { documentFields, paths, values, type Write } from './store.ts';
+import * as texts from './text/texts.ts';
 
 /** A few ids, so that writes often concern the same document. */
 const ids = fc.constantFrom('d0', 'd1', 'd2', 'd3', '\u{1f600}');
@@ -80,18 +82,19 @@ function live(world: World, { questions: [first, second], happenings }: History)
 
 const property = fc.property(historiesOf(writes, questions), (history) => live(new World(), history));
 
-const onBoards = fc.property(
-  boards.indexes,
-  boards.firstCards,
-  historiesOf(boards.writes, boards.questions),
-  (indexes, cards, history) => {
-    const world = new World(indexes);
-    world.step(0, { kind: 'write', writes: cards });
-    world.step(0, { kind: 'send' });
-    for (const replica of [0, 1]) world.step(replica, { kind: 'follow', entries: 1 });
-    live(world, history);
-  },
-);
+const on = ({ indexes, firstCards, writes, questions }: typeof boards | typeof texts) =>
+  fc.property<[readonly IndexOption[], readonly Write[], History]>(
+    indexes,
+    firstCards,
+    historiesOf(writes, questions),
+    (indexes, cards, history) => {
+      const world = new World(indexes);
+      world.step(0, { kind: 'write', writes: cards });
+      world.step(0, { kind: 'send' });
+      for (const replica of [0, 1]) world.step(replica, { kind: 'follow', entries: 1 });
+      live(world, history);
+    },
+  );
 
 describe('live queries and indexes', () => {
   it('L65: a query that is read in steps finds the places of each alternative of its filter in the present index', () => {
@@ -130,7 +133,13 @@ describe('live queries and indexes', () => {
 
   it(
     'L21, L59, Q51, Q52: equal a fresh query after every turn over compound indexes and indexes of members',
-    () => assertHistories(onBoards, 1 / 5),
+    () => assertHistories(on(boards), 1 / 5),
+    historiesMilliseconds,
+  );
+
+  it(
+    'L21, Q61, Q62: equal a fresh query after every turn if they search',
+    () => assertHistories(on(texts), 1 / 10),
     historiesMilliseconds,
   );
 });

@@ -7,9 +7,11 @@ import { valueAt } from '../../../replica/crdt/document.ts';
 import type { Filter } from '../../../replica/query/filters/filter.ts';
 import type { OrderField } from '../../../replica/query/filters/order.ts';
 import type { StoredDocument } from '../../../replica/query/stored-document.ts';
+import { isSearchPath } from '../../../replica/query/text/search.ts';
 import type { Path } from '../../../replica/values/keypath.ts';
 import { AttachmentToken, compareValues, equalValues, type Value } from '../../../replica/values/value.ts';
 import { paths, values } from './store.ts';
+import { relevanceIn } from './text/relevance.ts';
 
 export const ids = ['d0', 'd1', 'd2', 'd3', 'd4', 'd5', 'd6', 'd7', 'd8', 'd9', '\uffee', '\u{1f600}'];
 
@@ -48,6 +50,11 @@ export const orders: fc.Arbitrary<OrderField[]> = fc.array(
   { maxLength: 2 },
 );
 
+function read(document: StoredDocument, path: Path): Value | undefined {
+  if (isSearchPath(path)) return relevanceIn(document, path);
+  return path[0] === '_id' ? document.id : valueAt(document.state, path);
+}
+
 /** Applies a filter, word for word as the API describes. */
 export function holds(filter: Filter, document: StoredDocument): boolean {
   if ('filters' in filter) {
@@ -55,7 +62,7 @@ export function holds(filter: Filter, document: StoredDocument): boolean {
     return filter.kind === 'and' ? !each.includes(false) : each.includes(true);
   }
   if ('filter' in filter) return !holds(filter.filter, document);
-  const found = filter.path[0] === '_id' ? document.id : valueAt(document.state, filter.path);
+  const found = read(document, filter.path);
   if (filter.kind === 'exists') return filter.value === (found !== undefined);
   if (found === undefined) return false;
   switch (filter.kind) {
@@ -96,8 +103,6 @@ export function freshly(
   filter: Filter | undefined,
   order: readonly OrderField[],
 ): StoredDocument[] {
-  const read = (document: StoredDocument, path: Path) =>
-    path[0] === '_id' ? document.id : valueAt(document.state, path);
   return documents
     .filter((document) => filter === undefined || holds(filter, document))
     .sort((a, b) => {

@@ -1,6 +1,7 @@
 /** The argument `search`, through every field that takes it. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { rightsByRules } from '../../../access/rules.ts';
+import { limits } from '../../../common/limits.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import {
   claim,
@@ -212,4 +213,19 @@ it('a live aggregate and a live reverse field follow a search', async () => {
 
   expect(await groups.next()).toEqual({ booksAggregate: { groups: [{ count: 3 }] } });
   expect(idsAt(await shelf.next(), 'shelf.shelf.books.nodes')).toBe('ac');
+});
+
+it('Q17: a write may leave as many distinct words in a field as the limit says, and all are found', async () => {
+  await using api = await openLibrary();
+  const admin = api.as(operator);
+  const title = Array.from({ length: limits.searchFieldWords }, (_, number) => `w${number}`).join(' ');
+
+  await put(admin, 'books', [{ _id: 'g', title: `${title} w0` }]);
+  const refusal = await admin.refused(
+    `mutation { updateBook(id: "g", set: { title: "${title} more" }) { __typename } }`,
+  );
+
+  expect(idsAt(await admin.run('{ books(search: "w0 w9999") { nodes { _id } } }'), 'books.nodes')).toBe('g');
+  expect(refusal).toMatchObject({ code: 'BAD_USER_INPUT', argument: 'set.title' });
+  expect(refusal.message).toContain('title would have 10001 distinct words, and its index takes at most 10000');
 });
