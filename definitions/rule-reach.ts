@@ -56,6 +56,18 @@ const ofWrites = ({ create, update, remove }: AccessRules) => [
 export const conditionsIn = (rules: AccessRules): readonly Reached['condition'][] =>
   reachedIn('', [...ofReads(rules), ...ofWrites(rules)]).map(({ condition }) => condition);
 
+/** The references by which any rule finds documents that name the user, as memberships do. */
+export const membershipsIn = (collections: readonly CollectionDefinition[]): readonly Link[] =>
+  distinct(
+    collections
+      .flatMap(({ name, access = noRules }) => reachedIn(name, [...ofReads(access), ...ofWrites(access)]))
+      .flatMap(({ condition, collection, foundBy }) =>
+        foundBy !== undefined && 'operand' in condition && hasClaims(condition.operand)
+          ? { collection, path: foundBy }
+          : [],
+      ),
+  );
+
 /** All that read rules reach, and of the other rules `some` and `none`: these search, too. */
 const searchedBy = (collections: readonly CollectionDefinition[]): readonly Reached[] =>
   collections.flatMap(({ name, access = noRules }) => [
@@ -81,11 +93,15 @@ export function waysBack(collections: readonly CollectionDefinition[]): Readonly
 
 /** Whether the token decides the `_id` of each new document. Then what refers to an id means its future creator. */
 const hasReservedIds = ({ access = noRules }: CollectionDefinition): boolean =>
-  access.create.every(({ where }) => where !== undefined && fixesId(where));
+  access.create.every(({ where }) =>
+    demands(where, (part) => part.kind === 'eq' && part.path.join() === '_id' && hasClaims(part.operand)),
+  );
 
-function fixesId(condition: Condition): boolean {
-  if (condition.kind === 'and') return condition.conditions.some(fixesId);
-  return condition.kind === 'eq' && condition.path.join() === '_id' && hasClaims(condition.operand);
+/** Whether a condition holds only if a part of some kind does. */
+export function demands(condition: Condition | undefined, isPart: (part: Condition) => boolean): boolean {
+  if (condition === undefined) return false;
+  if (!('conditions' in condition)) return isPart(condition);
+  return condition.conditions[condition.kind === 'and' ? 'some' : 'every']((member) => demands(member, isPart));
 }
 
 /**

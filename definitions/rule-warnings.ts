@@ -1,14 +1,19 @@
 /** Rules that are valid, and most likely allow more than their author means. */
+import type { Path } from '../replica/values/keypath.ts';
 import { nameOf } from './check-conditions.ts';
 import type { Definitions } from './definitions.ts';
-import { conditionsIn } from './rule-reach.ts';
-import { type AccessRules, ClaimReference, type Comparison } from './rules.ts';
+import { conditionsIn, demands, membershipsIn } from './rule-reach.ts';
+import { type AccessRules, ClaimReference, type Comparison, type Condition, type Grantee, noRules, type UpdateRule } from './rules.ts';
 
 /** One sentence for each cause, with its remedy. */
 export function ruleWarnings({ collections, otherRules }: Definitions): readonly string[] {
+  const memberships = membershipsIn(collections);
   return [
-    ...collections.flatMap(({ name, access }) =>
-      (access === undefined ? [] : warningsOf(access)).map((text) => `collection ${JSON.stringify(name)}: ${text}`),
+    ...collections.flatMap(({ name, access = noRules }) =>
+      [
+        ...warningsOf(access),
+        ...memberships.flatMap(({ collection, path }) => (collection === name ? openDoors(access, path) : [])),
+      ].map((text) => `collection ${JSON.stringify(name)}: ${text}`),
     ),
     ...warningsOf(otherRules).map((text) => `otherCollections: ${text}`),
   ];
@@ -27,4 +32,22 @@ function keptMember({ path, fieldKind }: Comparison): string | undefined {
   const [values, remedy] =
     fieldKind === 'boolean' ? ['null or false', '.eq(true)'] : ['null', '.ne(null), or test the value'];
   return `a rule tests whether ${nameOf(path)} exists, which also holds for a former member whose key is ${values}: in place of .exists(), write ${remedy}`;
+}
+
+/** A document that `some` or `none` finds decides rights in the one to which it refers. Roles are trusted with that. */
+function openDoors({ create, update }: AccessRules, reference: Path): readonly string[] {
+  const name = nameOf(reference);
+  const isOpen = ({ to }: Grantee, condition: Condition | undefined) =>
+    to !== 'roles' &&
+    !demands(condition, (part) => 'path' in part && part.kind !== 'exists' && nameOf(part.path) === name);
+  const mayMove = ({ only }: UpdateRule) =>
+    only?.set.some((path) => path.every((key, depth) => key === reference[depth])) ?? true;
+  const actions = [
+    ...(create.some(({ grantee, where }) => isOpen(grantee, where)) ? ['create'] : []),
+    ...(update.some((rule) => mayMove(rule) && isOpen(rule.grantee, rule.after)) ? ['update'] : []),
+  ];
+  return actions.map(
+    (action) =>
+      `its documents decide rights through some or none, and a rule of ${action} lets users choose any ${name}: add a condition such as { ${name}: { is: … } }`,
+  );
 }

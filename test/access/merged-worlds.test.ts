@@ -28,7 +28,12 @@ import { person } from './rights.ts';
 
 const own = { owner: { eq: claim('sub') } };
 const member = path('members', claim('sub')).eq(true);
+const seated = { seats: { some: { user: { eq: claim('sub') } } } };
 const conditions = [
+  seated,
+  seated,
+  { ...seated, not: { seats: { none: { user: { eq: 'eve' } } } } },
+  { or: [own, { seats: { none: { user: { eq: 'ann' } } }, isPrivate: { eq: false } }] },
   own,
   member,
   { or: [own, not({ isPrivate: { eq: true } })] },
@@ -44,6 +49,11 @@ const definitionsBy = (read: object): Definitions => {
       'Project',
       { owner: string({ index: true }), isPrivate: boolean(), members: mapOf(boolean()), text: string() },
       { search: ['text'], access: { read: anyone(read), create: mine, update: mine, remove: mine } },
+    ),
+    seats: collection(
+      'Seat',
+      { project: reference('projects', { reverse: 'seats' }), user: string() },
+      { access: { read: [inMine, anyone({ user: { eq: claim('sub') } })], create: inMine, update: inMine, remove: inMine } },
     ),
     tasks: collection(
       'Task',
@@ -71,6 +81,7 @@ const write = fc.record({
     'edit',
     'edit',
     'invite',
+    'dismiss',
     'replace members',
     'touch',
     'remove',
@@ -111,6 +122,9 @@ const shown = ({ id, state }: StoredDocument) => ({
   fields: documentValue(state),
   conflicts: conflictsOf(state),
 });
+
+const seat = (writer: GuardedWriter, project: string, user: string) =>
+  writer.upsert('seats', `${user} in ${project}`, { project, user }, 'MERGE', noCounters);
 
 /** A replica that is cut off between the steps, and what the reader has open there. */
 class Place {
@@ -184,7 +198,10 @@ class World {
     else settleAll(this.#site, 'at' in one ? replicas.slice(one.at, one.at + 1) : replicas);
     if (one.do !== "take Ann's id") return this.#told();
     const fields = { owner: 'bob', isPrivate: false, members: { bob: true } };
-    this.#as('bob', 0, (writer) => writer.upsert('projects', 'ann', fields, 'MERGE', noCounters));
+    this.#as('bob', 0, (writer) => {
+      writer.upsert('projects', 'ann', fields, 'MERGE', noCounters);
+      seat(writer, 'ann', 'bob');
+    });
     settleAll(this.#site, replicas);
     const told = this.#told();
     this.#as('bob', 0, (writer) => atOnce(writer.remove('projects', 'ann', this.#definitions)));
@@ -215,12 +232,15 @@ class World {
       upsert({ owner: user, isPrivate: isPrivate || user === 'ann', members: { [user]: true }, text });
     else if (action === 'invite' && user === 'bob') upsert({ members });
     else if (action === 'replace members' && user === 'bob') set('members', members);
+    else if (action === 'dismiss') atOnce(writer.remove('seats', `eve in ${id}`, this.#definitions));
     else set('text', text);
+    if (action === 'create' && collection === 'projects') seat(writer, id, user);
+    if (action === 'invite' && collection === 'projects' && user === 'bob') seat(writer, id, 'eve');
   }
 }
 
 it(
-  'R1, R2, R3: a reader cannot tell apart two sites whose replicas merge writes that the reader may not see',
+  'R1, R2, R3, Q31: a reader cannot tell apart two sites whose replicas merge writes that the reader may not see',
   () => {
     const definitions = fc.constantFrom(...conditions.map(definitionsBy));
     const histories = fc.array(step, { minLength: 10, maxLength: 30, size: 'max' });
@@ -229,7 +249,7 @@ it(
       for (const next of [...beginning, ...history, { do: 'settle' } as const])
         expect(one.play(next)).toEqual(other.play(next));
     });
-    fc.assert(property, { numRuns: scaled(30) });
+    fc.assert(property, { numRuns: scaled(40) });
   },
   scaled(300_000),
 );

@@ -10,10 +10,11 @@ import { randomReaders } from './random-readers.ts';
 import { changes, fields, ids, looseIds, type Request, reads, subscriptions, writes } from './requests.ts';
 import { type Fields, Worlds } from './worlds.ts';
 
-/** `put`, `remove` and `count` are writes of others. */
+/** `put`, `remove`, `share` and `count` are writes of others. */
 type Step =
   | { readonly do: 'put'; readonly id: string; readonly fields: Fields; readonly others: Fields | undefined }
   | { readonly do: 'remove'; readonly id: string }
+  | { readonly do: 'share'; readonly id: string; readonly isWithAnn: boolean }
   | { readonly do: 'count'; readonly id: string; readonly by: number; readonly other: number }
   | { readonly do: 'ask' | 'page changes'; readonly request: Request }
   | { readonly do: 'subscribe'; readonly request: Request; readonly isSlow: boolean }
@@ -29,6 +30,7 @@ const isSlow = fc.boolean();
 const writesOfOthers: fc.Arbitrary<Step> = fc.oneof(
   { weight: 5, arbitrary: fc.record({ do: fc.constant('put'), id: someId, fields, others: fields }) },
   { weight: 5, arbitrary: fc.record({ do: fc.constant('put'), id: looseId, fields, others: perhaps }) },
+  { weight: 3, arbitrary: fc.record({ do: fc.constant('share'), id: anyId, isWithAnn: fc.boolean() }) },
   { weight: 1, arbitrary: fc.record({ do: fc.constant('remove'), id: anyId }) },
   { weight: 3, arbitrary: fc.record({ do: fc.constant('count'), id: anyId, by: amount, other: fc.nat(3) }) },
 );
@@ -56,6 +58,9 @@ async function play(worlds: Worlds, history: readonly Step[]): Promise<void> {
         break;
       case 'remove':
         await worlds.remove(one.id);
+        break;
+      case 'share':
+        await worlds.share(one.id, one.isWithAnn);
         break;
       case 'count':
         await worlds.count(one.id, one.by, one.other);

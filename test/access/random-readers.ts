@@ -47,13 +47,20 @@ const fieldsOf = ({ secret, pin, likes }: HiddenFrom) => ({
   friend: reference('items', { reverse: 'friends' }),
 });
 
+/** Only the admin reads and writes these. */
+const shares = collection('Share', { item: reference('items', { reverse: 'shares' }), user: string() });
+
 export const itemsWithoutRules = checkDefinitions(
-  defineCollections({ items: collection('Item', fieldsOf({}), { search: ['note', 'text', 'profile.name'] }) }),
+  defineCollections({ items: collection('Item', fieldsOf({}), { search: ['note', 'text', 'profile.name'] }), shares }),
 );
 
 const own = { owner: { eq: claim('sub') } };
 const member = path('members', claim('sub')).exists();
+const shared = { shares: { some: { user: { eq: claim('sub') } } } };
 const conditions = [
+  shared,
+  or(own, shared),
+  { shares: { none: { user: { eq: claim('sub') } } } },
   true,
   own,
   member,
@@ -130,7 +137,7 @@ export const randomReaders: fc.Arbitrary<Reader> = fc
   })
   .map(({ hidden, reader, ...access }) => {
     const definitions = checkDefinitions(
-      defineCollections({ items: collection('Item', fieldsOf(hidden), { access }) }),
+      defineCollections({ items: collection('Item', fieldsOf(hidden), { access }), shares }),
     );
     return { principal: reader, rights: rightsByRules(definitions)(reader), rules: { hidden, access } };
   });

@@ -9,9 +9,12 @@ import { setImmediate, setTimeout } from 'node:timers/promises';
 import { anonymous } from '../../access/principal.ts';
 import { allRights, type Rights } from '../../access/rights.ts';
 import { pathsOf } from '../../access/rule-filter.ts';
-import { isVisible } from '../../access/sight.ts';
+import { isVisible, shownPart } from '../../access/sight.ts';
+import { showsSame } from '../../replica/crdt/document.ts';
 import type { OrderField } from '../../replica/query/filters/order.ts';
+import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
 import { cursorOf } from '../../replica/query/pages/cursor.ts';
+import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
 import { canonicalJson } from '../../replica/values/canonical-json.ts';
 import { objectFromJson } from '../../replica/values/json.ts';
@@ -24,7 +27,7 @@ import { TestReader } from '../server/subscriptions/test-reader.ts';
 import { uploadPhotos } from './photos.ts';
 import { itemsWithoutRules, type Reader } from './random-readers.ts';
 import type { Request } from './requests.ts';
-import { noReferred, operator, rightsOfAll } from './rights.ts';
+import { operator, rightsOfAll } from './rights.ts';
 
 const isCounter = (path: Path) => itemsWithoutRules.isCounter('items', path);
 
@@ -83,7 +86,7 @@ export class Worlds implements AsyncDisposable {
   /** Removes everything, for another reader. */
   async begin(reader: Reader): Promise<void> {
     await this.#write((writer) => {
-      for (const { id } of [...writer.all('items')]) writer.remove('items', id);
+      for (const name of ['items', 'shares']) for (const { id } of [...writer.all(name)]) writer.remove(name, id);
       // One site may have had nothing to remove.
       return false;
     });
@@ -98,6 +101,24 @@ export class Worlds implements AsyncDisposable {
 
   async remove(id: string): Promise<void> {
     await this.#write((writer) => writer.remove('items', id));
+  }
+
+  /**
+   * Shares an item with Ann, or with somebody who is another in each site. Nothing happens if this would show the reader
+   * an item that differs.
+   */
+  async share(id: string, isWithAnn: boolean): Promise<void> {
+    const { rights } = this.#setting.reader;
+    const [one, other] = this.#sites.map(({ api }) => {
+      using view = api.replica.read();
+      const document = view.get('items', id);
+      return document && shownPart(rights, document).state;
+    });
+    if (!showsSame(one, other)) return;
+    await this.#write((writer, site) => {
+      writer.upsert('shares', id, { item: id, user: isWithAnn ? 'ann' : `user ${site}` }, 'MERGE', () => false);
+      return true;
+    });
   }
 
   /** Counts other amounts wherever the reader does not see them, and nothing if they are 0. */
@@ -209,10 +230,10 @@ export class Worlds implements AsyncDisposable {
 
   #unlike(id: string, fields: Fields, others: Fields | undefined): Fields | undefined {
     const { rights } = this.#setting.reader;
-    const isSeen = (shown: Fields) => isVisible(rights, writtenDocument('items', id, shown), noReferred);
+    const isSeen = (shown: Fields) => this.#sees(() => writtenDocument('items', id, shown));
     if (!isSeen(fields)) {
       // The reader is told whether a document in sight is removed or gets out of sight.
-      if (others === undefined) return this.#isInSight(id) ? fields : undefined;
+      if (others === undefined) return this.#sees((view) => view.get('items', id)) ? fields : undefined;
       return isSeen(others) ? fields : others;
     }
     let unlike = fields;
@@ -220,10 +241,11 @@ export class Worlds implements AsyncDisposable {
     return unlike;
   }
 
-  #isInSight(id: string): boolean {
+  /** As of the first site. */
+  #sees(find: (view: DocumentReader) => StoredDocument | undefined): boolean {
     using view = this.#sites[0]?.api.replica.read();
-    const document = view?.get('items', id);
-    return document !== undefined && isVisible(this.#setting.reader.rights, document, noReferred);
+    const document = view && find(view);
+    return view !== undefined && document !== undefined && isVisible(this.#setting.reader.rights, document, view);
   }
 
   async #compareEvents(): Promise<void> {

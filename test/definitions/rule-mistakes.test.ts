@@ -9,6 +9,7 @@ import {
   mapOf,
   path,
   reference,
+  role,
   signedIn,
   string,
 } from '../../definitions/language.ts';
@@ -42,6 +43,29 @@ describe('a rule that keeps former members', () => {
   it('gets none once it tests the value', () => {
     const read = [path('members', claim('sub')).eq(true), path('roles', claim('sub')).ne(null), path('roles').exists()];
     expect(ruleWarnings(definitionsWith({ read: read.map((where) => signedIn(where)) }))).toEqual([]);
+  });
+});
+
+describe('a rule that lets users join whatever they like', () => {
+  const mine = { _id: { eq: claim('sub') } };
+  const member = { tasks: { some: mine } };
+  const warningsFor = (tasks: object) => ruleWarnings(definitionsWith({ read: signedIn(member) }, tasks));
+  const byMember = { project: { is: member } };
+
+  it.each([
+    ['create', signedIn],
+    ['create', signedIn({ or: [mine, byMember] })],
+    ['update', signedIn({ before: byMember, after: mine })],
+    ['update', signedIn(mine, { only: { set: ['project'] } })],
+  ])('gets a warning for %s', (action, rule) => {
+    expect(warningsFor({ [action]: rule })).toEqual([
+      expect.stringMatching(new RegExp(`^collection "tasks": .* a rule of ${action} lets users choose any project: `)),
+    ]);
+  });
+
+  it('gets none if it tests the reference, leaves it alone, or is for a role', () => {
+    const create = [signedIn({ ...mine, ...byMember }), role('support')];
+    expect(warningsFor({ create, update: signedIn(mine, { only: { remove: ['project'] } }) })).toEqual([]);
   });
 });
 
