@@ -1,6 +1,6 @@
 /**
- * Q35. A query that names the documents behind a reference needs a verdict on only these. So `issue.comments` is decided
- * once, at the issue, and is then planned as if there were no rule.
+ * Q35. A query that names the documents behind a reference needs a verdict on only these. So `issue.comments` is
+ * decided once, at the issue, and is then planned as if there were no rule.
  */
 import type { Filter } from '../replica/query/filters/filter.ts';
 import type { Path } from '../replica/values/keypath.ts';

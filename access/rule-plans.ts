@@ -81,7 +81,7 @@ export class RulePlans {
     return yield* read(yield* this.filterFor(query, rule));
   }
 
-  /** @param wanted so many matches will be read. If the plan has `next`, a walk for these should cost less than that. */
+  /** @param wanted so many matches will be read. If the plan has `next`, a walk for these should cost less. */
   *#plan(query: ReadFrom, whole: RuleFilter, wanted: number): Steps<Plan | undefined> {
     const rule = yield* this.#narrowed(query, whole);
     if (rule === everything) return undefined;

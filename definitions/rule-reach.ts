@@ -76,8 +76,8 @@ const searchedBy = (collections: readonly CollectionDefinition[]): readonly Reac
   ]);
 
 /**
- * R3. By collection: the ways back from its documents to those whose read rule depends on them, and to those that `some`
- * and `none` find.
+ * R3. By collection: the ways back from its documents to those whose read rule depends on them, and to those that
+ * `some` and `none` find.
  */
 export function waysBack(collections: readonly CollectionDefinition[]): ReadonlyMap<string, readonly Link[][]> {
   const ways = new Map<string, Link[][]>();

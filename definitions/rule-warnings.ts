@@ -3,7 +3,15 @@ import type { Path } from '../replica/values/keypath.ts';
 import { nameOf } from './check-conditions.ts';
 import type { Definitions } from './definitions.ts';
 import { conditionsIn, demands, membershipsIn } from './rule-reach.ts';
-import { type AccessRules, ClaimReference, type Comparison, type Condition, type Grantee, noRules, type UpdateRule } from './rules.ts';
+import {
+  type AccessRules,
+  ClaimReference,
+  type Comparison,
+  type Condition,
+  type Grantee,
+  noRules,
+  type UpdateRule,
+} from './rules.ts';
 
 /** One sentence for each cause, with its remedy. */
 export function ruleWarnings({ collections, otherRules }: Definitions): readonly string[] {

@@ -53,7 +53,14 @@ const definitionsBy = (read: object): Definitions => {
     seats: collection(
       'Seat',
       { project: reference('projects', { reverse: 'seats' }), user: string() },
-      { access: { read: [inMine, anyone({ user: { eq: claim('sub') } })], create: inMine, update: inMine, remove: inMine } },
+      {
+        access: {
+          read: [inMine, anyone({ user: { eq: claim('sub') } })],
+          create: inMine,
+          update: inMine,
+          remove: inMine,
+        },
+      },
     ),
     tasks: collection(
       'Task',
