@@ -5,7 +5,16 @@
  */
 import type { Path } from '../../values/keypath.ts';
 import { storedPath } from '../filters/fields.ts';
-import { hasKey, isList, type KeySet, onlyKey, unionOf } from '../filters/key-set.ts';
+import {
+  everyKey,
+  hasKey,
+  intersectionOf,
+  isList,
+  type Key,
+  type KeySet,
+  onlyKey,
+  unionOf,
+} from '../filters/key-set.ts';
 import { type Condition, type Conjunction, keysAt, samePath } from './conditions.ts';
 import type { IndexField } from './index-fields.ts';
 import type { IndexShape } from './index-shape.ts';
@@ -79,6 +88,26 @@ function fitOf(
   );
   const unlessText = implied?.implies === 'unlessText' ? implied.condition : undefined;
   return { shape, levels, equal, rangeCount, tests, rest, unlessText };
+}
+
+/**
+ * Q27. The same fit with lists for more leading fields, although the filter has none: those of the keys that the index
+ * has there.
+ * @param prefixes all beginnings of the keys in the fit's ranges, at least one; no field that they add is a list
+ * or a map
+ */
+export function withLists(fit: IndexFit, prefixes: readonly (readonly Key[])[]): IndexFit {
+  const equal = prefixes[0]?.length ?? fit.equal;
+  const levels = fit.levels.slice(0, fit.equal);
+  const allowedAt = (at: number) => fit.tests.find(({ place }) => place === at)?.keys;
+  for (let place = fit.equal; place < equal; place += 1) {
+    const present = unionOf(prefixes.map((prefix) => onlyKey(prefix[place])));
+    levels.push(intersectionOf(present, allowedAt(place) ?? everyKey));
+  }
+  const range = allowedAt(equal);
+  if (range !== undefined) levels.push(range);
+  const rangeCount = levels.reduce((count, { length }) => count * length, 1);
+  return { ...fit, levels, equal, rangeCount, tests: fit.tests.filter(({ place }) => place >= levels.length) };
 }
 
 /** The place of the field that has the value at a keypath; -1 if there is none. */

@@ -4,7 +4,7 @@ import { isIdPath } from '../filters/fields.ts';
 import type { Key } from '../filters/key-set.ts';
 import type { OrderField, OrderKeys } from '../filters/order.ts';
 import { type Conjunction, fixedKeyAt, samePath } from './conditions.ts';
-import { type IndexFit, placeOfValue } from './index-fit.ts';
+import { placeOfValue } from './index-fit.ts';
 import type { IndexShape } from './index-shape.ts';
 import type { IndexOrder } from './ordered-entries.ts';
 
@@ -30,14 +30,13 @@ export function plainOrder(order: readonly OrderField[], conjunction: Conjunctio
   return { paths, areKeysFalling: areKeysFalling ?? areIdsFalling, areIdsFalling };
 }
 
-/** Q1. The index must end with the order's fields, and the filter must list the keys of all fields before them. */
-export function orderIn({ shape, equal }: IndexFit, order: PlainOrder): IndexOrder | undefined {
-  const { paths, areKeysFalling, areIdsFalling } = order;
-  const { fields } = shape;
-  const isById = fields.length === 1 && fields.every(({ path }) => isIdPath(path));
-  const leading = (isById ? 0 : fields.length) - paths.length;
-  const hasOrder =
-    leading >= 0 && leading <= equal && paths.every((path, at) => placeOfValue(shape, path) === leading + at);
+/** Q1. The index must end with the order's fields. A plan also needs a list of the keys of each leading field. */
+export function orderIn(
+  shape: IndexShape,
+  { paths, areKeysFalling, areIdsFalling }: PlainOrder,
+): IndexOrder | undefined {
+  const leading = (isIdPath(shape.path) ? 0 : shape.fields.length) - paths.length;
+  const hasOrder = leading >= 0 && paths.every((path, at) => placeOfValue(shape, path) === leading + at);
   return hasOrder ? { leading, areKeysFalling, areIdsFalling } : undefined;
 }
 

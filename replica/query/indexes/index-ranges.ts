@@ -133,7 +133,7 @@ export interface AlikeEntries {
 }
 
 /** Reading so many keys costs about as much as one search. */
-const keysForSearch = 32;
+const keysForSearch = 8;
 
 /**
  * Q22. Counts the entries that pass by their leading fields, and jumps over equal ones. The caller may pause after each
@@ -152,7 +152,7 @@ export function* alikeEntries(
     for (let place = from; place < to; ) {
       index ??= indexNow();
       const key = index.keyAt(place);
-      const prefix = Array.from({ length: depth }, (_, field) => shape.keyAt(key, field));
+      const prefix = prefixOf(shape, key, depth);
       const end = depth <= common.length ? to : endOfPrefix(index, shape, prefix, place, to);
       if (passes?.(key) ?? true) batch.push({ key, count: end - place });
       place = end;
@@ -163,6 +163,26 @@ export function* alikeEntries(
     }
   yield batch;
 }
+
+/**
+ * The beginnings that the keys in the ranges have, whether or not they pass; undefined if there are more than `most`.
+ * @param fields the length of each, which is more than that of the ranges' own
+ */
+export function prefixesIn(found: IndexRanges, fields: number, most: number): readonly (readonly Key[])[] | undefined {
+  const { shape } = found.fit;
+  const index = found.index();
+  const prefixes: (readonly Key[])[] = [];
+  for (const { from, to } of found.ranges)
+    for (let place = from; place < to; ) {
+      const prefix = prefixOf(shape, index.keyAt(place), fields);
+      if (prefixes.push(prefix) > most) return undefined;
+      place = endOfPrefix(index, shape, prefix, place, to);
+    }
+  return prefixes;
+}
+
+const prefixOf = (shape: IndexShape, key: Key, length: number): readonly Key[] =>
+  Array.from({ length }, (_, place) => shape.keyAt(key, place));
 
 function endOfPrefix(index: SortedIndex, shape: IndexShape, prefix: readonly Key[], from: number, to: number): number {
   const near = Math.min(to, from + keysForSearch);

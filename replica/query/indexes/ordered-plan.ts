@@ -6,8 +6,9 @@ import { type OrderField, sortDocuments } from '../filters/order.ts';
 import { selectionOf } from '../filters/selection.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import type { DocumentReader } from './document-reader.ts';
+import { type IndexFit, withLists } from './index-fit.ts';
 import { orderIn, plainOrder } from './index-order.ts';
-import type { IndexRanges } from './index-ranges.ts';
+import { type IndexRanges, prefixesIn } from './index-ranges.ts';
 import { type IndexOrder, OrderedEntries } from './ordered-entries.ts';
 import { costOfEntry, costs, isExact, type Planner } from './planner.ts';
 import { type Batches, candidatesOf, matchesBy, restOf } from './query-plan.ts';
@@ -25,6 +26,13 @@ export interface OrderedPlan {
   readonly longestWalk: number;
 }
 
+interface Walk {
+  readonly fit: IndexFit;
+  readonly sorted: IndexOrder;
+}
+
+/** Enough for a status or a priority. To learn that a field has more keys costs as many searches. */
+const mostPrefixes = 32;
 /** Each run costs a search for a cursor, in one turn, and a read of a leaf. */
 const mostRuns = 1_000;
 /** A walk in vain adds a tenth to the scan that follows it, but it may always go so far. */
@@ -41,16 +49,48 @@ export function orderedPlan(
 ): OrderedPlan | undefined {
   const plain = planner.conjunction && plainOrder(order, planner.conjunction);
   if (plain === undefined) return undefined;
-  const walks = planner.fits.flatMap((fit) => {
-    const sorted = orderIn(fit, plain);
-    return sorted === undefined || (sorted.leading > 0 && fit.rangeCount > mostRuns) ? [] : { fit, sorted };
+  const all = planner.fits.flatMap((fit): Walk | readonly [] => {
+    const sorted = orderIn(fit.shape, plain);
+    return sorted === undefined ? [] : { fit, sorted };
   });
-  if (walks.length === 0) return undefined;
+  const walks = all.filter(canMerge);
+  const exact = exactPlan(planner, walks);
+  if (exact !== undefined || all.length === 0) return exact;
+  const listed = all.flatMap((walk) => listedWalk(planner, walk) ?? []).filter(canMerge);
+  return exactPlan(planner, listed) ?? testingPlan(planner, [...walks, ...listed], order, wanted);
+}
+
+const canMerge = ({ fit, sorted: { leading } }: Walk): boolean =>
+  leading === 0 || (leading <= fit.equal && fit.rangeCount <= mostRuns);
+
+/** Q27. Undefined if the filter lists the keys of all leading fields, or if the index has too many there. */
+function listedWalk(planner: Planner, { fit, sorted }: Walk): Walk | undefined {
+  const { shape, equal, levels, rangeCount } = fit;
+  if (sorted.leading <= equal || (shape.several ?? -1) >= equal || rangeCount > mostPrefixes) return undefined;
+  // An index that cuts nothing off and has none of the order's fields is no better than that on `_id`.
+  if (levels.length === 0 && sorted.leading === shape.fields.length) return undefined;
+  const ranges = planner.ranges(fit);
+  const prefixes =
+    ranges && ranges.length > mostPrefixes ? prefixesIn(ranges, sorted.leading, mostPrefixes) : undefined;
+  return prefixes && { fit: withLists(fit, prefixes), sorted };
+}
+
+function exactPlan(planner: Planner, walks: readonly Walk[]): OrderedPlan | undefined {
   for (const { fit, sorted } of walks) {
     const ranges = fit.rest.length + fit.tests.length === 0 ? planner.ranges(fit) : undefined;
     if (ranges !== undefined && isExact(ranges)) return planOf(planner, ranges, sorted, ranges.length);
   }
+  return undefined;
+}
 
+/** Q23. The cheapest walk that tests entries, if it should cost less than to find all matches and sort them. */
+function testingPlan(
+  planner: Planner,
+  walks: readonly Walk[],
+  order: readonly OrderField[],
+  wanted: number | undefined,
+): OrderedPlan | undefined {
+  if (walks.length === 0) return undefined;
   const paths = order.map(({ path }) => path);
   const search = planner.cheapest(paths);
   const all = planner.reader.count(planner.collection);

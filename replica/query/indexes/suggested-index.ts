@@ -7,7 +7,7 @@ import type { OrderField } from '../filters/order.ts';
 import { type Conjunction, listedIds, samePath } from './conditions.ts';
 import type { IndexField } from './index-fields.ts';
 import { fitsOf, type IndexFit } from './index-fit.ts';
-import { orderIn, type PlainOrder, plainOrder } from './index-order.ts';
+import { orderIn, plainOrder } from './index-order.ts';
 import { IndexShape } from './index-shape.ts';
 
 /**
@@ -43,11 +43,14 @@ export function suggestedIndex(
     ...(sorted.length > 0 ? sorted : ranges.slice(0, 1)),
   ].slice(-limits.indexFields);
   if (fields.length === 0) return undefined;
-  const merit = (shape: IndexShape) =>
-    fitsOf(shape, conjunction, Number.POSITIVE_INFINITY).map(meritFor(plain, sorted));
-  const [best] = merit(new IndexShape(fields));
-  const isAsGood = (other: Merit) => best === undefined || (other.levels >= best.levels && other.order >= best.order);
-  return existing.flatMap(merit).some(isAsGood) ? undefined : fields;
+  const fitsOfShape = (shape: IndexShape) => fitsOf(shape, conjunction, Number.POSITIVE_INFINITY);
+  const [best] = fitsOfShape(new IndexShape(fields));
+  const hasOrder = ({ shape, equal }: IndexFit) => {
+    const found = plain && orderIn(shape, plain);
+    return sorted.length === 0 || (found !== undefined && found.leading <= equal);
+  };
+  const isAsGood = (fit: IndexFit) => fit.levels.length >= (best?.levels.length ?? 0) && hasOrder(fit);
+  return existing.flatMap(fitsOfShape).some(isAsGood) ? undefined : fields;
 }
 
 /** The lists and maps whose index the filter could use. */
@@ -56,17 +59,3 @@ const severalIn = (conjunction: Conjunction, fieldFor: FieldFor): readonly Index
     .flatMap(({ filter, pieces }) => ('path' in filter ? [filter.path] : pieces.map(({ path }) => path)))
     .flatMap((path) => fieldFor(path) ?? [])
     .filter((field) => field.kind !== 'value' && fitsOf(new IndexShape([field]), conjunction, 1).length > 0);
-
-interface Merit {
-  /** How many fields cut its ranges. */
-  readonly levels: number;
-  /** 1 if it has the order that the query names. */
-  readonly order: number;
-}
-
-const meritFor =
-  (plain: PlainOrder | undefined, sorted: readonly IndexField[]) =>
-  (fit: IndexFit): Merit => ({
-    levels: fit.levels.length,
-    order: Number(plain !== undefined && sorted.length > 0 && orderIn(fit, plain) !== undefined),
-  });
