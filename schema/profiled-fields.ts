@@ -3,6 +3,7 @@ import { type GraphQLFieldResolver, type GraphQLSchema, isObjectType } from 'gra
 import type { Context } from '../resolvers/context.ts';
 import { hasNextPage, hasPreviousPage, totalCount } from '../resolvers/documents.ts';
 import { readsOthers } from '../resolvers/recording.ts';
+import { isCustomField } from './extension.ts';
 
 type Resolver = GraphQLFieldResolver<unknown, Pick<Context, 'turns'> | undefined>;
 
@@ -18,17 +19,18 @@ export function profileFields(schema: GraphQLSchema): void {
   for (const type of Object.values(schema.getTypeMap())) {
     if (!isObjectType(type)) continue;
     for (const field of Object.values(type.getFields())) {
-      const { resolve, subscribe, extensions } = field;
-      const reads = roots.includes(type) || extensions.readsOthers === readsOthers.readsOthers;
-      const levels = reads ? 0 : ofPages.get(resolve);
-      if (resolve && levels !== undefined) field.resolve = profiled(resolve, levels);
-      if (subscribe) field.subscribe = profiled(subscribe, 0);
+      const { resolve, subscribe, extensions, args } = field;
+      if (subscribe) field.subscribe = profiled(subscribe);
+      if (resolve === undefined) continue;
+      if (roots.includes(type) || ofPages.has(resolve)) field.resolve = profiled(resolve, ofPages.get(resolve));
+      else if (extensions.readsOthers === readsOthers.readsOthers)
+        field.resolve = args.length > 0 || isCustomField(field) ? profiled(resolve) : ifExplained(resolve);
     }
   }
 }
 
 const profiled =
-  (resolve: Resolver, levels: number): Resolver =>
+  (resolve: Resolver, levels = 0): Resolver =>
   (source, args, context, info) => {
     const profile = context?.turns.profile;
     if (profile === undefined) return resolve(source, args, context, info);
@@ -36,3 +38,10 @@ const profiled =
     for (let level = 0; level < levels; level += 1) path = path?.prev;
     return profile.resolve(path, () => resolve(source, args, context, info));
   };
+
+/** A reference fetches one document. That never makes an operation slow, and timing it would add a tenth to it. */
+function ifExplained(resolve: Resolver): Resolver {
+  const explained = profiled(resolve);
+  return (source, args, context, info) =>
+    (context?.turns.profile?.isExplained ? explained : resolve)(source, args, context, info);
+}

@@ -90,7 +90,8 @@ export class Execution {
   /** Runs a query or a mutation. Never rejects: errors are part of the answer. */
   run({ operation, request: asked }: Prepared): Promise<Answer> {
     const profile = this.#explainer.begin(asked);
-    const request = { ...asked, profile, touched: this.#options.audit && new TouchedDocuments() };
+    // In Node 20, members after a spread take ten times as long as members before it.
+    const request = { profile, touched: this.#options.audit && new TouchedDocuments(), ...asked };
     const isMutation = operation.definition.operation === 'mutation';
     return this.#observed(
       operation,
@@ -105,7 +106,7 @@ export class Execution {
    * Never rejects.
    */
   subscribe({ operation, request: asked }: Prepared, reader: Reader): Promise<Result | Subscription> {
-    const request = { ...asked, profile: this.#explainer.begin(asked) };
+    const request = { profile: this.#explainer.begin(asked), ...asked };
     return this.#observed(
       operation,
       request,
