@@ -6,6 +6,7 @@ import type { Steps } from '../environment/turns.ts';
 import { attachmentsShape, documentsIn } from '../query/indexes/attachment-index.ts';
 import type { DocumentKey, DocumentReader } from '../query/indexes/document-reader.ts';
 import { IndexOverlay, type SeenOtherwise } from '../query/indexes/index-overlay.ts';
+import { textOfName } from '../query/indexes/index-shape.ts';
 import { type IndexEntry, KeptIndex, type SortedIndex } from '../query/indexes/sorted-index.ts';
 import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
 import type { Path } from '../values/keypath.ts';
@@ -36,7 +37,7 @@ export class ShownIndexes {
   /** Undefined if there is no such index, or it is not whole. */
   get(collection: string, path: Path): SortedIndex | undefined {
     const index = this.#state.prefix.documents.indexes.get(collection, path);
-    return index && (this.#overlaysOf(collection)?.get(JSON.stringify(path))?.over(index) ?? index);
+    return index && (this.#overlaysOf(collection)?.get(textOfName(path))?.over(index) ?? index);
   }
 
   /** @see DocumentReader.documentsWith */

@@ -92,6 +92,8 @@ it('says that nothing changes, and what is wrong with the definitions or the ser
     stdout: 'The schema stays as it is.\n',
   });
   expect(await check('notes: t.collection()')).toMatchObject({ code: 1, stderr: expect.stringContaining('notes') });
+  const misspelt = await check(`notes: t.collection('Note', { ${same} }, { indexes: [['old', 'texts']] })`);
+  expect(misspelt).toMatchObject({ code: 1, stderr: expect.stringContaining('there is no field texts') });
   const refused = await check("notes: t.collection('Note', { a: t.int() })", '');
   expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining('ADMIN_SECRET') });
 });

@@ -6,6 +6,7 @@
  *      a field. So the order of values (L8) is the order of tuples too: field by field, and missing ones first.
  */
 import { invariant } from '../../../common/invariant.ts';
+import { memoized } from '../../../common/memoized.ts';
 import type { Path } from '../../values/keypath.ts';
 import { compareValues, type Value } from '../../values/value.ts';
 import { idPath } from '../filters/fields.ts';
@@ -31,6 +32,9 @@ export interface EntryChanges {
 const none: readonly never[] = [];
 const unchanged: EntryChanges = { gone: none, come: none };
 
+/** The `text` of the shape with a name. Each query asks for it several times. */
+export const textOfName = memoized((path: Path) => JSON.stringify(path));
+
 export class IndexShape {
   readonly fields: readonly IndexField[];
   /** The name under which readers find the index, and the table stores it. */
@@ -46,7 +50,7 @@ export class IndexShape {
     invariant(fields.length > 0 && several.length <= 1, 'an index has fields, and at most one with several keys');
     this.fields = fields;
     this.path = nameOf(fields);
-    this.text = JSON.stringify(this.path);
+    this.text = textOfName(this.path);
     this.several = several[0];
     this.#readers = fields.map(keyReader);
   }

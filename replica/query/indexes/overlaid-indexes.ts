@@ -2,7 +2,7 @@
 import type { Path } from '../../values/keypath.ts';
 import { type DocumentReader, indexesOf } from './document-reader.ts';
 import { IndexOverlay, type SeenOtherwise } from './index-overlay.ts';
-import { type IndexShape, idShape } from './index-shape.ts';
+import { type IndexShape, idShape, textOfName } from './index-shape.ts';
 import type { SortedIndex } from './sorted-index.ts';
 
 type Above = Pick<DocumentReader, 'get'>;
@@ -41,7 +41,7 @@ export class OverlaidIndexes {
   index(collection: string, path: Path): SortedIndex | undefined {
     const index = this.#beneath.index(collection, path);
     if (index === undefined || !this.#differs(collection)) return index;
-    const text = JSON.stringify(path);
+    const text = textOfName(path);
     const shape = indexesOf(this.#beneath, collection).find((one) => one.text === text);
     return shape && this.#overlay(collection, shape).over(index);
   }

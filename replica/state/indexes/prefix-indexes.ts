@@ -8,7 +8,13 @@ import type { IndexProgress } from '../../codec/index-codec.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import type { DocumentKey, DocumentRecord } from '../../log/log.ts';
 import { attachmentsShape, documentsIn, keyOfText } from '../../query/indexes/attachment-index.ts';
-import { type IndexOption, type IndexShape, idShape, shapeOfOption } from '../../query/indexes/index-shape.ts';
+import {
+  type IndexOption,
+  type IndexShape,
+  idShape,
+  shapeOfOption,
+  textOfName,
+} from '../../query/indexes/index-shape.ts';
 import { type IndexedPath, KeptIndex, type SortedIndex } from '../../query/indexes/sorted-index.ts';
 import { type StoredDocument, storedDocument } from '../../query/stored-document.ts';
 import type { DocumentTable } from '../../table/table.ts';
@@ -61,7 +67,7 @@ export class PrefixIndexes {
     const shapeOf = ({ collection, path }: IndexedPath) =>
       collection !== everything && path.length === 0
         ? touchShape
-        : (historyShape(path) ?? this.#shapeOf(collection, JSON.stringify(path)));
+        : (historyShape(path) ?? this.#shapeOf(collection, textOfName(path)));
     for (const index of this.store.load(shapeOf)) {
       if (index.shape === touchShape) this.touches.load(index);
       else if (historyShape(index.shape.path)) this.histories.load(index);
@@ -79,7 +85,7 @@ export class PrefixIndexes {
   /** Undefined if there is no such index, or it is not whole. */
   get(collection: string, path: Path): SortedIndex | undefined {
     const indexes = this.#byCollection.get(collection);
-    const text = JSON.stringify(path);
+    const text = textOfName(path);
     if (indexes === undefined) return this.#shapeOf(collection, text) && nothing;
     const index = indexes.get(text);
     if (index?.isDamaged) this.#renew(index);
