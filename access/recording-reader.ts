@@ -1,5 +1,5 @@
 /** A reader that notes what it reads and finds, so that a live query can watch it, and need not read it again (L64). */
-import { atOnce, converted, done, SharedSteps, type Steps } from '../replica/environment/turns.ts';
+import { converted, SharedSteps, type Steps } from '../replica/environment/turns.ts';
 import type { Filter, Predicate } from '../replica/query/filters/filter.ts';
 import { compilePrecedes } from '../replica/query/filters/order.ts';
 import { spellFilter } from '../replica/query/filters/spelling.ts';
@@ -55,27 +55,33 @@ export class RecordingReader extends GuardedReader {
   }
 
   override get(collection: string, id: string): StoredDocument | undefined {
-    const read = (): Steps<Found> => {
-      const document = super.get(collection, id);
-      return done({ documents: document ? [document] : [], count: 0, dependsOn: 'each' });
-    };
-    const filter: Filter = { kind: 'eq', path: idPath, value: id };
-    return atOnce(this.#read(this.#keyOf('get', collection, id), { collection, filter }, read)).documents[0];
+    const key = this.#keyOf('get', collection, id);
+    const read = this.#recorder.known(key) ?? this.#got(key, collection, id);
+    this.#recorder.record(read);
+    return read.found.documents[0];
+  }
+
+  #got(key: string, collection: string, id: string): Read {
+    const document = super.get(collection, id);
+    const found: Found = { documents: document ? [document] : [], count: 0, dependsOn: 'each' };
+    return { key, rights: this.rights, collection, filter: { kind: 'eq', path: idPath, value: id }, found };
   }
 
   override *page(request: PageRequest): Steps<Page> {
     const { collection, filter, order, first, last, after, before, offset } = request;
     const key = this.#keyOf('page', collection, spellFilter(filter), order, first, last, after, before, offset);
     const page = new SharedSteps(super.page(request));
-    const { documents } = yield* this.#read(key, request, () =>
-      converted(page.all(), ({ documents }) => ({ documents, count: 0, dependsOn: placesOf(request, documents) })),
-    );
-    const beside = (name: 'totalCount' | 'hasNextPage' | 'hasPreviousPage'): Steps<number> => {
+    const hasCursor = (after ?? before) !== undefined;
+    const find = () =>
+      converted(page.all(), ({ documents }) => ({ documents, count: 0, dependsOn: placesOf(request, documents) }));
+    // No change outdates a page without documents, so a count is one read. Its first reading checks the request.
+    const isCount = first === 0 && !hasCursor;
+    if (isCount && this.#recorder.known(`totalCount${key}`) === undefined) yield* page.all();
+    const documents = isCount ? [] : (yield* this.#read(key, request, find)).documents;
+    const beside = (name: Property): Steps<number> => {
       // A document that passes a cursor changes no number of matches.
-      const dependsOn = name === 'totalCount' || (after ?? before) === undefined ? 'number' : 'each';
-      const reading = this.#read(name + key, request, function* () {
-        return { documents: [], count: Number(yield* (yield* page.all())[name]()), dependsOn };
-      });
+      const dependsOn = name === 'totalCount' || !hasCursor ? 'number' : 'each';
+      const reading = this.#read(name + key, request, () => foundBeside(page, name, dependsOn));
       return converted(reading, ({ count }) => count);
     };
     return {
@@ -127,6 +133,13 @@ export class RecordingReader extends GuardedReader {
 
 const idPath = ['_id'];
 const none: Predicate = () => false;
+
+type Property = 'totalCount' | 'hasNextPage' | 'hasPreviousPage';
+
+/** No closure: V8 gives each new generator function a hidden class in the old generation. */
+function* foundBeside(page: SharedSteps<Page>, name: Property, dependsOn: Found['dependsOn']): Steps<Found> {
+  return { documents: [], count: Number(yield* (yield* page.all())[name]()), dependsOn };
+}
 
 /** A page that is full does not depend on the matches behind its end. */
 function placesOf({ order, first, last }: PageRequest, documents: readonly StoredDocument[]): Found['dependsOn'] {

@@ -56,7 +56,7 @@ export class Recording<Owner, Result extends Outcome> {
     const contexts = new Map<Owner | undefined, Context>();
     const at = (path: ResponsePath | undefined): Context => {
       const owner = ownerAt(path);
-      const context = contexts.get(owner) ?? { ...this.#recorded(base, asAdmin, this.#recorderOf(owner)), at };
+      const context = contexts.get(owner) ?? this.#recorded(base, asAdmin, this.#recorderOf(owner), at);
       contexts.set(owner, context);
       return context;
     };
@@ -68,11 +68,20 @@ export class Recording<Owner, Result extends Outcome> {
     return result instanceof Promise ? result.then(noted) : noted(result);
   }
 
-  #recorded(context: Context, asAdmin: () => Context, recorder: Recorder): Context {
+  #recorded(context: Context, asAdmin: () => Context, recorder: Recorder, at?: Context['at']): Context {
     const { principal, reader } = context;
     const { view, rightsOf } = this.#execution;
+    // Each member by itself, as a spread takes several times as long, and each document of a result has a context.
     return {
-      ...context,
+      principal,
+      replica: context.replica,
+      definitions: context.definitions,
+      attachments: context.attachments,
+      turns: context.turns,
+      memory: context.memory,
+      transaction: context.transaction,
+      warnings: context.warnings,
+      at,
       reader: new RecordingReader(view, rightsOf(principal), principal.subject, reader, recorder),
       asAdmin: () => this.#recorded(asAdmin(), asAdmin, recorder),
     };
