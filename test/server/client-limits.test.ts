@@ -32,8 +32,6 @@ beforeAll(async () => {
   const elapsed = () => 0;
   a = await openServer({ ...settings, REPLICA_ID: 'a' }, { elapsed });
   b = await openServer({ ...settings, REPLICA_ID: 'b' }, { elapsed });
-  // The first operations of a process take longer, and cost more.
-  for (const server of [a, b]) for (let run = 0; run < 20; run += 1) await server.ask(page, {}, bearer(adminSecret));
 });
 afterAll(async () => {
   for (const open of [a, b, redis]) await open?.[Symbol.asyncDispose]();
@@ -130,6 +128,29 @@ describe('the cost of operations in a minute', () => {
     expect(Math.min(...runs)).toBeGreaterThan(pagesAtOnce / 2);
     await redis.restart();
   });
+});
+
+it('Q50: an operation that takes half a minute gets its client refused for five seconds', async () => {
+  const clock = { now: 0, stall: 0 };
+  // The server reads the processor time when a turn begins.
+  const processorTime = () => {
+    const { now, stall } = clock;
+    Object.assign(clock, { now: now + stall, stall: 0 });
+    return now;
+  };
+  const settings = { JWT_SECRET: jwtSecret, CLIENT_COST_PER_MINUTE: String(limits.clientCostPerMinute) };
+  await using server = await openServer(settings, { elapsed: () => clock.now, processorTime });
+  const [ada, ben] = [await signedInAs('ada'), await signedInAs('ben')];
+  const query = '{ viewer { subject } }';
+
+  clock.stall = 30_000;
+  expect((await server.ask(query, {}, ada)).status).toBe(200);
+  const { status, headers, errors } = await server.ask(query, {}, ada);
+  expect([status, headers.get('retry-after')]).toEqual([429, '5']);
+  expect(errors[0]?.message).toBe("one client may use 10 % of this server's time: send it again in 5 s");
+  expect((await server.ask(query, {}, ben)).status).toBe(200);
+  clock.now += 5_000;
+  expect((await server.ask(query, {}, ada)).status).toBe(200);
 });
 
 it('the bytes that a client uploads in a day are limited, for both ways to upload', async () => {
