@@ -1,27 +1,22 @@
 /** A replica as far as a principal may see it: its status, and the streams of its changes. */
 import { limits } from '../common/limits.ts';
-import type { ChangesPage, ChangesRequest } from '../replica/changes-page.ts';
-import { allPaths, writtenPaths } from '../replica/crdt/written-paths.ts';
-import type { Steps } from '../replica/environment/turns.ts';
+import type { ChangesPage, ChangesRequest, ReadRule } from '../replica/changes-page.ts';
+import { converted, type Steps } from '../replica/environment/turns.ts';
 import { readPaths } from '../replica/query/aggregates/grouping.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import { checkSize, type GroupsChange, type LiveAggregateDefinition } from '../replica/query/live/live-aggregate.ts';
 import type { LiveQueryDefinition, Watched } from '../replica/query/live/result-change.ts';
-import type {
-  LiveEvent,
-  LoggedChange,
-  OpenLiveQuery,
-  Replica,
-  TransactionListener,
-  WriteRange,
-} from '../replica/replica.ts';
+import type { LiveEvent, OpenLiveQuery, Replica, TransactionListener, WriteRange } from '../replica/replica.ts';
 import type { ReplicaStatus } from '../replica/status.ts';
-import { decodeToken } from '../replica/token.ts';
-import { JoinedLiveQuery, preparedTogether } from './joined-live.ts';
+import { JoinedLiveQuery, type JoinedOptions, preparedTogether } from './joined-live.ts';
 import type { Rights } from './rights.ts';
-import { checkRead, isWithin, seen, visibleFilter } from './sight.ts';
-import { isTokenOf, taggedFor, tokenFor } from './token-tags.ts';
-import { type Referred, Verdicts } from './verdicts.ts';
+import { isPlain, type RuleFilter } from './rule-filter.ts';
+import { RulePlans } from './rule-plans.ts';
+import { fieldsReadBy, RuleTimeline } from './rule-timeline.ts';
+import { SeenTransactions } from './seen-transactions.ts';
+import { both, checkQuery, checkRead, isVisible, visibleFilter } from './sight.ts';
+import { textOf } from './text.ts';
+import { isTokenOf, taggedFor, tokenFor, unloggedIn } from './token-tags.ts';
 import { type ReadsListener, WatchedReads } from './watched-reads.ts';
 import { presentFilter, watchRule } from './watched-rules.ts';
 
@@ -72,12 +67,12 @@ export class GuardedReplica {
     next: (event: LiveEvent) => void,
     ended: (error: Error) => void,
   ): OpenLiveQuery {
-    return this.#open(definition, restrictedQuery, (query, notify) => this.#replica.live(query, notify), next, ended);
+    return this.#open(definition, restricted, (query, notify) => this.#replica.live(query, notify), next, ended);
   }
 
   /** @see Replica.prepareLive @throws {BadUserInputError} the query names a hidden field */
   prepareLive(definition: LiveQueryDefinition): Steps<Disposable> {
-    return this.#prepare(definition, restrictedQuery, (query) => this.#replica.prepareLive(query));
+    return this.#prepare(definition, restricted, (query) => this.#replica.prepareLive(query));
   }
 
   /** Watches reads, each with the rights with which it was made. */
@@ -116,8 +111,12 @@ export class GuardedReplica {
     const [replica, rights] = [this.#replica, this.#rights];
     const rule = rights.visible(definition.collection);
     return preparedTogether(function* (keep) {
-      yield* watchRule(replica, rule, keep);
-      keep(yield* prepare(restrict(rights, definition, presentFilter(replica, rule).filter)));
+      checkQuery(rights, definition);
+      if (rule === undefined || isPlain(rule)) keep(yield* prepare(restrict(rights, definition, rule)));
+      else {
+        const lists = yield* watchRule(replica, definition, rule, keep);
+        keep(yield* prepare(withLists(restrict(rights, definition, undefined), lists)));
+      }
     });
   }
 
@@ -136,14 +135,11 @@ export class GuardedReplica {
         ended(error instanceof Error ? error : new Error(String(error)));
       }
     };
-    const read = () => {
-      const { filter, sources } = presentFilter(this.#replica, this.#rights.visible(definition.collection));
-      return { definition: restrict(this.#rights, definition, filter), sources };
-    };
-    const watch = (query: LiveQueryDefinition, changed: () => void) => this.#replica.live(query, changed);
-    const live = this.#rights.followsReferences
-      ? new JoinedLiveQuery({ read, open, watch, next: notify, ended })
-      : open(read().definition, notify);
+    const rule = this.#rights.visible(definition.collection);
+    const live =
+      rule === undefined || isPlain(rule)
+        ? open(restrict(this.#rights, definition, rule), notify)
+        : this.#joined(restrict(this.#rights, definition, undefined), rule, { open, next: notify, ended });
     return {
       first: (after) => this.#tagged(live.first(this.#known(after))),
       since: (missed) => {
@@ -155,40 +151,75 @@ export class GuardedReplica {
     };
   }
 
-  /** @see Replica.changes @throws {BadUserInputError} `after` is not a token, or the query names a hidden field */
-  *changes(request: ChangesRequest): Steps<ChangesPage> {
-    const [replica, rights] = [this.#replica, this.#rights];
-    const rule = rights.visible(request.collection);
-    const after = this.#known(request.after);
-    // Documents come into sight and leave it without a change of their own: only the pages of one copy can go on.
-    const isCopied = after !== undefined && decodeToken(after, 'after').progress?.place === undefined;
-    const known = rights.followsReferences && isCopied ? undefined : after;
-    // Rights may change during these steps, so the filter is read after them, in the turn in which the page begins.
-    using _watching = yield* preparedTogether((keep) => watchRule(replica, rule, keep));
-    yield* replica.prepareChanges(request.collection);
-    const { filter } = presentFilter(replica, rule);
-    const page = yield* replica.changes({ ...restricted(rights, request, filter), after: known });
-    // In every format: without its tag, the next page would be the first again.
-    return { ...page, token: taggedFor(rights, page.token) };
-  }
-
-  /** @see Replica.transactions */
-  transactions(after: string | undefined, listener: TransactionListener): Disposable {
-    const stream = this.#replica.transactions(after, {
-      ...listener,
-      next: (transaction) => {
-        try {
-          using view = this.#replica.read();
-          const present = new Verdicts(view);
-          const changes = transaction.changes.flatMap((change) => seenChange(this.#rights, change, present) ?? []);
-          if (changes.length > 0) listener.next(this.#tagged({ ...transaction, changes }));
-        } catch (error) {
-          stream[Symbol.dispose]();
-          listener.ended(error instanceof Error ? error : new Error(String(error)));
-        }
+  #joined<Definition extends Watched, Change extends { readonly before: unknown; readonly after: unknown }>(
+    definition: Definition,
+    rule: RuleFilter,
+    options: Pick<JoinedOptions<Definition, Change>, 'open' | 'next' | 'ended'>,
+  ): OpenLiveQuery<Change> {
+    const replica = this.#replica;
+    return new JoinedLiveQuery({
+      ...options,
+      read: (find) => withLists(definition, presentFilter(replica, definition, rule, find)),
+      watch: (query, changed) => replica.live(query, changed),
+      // The lists say nothing of a document that has left the query (Q44).
+      isVisible: (document) => {
+        using view = replica.read();
+        return isVisible(this.#rights, document, view);
       },
     });
-    return stream;
+  }
+
+  /** @see Replica.changes @throws {BadUserInputError} `after` is not a token, or the query names a hidden field */
+  *changes(request: ChangesRequest): Steps<ChangesPage> {
+    const rights = this.#rights;
+    const rule = rights.visible(request.collection);
+    const after = this.#known(request.after);
+    const guarded =
+      rule === undefined || isPlain(rule)
+        ? restricted(rights, request, rule)
+        : {
+            ...restricted(rights, request, undefined),
+            rule: readRule(request.collection, rule, after && unloggedIn(rights, after)),
+          };
+    const { unlogged, ...page } = yield* this.#replica.changes({ ...guarded, after });
+    // In every format: without its tag, the next page would be the first again.
+    return { ...page, token: taggedFor(rights, page.token, unlogged) };
+  }
+
+  /** @see Replica.transactions @param shows whether the reader wants the changes of a collection */
+  transactions(
+    after: string | undefined,
+    shows: (collection: string) => boolean,
+    listener: TransactionListener,
+  ): Disposable {
+    const seen = new SeenTransactions(this.#replica, this.#rights, shows);
+    let isBehind = after !== undefined;
+    const close = () => {
+      stream[Symbol.dispose]();
+      seen[Symbol.dispose]();
+    };
+    const ended = (error: unknown) => {
+      close();
+      listener.ended(error instanceof Error ? error : new Error(String(error)));
+    };
+    const stream = this.#replica.transactions(after, {
+      next: (transaction) => {
+        try {
+          const changes = seen.changesOf(transaction);
+          if (!isBehind) seen[Symbol.dispose]();
+          if (changes.length > 0) listener.next(this.#tagged({ ...transaction, changes }));
+        } catch (error) {
+          ended(error);
+        }
+      },
+      caughtUp: () => {
+        isBehind = false;
+        seen[Symbol.dispose]();
+        listener.caughtUp?.();
+      },
+      ended,
+    });
+    return { [Symbol.dispose]: close };
   }
 
   /** Undefined for a token that was given to somebody with other rights. */
@@ -209,20 +240,25 @@ function restrictedAggregate(
 ): LiveAggregateDefinition {
   const { collection, grouping } = definition;
   checkRead(rights, collection, readPaths(grouping));
-  return {
-    ...definition,
-    filter: visibleFilter(rights, definition, visible),
-    most: mostMatches(rights, definition),
-  };
+  return { ...definition, filter: visibleFilter(rights, definition, visible) };
 }
 
-const restrictedQuery: Restrict<LiveQueryDefinition> = (rights, definition, visible) => ({
-  ...restricted(rights, definition, visible),
-  most: mostMatches(rights, definition),
+/** L71. A definition with the filter of a rule that follows references. */
+const withLists = <Definition extends Watched>(definition: Definition, lists: Filter): Definition => ({
+  ...definition,
+  filter: both(lists, definition.filter),
+  most: limits.liveDocuments,
 });
 
-const mostMatches = (rights: Rights, { most }: Watched): number | undefined =>
-  rights.followsReferences ? limits.liveDocuments : most;
+/** @param unlogged what the token of the request has */
+const readRule = (collection: string, rule: RuleFilter, unlogged: string | undefined): ReadRule => ({
+  key: textOf(rule),
+  fields: fieldsReadBy(collection, rule),
+  unlogged,
+  over: (past) => converted(RuleTimeline.over(past, rule), (timeline) => timeline.upTo(past.head)),
+  restrict: (reader, filter) =>
+    converted(new RulePlans(reader).filterFor({ collection, filter }, rule), (lists) => both(lists, filter)),
+});
 
 function restricted<Query extends LiveQueryDefinition | ChangesRequest>(
   rights: Rights,
@@ -231,24 +267,4 @@ function restricted<Query extends LiveQueryDefinition | ChangesRequest>(
 ): Query {
   const filter = visibleFilter(rights, query, visible);
   return { ...query, filter, visible, hidden: rights.hidden(query.collection) };
-}
-
-/**
- * The change as the principal sees it; undefined if the principal sees none. A document that comes into sight is like a
- * new one, and one that gets out of sight is like a removed one.
- * @throws {HistoryUnavailableError}
- */
-function seenChange(rights: Rights, change: LoggedChange, referred: Referred): LoggedChange | undefined {
-  const hidden = rights.hidden(change.collection);
-  if (hidden.length === 0 && rights.visible(change.collection) === undefined) return change;
-  const { before, after } = change.around();
-  const was = before && seen(rights, before, referred);
-  const is = after && seen(rights, after, referred);
-  if (was === undefined && is === undefined) return undefined;
-  const document = change.document && seen(rights, change.document, referred);
-  if (is === undefined) return { ...change, kind: 'REMOVED', paths: [], document };
-  if (was === undefined) return { ...change, kind: 'UPSERTED', paths: allPaths(is.state), document };
-  const operations = change.operations.filter(({ path }) => !hidden.some((other) => isWithin(path, other)));
-  if (operations.length === 0) return undefined;
-  return { ...change, kind: 'UPSERTED', paths: writtenPaths(operations), document };
 }

@@ -2,17 +2,20 @@
  * Live queries whose definition depends on other documents, because a filter or a rule follows references. The
  * definition has lists of ids that were read at one version. Live queries over the documents that they were read from
  * say when to read them again.
+ * A12. So a reader who loses a right through another document loses what it showed.
  * L63. After each transaction the result equals that of a fresh query, and the transaction is one event, also if it
  *      changes documents on both sides of a reference. All results have reached the new version before the first of
  *      them notifies (L12), so whoever hears of it first can look at all.
  */
 
+import { BadUserInputError, PayloadTooLargeError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
 import type { Steps } from '../replica/environment/turns.ts';
-import type { Filter } from '../replica/query/filters/filter.ts';
+import type { Filter, Predicate } from '../replica/query/filters/filter.ts';
 import type { LiveQueryDefinition } from '../replica/query/live/result-change.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { LiveEvent, OpenLiveQuery } from '../replica/replica.ts';
+import { equalValues } from '../replica/values/value.ts';
 
 /** The documents that a list of ids was read from. */
 export interface ReadFrom {
@@ -28,20 +31,14 @@ export const watching = (source: ReadFrom): LiveQueryDefinition => ({
   most: limits.liveDocuments,
 });
 
-interface LiveQueries {
-  live(definition: LiveQueryDefinition, next: () => void, ended: () => void): OpenLiveQuery;
-}
-
-const ignore = () => {};
-
 /**
- * The documents of a source at the present version. This reads nothing, or little, if an open live query is equal to
- * its own, or differs only in its lists of ids (L71).
+ * Returns the documents of a source. All calls for one definition read one version.
+ * @param idsOf all that the caller takes from a document; by default it may take anything
  */
-export function watchedDocuments(replica: LiveQueries, source: ReadFrom): readonly StoredDocument[] {
-  using live = replica.live(watching(source), ignore, ignore);
-  return [...live.first().change.after];
-}
+export type Find = (
+  source: ReadFrom,
+  idsOf?: (document: StoredDocument) => readonly string[],
+) => readonly StoredDocument[];
 
 /** Keeps a prepared live result open. */
 export type Keep = (prepared: Disposable) => void;
@@ -74,18 +71,19 @@ export interface JoinedDefinition<Definition> {
 }
 
 export interface JoinedOptions<Definition, Change> {
-  /**
-   * Reads the definition at the present version.
-   * @throws {BadUserInputError} too many documents match behind a reference
-   */
-  readonly read: () => JoinedDefinition<Definition>;
-  readonly open: (definition: Definition, notify: () => void) => OpenLiveQuery<Change>;
+  /** @throws {BadUserInputError} too many documents match behind a reference */
+  readonly read: (find: Find) => Definition;
+  readonly open: (definition: Definition, notify: (event: Tokened) => void) => OpenLiveQuery<Change>;
   /** Watches the documents that the definition was read from. */
-  readonly watch: (definition: LiveQueryDefinition, notify: () => void) => OpenLiveQuery;
+  readonly watch: (definition: LiveQueryDefinition, notify: (event: Tokened) => void) => OpenLiveQuery;
   readonly next: (event: LiveEvent<Change>) => void;
   /** The definition cannot be read any more. */
   readonly ended: (error: Error) => void;
+  /** @see OpenLiveQuery.since */
+  readonly isVisible?: Predicate;
 }
+
+type Tokened = Pick<LiveEvent, 'token'>;
 
 /** A change from one result to another. */
 interface Following {
@@ -95,9 +93,12 @@ interface Following {
 
 interface Source {
   readonly live: OpenLiveQuery;
+  readonly idsOf: Parameters<Find>[1];
   /** The last event that the definition takes into account. */
-  readonly seen: LiveEvent;
+  seen: LiveEvent;
 }
+
+const ignore = () => {};
 
 export class JoinedLiveQuery<Definition, Change extends Following> implements OpenLiveQuery<Change> {
   readonly #options: JoinedOptions<Definition, Change>;
@@ -113,15 +114,17 @@ export class JoinedLiveQuery<Definition, Change extends Following> implements Op
     this.#last = this.#live.first();
   }
 
-  /** The lists of ids at the version of a token are not known, so the first event is the whole result. */
-  first(): LiveEvent<Change> {
+  first(after?: string): LiveEvent<Change> {
     this.#refresh();
-    return this.#live.first();
+    const whole = this.#live.first();
+    const former = after === undefined ? undefined : this.#resumed(after);
+    if (after === undefined || former === undefined) return whole;
+    return this.since({ ...former, token: after }) ?? this.#live.first(whole.token);
   }
 
   since(missed: LiveEvent<Change>): LiveEvent<Change> | undefined {
     this.#refresh();
-    return this.#live.since(missed);
+    return this.#live.since(missed, this.#options.isVisible);
   }
 
   preferAsBase(): void {
@@ -135,23 +138,56 @@ export class JoinedLiveQuery<Definition, Change extends Following> implements Op
     this.#live[Symbol.dispose]();
   }
 
+  /** This reads nothing, or little, where an open live query is equal or differs only in its lists of ids (L71). */
   #open(): { readonly sources: readonly Source[]; readonly live: OpenLiveQuery<Change> } {
     const { read, open, watch } = this.#options;
-    const { definition, sources } = read();
-    const changed = () => this.#changed();
-    // First, as it may be refused: nothing else must then stay open.
-    const live = open(definition, changed);
-    const opened = sources.map((source) => {
-      const watched = watch(watching(source), changed);
-      return { live: watched, seen: watched.first() };
-    });
-    return { sources: opened, live };
+    const changed = (event: Tokened) => this.#changed(event);
+    const sources: Source[] = [];
+    const find: Find = (source, idsOf) => {
+      const live = watch(watching(source), changed);
+      const seen = live.first();
+      sources.push({ live, idsOf, seen });
+      return [...seen.change.after];
+    };
+    try {
+      return { sources, live: open(read(find), changed) };
+    } catch (error) {
+      for (const { live } of sources) live[Symbol.dispose]();
+      throw error;
+    }
   }
 
-  #changed(): void {
+  /**
+   * Q45. An event whose `before` is the result at the version of a token; undefined if that is not known. Each source
+   * resumes by itself (L36), which gives the lists of ids at that version. So does the query with these lists.
+   */
+  #resumed(after: string): LiveEvent<Change> | undefined {
+    const { read, open, watch } = this.#options;
+    let isKnown = true;
+    const find: Find = (source) => {
+      if (!isKnown) return [];
+      using live = watch(watching(source), ignore);
+      const { initial, change } = live.first(after);
+      isKnown = !initial;
+      return [...change.before];
+    };
+    this.preferAsBase();
+    try {
+      const definition = read(find);
+      if (!isKnown) return undefined;
+      using live = open(definition, ignore);
+      const event = live.first(after);
+      return event.initial ? undefined : event;
+    } catch (error) {
+      if (error instanceof PayloadTooLargeError || error instanceof BadUserInputError) return undefined;
+      throw error;
+    }
+  }
+
+  #changed({ token }: Tokened): void {
     if (this.#isClosed) return;
     try {
-      const event = this.since(afterEvent(this.#last));
+      const event = this.since({ ...afterEvent(this.#last), token });
       if (event === undefined) return;
       this.#last = event;
       this.#options.next(event);
@@ -161,9 +197,9 @@ export class JoinedLiveQuery<Definition, Change extends Following> implements Op
     }
   }
 
-  /** Reads the definition again if one of the documents changed that it was read from. */
+  /** Reads the definition again if the documents changed that it was read from. */
   #refresh(): void {
-    if (!this.#sources.some(({ live, seen }) => live.since(afterEvent(seen)) !== undefined)) return;
+    if (this.#sources.every(catchesUp)) return;
     const former = [...this.#sources.map(({ live }) => live), this.#live];
     this.preferAsBase();
     ({ sources: this.#sources, live: this.#live } = this.#open());
@@ -172,6 +208,21 @@ export class JoinedLiveQuery<Definition, Change extends Following> implements Op
     // They do not notify any more: whoever caused this sees the present result, and the next change is one from there.
     this.#last = this.#live.first();
   }
+}
+
+/** Takes the changes of a source into account. @returns false if they may give other ids, and were not taken */
+function catchesUp(source: Source): boolean {
+  const { live, idsOf, seen } = source;
+  const event = live.since(afterEvent(seen));
+  if (event === undefined) return true;
+  const { before, inserted, removed, updated } = event.change;
+  if (idsOf === undefined || inserted.length + removed.length > 0) return false;
+  // In the order of `_id`, no document moves.
+  const isSame = updated.every(({ index, document }) =>
+    equalValues(idsOf(before.at(index) ?? document), idsOf(document)),
+  );
+  if (isSame) source.seen = event;
+  return isSame;
 }
 
 /** Stands for a missed event whose reader had the result after the given one. */

@@ -32,7 +32,7 @@ export interface Holder {
 }
 
 /** The part of rights that is the same for all principals. */
-export type Reach = Pick<Rights, 'followsReferences' | 'waysBack'>;
+export type Reach = Pick<Rights, 'followsReferences' | 'defined' | 'waysBack'>;
 
 type AllowedPaths = Readonly<Record<keyof AllowedOperations, readonly Path[]>>;
 
@@ -55,6 +55,7 @@ const nothing: readonly Path[] = [];
 export class RightsByRules implements Rights {
   readonly isUnlimited = false;
   readonly followsReferences: boolean;
+  readonly defined: readonly string[];
   readonly waysBack: Rights['waysBack'];
   readonly #definitions: Definitions;
   readonly #fingerprint: string;
@@ -70,6 +71,7 @@ export class RightsByRules implements Rights {
     this.#fingerprint = fingerprint;
     this.#holder = holder;
     this.followsReferences = reach.followsReferences;
+    this.defined = reach.defined;
     this.waysBack = reach.waysBack;
   }
 

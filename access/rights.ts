@@ -29,6 +29,8 @@ export interface Rights {
   readonly isUnlimited: boolean;
   /** A12. Whether the rules follow references, so that what a principal sees also depends on other documents. */
   readonly followsReferences: boolean;
+  /** The names of the collections that can have rules. */
+  readonly defined: readonly string[];
   /** The condition that a document must meet to be seen; undefined if all documents may be seen. */
   visible(collection: string): RuleFilter | undefined;
   /** The fields that are hidden in every document of a collection. */
@@ -68,6 +70,7 @@ export const allRights: Rights = {
   key: '',
   isUnlimited: true,
   followsReferences: false,
+  defined: nothing,
   visible: () => undefined,
   hidden: () => nothing,
   waysBack: () => nothing,

@@ -17,7 +17,11 @@ export function rightsByRules(definitions: Definitions): (principal: Principal) 
   const admin = everyRight(definitions);
   const { roles, claims } = usedBy(definitions);
   const ways = waysBack(definitions.collections);
-  const reach: Reach = { followsReferences: followsReferences(definitions), waysBack: (name) => ways.get(name) ?? [] };
+  const reach: Reach = {
+    followsReferences: followsReferences(definitions),
+    defined: definitions.collections.map(({ name }) => name),
+    waysBack: (name) => ways.get(name) ?? [],
+  };
   const known = new LRUCache<string, Rights>({ max: limits.rightsKept });
   const find = (principal: Principal): Rights => {
     if (principal.isAdmin) return admin;

@@ -1,103 +1,139 @@
 /**
  * L73. A rule that follows references shows and hides documents that do not change themselves. These are found from the
- *      changed documents behind the references, so the cost is that of what comes into sight or leaves it.
+ *      changed documents behind the references, or by the filters of the reads, whichever reads fewer.
  */
-import { PayloadTooLargeError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
+import { atOnce } from '../replica/environment/turns.ts';
+import { type Past, upToJudged } from '../replica/past.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
-import { unsettledPath } from '../replica/query/filters/merge-paths.ts';
 import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
 import { costOfMatching, matching } from '../replica/query/indexes/query-plan.ts';
 import type { DocumentChange, Watched } from '../replica/query/live/result-change.ts';
-import type { Touched, Watch, Watcher } from '../replica/query/live/watches.ts';
+import { concerning, type Touched, type Watch, type Watcher } from '../replica/query/live/watches.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
-import type { Path } from '../replica/values/keypath.ts';
-import { isPlain, type RuleFilter } from './rule-filter.ts';
-import { compileRule, type RulePredicate } from './verdicts.ts';
+import type { Replica } from '../replica/replica.ts';
+import { isPlain, type Join, joinsOf, type RuleFilter } from './rule-filter.ts';
+import { RulePlans } from './rule-plans.ts';
+import { RuleTimeline } from './rule-timeline.ts';
+import { both } from './sight.ts';
 
-/** A reference that a rule follows. It watches the documents for which the rule's condition behind it may hold. */
-export interface Link extends Watch {
-  readonly path: Path;
-  readonly holds: RulePredicate;
-  /** The references that this condition follows in turn. */
-  readonly links: readonly Link[];
+/** Watches the documents behind a join for which its condition may hold. */
+interface Link extends Watch {
+  /** Whether the filters of other links were read from its documents. */
+  readonly isBehind: boolean;
 }
 
-export function linksOf(rule: RuleFilter | undefined, watcher: Watcher): readonly Link[] {
-  if (rule === undefined) return [];
-  if (rule.kind === 'not' || rule.kind === 'certain') return linksOf(rule.filter, watcher);
-  if ('filters' in rule) return rule.filters.flatMap((member) => linksOf(member, watcher));
-  if (rule.kind !== 'is') return [];
-  const { path, collection, filter: condition } = rule;
-  const filter = isPlain(condition) ? condition : undefined;
-  return [{ collection, filter, watcher, path, holds: compileRule(condition), links: linksOf(condition, watcher) }];
+/** The most documents that are read for the filter of a link. With more, it hears of all writes to its collection. */
+const listedForLink = 1_000;
+
+/** Watches what the rule of a collection says to one reader. */
+export class WatchedSight implements Disposable {
+  readonly #replica: Pick<Replica, 'read' | 'watches'>;
+  readonly #collection: string;
+  readonly #rule: RuleFilter;
+  readonly #watcher: Watcher;
+  #links: readonly Link[] = [];
+
+  constructor(replica: Pick<Replica, 'read' | 'watches'>, collection: string, rule: RuleFilter, watcher: Watcher) {
+    this.#replica = replica;
+    this.#collection = collection;
+    this.#rule = rule;
+    this.#watcher = watcher;
+    this.follow(undefined);
+  }
+
+  /** Those behind the rule's references. */
+  get collections(): readonly string[] {
+    return this.#links.map(({ collection }) => collection);
+  }
+
+  /** The changes that concern the documents behind the rule's references. */
+  changesIn({ changes }: Touched): readonly DocumentChange[] {
+    return this.#links.flatMap((link) => changes.get(link) ?? []);
+  }
+
+  /**
+   * Q47. Brings the filters of the links to the present version. They have the lists of ids of the joins behind them,
+   * so no write of another tenant concerns them.
+   * @param touched undefined if anything may have changed
+   */
+  follow(touched: Touched | undefined): void {
+    if (touched !== undefined && !this.#links.some((link) => link.isBehind && touched.changes.has(link))) return;
+    this[Symbol.dispose]();
+    using view = this.#replica.read();
+    const plans = new RulePlans(view);
+    const linksOf = ({ collection, filter: rule }: Join, isBehind: boolean): readonly Link[] => {
+      const listing = () => upToJudged(() => listedForLink, plans.filterFor({ collection, filter: undefined }, rule));
+      const link = { collection, filter: isPlain(rule) ? rule : atOnce(listing()), watcher: this.#watcher, isBehind };
+      return [link, ...joinsOf(rule).flatMap((join) => linksOf(join, true))];
+    };
+    this.#links = joinsOf(this.#rule).flatMap((join) => linksOf(join, false));
+    for (const link of this.#links) this.#replica.watches.add(link);
+  }
+
+  /**
+   * The reads that changes behind the references outdate. A read that takes too long to judge counts as outdated.
+   * @param changes at least those of `changesIn`
+   * @param isChanged whether a document that came into sight or left it outdates a read
+   */
+  *outdated<Read extends Watched>(
+    reads: ReadonlySet<Read>,
+    changes: readonly DocumentChange[],
+    { before, after }: Pick<Touched, 'before' | 'after'>,
+    isChanged: (read: Read, change: DocumentChange) => boolean,
+  ): Generator<Read> {
+    if (reads.size === 0 || changes.length === 0) return;
+    const collection = this.#collection;
+    const costOf = (filter: Filter | undefined) => costOfMatching(after, collection, filter).documents;
+    const costOfReads = () => [...reads].reduce((sum, { filter }) => sum + costOf(filter), 0);
+    const turns = RuleTimeline.over(pastOf(changes, before, after), this.#rule);
+    const timeline = atOnce(upToJudged(() => Math.min(costOfReads(), limits.liveDocuments), turns));
+    const turned = timeline?.turnedFrom(1);
+    if (timeline !== undefined && turned === undefined) return;
+    const asChange = (document: StoredDocument): DocumentChange => {
+      const { id } = document;
+      return { collection, id, before: before.get(collection, id), after: document, evicted: false };
+    };
+    if (turned !== undefined && costOf(turned) <= reads.size) {
+      for (const [read, ofRead] of concerning(reads, [...matching(after, collection, turned)].flat().map(asChange)))
+        if (ofRead.some((change) => isChanged(read, change))) yield read;
+      return;
+    }
+    let left: number = limits.liveDocuments;
+    for (const read of reads) {
+      const filter = both(turned, read.filter);
+      const cost = costOf(filter);
+      const isTooLarge = cost > left;
+      if (!isTooLarge) left -= cost;
+      if (isTooLarge || hasMatch(after, collection, filter, (one) => isChanged(read, asChange(one)))) yield read;
+    }
+  }
+
+  [Symbol.dispose](): void {
+    for (const link of this.#links) this.#replica.watches.delete(link);
+  }
 }
 
-/** With the links behind them. */
-export const allLinks = (links: readonly Link[]): readonly Link[] =>
-  links.flatMap((link) => [link, ...allLinks(link.links)]);
-
-/**
- * The documents of a collection that the rule may judge otherwise because of a change behind its links.
- * @param referring what `referringToTurned` has returned
- * @param wanted documents that match none of these filters may be left out
- * @throws {PayloadTooLargeError} they cannot be found in one turn
- */
-export function changesOfSight(
+function hasMatch(
+  reader: DocumentReader,
   collection: string,
-  referring: Filter,
-  wanted: Iterable<Watched>,
-  { before, after: reader }: Touched,
-): readonly DocumentChange[] {
-  const filters = cheaperOf(reader, collection, referring, wanted);
-  return search(reader, collection, filters).map((after) => {
-    return { collection, id: after.id, before: before.get(collection, after.id), after, evicted: false };
-  });
+  filter: Filter | undefined,
+  test: (document: StoredDocument) => boolean,
+): boolean {
+  for (const documents of matching(reader, collection, filter)) if (documents.some(test)) return true;
+  return false;
 }
 
-/** Matches the documents that refer to one for which a link's condition turned; undefined if there is none. */
-export function referringToTurned(links: readonly Link[], touched: Touched): Filter | undefined {
-  const filters = links.flatMap((link): readonly Filter[] => {
-    const values = turnedIds(link, touched);
-    return values.length === 0 ? [] : [{ kind: 'in', path: link.path, values }];
-  });
-  // R2. An index has a document with two creators only under the reference of one.
-  const unsettled: Filter = { kind: 'eq', path: unsettledPath, value: true };
-  return filters.length === 0 ? undefined : { kind: 'or', filters: [...filters, unsettled] };
-}
-
-function turnedIds(link: Link, touched: Touched): readonly string[] {
-  const { collection, holds } = link;
-  const { changes, before, after } = touched;
-  const referring = referringToTurned(link.links, touched);
-  const candidates = [...(changes.get(link) ?? []), ...(referring ? search(after, collection, [referring]) : [])];
-  const holdsIn = (version: Touched['before'], id: string) => {
-    const document = version.get(collection, id);
-    return document !== undefined && holds(document, version);
+/** Changes between two versions, as one transaction at position 1. */
+function pastOf(changes: readonly DocumentChange[], before: DocumentReader, shown: DocumentReader): Past {
+  const changed = new Map<string, Set<string>>();
+  for (const { collection, id } of changes) changed.set(collection, (changed.get(collection) ?? new Set()).add(id));
+  return {
+    since: 0,
+    head: 1,
+    shown,
+    changedIds: (collection) => changed.get(collection) ?? [],
+    formersOf: (collection, id) =>
+      changed.get(collection)?.has(id) ? [{ position: 1, document: before.get(collection, id) }] : [],
   };
-  return [...new Set(candidates.map(({ id }) => id))].filter((id) => holdsIn(before, id) !== holdsIn(after, id));
-}
-
-type Filters = readonly (Filter | undefined)[];
-
-function cheaperOf(reader: DocumentReader, collection: string, one: Filter, others: Iterable<Watched>): Filters {
-  let left = costOfMatching(reader, collection, one).documents;
-  const filters: (Filter | undefined)[] = [];
-  for (const { filter } of others) {
-    left -= Math.max(1, costOfMatching(reader, collection, filter).documents);
-    if (left <= 0) return [one];
-    filters.push(filter);
-  }
-  return filters;
-}
-
-function search(reader: DocumentReader, collection: string, filters: Filters): readonly StoredDocument[] {
-  let cost = 0;
-  for (const filter of filters) cost += costOfMatching(reader, collection, filter).documents;
-  if (cost > limits.liveDocuments) {
-    const what = `what a live query reads in ${collection} after a change of what its reader may see`;
-    const remedy = 'subscribe again, and give the reference that the rule follows `index: true` if it has none';
-    throw new PayloadTooLargeError(what, undefined, limits.liveDocuments, remedy, 'documents');
-  }
-  return filters.flatMap((filter) => [...matching(reader, collection, filter)].flat());
 }

@@ -66,7 +66,7 @@ export class Verdicts {
     const known = this.#byName.get(name) ?? { join, byId: new Map<string, boolean>() };
     let verdict = known.byId.get(id);
     if (verdict === undefined) {
-      verdict = join.kind === 'some' ? this.#hasSome(join, id) : this.#isMatch(join, id);
+      verdict = join.kind === 'some' ? this.hasSome(join, id) : this.#isMatch(join, id);
       if (known.byId.size === limits.liveDocuments) known.byId.clear();
       known.byId.set(id, verdict);
       this.#byName.set(name, known);
@@ -105,9 +105,10 @@ export class Verdicts {
     return document !== undefined && this.allows(filter, document);
   }
 
-  #hasSome(some: Some, id: string): boolean {
+  /** Whether `some` holds for a document. @param except the ids of matches that do not count */
+  hasSome(some: Some, id: string, except?: ReadonlySet<string>): boolean {
     const { collection, reference, filter, countsDoubtful } = some;
-    const counts = (match: StoredDocument) => joinedIds(some, match).includes(id);
+    const counts = (match: StoredDocument) => !except?.has(match.id) && joinedIds(some, match).includes(id);
     const written = this.#written?.collection === collection ? this.#written : undefined;
     if (written?.before !== undefined && counts(written.before) && this.allows(filter, written.before)) return true;
     const refers: Filter = { kind: 'eq', path: reference, value: id };

@@ -8,15 +8,17 @@ import { PayloadTooLargeError, TidelineError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
 import { showsSame } from '../replica/crdt/document.ts';
 import { compileFilter, type Filter, type Predicate } from '../replica/query/filters/filter.ts';
-import type { DocumentChange, Watched } from '../replica/query/live/result-change.ts';
+import type { DocumentChange } from '../replica/query/live/result-change.ts';
 import { concerning, type Touched, type Watch, type Watcher } from '../replica/query/live/watches.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Replica } from '../replica/replica.ts';
 import type { View } from '../replica/view.ts';
 import type { Read } from './recording-reader.ts';
 import type { Rights } from './rights.ts';
+import { isPlain } from './rule-filter.ts';
 import { seen } from './sight.ts';
-import { allLinks, changesOfSight, type Link, linksOf, referringToTurned } from './sight-changes.ts';
+import { WatchedSight } from './sight-changes.ts';
+import { Verdicts } from './verdicts.ts';
 
 /** None of the methods may throw. */
 export interface ReadsListener<Owner> {
@@ -33,8 +35,8 @@ export type Reads = ReadonlyMap<string, Read>;
 
 /** The reads of one collection with equal rights. */
 interface Sight<Owner> {
-  readonly collection: string;
-  readonly links: readonly Link[];
+  /** Undefined if the rule follows no reference. */
+  readonly rule: WatchedSight | undefined;
   readonly reads: Set<WatchedRead<Owner>>;
 }
 
@@ -58,7 +60,7 @@ class WatchedRead<Owner> implements Watch {
     this.number = number;
   }
 
-  isChangedBy(change: DocumentChange, versions: Touched): boolean {
+  isChangedBy(change: DocumentChange, versions: Readonly<Record<'before' | 'after', Verdicts>>): boolean {
     const { rights, found } = this.read;
     this.#isMatch ??= compileFilter(this.filter);
     const isMatch = this.#isMatch;
@@ -140,8 +142,9 @@ export class WatchedReads<Owner> implements Watcher, Disposable {
 
   judge(touched: Touched | undefined): void {
     try {
-      if (touched !== undefined) this.#judge(touched, this.#sights.values());
+      if (touched !== undefined) this.#judge(touched, this.#sights.values(), (rule) => rule.changesIn(touched));
       else for (const { reads } of this.#sights.values()) for (const read of reads) this.#outdate(read);
+      for (const { rule } of this.#sights.values()) rule?.follow(touched);
     } catch (error) {
       this.#failure = error instanceof Error ? error : new Error(String(error));
     }
@@ -154,8 +157,7 @@ export class WatchedReads<Owner> implements Watcher, Disposable {
 
   [Symbol.dispose](): void {
     for (const owner of this.#byOwner.keys()) this.forget(owner);
-    for (const { links } of this.#sights.values())
-      for (const link of allLinks(links)) this.#replica.watches.delete(link);
+    for (const { rule } of this.#sights.values()) rule?.[Symbol.dispose]();
     this.#sights.clear();
   }
 
@@ -167,12 +169,11 @@ export class WatchedReads<Owner> implements Watcher, Disposable {
     const name = `${rights.key} ${collection}`;
     const known = this.#sights.get(name);
     if (known !== undefined) return known;
+    const rule = rights.visible(collection);
     const sight = {
-      collection,
-      links: linksOf(rights.visible(collection), this),
+      rule: rule === undefined || isPlain(rule) ? undefined : new WatchedSight(this.#replica, collection, rule, this),
       reads: new Set<WatchedRead<Owner>>(),
     };
-    for (const link of allLinks(sight.links)) this.#replica.watches.add(link);
     this.#sights.set(name, sight);
     return sight;
   }
@@ -217,18 +218,19 @@ export class WatchedReads<Owner> implements Watcher, Disposable {
     for (const owner of watched.owners) this.#listener.outdated(owner);
   }
 
-  #judge(touched: Touched, sights: Iterable<Sight<Owner>>): void {
-    const judge = (concerned: ReadonlyMap<Watched, readonly DocumentChange[]>) => {
-      for (const [watched, changes] of concerned)
-        if (watched instanceof WatchedRead && changes.some((change) => watched.isChangedBy(change, touched)))
-          this.#outdate(watched);
-    };
-    judge(touched.changes);
-    for (const { collection, links, reads } of sights) {
-      const referring = reads.size > 0 ? referringToTurned(links, touched) : undefined;
-      if (referring === undefined) continue;
-      judge(concerning(reads, changesOfSight(collection, referring, reads, touched)));
-    }
+  /** @param behind returns the changes behind the references of a rule */
+  #judge(
+    touched: Touched,
+    sights: Iterable<Sight<Owner>>,
+    behind: (rule: WatchedSight) => readonly DocumentChange[],
+  ): void {
+    const versions = { before: new Verdicts(touched.before), after: new Verdicts(touched.after) };
+    const isChanged = (watched: WatchedRead<Owner>, change: DocumentChange) => watched.isChangedBy(change, versions);
+    for (const [watched, changes] of touched.changes)
+      if (watched instanceof WatchedRead && changes.some((change) => isChanged(watched, change)))
+        this.#outdate(watched);
+    for (const { rule, reads } of sights)
+      for (const watched of rule?.outdated(reads, behind(rule), touched, isChanged) ?? []) this.#outdate(watched);
   }
 
   /** L75. Judges new reads by what has changed since their version, as an execution may take several turns. */
@@ -240,11 +242,11 @@ export class WatchedReads<Owner> implements Watcher, Disposable {
       sight.reads.add(read);
       sights.set(read.sight, sight);
     }
-    const watches = [...reads, ...[...sights.keys()].flatMap(({ links }) => allLinks(links))];
+    const behind = [...sights.keys()].flatMap(({ rule }) => rule?.collections ?? []);
     using after = this.#replica.read();
-    const changes = changesBetween(before, after, new Set(watches.map(({ collection }) => collection)));
+    const changes = changesBetween(before, after, new Set([...reads.map(({ collection }) => collection), ...behind]));
     if (changes === undefined) for (const read of reads) this.#outdate(read);
-    else this.#judge({ changes: concerning(watches, changes), before, after }, sights.values());
+    else this.#judge({ changes: concerning(reads, changes), before, after }, sights.values(), () => changes);
   }
 }
 

@@ -1,38 +1,119 @@
 /**
- * The rules for readers that must be as of the present version: live queries, and `changes`.
+ * The filter of a rule for a live query: it has a list of ids for each join.
  * A14. Live queries watch the documents behind the references. They are read in steps, and then know the present ids in
  *      every turn without a search.
+ * Q44. A list has only the ids that the query can meet: those that its filter names, or those that its own documents
+ *      refer to, if these are fewer than the reader sees behind two references.
  */
 import { PayloadTooLargeError } from '../common/errors.ts';
 import { atOnce, done, type Steps } from '../replica/environment/turns.ts';
+import { idPath, isIdPath } from '../replica/query/filters/fields.ts';
+import type { Filter } from '../replica/query/filters/filter.ts';
+import { costOfMatching } from '../replica/query/indexes/query-plan.ts';
+import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Replica } from '../replica/replica.ts';
-import { type JoinedFilter, type Keep, type ReadFrom, watchedDocuments, watching } from './joined-live.ts';
-import { filterOfRule, isPlain, type RuleFilter, tooManyBehind } from './rule-filter.ts';
+import type { Path } from '../replica/values/keypath.ts';
+import { sortStrings } from '../replica/values/value.ts';
+import { type Find, type Keep, type ReadFrom, watching } from './joined-live.ts';
+import { unsettled } from './judgement.ts';
+import { namedIds } from './narrowed-rule.ts';
+import {
+  type Join,
+  joinedIds,
+  joinsOf,
+  pathOfJoin,
+  type RuleFilter,
+  referredIds,
+  tooManyBehind,
+  withoutJoins,
+} from './rule-filter.ts';
+import { both } from './sight.ts';
 
 /**
  * Opens the live queries that `presentFilter` reads.
- * @param rule undefined allows all documents
+ * @returns the filter as of their first results
  * @throws {PayloadTooLargeError} too many documents match behind a reference
  */
-export function* watchRule(replica: Replica, rule: RuleFilter | undefined, keep: Keep): Steps<void> {
-  if (rule === undefined) return;
-  yield* filterOfRule(rule, function* (source) {
+export function watchRule(replica: Replica, query: ReadFrom, rule: RuleFilter, keep: Keep): Steps<Filter> {
+  const lists = new RuleLists(replica, function* (source) {
     try {
       keep(yield* replica.prepareLive(watching(source)));
     } catch (error) {
       throw error instanceof PayloadTooLargeError ? tooManyBehind(source.collection) : error;
     }
-    return watchedDocuments(replica, source);
+    using live = replica.live(watching(source), () => {});
+    return [...live.first().change.after];
   });
+  return lists.filterOf(query, rule);
 }
 
-/** The filter of a rule at the present version. It searches, in this turn, for the documents that nobody watches. */
-export function presentFilter(replica: Replica, rule: RuleFilter | undefined): JoinedFilter {
-  const sources: ReadFrom[] = [];
-  if (rule === undefined || isPlain(rule)) return { filter: rule, sources };
-  const find = (source: ReadFrom) => {
-    sources.push(source);
-    return done(watchedDocuments(replica, source));
-  };
-  return { filter: atOnce(filterOfRule(rule, find)), sources };
+/** The filter of a rule, in this turn. It holds for the same matches of the query as the rule does. */
+export const presentFilter = (replica: Replica, query: ReadFrom, rule: RuleFilter, find: Find): Filter =>
+  atOnce(new RuleLists(replica, (...source) => done(find(...source))).filterOf(query, rule));
+
+type FindInSteps = (...source: Parameters<Find>) => Steps<readonly StoredDocument[]>;
+
+class RuleLists {
+  readonly #replica: Pick<Replica, 'read'>;
+  readonly #find: FindInSteps;
+
+  constructor(replica: Pick<Replica, 'read'>, find: FindInSteps) {
+    this.#replica = replica;
+    this.#find = find;
+  }
+
+  *filterOf(query: ReadFrom, rule: RuleFilter): Steps<Filter> {
+    const lists = new Map<Join, readonly string[]>();
+    for (const join of joinsOf(rule)) lists.set(join, yield* this.#listOf(query, join));
+    return withoutJoins(rule, (join) => ({ kind: 'in', path: pathOfJoin(join), values: lists.get(join) ?? [] }));
+  }
+
+  *#listOf(query: ReadFrom, join: Join): Steps<readonly string[]> {
+    const named = yield* this.#named(query, pathOfJoin(join));
+    if (named !== undefined) return yield* this.#among(named, join);
+    const { collection } = join;
+    const all = { collection, filter: yield* this.filterOf({ collection, filter: undefined }, join.filter) };
+    const isDeep = join.kind === 'is' && joinsOf(join.filter).some(({ kind }) => kind === 'is');
+    if (!isDeep || this.#costOf(all) <= this.#costOf(query))
+      return yield* this.#ids(all, (one) => joinedIds(join, one));
+    return yield* this.#among(yield* this.#referred(query, join.path), join);
+  }
+
+  /** The ids at a path of all matches, if the filter names these ids or the matches themselves. */
+  *#named({ collection, filter }: ReadFrom, path: Path): Steps<readonly string[] | undefined> {
+    const own = namedIds(filter, idPath);
+    if (isIdPath(path)) return own;
+    if (own !== undefined) return yield* this.#referred({ collection, filter: oneOf(idPath, own) }, path);
+    const named = namedIds(filter, path);
+    if (named === undefined) return undefined;
+    // R2. The rule also judges the reference of a second creator, which may be another one.
+    return [...named, ...(yield* this.#referred({ collection, filter: both(unsettled, oneOf(path, named)) }, path))];
+  }
+
+  /** Those of the ids for which a join holds. */
+  *#among(ids: readonly string[], join: Join): Steps<readonly string[]> {
+    const { collection } = join;
+    const wanted = new Set(ids);
+    const named = oneOf(join.kind === 'is' ? idPath : join.reference, sortStrings([...wanted]));
+    const filter: Filter =
+      join.kind === 'some' && join.countsDoubtful ? { kind: 'or', filters: [named, unsettled] } : named;
+    const source = { collection, filter: both(filter, yield* this.filterOf({ collection, filter }, join.filter)) };
+    return yield* this.#ids(source, (match) => joinedIds(join, match).filter((id) => wanted.has(id)));
+  }
+
+  #referred(source: ReadFrom, path: Path): Steps<readonly string[]> {
+    return this.#ids(source, (document) => referredIds(document, path));
+  }
+
+  /** In order, so that equal lists are spelt the same. */
+  *#ids(source: ReadFrom, idsOf: (document: StoredDocument) => readonly string[]): Steps<readonly string[]> {
+    return sortStrings([...new Set((yield* this.#find(source, idsOf)).flatMap(idsOf))]);
+  }
+
+  #costOf({ collection, filter }: ReadFrom): number {
+    using view = this.#replica.read();
+    return costOfMatching(view, collection, filter).documents;
+  }
 }
+
+const oneOf = (path: Path, values: readonly string[]): Filter => ({ kind: 'in', path, values });

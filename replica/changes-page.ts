@@ -1,6 +1,9 @@
 /** Pages of the changes of a collection, for clients that keep a copy. */
 
+import type { Steps } from './environment/turns.ts';
+import type { FieldsRead, Past, Timeline } from './past.ts';
 import type { Filter } from './query/filters/filter.ts';
+import type { DocumentReader } from './query/indexes/document-reader.ts';
 import type { StoredDocument } from './query/stored-document.ts';
 import type { Path } from './values/keypath.ts';
 
@@ -9,12 +12,33 @@ export interface ChangesRequest {
   readonly filter: Filter | undefined;
   /** The condition under which the reader sees a document at all, which `filter` contains. */
   readonly visible?: Filter | undefined;
+  /** Stands in the place of `visible` if the condition depends on other documents. `filter` does not contain it. */
+  readonly rule?: ReadRule | undefined;
   /** The fields that the reader does not see. */
   readonly hidden?: readonly Path[];
   /** The maximum number of documents on a page, removed ones included. */
   readonly first: number;
   /** A token; undefined to start from nothing. */
   readonly after: string | undefined;
+}
+
+/** The condition under which a reader sees the documents of a collection. */
+export interface ReadRule {
+  /** Equal for rules that ask the same. */
+  readonly key: string;
+  /** In the collection itself, and in those behind its references. */
+  readonly fields: FieldsRead;
+  /** The `unlogged` of the page that had the token. */
+  readonly unlogged: string | undefined;
+  over(past: Past): Steps<LoggedTimeline>;
+  /** A filter for the documents that match another one and that the reader sees, at the reader's version. */
+  restrict(reader: DocumentReader, filter: Filter | undefined): Steps<Filter | undefined>;
+}
+
+/** Q43. What journaled writes and evictions do behind the references counts as if it had always been so. */
+export interface LoggedTimeline extends Timeline {
+  /** A digest of what they do; undefined if they turn no condition. */
+  readonly unlogged: string | undefined;
 }
 
 export interface ChangesPage {
@@ -25,4 +49,6 @@ export interface ChangesPage {
   readonly removed: readonly string[];
   readonly token: string;
   readonly hasMore: boolean;
+  /** @see LoggedTimeline */
+  readonly unlogged?: string | undefined;
 }

@@ -3,6 +3,8 @@
 import type { ChangesPage, ChangesRequest } from './changes-page.ts';
 import type { RecordedResult, WireOperation } from './crdt/delta.ts';
 import type { Steps, Turns } from './environment/turns.ts';
+import type { Past } from './past.ts';
+import type { Predicate } from './query/filters/filter.ts';
 import type { GroupsChange, LiveAggregateDefinition } from './query/live/live-aggregate.ts';
 import type { LiveQueryDefinition, ResultChange } from './query/live/result-change.ts';
 import type { Watches } from './query/live/watches.ts';
@@ -26,8 +28,11 @@ export interface OpenLiveQuery<Change = ResultChange> extends Disposable {
    * @param after a token
    */
   first(after?: string): LiveEvent<Change>;
-  /** One event in the place of an earlier one and all after it; undefined if they show the same. */
-  since(missed: LiveEvent<Change>): LiveEvent<Change> | undefined;
+  /**
+   * One event in the place of an earlier one and all after it; undefined if they show the same.
+   * @param isVisible stands in the place of the definition's `visible`, for the reasons why documents left
+   */
+  since(missed: LiveEvent<Change>, isVisible?: Predicate): LiveEvent<Change> | undefined;
   /** L71. Call it before you open the query again with other lists of ids: the new one then begins with this result. */
   preferAsBase(): void;
 }
@@ -188,6 +193,9 @@ export interface Replica {
 
   /** Does beforehand what the first `changes` of a collection takes long for. */
   prepareChanges(collection: string): Steps<void>;
+
+  /** Undefined if recent history does not reach back to the position. The caller must dispose of it. */
+  past(collections: readonly string[], since: number): (Past & Disposable) | undefined;
 
   /**
    * Delivers transactions of the log as they are applied here; with `after`, first those since that token, in order and

@@ -1,17 +1,11 @@
 /** Resolvers of `aggregate`: groups of documents, as a query and live. */
 
 import type { GuardedReader } from '../access/guarded-reader.ts';
-import { type JoinedFilter, JoinedLiveQuery, type ReadFrom } from '../access/joined-live.ts';
+import { type Find, JoinedLiveQuery, type ReadFrom } from '../access/joined-live.ts';
 import { BadUserInputError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
 import type { MaybePromise, Steps } from '../replica/environment/turns.ts';
-import {
-  checkGroupCount,
-  type Group,
-  Grouping,
-  type GroupingDefinition,
-  readPaths,
-} from '../replica/query/aggregates/grouping.ts';
+import type { Group, GroupingDefinition } from '../replica/query/aggregates/grouping.ts';
 import { formAt } from '../replica/query/filters/fields.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import { type GroupsChange, groupsIn, type LiveAggregateDefinition } from '../replica/query/live/live-aggregate.ts';
@@ -48,7 +42,7 @@ export interface AggregateQuery {
   readonly collection: string;
   readonly filter: Filter | undefined;
   /** Reads the filter again, if it depends on other documents. */
-  readonly readFilter?: (() => JoinedFilter) | undefined;
+  readonly readFilter?: ((find: Find) => Filter | undefined) | undefined;
   /** The documents that the filter was read from. */
   readonly sources?: readonly ReadFrom[];
   readonly definition: GroupingDefinition;
@@ -72,14 +66,9 @@ function checkQuery(args: AggregateArguments, context: Context): AggregateQuery 
 
 /** @throws {BadUserInputError} there are too many groups, or a keypath is hidden from the principal */
 export function* grouped(reader: GuardedReader, query: AggregateQuery): Steps<AggregateShape> {
-  const grouping = new Grouping(query.definition, false);
-  for (const documents of reader.matching(query.collection, query.filter, readPaths(query.definition))) {
-    for (const document of documents) grouping.add(document);
-    checkGroupCount(grouping.size);
-    yield;
-  }
-  const { definition, first } = query;
-  return { definition, groups: grouping.groups().slice(0, first), groupCount: grouping.size };
+  const { collection, filter, definition, first } = query;
+  const groups = yield* reader.groups({ collection, filter, grouping: definition });
+  return { definition, groups: groups.slice(0, first), groupCount: groups.length };
 }
 
 /** One event of a live aggregate, or several merged ones. */
@@ -114,7 +103,6 @@ export async function openLiveAggregate(
   });
   const definition = definitionBy(query.filter);
   const prepared = await turns.run(preparedWith(replica, sources, replica.prepareLiveAggregate(definition)));
-  const read = (joined: JoinedFilter) => ({ definition: definitionBy(joined.filter), sources: joined.sources });
   const shape = (event: LiveEvent<GroupsChange>, merged: number): LiveAggregateShape => ({ ...event, merged, query });
   return new Source(
     after,
@@ -123,7 +111,7 @@ export async function openLiveAggregate(
         readFilter === undefined
           ? replica.liveAggregate(definition, notify, ended)
           : new JoinedLiveQuery({
-              read: () => read(readFilter()),
+              read: (find) => definitionBy(readFilter(find)),
               open: (joined, changed) => replica.liveAggregate(joined, changed, ended),
               watch: (watched, changed) => replica.live(watched, changed, ended),
               next: notify,

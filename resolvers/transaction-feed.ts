@@ -30,19 +30,15 @@ export async function transactions(
   }
   const wanted = new Set(named);
   const shows = (collection: string) => (wanted.size > 0 ? wanted.has(collection) : !isSystemCollection(collection));
-  const filtered = (next: (transaction: LoggedTransaction) => void) => (transaction: LoggedTransaction) => {
-    const changes = transaction.changes.filter(({ collection }) => shows(collection));
-    if (changes.length > 0) next({ ...transaction, changes });
-  };
   return new Source(after, ({ next, ended }) => {
-    const stream = replica.transactions(undefined, { next: filtered(next), ended });
+    const stream = replica.transactions(undefined, shows, { next, ended });
     return {
       first: () => undefined,
       merging: undefined,
       tooSlow: ({ token }) =>
         new HistoryUnavailableError('the client was too slow for the stream of transactions', token),
       catchUp: (token, { next: nextMissed, joined, ended: failed }) =>
-        replica.transactions(token, { next: filtered(nextMissed), caughtUp: joined, ended: failed }),
+        replica.transactions(token, shows, { next: nextMissed, caughtUp: joined, ended: failed }),
       [Symbol.dispose]: () => stream[Symbol.dispose](),
     };
   });

@@ -8,39 +8,58 @@
  *      collection.
  */
 
-import { invariant } from '../../common/invariant.ts';
 import { limits } from '../../common/limits.ts';
 import type { ChangesPage, ChangesRequest } from '../changes-page.ts';
-import type { Head, Position } from '../crdt/version.ts';
+import type { Position } from '../crdt/version.ts';
 import type { Random } from '../environment/random.ts';
-import type { Steps } from '../environment/turns.ts';
+import { asLongAs, type Steps } from '../environment/turns.ts';
 import { newSecret } from '../log/ids.ts';
-import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
+import { judgedAtOnce } from '../past.ts';
+import type { StoredDocument } from '../query/stored-document.ts';
+import type { Place, TouchPlace } from '../state/indexes/touch-indexes.ts';
 import { noNumbers } from '../state/journaled-numbers.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
 import type { ReplicaState } from '../state/state.ts';
 import { type CopyProgress, decodeToken, type Token } from '../token.ts';
-import { ReaderChanges, type Versions, type VisibleChange } from './reader-changes.ts';
+import { endOf, type Listing, listChanges } from './change-listing.ts';
+import { KeptListings } from './kept-listings.ts';
+import { LoggedPast } from './logged-past.ts';
+import { isRestricted, ReaderChanges, ruleOf, type Versions, type VisibleChange } from './reader-changes.ts';
 import type { Standing } from './standing.ts';
 
 /** The place at which a client continues, and the progress that its token records. */
 interface From extends Omit<CopyProgress, 'place' | 'process' | 'since'> {
   /** The client had everything up to this position; undefined if it began with nothing. */
   readonly since: Position | undefined;
-  /** An undefined id stands for the end of that position. */
-  readonly place: { readonly position: Position; readonly id: string | undefined };
+  readonly place: Place;
 }
 
-/** Documents that a page looks at in one step: a millisecond, if they are at rest. */
-const lookedAtOnce = 128;
+/** A page that is being filled, in one or more rounds. Each round reads one version. */
+interface Filling {
+  readonly request: ChangesRequest;
+  readonly from: From;
+  /** Undefined if the copy begins with this page. */
+  readonly token: Token | undefined;
+  readonly page: PageOfChanges;
+  /** Q43. All rounds must have the same; undefined before the first round of a new copy. */
+  unlogged: { readonly digest: string | undefined } | undefined;
+}
+
+/** A round ends the page, or names the place at which the next one begins. Undefined: the copy must begin anew. */
+type Outcome = Pick<ChangesPage, 'token' | 'hasMore'> | Place | undefined;
 
 interface WatchedPrefix {
   readonly prefix: Prefix;
   /** This process has seen every removal after this position. */
   readonly begun: Position;
+  readonly listings: KeptListings;
 }
 
-const watchedFromNow = (prefix: Prefix): WatchedPrefix => ({ prefix, begun: prefix.head.position });
+const watchedFromNow = (prefix: Prefix): WatchedPrefix => ({
+  prefix,
+  begun: prefix.head.position,
+  listings: new KeptListings(limits.keptListings),
+});
 
 export class Changes {
   readonly #state: ReplicaState;
@@ -72,67 +91,62 @@ export class Changes {
 
   /** @throws {BadUserInputError} `after` is not a causality token */
   *read(request: ChangesRequest): Steps<ChangesPage> {
-    const { collection, first, after } = request;
-    yield* this.prepare(collection);
-    const { head } = this.#state;
-    const token = after === undefined ? undefined : decodeToken(after, 'after');
-    const known = token && this.#knowsCopy(request, token) ? this.#from(token) : undefined;
-    const resumed = known && this.#changesSince(request, known);
-    const from = resumed ? known : this.#beginning();
-    const changes = resumed ?? this.#changesSince(request, from);
-    invariant(changes !== undefined, 'recent history knows what changed since now');
-    const page = new PageOfChanges(changes);
-    const more = yield* this.#fill(page, from, collection, first);
-    // A write between two steps may have ended an eviction.
-    if (resumed && token && !this.#knowsCopy(request, token)) return yield* this.read({ ...request, after: undefined });
-    const journaled = resumed && token && isRestricted(request) ? token.journaled : noNumbers;
-    if (more === undefined) this.#addUnlogged(page, collection, from.evictions, journaled);
-    return {
-      initial: from !== known,
-      documents: page.documents,
-      removed: page.removed,
-      token: this.#tokenOf(isRestricted(request) ? from : { ...from, since: undefined }, more, head),
-      hasMore: more !== undefined,
-    };
+    const token = request.after === undefined ? undefined : decodeToken(request.after, 'after');
+    let page = yield* this.#pageAfter(request, token);
+    while (page === undefined) page = yield* this.#pageAfter(request, undefined);
+    return page;
   }
 
-  /**
-   * @returns the place at which the next page begins; undefined after the last page. L57. It names only documents that
-   * the reader got.
-   */
-  *#fill(page: PageOfChanges, from: From, collection: string, first: number): Steps<CopyProgress['place']> {
-    const state = this.#state;
-    const { prefix, token, head } = state;
-    const { touches } = prefix.documents.indexes;
-    const later = { position: head.position + 1, id: '' };
-    let sent = { position: from.place.position, id: from.place.id ?? '' };
-    let last = from.place;
-    for (let lookedAt = 0; ; lookedAt += lookedAtOnce) {
-      const places = touches.after(collection, last, lookedAtOnce);
-      for (const place of places) {
-        // L69. The reader's rights and the former states are those of the moment at which the page began.
-        if (place.position > head.position) return later;
-        if (lookedAt >= limits.changesLookedAt && place.position > last.position) return { ...place, id: '' };
-        const logged = state.logged(collection, place.id);
-        const change = page.changeOf(place.id, [logged], logged, place.position > from.begun);
-        if (change !== undefined && page.size >= first) return sent;
-        if (change !== undefined) {
-          page.add(place.id, change);
-          sent = place;
-        }
-        last = place;
+  /** L54. Goes on until the page is full or the last one. Undefined if the copy must begin anew. */
+  *#pageAfter(request: ChangesRequest, token: Token | undefined): Steps<ChangesPage | undefined> {
+    yield* this.prepare(request.collection);
+    const { prefix } = this.#state;
+    for (const [collection, fields] of ruleOf(request).fields)
+      prefix.documents.indexes.histories.keep(collection, fields, prefix.head.position);
+    const from = token === undefined ? this.#beginning() : this.#from(token);
+    if (from === undefined) return undefined;
+    const page = new PageOfChanges(from.place);
+    const filling = { request, from, token, page, unlogged: token && { digest: request.rule?.unlogged } };
+    for (let place = from.place; ; ) {
+      const outcome = yield* asLongAs(() => this.#state.prefix === prefix, this.#round(filling, place));
+      if (outcome === undefined) return undefined;
+      if ('token' in outcome) {
+        const { documents, removed } = page;
+        return { ...outcome, initial: token === undefined, documents, removed, unlogged: filling.unlogged?.digest };
       }
-      if (places.length < lookedAtOnce) return state.token === token ? undefined : later;
-      yield;
-      if (state.prefix !== prefix || !touches.buildSome(collection, prefix)) return sent;
+      place = outcome;
     }
   }
 
-  /** The changes since then for this reader; undefined if recent history no longer knows what the reader could see. */
-  #changesSince(request: ChangesRequest, { since, begun }: From): ReaderChanges | undefined {
-    if (!isRestricted(request)) return new ReaderChanges(request, undefined, false);
-    const formers = this.#state.prefix.recent.since(request.collection, since ?? begun);
-    return formers && new ReaderChanges(request, formers, since !== undefined);
+  *#round(filling: Filling, place: Place): Steps<Outcome> {
+    const { request, from, token, page } = filling;
+    if (token !== undefined && !this.#knowsCopy(request, token)) return undefined;
+    const state = this.#state;
+    const { head } = state;
+    const rule = ruleOf(request);
+    const copy = { request, since: from.since, begun: from.begun };
+    const kept = this.#watched.listings.take(copy, filling.unlogged?.digest, place);
+    const since = isRestricted(request) ? (kept?.head ?? from.since ?? from.begun) : head.position;
+    using past = new LoggedPast(state, new Set([request.collection, ...rule.fields.keys()]), since);
+    const lastToken = this.#lastToken();
+    const unlogged = this.#unlogged(filling);
+    if (!(yield* past.complete())) return undefined;
+    const timeline = yield* rule.over(past);
+    filling.unlogged ??= { digest: timeline.unlogged };
+    if (filling.unlogged.digest !== timeline.unlogged) return undefined;
+    const changes = new ReaderChanges(copy, past, timeline);
+    const listing = kept ?? (yield* listChanges(changes, place, request.first - page.size + 1));
+    if (listing === undefined) return undefined;
+    const rest = yield* fill(page, request.first, listing, changes);
+    if (rest !== undefined) {
+      this.#watched.listings.keep(copy, timeline.unlogged, page.sent, rest);
+      const progress = { ...from, since: isRestricted(request) ? from.since : undefined, process: this.#process };
+      return { token: state.tokenOf({ ...progress, place: page.sent }, head), hasMore: true };
+    }
+    if (listing.end !== undefined || listing.head < past.head) return listing.end ?? endOf(listing.head);
+    for (const [id, versions] of unlogged) page.set(id, changes.unloggedChangeOf(id, versions));
+    // L69. What was written meanwhile is one more page. After an empty page that could go on for ever.
+    return { token: lastToken, hasMore: page.size > 0 && past.isOutdated };
   }
 
   /** The client has no copy yet. */
@@ -148,26 +162,27 @@ export class Changes {
     };
   }
 
-  #tokenOf(from: Omit<CopyProgress, 'place' | 'process'>, place: CopyProgress['place'], head: Head): string {
-    const process = this.#process;
-    if (place !== undefined) return this.#state.tokenOf({ ...from, place, process }, head);
-    const { removed } = this.#state.prefix;
-    const evictions = this.#state.evictions.version;
-    return this.#state.tokenOf({ place, begun: 0, time: removed.newest, evictions, process });
+  /** For a client that has everything. */
+  #lastToken(): string {
+    const { prefix, evictions } = this.#state;
+    const progress = { place: undefined, begun: 0, time: prefix.removed.newest, evictions: evictions.version };
+    return this.#state.tokenOf({ ...progress, process: this.#process });
   }
 
   /**
-   * L52. Adds journaled writes and evictions, which the order of the log lacks.
-   * @param seen what the client has of the journal
+   * L52. The documents with journaled writes, and the evictions since the token.
+   * @returns by id, the versions that the client may have beside that of the log
    */
-  #addUnlogged(page: PageOfChanges, collection: string, evictions: number, seen: Token['journaled']): void {
+  #unlogged({ request, from, token }: Filling): ReadonlyMap<string, Versions> {
     const state = this.#state;
-    for (const id of [...state.journaledIds(collection), ...state.evictions.addedSince(collection, evictions)]) {
-      const versions = [storedDocument(collection, id, state.prefix.state(collection, id))];
-      if (seen.size > 0) versions.push(state.journaledUpTo(seen, collection, id));
-      if (state.evictions.has(collection, id)) versions.push(undefined);
-      page.replace(id, versions, state.durable.get(collection, id));
-    }
+    const { collection } = request;
+    const seen = token && isRestricted(request) ? token.journaled : noNumbers;
+    const ids = [...state.journaledIds(collection), ...state.evictions.addedSince(collection, from.evictions)];
+    const versionsOf = (id: string): Versions => [
+      ...(seen.size > 0 ? [state.journaledUpTo(seen, collection, id)] : []),
+      ...(state.evictions.has(collection, id) ? [undefined] : []),
+    ];
+    return new Map(ids.map((id) => [id, versionsOf(id)]));
   }
 
   /**
@@ -178,6 +193,8 @@ export class Changes {
     if (!isRestricted(request)) return true;
     const { head, evictions } = this.#state;
     if (journaled.size > 0 && position < head.position) return false;
+    // Q43. Only a token of `changes` says what journaled writes did behind the references.
+    if (journaled.size > 0 && progress === undefined && request.rule !== undefined) return false;
     if (!evicted || progress === undefined) return true;
     const beganWithNothing = progress.place !== undefined && progress.since === undefined;
     return beganWithNothing || !evictions.hasEndedSince(request.collection, progress.evictions);
@@ -189,7 +206,7 @@ export class Changes {
     const isOwn = progress?.process === this.#process;
     if (!this.#standing.isReached(token) || (evicted && !isOwn) || !this.#hasAll(journaled)) return undefined;
     const evictions = isOwn ? progress.evictions : 0;
-    const allOfIt = { position: token.position, id: undefined };
+    const allOfIt = endOf(token.position);
     const { removed } = this.#state.prefix;
     if (progress === undefined) {
       // Only tokens of `changes` have a time. Any other must be newer than all removals that are unknown here.
@@ -213,46 +230,52 @@ export class Changes {
   }
 }
 
-/** Whether the reader does not see everything. */
-const isRestricted = ({ visible, hidden = [] }: ChangesRequest): boolean => visible !== undefined || hidden.length > 0;
+/** Adds listed changes to a page. @returns those that do not fit; undefined if all do */
+function* fill(
+  page: PageOfChanges,
+  first: number,
+  listing: Listing,
+  changes: ReaderChanges,
+): Steps<Listing | undefined> {
+  const { places, start } = listing;
+  for (let next = start; next < places.length; next += 1) {
+    if (next > start && (next - start) % judgedAtOnce === 0) yield;
+    const listed = places[next];
+    const change = listed && changes.changeAt(listed, listing.head);
+    if (listed === undefined || change === undefined) continue;
+    if (page.size >= first) return { ...listing, start: next };
+    page.set(listed.id, change);
+    page.sent = { position: listed.position, id: listed.id };
+  }
+  return undefined;
+}
 
 /** The contents of a page. */
 class PageOfChanges {
-  readonly #changes: ReaderChanges;
-  readonly #documents = new Map<string, StoredDocument>();
-  readonly #removed = new Set<string>();
+  readonly #changes = new Map<string, VisibleChange>();
+  /** L57. The place at which the next page begins. It names only a document that the reader got. */
+  sent: TouchPlace;
 
-  constructor(changes: ReaderChanges) {
-    this.#changes = changes;
+  constructor({ position, id = '' }: Place) {
+    this.sent = { position, id };
   }
 
   get size(): number {
-    return this.#documents.size + this.#removed.size;
+    return this.#changes.size;
   }
 
   get documents(): readonly StoredDocument[] {
-    return [...this.#documents.values()];
+    return [...this.#changes.values()].filter((change) => change !== 'REMOVED');
   }
 
   get removed(): readonly string[] {
-    return [...this.#removed];
+    return [...this.#changes].flatMap(([id, change]) => (change === 'REMOVED' ? id : []));
   }
 
-  /** @see ReaderChanges.of */
-  changeOf(...document: Parameters<ReaderChanges['of']>): VisibleChange | undefined {
-    return this.#changes.of(...document);
-  }
-
-  add(id: string, change: VisibleChange): void {
-    if (change === 'REMOVED') this.#removed.add(id);
-    else this.#documents.set(id, change);
-  }
-
-  /** Replaces a document's change in the page. @param present the document as it is shown */
-  replace(id: string, versions: Versions, present: StoredDocument | undefined): void {
-    this.#documents.delete(id);
-    this.#removed.delete(id);
-    const change = this.#changes.of(id, versions, present, true);
-    if (change !== undefined) this.add(id, change);
+  /** A change takes the place of an earlier one of its document, at the end of the page. */
+  set(id: string, change: VisibleChange | undefined): void {
+    if (change === undefined) return;
+    this.#changes.delete(id);
+    this.#changes.set(id, change);
   }
 }

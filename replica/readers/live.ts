@@ -4,7 +4,7 @@
  */
 
 import { limits } from '../../common/limits.ts';
-import { compileFilter } from '../query/filters/filter.ts';
+import { compileFilter, type Predicate } from '../query/filters/filter.ts';
 import { changeBetween } from '../query/live/change-between.ts';
 import {
   allGroups,
@@ -36,8 +36,8 @@ interface Results<Result, Change> {
   readonly open: (changed: (change: Change) => void) => LiveReader<Result, Change>;
   /** The result as a change from nothing. */
   readonly whole: (result: Result) => Change;
-  /** Undefined if they are equal. */
-  readonly between: (before: Result, after: Result) => Change | undefined;
+  /** Undefined if they are equal. @param token of the first event that `before` lacks, or of an earlier version */
+  readonly between: (before: Result, after: Result, token: string, isVisible?: Predicate) => Change | undefined;
 }
 
 export const openedLiveQuery = (
@@ -51,8 +51,9 @@ export const openedLiveQuery = (
     {
       open: (changed) => durable.live.documents.open(definition, changed),
       whole: wholeResult,
-      between: (before, after) =>
-        changeBetween(before, after, reasons(durable.state, definition)) ?? countChange(definition, before, after),
+      between: (before, after, token, isVisible) =>
+        changeBetween(before, after, reasons(durable.state, definition, token, isVisible)) ??
+        countChange(definition, before, after),
     },
     notify,
   );
@@ -107,9 +108,9 @@ class OpenedLive<Result, Change extends { readonly before: Result }> implements 
     return { initial: false, change: this.#reader.since(changes), token, writes };
   }
 
-  since(missed: LiveEvent<Change>): LiveEvent<Change> | undefined {
+  since(missed: LiveEvent<Change>, isVisible?: Predicate): LiveEvent<Change> | undefined {
     const { state } = this.#durable;
-    const change = this.#results.between(missed.change.before, this.#reader.result);
+    const change = this.#results.between(missed.change.before, this.#reader.result, missed.token, isVisible);
     const writes = { after: missed.writes.after, upTo: state.writes.count };
     return change && { initial: false, change, token: state.token, writes };
   }
@@ -124,12 +125,17 @@ class OpenedLive<Result, Change extends { readonly before: Result }> implements 
 }
 
 /** Why documents are not in the result any more, perhaps several changes later. */
-function reasons(state: ReplicaState, { collection, visible }: LiveQueryDefinition): (id: string) => RemovalReason {
-  if (visible === undefined) return (id) => state.reasonToBeMissing(collection, id);
-  const isVisible = compileFilter(visible);
+function reasons(
+  state: ReplicaState,
+  { collection, visible }: LiveQueryDefinition,
+  token: string,
+  isVisible = visible && compileFilter(visible),
+): (id: string) => RemovalReason {
+  if (isVisible === undefined) return (id) => state.reasonToBeMissing(collection, id);
+  const { recent } = state.prefix;
   let formers: Formers | undefined;
   return (id) => {
-    formers ??= state.prefix.recent.known(collection);
+    formers ??= recent.since(collection, decodeToken(token, 'token').position - 1) ?? recent.known(collection);
     const logged = [...(formers.get(id) ?? []), { state: state.prefix.state(collection, id) }];
     const states = logged.map((former) => storedDocument(collection, id, former.state));
     const isEvicted = state.reasonToBeMissing(collection, id) === 'EVICTED';

@@ -1,74 +1,149 @@
 /**
- * Decides what one reader gets of the documents that changed since a token.
- * L57. A reader that does not see every document gets a removal only if it could have seen the document since then, and
- * gets no change that it cannot see.
+ * Decides what one reader gets of a document, and at which place.
+ * L57. A reader that does not see every document gets a removal only if it could have had the document since its token,
+ *      and gets no change that it cannot see.
+ * Q41. A document that comes into the reader's sight or leaves it, because of other documents, moves to the position of
+ *      that transaction, as if it had been touched there.
  */
 
-import type { ChangesRequest } from '../changes-page.ts';
+import type { ChangesRequest, LoggedTimeline, ReadRule } from '../changes-page.ts';
 import { showsSame } from '../crdt/document.ts';
+import type { Position } from '../crdt/version.ts';
+import { done } from '../environment/turns.ts';
+import { fieldsOf, type Moment, momentsOf, now, type Timeline } from '../past.ts';
 import { compileFilter, type Predicate } from '../query/filters/filter.ts';
 import { withoutHidden } from '../query/hidden-fields.ts';
-import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
-import type { Formers } from '../state/prefix/recent-history.ts';
+import type { StoredDocument } from '../query/stored-document.ts';
+import type { TouchPlace } from '../state/indexes/touch-indexes.ts';
+import type { LoggedPast } from './logged-past.ts';
 
 export type VisibleChange = StoredDocument | 'REMOVED';
 
 /** Versions of one document; undefined where it was not there. */
 export type Versions = readonly (StoredDocument | undefined)[];
 
+/** What all pages from one complete copy to the next have in common. */
+export interface Copy {
+  readonly request: ChangesRequest;
+  /** The client had everything up to this position; undefined if it began with nothing. */
+  readonly since: Position | undefined;
+  /** Of the documents up to this position, the client has only those that it was sent. */
+  readonly begun: Position;
+}
+
+/** A document of which the reader gets a change. */
+export interface Listed extends TouchPlace {
+  readonly isRemoved: boolean;
+}
+
+/** Whether the reader does not see everything. */
+export const isRestricted = ({ visible, rule, hidden = [] }: ChangesRequest): boolean =>
+  visible !== undefined || rule !== undefined || hidden.length > 0;
+
+/** The request's rule, or its `visible` as one. */
+export function ruleOf(request: ChangesRequest): ReadRule {
+  const { collection, visible, rule } = request;
+  if (rule !== undefined) return rule;
+  // Clients can ask for any number of collections in which they may see nothing.
+  const needsHistory = isRestricted(request) && !(visible?.kind === 'or' && visible.filters.length === 0);
+  const timeline = (): LoggedTimeline => {
+    return { holds: compileFilter(visible), turnsOf: () => [], turnedFrom: () => undefined, unlogged: undefined };
+  };
+  return {
+    key: '',
+    fields: new Map(needsHistory ? [[collection, visible ? fieldsOf(visible) : []]] : []),
+    unlogged: undefined,
+    over: () => done(timeline()),
+    restrict: (_, filter) => done(filter ?? visible),
+  };
+}
+
 export class ReaderChanges {
-  readonly #request: ChangesRequest;
+  readonly copy: Copy;
+  readonly past: LoggedPast;
+  readonly timeline: Timeline;
+  readonly #collection: string;
   readonly #matches: Predicate;
-  readonly #isVisible: Predicate;
-  /** Undefined if the reader sees every document. */
-  readonly #formers: Formers | undefined;
-  readonly #hadAll: boolean;
 
-  /**
-   * @param formers the former states of the documents that changed since the token
-   * @param hadAll whether the reader had everything at the token; false if it began with nothing
-   */
-  constructor(request: ChangesRequest, formers: Formers | undefined, hadAll: boolean) {
-    this.#request = request;
-    this.#matches = compileFilter(request.filter);
-    this.#isVisible = compileFilter(request.visible);
-    this.#formers = formers;
-    this.#hadAll = hadAll;
+  constructor(copy: Copy, past: LoggedPast, timeline: Timeline) {
+    this.copy = copy;
+    this.past = past;
+    this.timeline = timeline;
+    this.#collection = copy.request.collection;
+    this.#matches = compileFilter(copy.request.filter);
+  }
+
+  /** Undefined if the reader gets no change of the document as the log has it. */
+  listed(id: string): Listed | undefined {
+    const { past } = this;
+    const { request, since, begun } = this.copy;
+    const touched = past.touchOf(this.#collection, id);
+    const shown = this.#shown(this.#logged(id));
+    const isRemoved = shown === undefined;
+    if (!isRestricted(request)) return isRemoved && touched <= begun ? undefined : { position: touched, id, isRemoved };
+    const moments = this.#momentsOf(id);
+    const position = placeOf(touched, moments);
+    // Without its former contents, any write to a document in sight may have changed what the reader has.
+    const isKnown = past.isWhole(this.#collection) || touched <= past.since;
+    const earlier = moments.map(({ seen }) => (isKnown ? this.#part(seen) : seen));
+    if (since !== undefined && isKnown && earlier.every((former) => isSame(former, shown))) return undefined;
+    return isRemoved && (position <= begun || !earlier.some(Boolean)) ? undefined : { position, id, isRemoved };
+  }
+
+  /** Undefined if the document has moved behind the head at which it was listed. */
+  changeAt({ id, isRemoved }: Listed, head: Position): VisibleChange | undefined {
+    const { past } = this;
+    if (head < past.head && placeOf(past.touchOf(this.#collection, id), this.#momentsOf(id)) > head) return undefined;
+    return isRemoved ? 'REMOVED' : this.#shown(this.#logged(id));
   }
 
   /**
-   * Undefined if the reader gets no change.
-   * @param versions the document as the log has it, and in any other way in which the reader may have got it
-   * @param present the document as it is shown
-   * @param mayBeHeld whether the reader may have a copy, because the document changed after the reader began
+   * L52. The change from the log's version to the one that is shown; undefined if the reader gets none.
+   * @param versions any others that the reader may have got
    */
-  of(
-    id: string,
-    versions: Versions,
-    present: StoredDocument | undefined,
-    mayBeHeld: boolean,
-  ): VisibleChange | undefined {
-    const shown = this.#shown(present);
-    if (this.#formers === undefined) return shown ?? (mayBeHeld ? 'REMOVED' : undefined);
-    const earlier = this.#earlier(id, versions);
-    if (this.#hadAll && earlier.every((former) => isSame(this.#shown(former), shown))) return undefined;
-    const couldSee = earlier.some((former) => former !== undefined && this.#isVisible(former));
-    return shown ?? (mayBeHeld && couldSee ? 'REMOVED' : undefined);
+  unloggedChangeOf(id: string, versions: Versions): VisibleChange | undefined {
+    const { request, since } = this.copy;
+    const shown = this.#shown(this.past.shown.get(this.#collection, id));
+    if (!isRestricted(request)) return shown ?? 'REMOVED';
+    const earlier = [this.past.logged(this.#collection, id), ...versions].map((version) => this.#shown(version));
+    if (since !== undefined && earlier.every((former) => isSame(former, shown))) return undefined;
+    return shown ?? (earlier.some(Boolean) ? 'REMOVED' : undefined);
   }
 
-  /** The document as it was at each version since the token. */
-  #earlier(id: string, versions: Versions): Versions {
-    const { collection } = this.#request;
-    const formers = this.#formers?.get(id) ?? [];
-    return [...formers.map(({ state }) => storedDocument(collection, id, state)), ...versions];
+  /** False if the reader saw none of the document's former versions. This reads no document of the collection. */
+  mayHaveSeen(id: string): boolean {
+    const { past, timeline } = this;
+    return past
+      .formersOf(this.#collection, id)
+      .some(({ document }) => document && (timeline.holds(document, now) || timeline.turnsOf(document).length > 0));
+  }
+
+  #momentsOf(id: string): readonly Moment[] {
+    return momentsOf(this.past, this.timeline, this.#collection, id).filter(
+      ({ position }) => position <= this.past.head,
+    );
+  }
+
+  /** As the log has it; undefined if it is evicted. */
+  #logged(id: string): StoredDocument | undefined {
+    const { past } = this;
+    return past.shown.former(this.#collection, id).hidden ? undefined : past.logged(this.#collection, id);
   }
 
   #shown(document: StoredDocument | undefined): StoredDocument | undefined {
-    return document !== undefined && this.#matches(document)
-      ? withoutHidden(document, this.#request.hidden ?? [])
-      : undefined;
+    const part = this.#part(document);
+    return document && part && this.timeline.holds(document, now) ? part : undefined;
+  }
+
+  /** What the reader has of a document in sight. */
+  #part(document: StoredDocument | undefined): StoredDocument | undefined {
+    const { hidden = [] } = this.copy.request;
+    return document !== undefined && this.#matches(document) ? withoutHidden(document, hidden) : undefined;
   }
 }
+
+const placeOf = (touched: Position, [, ...later]: readonly Moment[]): Position =>
+  Math.max(touched, later.at(-1)?.position ?? 0);
 
 const isSame = (one: StoredDocument | undefined, other: StoredDocument | undefined): boolean =>
   (one === undefined) === (other === undefined) && showsSame(one?.state, other?.state);

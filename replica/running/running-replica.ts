@@ -11,6 +11,7 @@ import type { ReplicaOptions, ReplicaTiming, RunningOptions } from '../options.t
 import type { GroupsChange, LiveAggregateDefinition } from '../query/live/live-aggregate.ts';
 import type { LiveQueryDefinition } from '../query/live/result-change.ts';
 import { openedLiveAggregate, openedLiveQuery } from '../readers/live.ts';
+import { type LoggedPast, recentPast } from '../readers/logged-past.ts';
 import { StatusWatch } from '../readers/status-watch.ts';
 import { Waiters } from '../readers/waiters.ts';
 import type {
@@ -233,6 +234,10 @@ class RunningReplica implements Replica {
 
   prepareChanges(collection: string): Steps<void> {
     return this.#check().changes.prepare(collection);
+  }
+
+  past(collections: readonly string[], since: number): LoggedPast | undefined {
+    return recentPast(this.#check().state, collections, since);
   }
 
   transactions(after: string | undefined, listener: TransactionListener): Disposable {

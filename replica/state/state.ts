@@ -133,12 +133,6 @@ export class ReplicaState implements LogPlace, Shown {
     });
   }
 
-  /** A document in the log's state, without journaled transactions. */
-  logged(collection: string, id: string): StoredDocument | undefined {
-    if (this.#evictions.hides(collection, id, this.prefix)) return undefined;
-    return storedDocument(collection, id, this.prefix.state(collection, id));
-  }
-
   /** The ids of documents that journaled transactions touch. */
   journaledIds(collection: string): Iterable<string> {
     return this.#journaled.touched(collection);

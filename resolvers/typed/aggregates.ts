@@ -94,7 +94,11 @@ export function typedAggregates(definition: CollectionDefinition) {
       const query = queryOf(args, info, ['groups', 'changed', 'removed'], followed.filter);
       return openLiveAggregate(
         context,
-        { ...query, ...addSearch(followed), readFilter: readFilter && (() => addSearch(readFilter())) },
+        {
+          ...query,
+          ...addSearch(followed),
+          readFilter: readFilter && ((find) => addSearch({ filter: readFilter(find) }).filter),
+        },
         args.after,
       );
     },

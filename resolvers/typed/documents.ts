@@ -1,12 +1,13 @@
 /** Resolvers of a defined collection's typed fields: reads and live queries. */
 
 import type { GraphQLResolveInfo } from 'graphql';
-import { type JoinedDefinition, type JoinedFilter, JoinedLiveQuery } from '../../access/joined-live.ts';
+import { type Find, type JoinedDefinition, JoinedLiveQuery } from '../../access/joined-live.ts';
 import { limits } from '../../common/limits.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import type { MaybePromise, Steps } from '../../replica/environment/turns.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import type { LiveQueryDefinition } from '../../replica/query/live/result-change.ts';
+import type { LiveEvent } from '../../replica/replica.ts';
 import type { Path } from '../../replica/values/keypath.ts';
 import { checkPage, checkPageSize, type PageArguments, type Resuming } from '../arguments.ts';
 import type { Context } from '../context.ts';
@@ -133,17 +134,15 @@ export function* liveBy(
   };
   const { replica } = context;
   const addSearch = checkSearch(definition.name, args, context);
-  const { readFilter, ...joined } = yield* followedFilter(definition, args.where, context);
+  const { readFilter, filter, sources } = yield* followedFilter(definition, args.where, context);
   const most = readFilter && limits.liveDocuments;
-  const definitionBy = ({ filter, sources }: JoinedFilter) => ({
-    definition: addSearch({ ...rest, filter, most }),
-    sources,
-  });
-  const present = definitionBy(joined);
+  const present = { definition: addSearch({ ...rest, filter, most }), sources };
   const open: OpenLive = (next, ended) => {
     if (readFilter === undefined) return replica.live(present.definition, next, ended);
-    const openNow = (query: LiveQueryDefinition, changed: () => void) => replica.live(query, changed, ended);
-    return new JoinedLiveQuery({ read: () => definitionBy(readFilter()), open: openNow, watch: openNow, next, ended });
+    const openNow = (query: LiveQueryDefinition, changed: (event: LiveEvent) => void) =>
+      replica.live(query, changed, ended);
+    const read = (find: Find) => addSearch({ ...rest, filter: readFilter(find), most });
+    return new JoinedLiveQuery({ read, open: openNow, watch: openNow, next, ended });
   };
   return { ...present, open };
 }

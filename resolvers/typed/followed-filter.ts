@@ -3,31 +3,29 @@
  * L63. Live queries watch the documents behind the references. The filter is read again from their results, so that a
  *      change of one document causes no search among all.
  */
-import { type JoinedFilter, type ReadFrom, watchedDocuments } from '../../access/joined-live.ts';
+import type { Find, JoinedFilter, ReadFrom } from '../../access/joined-live.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { atOnce, type Steps } from '../../replica/environment/turns.ts';
+import type { Filter } from '../../replica/query/filters/filter.ts';
 import type { Context } from '../context.ts';
-import { type Sight, type TypedInput, typedFilter } from './filters.ts';
+import { type TypedInput, typedFilter } from './filters.ts';
 
 export interface FollowedFilter extends JoinedFilter {
-  /** Reads the filter at the present version; undefined if it follows no references. */
-  readonly readFilter: (() => JoinedFilter) | undefined;
+  /** Reads the filter again; undefined if it follows no references. */
+  readonly readFilter: ((find: Find) => Filter | undefined) | undefined;
 }
 
 /** The filter as of the context's version. @throws {BadUserInputError} */
 export function* followedFilter(
   definition: CollectionDefinition,
   where: TypedInput | null | undefined,
-  { definitions, replica, reader }: Pick<Context, 'definitions' | 'replica' | 'reader'>,
+  { definitions, reader }: Pick<Context, 'definitions' | 'reader'>,
 ): Steps<FollowedFilter> {
-  function* filterIn(reader: Sight['reader']): Steps<JoinedFilter> {
-    const sources: ReadFrom[] = [];
-    const filter = yield* typedFilter(definition, where, { definitions, reader, followed: (one) => sources.push(one) });
-    return { filter, sources };
-  }
-  const first = yield* filterIn(reader);
-  const matching: Sight['reader']['matching'] = (collection, filter) => [
-    watchedDocuments(replica, { collection, filter }),
-  ];
-  return { ...first, readFilter: first.sources.length === 0 ? undefined : () => atOnce(filterIn({ matching })) };
+  const sources: ReadFrom[] = [];
+  const filter = yield* typedFilter(definition, where, { definitions, reader, followed: (one) => sources.push(one) });
+  const readFilter = (find: Find) => {
+    const matching = (collection: string, filter: Filter | undefined) => [find({ collection, filter })];
+    return atOnce(typedFilter(definition, where, { definitions, reader: { matching } }));
+  };
+  return { filter, sources, readFilter: sources.length === 0 ? undefined : readFilter };
 }

@@ -111,26 +111,33 @@ describe('A14: a rule that follows a reference', () => {
     expect(searches).toBe(0);
   });
 
-  it('yields while it searches for `changes`, and hides what the user loses meanwhile (A12)', async () => {
+  it('yields while it searches for `changes`, and the next page takes what the user loses meanwhile (A12)', async () => {
     const replica = new GuardedReplica(api.replica, rightsByRules(definitions)(person('user2.')));
-    const steps = replica.changes({ collection: 'notes', filter: undefined, after: undefined, first: 10 });
+    const request = { collection: 'notes', filter: undefined, after: undefined, first: 10 };
+    const steps = replica.changes(request);
     const before = searchesOf(api);
     while (searchesOf(api) === before) expect(steps.next().done).toBe(false);
 
     await api.as(operator).run('mutation { removeProject(id: "p2") { __typename } }');
 
-    expect(atOnce(steps).documents.map(({ id }) => id)).toEqual(['one']);
-    expect(searchesOf(api)).toBe(before + 1);
+    const { documents, hasMore, token } = atOnce(steps);
+    expect([documents.map(({ id }) => id), hasMore]).toEqual([['one', 'two'], true]);
+    expect(atOnce(replica.changes({ ...request, after: token }))).toMatchObject({ documents: [], removed: ['two'] });
     expect(api.replica.counters.liveQueries).toBe(0);
   });
 });
 
-it('A14: `changes` is refused if its rule holds for too many documents behind a reference, and a query is not', async () => {
+it('A14: a live list is refused if its rule holds for too many documents behind a reference, and nothing else is', async () => {
   await using api = await openWith(limits.liveDocuments + 1, 10);
   const owner = api.as(person('owner'));
   const refusal = { code: 'PAYLOAD_TOO_LARGE', message: expect.stringContaining('access rule finds in projects') };
 
   expect(await owner.run('{ notes { totalCount } }')).toEqual({ notes: { totalCount: 2 } });
-  expect(await owner.refused('{ changes(collection: "notes") { __typename } }')).toMatchObject(refusal);
+  expect(await owner.refused('subscription { notes { totalCount } }')).toMatchObject(refusal);
+  expect(await owner.run('{ changes(collection: "notes") { documents { _id } } }')).toEqual({
+    changes: { documents: [{ _id: 'one' }, { _id: 'two' }] },
+  });
+  await using watched = await owner.subscribe('subscription { note(id: "one") { document { _id } } }');
+  expect(await watched.next()).toEqual({ note: { document: { _id: 'one' } } });
   expect(await owner.run('{ note(id: "one") { _id } }')).toEqual({ note: { _id: 'one' } });
 }, 120_000);

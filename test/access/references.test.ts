@@ -117,16 +117,16 @@ describe('a rule that follows a reference', () => {
     });
   });
 
-  it('gives a client that keeps a copy everything again, as documents may have come into sight', async () => {
+  it('Q41: tells a client that keeps a copy of the documents that it has lost', async () => {
     const changes = `query ($after: CausalToken) {
-      changes(collection: "notes", after: $after, first: 1) { initial documents { _id } token hasMore } }`;
+      changes(collection: "notes", after: $after, first: 1) { initial documents { _id } removed { _id } token hasMore } }`;
     const first = await api.as(ann).run(changes);
     expect(first).toMatchObject({ changes: { initial: true, documents: [{ _id: 'a' }], hasMore: true } });
     const second = await api.as(ann).run(changes, { after: textAt(first, 'changes.token') });
     expect(second).toMatchObject({ changes: { documents: [{ _id: 'c' }], hasMore: false } });
     await leave('p', 'ann');
     const third = await api.as(ann).run(changes, { after: textAt(second, 'changes.token') });
-    expect(third).toMatchObject({ changes: { initial: true, documents: [{ _id: 'c' }] } });
+    expect(third).toMatchObject({ changes: { initial: false, documents: [], removed: [{ _id: 'a' }] } });
   });
 
   it('limits the feed of transactions', async () => {

@@ -26,7 +26,7 @@ it('L71: a user who gains a project reads its notes, and not those of another us
   const replica = new SiteReplica(site, 'a.aaaaaaaa', { indexes: definitions.indexes });
   const { state } = replica;
   const readNotes: string[] = [];
-  const get = state.durable.get.bind(state.durable);
+  const select = state.durable.select.bind(state.durable);
   const live = new LiveQueries(state.durable);
   state.watch({ changed: (changes) => live.apply(changes) });
   const upsert = (name: string, id: string, fields: object) => {
@@ -45,9 +45,9 @@ it('L71: a user who gains a project reads its notes, and not those of another us
       (error) => inserted.push(error.message),
     );
   }
-  state.durable.get = (name, id) => {
+  state.durable.select = (name, id, selection) => {
     if (name === 'notes') readNotes.push(id);
-    return get(name, id);
+    return select(name, id, selection);
   };
 
   upsert('projects', 'nobody', { owner: 'ann' });

@@ -42,6 +42,7 @@ export function replicaOf(state: ReplicaState, live: LiveQueries): Replica {
     commit: missing,
     changes: missing,
     prepareChanges: missing,
+    past: missing,
     transactions: missing,
     close: missing,
   };

@@ -5,6 +5,8 @@ export const slowFiles: readonly string[] = [
   'test/access/merged-worlds.test.ts',
   'test/access/non-interference.test.ts',
   'test/access/reference-rules.test.ts',
+  'test/access/sight-costs.test.ts',
+  'test/access/sight-histories.test.ts',
   'test/cli/access.test.ts',
   'test/cli/check.test.ts',
   'test/cli/csv.test.ts',

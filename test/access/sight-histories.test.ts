@@ -1,0 +1,148 @@
+/** Random histories in which a reader gains and loses documents through memberships, on one replica. */
+import { existsSync } from 'node:fs';
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { rightsByRules } from '../../access/rules.ts';
+import { openEmbedded, temporaryFolder } from '../replica/replicas.ts';
+import { openApi } from '../schema/api.ts';
+import { scaled } from '../seed.ts';
+import { TestReader } from '../server/subscriptions/test-reader.ts';
+import { person } from './rights.ts';
+import { FeedCopy, liveCopies, syncedCopies, visibleIn } from './sight-clients.ts';
+import {
+  beginning,
+  commit,
+  many,
+  put,
+  type RuleName,
+  rightsIn,
+  ruleNames,
+  trackerWith,
+  transactions,
+  type Write,
+} from './sight-tracker.ts';
+
+/** In memory where that is possible, as each write waits for the disk. */
+const parentFolder = existsSync('/dev/shm') ? '/dev/shm' : undefined;
+
+type Step =
+  | { readonly do: 'write'; readonly writes: readonly Write[] }
+  | { readonly do: 'page'; readonly first: number }
+  | { readonly do: 'disconnect or resume' | 'restart' };
+
+const step: fc.Arbitrary<Step> = fc.oneof(
+  { weight: 10, arbitrary: fc.record({ do: fc.constant('write'), writes: transactions }) },
+  { weight: 5, arbitrary: fc.record({ do: fc.constant('page'), first: fc.integer({ min: 1, max: 3 }) }) },
+  { weight: 3, arbitrary: fc.record({ do: fc.constant('disconnect or resume') }) },
+  { weight: 1, arbitrary: fc.record({ do: fc.constant('restart') }) },
+);
+const ruleName = fc.constantFrom(...ruleNames);
+const collections = ['memberships', 'issues', 'comments'];
+
+interface World {
+  /** Whether it has the writes to a document. */
+  has(id: string): boolean;
+  /** Written with the beginning. */
+  readonly others: readonly Write[];
+}
+
+/** Checks each client after each step. @returns what they were told, and the ids that the reader saw at any time */
+async function play(name: RuleName, steps: readonly Step[], world: World) {
+  const definitions = trackerWith(name);
+  const rights = rightsIn(definitions);
+  await using folder = await temporaryFolder(parentFolder);
+  let opened = await openEmbedded(folder.path, 'a', definitions.indexes);
+  const seen = new Set<string>();
+  let count = 0;
+  const write = async (writes: readonly Write[]) => {
+    // Each transaction has its position in both worlds.
+    await commit(opened.replica, [...writes.filter(({ id }) => world.has(id)), put('noises', 'n', { at: count++ })]);
+    for (const collection of collections)
+      for (const { id } of visibleIn(opened.replica, rights, { collection, filter: undefined })) seen.add(id);
+  };
+  try {
+    await write([...beginning, ...world.others]);
+    const [synced, lives] = [syncedCopies(rights), liveCopies(rights)];
+    const feeds = [new FeedCopy(rights, collections, opened.replica)];
+    let feed = feeds[0];
+    let isConnected = false;
+    const connect = async (connects: boolean) => {
+      for (const client of [...lives, feed]) await (connects ? client?.connect(opened.replica) : client?.disconnect());
+      isConnected = connects;
+    };
+    await connect(true);
+    for (const one of steps) {
+      if (one.do === 'write') await write(one.writes);
+      else if (one.do === 'disconnect or resume') await connect(!isConnected);
+      else if (one.do === 'page') {
+        for (const copy of synced) if (!(await copy.readPage(opened.replica, one.first))) copy.check(opened.replica);
+      } else {
+        await connect(false);
+        await opened.close();
+        opened = await openEmbedded(folder.path, 'a', definitions.indexes);
+        feed = new FeedCopy(rights, collections, opened.replica);
+        feeds.push(feed);
+      }
+      if (isConnected) for (const client of [...lives, feed]) client?.check(opened.replica);
+    }
+    for (const copy of synced) {
+      await copy.sync(opened.replica, 2);
+      copy.check(opened.replica);
+      expect(copy.beginnings).toBe(1);
+    }
+    const wholeResults = lives.map(({ told }) => told.filter(({ initial }) => initial).length);
+    expect(Math.max(...wholeResults)).toBeLessThanOrEqual(feeds.length);
+    await connect(false);
+    expect(opened.replica.counters.liveQueries).toBe(0);
+    return { seen, told: [...synced, ...lives, ...feeds].map(({ told }) => told) };
+  } finally {
+    await opened.close();
+  }
+}
+
+/** So many that `changes` searches by indexes, where it walks in the other world. */
+const anotherTenant = [
+  ...many('issues', 'other issue ', 140, () => ({ workspace: 'other', rank: 1 })),
+  ...many('comments', 'other comment ', 140, (at) => ({ issue: `other issue ${at}`, rank: 1 })),
+];
+
+describe('a reader under a rule that follows references', () => {
+  it('Q40, Q41, Q42, Q44, Q45, Q46: has right copies, never begins anew, and cannot tell apart two worlds', async () => {
+    const steps = fc.array(step, { minLength: 10, maxLength: 30, size: 'max' });
+    const property = fc.asyncProperty(ruleName, steps, async (name, history) => {
+      const { seen, told } = await play(name, history, { has: () => true, others: anotherTenant });
+
+      // Workspaces and memberships decide what the reader sees.
+      const has = (id: string) => seen.has(id) || !/^[ic]\d$/.test(id);
+      expect((await play(name, history, { has, others: [] })).told).toEqual(told);
+    });
+    await fc.assert(property, { numRuns: scaled(10) });
+  });
+
+  it('L73, Q47: sees in selections and aggregates what a query shows, after each transaction', async () => {
+    const fields = [
+      'workspaces { nodes { _id issues(first: 1) { totalCount nodes { _id comments { totalCount } } } } }',
+      'pins { nodes { comment { rank issue { _id } } } }',
+      'commentsAggregate(groupBy: [rank]) { groups { count } }',
+    ];
+    const property = fc.asyncProperty(ruleName, fc.array(transactions, { minLength: 12 }), async (name, history) => {
+      const definitions = trackerWith(name);
+      const rightsOf = rightsByRules(definitions);
+      const options = { rightsOf, turnMilliseconds: Number.POSITIVE_INFINITY, ...(parentFolder && { parentFolder }) };
+      await using api = await openApi(definitions, options);
+      const ann = api.as(person('ann'));
+      await commit(api.replica, beginning);
+      const watched = fields.map((field) => ({ field, reader: new TestReader(), shown: {} }));
+      for (const { field, reader } of watched) await ann.open(`subscription { ${field} }`, {}, reader);
+      for (const writes of history) {
+        await commit(api.replica, writes);
+        for (const one of watched) {
+          const truth = await ann.run(`{ ${one.field} }`);
+          for (let event = one.reader.read(); event; event = one.reader.read()) one.shown = Object(event.answer.data);
+          expect(one.shown).toEqual(truth);
+        }
+      }
+    });
+    await fc.assert(property, { numRuns: scaled(8) });
+  });
+});
