@@ -419,7 +419,7 @@ export const limits = {
   removedMilliseconds: 30 * 24 * 60 * 60 * 1_000,
   /** How often older records are deleted, by the same clock: each time, all of them are read. */
   removedSweepMilliseconds: 24 * 60 * 60 * 1_000,
-  /** Documents that a page of `changes` tests in one version, before it takes the next: a fifth of a second, in turns. */
+  /** Documents that a page of `changes` tests before it takes a newer version: a fifth of a second, in turns. */
   changesLookedAt: 20_000,
   /** The changes that pages of `changes` have found for the pages after them, of all clients together: some 20 MB. */
   keptListings: 200_000,

@@ -49,7 +49,7 @@ export function memberOf(field: Field | undefined, key: string): Field | undefin
 
 /** The key under which documents store the field that clients know by this name. */
 export function storedKey(field: Field | undefined, name: string): string {
-  if (field?.fields === undefined || Object.hasOwn(field.fields, name)) return name;
+  if (field?.fields === undefined || name === '_id' || Object.hasOwn(field.fields, name)) return name;
   return Object.entries(field.fields).find(([, { renamed }]) => renamed === name)?.[0] ?? name;
 }
 

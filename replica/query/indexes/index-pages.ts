@@ -94,13 +94,15 @@ export function mergeChanges(older: readonly EntryChange[], newer: readonly Entr
 
 /** A leaf after sorted changes; undefined if it lacks an entry that they delete, or has one that they add. */
 export function changedLeaf(leaf: IndexPage, changes: readonly EntryChange[]): IndexPage | undefined {
-  const changed = emptyPage(leaf.keys === undefined);
+  const most = leaf.ids.length + changes.length;
+  const changed = { ids: Array<string>(most), keys: leaf.keys && Array<Key>(most), below: undefined };
   const { ids, keys } = changed;
+  let length = 0;
   let taken = 0;
   const takeUpTo = (end: number): void => {
-    for (; taken < end; taken += 1) {
-      ids.push(leaf.ids[taken] ?? '');
-      keys?.push(keyIn(leaf, taken));
+    for (; taken < end; taken += 1, length += 1) {
+      ids[length] = leaf.ids[taken] ?? '';
+      if (keys) keys[length] = keyIn(leaf, taken);
     }
   };
   for (const change of changes) {
@@ -108,18 +110,18 @@ export function changedLeaf(leaf: IndexPage, changes: readonly EntryChange[]): I
     const next = leaf.ids[taken];
     if (next !== undefined && compareToEntry(keyIn(leaf, taken), next, change) <= 0)
       takeUpTo(placeAfter(leaf, change, taken + 1));
-    const last = ids.length - 1;
+    const last = length - 1;
     const isThere = last >= 0 && ids[last] === change.id && compareEntries(entryIn(changed, last), change) === 0;
     if (isThere === change.isAdded) return undefined;
     if (change.isAdded) {
-      ids.push(change.id);
-      keys?.push(change.key);
-    } else {
-      ids.pop();
-      keys?.pop();
+      ids[length] = change.id;
+      if (keys) keys[length] = change.key;
     }
+    length += change.isAdded ? 1 : -1;
   }
   takeUpTo(leaf.ids.length);
+  ids.length = length;
+  if (keys) keys.length = length;
   return changed;
 }
 
@@ -175,10 +177,19 @@ const changeBytes = 56;
 /** Estimates the memory of a page's entries and buffers. One id stands for all: reading each misses the CPU cache. */
 export function bytesOfPage({ ids, keys = [], below }: IndexPage): number {
   const idBytes = bytesOfKey(ids.at(-1));
-  let bytes = (entryBytes + idBytes) * ids.length + bytesOfKeys(keys);
+  let bytes = (entryBytes + idBytes) * ids.length;
+  for (let at = 0; at < keys.length; at += 1) bytes += bytesBeside(keys[at], at === 0 ? undefined : keys[at - 1]);
   // Keys in buffers are small.
   for (const buffer of below?.buffers ?? [])
     bytes += memoryOf.array + (changeBytes + idBytes + bytesOfKey(buffer[0]?.key)) * buffer.length;
+  return bytes;
+}
+
+/** A key that is decoded shares with the one before what they have in common. */
+function bytesBeside(key: Key, before: Key): number {
+  if (!Array.isArray(key) || !Array.isArray(before)) return key === before ? 0 : bytesOfKey(key);
+  let bytes = memoryOf.array + memoryOf.scalar * key.length;
+  for (let place = 0; place < key.length; place += 1) if (key[place] !== before[place]) bytes += bytesOfKey(key[place]);
   return bytes;
 }
 

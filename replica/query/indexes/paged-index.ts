@@ -43,6 +43,8 @@ const usualWidth = 160;
 const mostChildren = 16;
 /** The most memory of a page's keys, if it has more than a few: a document may have megabytes in an indexed field. */
 const mostKeyBytes = 64 * 1024;
+/** A page of larger keys would be too large. */
+const largeKeyBytes = mostKeyBytes / usualWidth;
 
 /** The pages of one index. What is returned may be read until the next change. */
 export interface Pages {
@@ -148,7 +150,7 @@ export class PagedIndex implements SortedIndex {
     while (this.#settleSome()) yield;
     const pending = this.#pending;
     this.#pending = undefined;
-    this.#settling = pending?.give((batch) => this.#change(batch));
+    this.#settling = pending?.give((batch) => this.#change(batch, pending.mostKeyBytes > largeKeyBytes));
     while (this.#settleSome()) yield;
   }
 
@@ -208,8 +210,8 @@ export class PagedIndex implements SortedIndex {
   }
 
   /** @param batch sorted */
-  #change(batch: readonly EntryChange[]): void {
-    const isLarge = batch.some(hasLargeKey);
+  #change(batch: readonly EntryChange[], mayBeLarge: boolean): void {
+    const isLarge = mayBeLarge && batch.some(hasLargeKey);
     let root = this.#give(rootPage, batch, isLarge);
     this.#lastFound.delete(root);
     while (this.#piecesOf(root, isLarge) > 1) {
@@ -356,5 +358,4 @@ function dueChild({ buffers, counts }: PagesBelow, room: number): number | undef
 const partition = (page: IndexPage, from: number, test: (key: Key, id: string) => boolean): number =>
   partitionPoint(from, page.ids.length, (at) => test(keyIn(page, at), page.ids[at] ?? ''));
 
-/** Whether a page of such keys would be too large. */
-const hasLargeKey = ({ key }: EntryChange): boolean => bytesOfKey(key) > mostKeyBytes / usualWidth;
+const hasLargeKey = ({ key }: EntryChange): boolean => bytesOfKey(key) > largeKeyBytes;

@@ -6,43 +6,64 @@ import type { EntryChange } from '../../codec/index-codec.ts';
 import type { Steps } from '../../environment/turns.ts';
 import { sorted } from '../../values/merge-sort.ts';
 import { sortStrings } from '../../values/value.ts';
+import { bytesOfKey } from './index-pages.ts';
 import { compareEntries } from './sorted-index.ts';
 
 /** Changes that go into the pages in one step: about a millisecond. */
 const changesAtOnce = 1_024;
 
+type Groups = Map<string, EntryChange[]>;
+type Take = (batch: readonly EntryChange[]) => void;
+
 export class PendingChanges {
-  readonly #groups = new Map<string, EntryChange[]>();
+  /** Apart, because all texts come before all tuples. */
+  readonly #texts: Groups = new Map();
+  readonly #tuples: Groups = new Map();
+  /** With the keys of the index on `_id`, of which no two are equal. */
+  readonly #others: EntryChange[] = [];
   count = 0;
+  /** The memory of the largest key. */
+  mostKeyBytes = 0;
 
   add(change: EntryChange): void {
     const { key } = change;
-    const first: unknown = Array.isArray(key) ? key[0] : key;
-    // One group has all that begins with no text, and the keys of the index on `_id`, of which no two are equal.
-    const name = typeof first === 'string' && first !== change.id ? first : '';
-    const group = this.#groups.get(name);
-    if (group === undefined) this.#groups.set(name, [change]);
-    else group.push(change);
+    const first: unknown = Array.isArray(key) ? key[0] : undefined;
+    if (typeof first === 'string') addTo(this.#tuples, first, change);
+    else if (typeof key === 'string' && key !== change.id) addTo(this.#texts, key, change);
+    else this.#others.push(change);
     this.count += 1;
+    this.mostKeyBytes = Math.max(this.mostKeyBytes, bytesOfKey(key));
   }
 
   /** Gives all in sorted batches of neighbours. */
-  *give(take: (batch: readonly EntryChange[]) => void): Steps<void> {
-    let some: EntryChange[] = [];
-    let left = this.count;
-    for (const name of sortStrings([...this.#groups.keys()])) {
-      for (const change of this.#groups.get(name) ?? []) some.push(change);
-      if (some.length < Math.min(left, changesAtOnce)) continue;
-      left -= some.length;
-      const net = withoutOpposites(yield* sorted(some, compareEntries));
-      const size = Math.ceil(net.length / Math.ceil(net.length / (2 * changesAtOnce)));
-      for (let from = 0; from < net.length; from += size) {
-        take(net.slice(from, from + size));
-        yield;
-      }
-      some = [];
-    }
+  *give(take: Take): Steps<void> {
+    for (const groups of [this.#texts, this.#tuples])
+      if (groups.size > 0)
+        yield* giveGroups(
+          sortStrings([...groups.keys()]).map((name) => groups.get(name) ?? []),
+          take,
+        );
+    yield* giveGroups([this.#others], take);
   }
+}
+
+function addTo(groups: Groups, name: string, change: EntryChange): void {
+  const group = groups.get(name);
+  if (group === undefined) groups.set(name, [change]);
+  else group.push(change);
+}
+
+/** @param groups in their order */
+function* giveGroups(groups: readonly EntryChange[][], take: Take): Steps<void> {
+  let batch: EntryChange[] = [];
+  for (const group of groups)
+    for (const change of group.length <= 1 ? group : withoutOpposites(yield* sorted(group, compareEntries))) {
+      if (batch.push(change) < changesAtOnce) continue;
+      take(batch);
+      batch = [];
+      yield;
+    }
+  if (batch.length > 0) take(batch);
 }
 
 /** An addition and a deletion of one entry cancel each other. @param changes sorted; they are changed in place */

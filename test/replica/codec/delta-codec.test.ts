@@ -345,3 +345,22 @@ function deepValue(): Value {
   while (levelsOf(value) < limits.documentDepth) value = [value];
   return value;
 }
+
+describe('a large delta that was encoded in full', () => {
+  it.each([
+    ['log', 2],
+    ['log', 3],
+    ['another log', 2],
+  ] as const)('has the same bytes as ever in a batch for %s in format %i', (log, format) => {
+    const operations = Array.from({ length: 2_000 }, (_, at) =>
+      small.operations.map((one) => ({ ...one, id: `car ${at}` })),
+    );
+    const large = { ...small, operations: operations.flat() };
+    const expected = encodeBatch(log, [{ ...large }], format);
+
+    expect(encodeDelta(large).length).toBeGreaterThan(16 * 1024);
+    const { shared, frames } = encodeBatch(log, [large], format);
+
+    expect([shared, ...frames].map(String)).toEqual([expected.shared, ...expected.frames].map(String));
+  });
+});

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BadUserInputError } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
-import { checkIntegers, jsonProblem, keepsDigits } from '../../../replica/values/json-text.ts';
+import { checkIntegers, hasManyDigits, jsonProblem, keepsDigits } from '../../../replica/values/json-text.ts';
 import { scaled } from '../../seed.ts';
 
 function refusedArgument(text: string, argument = '', within: readonly string[] = []): string | undefined {
@@ -115,4 +115,10 @@ describe('JSON before it is parsed', () => {
       }),
     );
   });
+});
+
+it('looks for long numbers wherever one may begin, but not within ids', () => {
+  const long = ['9007199254740993', ' -0.1234567890123456', '[1,\n 1.5e-400]', '{"a":\t1E-999}'];
+  const ids = ['{"_id":"a0123456789012345678bcde"}', '["1b4e28ba-2f1e-1123-883f-0016d3cca427"]'];
+  expect([...long, ...ids].filter(hasManyDigits)).toEqual(long);
 });

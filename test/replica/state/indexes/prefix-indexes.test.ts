@@ -212,10 +212,11 @@ function buildAll({ documents }: Disk): void {
   while (!documents.indexes.isBuilt) documents.indexes.build(documents);
 }
 
-function play(bytes: number, steps: readonly Step[]): void {
+/** @param readEvery the steps from one reading to the next, during which changes stay pending */
+function play(bytes: number, steps: readonly Step[], readEvery = 1): void {
   const disk = new Disk(bytes);
   let asked = 2;
-  for (const one of steps) {
+  for (const [at, one] of steps.entries()) {
     if (one.kind === 'put') disk.put(one.id, one.fields);
     else if (one.kind === 'prepare') disk.prepare(one.transactions);
     else if (one.kind === 'take') disk.take();
@@ -227,6 +228,7 @@ function play(bytes: number, steps: readonly Step[]): void {
       asked = one.asked.length;
       disk.reopen(one.isWritten, one.asked);
     }
+    if ((at + 1) % readEvery !== 0) continue;
     check(disk);
     checkFiles(disk);
   }
@@ -262,6 +264,13 @@ describe('P91: the indexes of a prefix', () => {
     fc.assert(fc.property(fc.constantFrom(0, 20_000, 1_000_000), steps, play), {
       numRuns: scaled(300),
       examples: [emptied],
+    });
+  });
+
+  it('Q80: are the same if their changes are pending meanwhile', () => {
+    const steps = fc.array(step, { maxLength: 100, size: 'max' });
+    fc.assert(fc.property(fc.constantFrom(4_000, 1_000_000), steps, fc.constantFrom(7, 100), play), {
+      numRuns: scaled(300),
     });
   });
 });
