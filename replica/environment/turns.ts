@@ -124,6 +124,8 @@ export type Line = 'requests' | 'background';
 export class Turns {
   /** The items of lists that are promised for later turns. */
   readonly backlog = new Backlog(limits.promisedItems, () => this.later());
+  /** Q84. A turn of `inBackground` is so many times as long as others. */
+  haste = 1;
   readonly #options: TurnsOptions;
   /** Each call lets some work go on. One is made in each turn, in the order of its line. */
   readonly #waiting: Readonly<Record<Line, Set<() => void>>> = { requests: new Set(), background: new Set() };
@@ -156,7 +158,10 @@ export class Turns {
   /** Does work of the replica's own. Even the first step waits if this turn is over. */
   async inBackground<Result>(steps: Steps<Result>): Promise<Result> {
     for (;;) {
-      if (this.isOver) await this.later('background');
+      if (this.isOver) {
+        await this.later('background');
+        if (this.#endsAt !== undefined) this.#endsAt += (this.haste - 1) * this.#options.milliseconds;
+      }
       const step = steps.next();
       if (step.done) return step.value;
     }

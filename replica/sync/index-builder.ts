@@ -1,7 +1,10 @@
-/** Builds the indexes that a prefix lacks (P91), in short turns, while it is read and written to. */
+/** Builds the indexes that a prefix lacks (P91), and settles all, in short turns, while it is read and written to. */
 import type { Logger } from '../../common/logger.ts';
 import type { Turns } from '../environment/turns.ts';
 import type { PrefixDocuments } from '../state/prefix/prefix-documents.ts';
+
+/** A tenth of a second or two to settle. With fewer, each page would take fewer changes at once. */
+const manyPending = 65_536;
 
 export class IndexBuilder {
   readonly #turns: Turns;
@@ -9,6 +12,7 @@ export class IndexBuilder {
   readonly #advanced: () => void;
   /** The documents whose indexes are being built. */
   #documents: PrefixDocuments | undefined;
+  #isSettling = false;
   /** How many indexes turned out to be damaged. */
   damaged = 0;
 
@@ -35,6 +39,7 @@ export class IndexBuilder {
       while (!indexes.isBuilt && this.#documents === documents) {
         indexes.build(documents);
         this.#advanced();
+        this.keepSettled(documents);
         if (indexes.store.excess > 0 || indexes.store.isCrowded) await makeRoom();
         // The disk does not take them now.
         if (indexes.store.excess > 0) break;
@@ -44,6 +49,19 @@ export class IndexBuilder {
       this.#logger.error({ err: error }, 'an index cannot be built: queries scan its collection');
     }
     if (this.#documents === documents) this.#documents = undefined;
+  }
+
+  /** Q80. Settles many pending changes in short turns, so that no reader has to in one. */
+  keepSettled({ indexes: { store } }: PrefixDocuments): void {
+    if (this.#isSettling || store.pendingCount < manyPending) return;
+    this.#isSettling = true;
+    void this.#turns
+      .later('background')
+      .then(() => this.#turns.inBackground(store.settle()))
+      .catch((error: unknown) => this.#logger.error({ err: error }, 'an index cannot take its changes'))
+      .finally(() => {
+        this.#isSettling = false;
+      });
   }
 
   stop(): void {

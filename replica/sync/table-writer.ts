@@ -36,6 +36,8 @@ export interface TableWriterOptions {
 const intervalsUntilAgain = 60;
 /** Writes go on while indexes are settled, but each round leaves less than the one before. */
 const settlingRounds = 3;
+/** Turns of a tenth of a second: longer than the largest batch of an import takes. */
+const mostHaste = 20;
 /** Blocks of idempotency keys that are written at a time: half a mebibyte. */
 export const keyBlocksAtOnce = 32;
 
@@ -54,6 +56,8 @@ export class TableWriter {
   #isDamaged = false;
   /** Each runs once the table has everything that was applied when it was given. */
   #onceKept: (() => void)[] = [];
+  /** The number of documents in the checkpoint that is being written. */
+  #writing = 0;
   #working: Promise<void> = Promise.resolve();
   #timer: Disposable | undefined;
   #again: Disposable | undefined;
@@ -83,6 +87,8 @@ export class TableWriter {
         // A smaller checkpoint blocks other work for a shorter time. This turn has enough to do with applying.
         if (prefix.documents.changedCount === limits.checkpointDocuments)
           void this.#options.turns.later('background').then(() => this.flush());
+        this.indexBuilder.keepSettled(prefix.documents);
+        this.#hurry();
       },
       raised: (origin, number) => this.#changedOrigins.set(origin, number),
     });
@@ -91,6 +97,12 @@ export class TableWriter {
     else if (!this.#options.tables.keepEntries) void this.#check(prefix);
     this.#buildIndexes();
     this.#schedule();
+  }
+
+  /** Q84. The further the table is behind, the longer its turns: large writes would otherwise leave it too few. */
+  #hurry(): void {
+    const behind = (this.#prefix?.documents.changedCount ?? 0) + this.#writing;
+    this.#options.turns.haste = Math.min(mostHaste, Math.max(1, behind / (2 * limits.checkpointDocuments)) ** 2);
   }
 
   /** Has something done once what is applied now is in the table, as a whole; never if the process ends before. */
@@ -251,12 +263,16 @@ export class TableWriter {
     const { newest } = prefix.idempotencyKeys;
     try {
       const given = { documents: prefix.documents.give(), indexRecords: prefix.documents.indexes.store.give() };
+      this.#writing = given.documents.length;
       await writeGiven(prefix, this.#options.turns, given, { origins, keys, whole }, entries);
       if (this.#prefix === prefix) [this.#entriesUpTo, this.#keysFrom] = [head.position, newest];
     } catch (error) {
       if (this.#prefix === prefix) this.#takeBack(origins);
       this.#onceKept.unshift(...onceKept);
       throw error;
+    } finally {
+      this.#writing = 0;
+      this.#hurry();
     }
     for (const work of onceKept) work();
   }

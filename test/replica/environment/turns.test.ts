@@ -38,6 +38,13 @@ describe('L76: long work', () => {
     expect(trace()).toBe('WWW aaa XXX aaa YYY ZZZ');
   });
 
+  it('Q84: of the replica gets longer turns in haste, and that of requests does not', async () => {
+    const { turns, steps, trace } = setUp();
+    turns.haste = 2;
+    await Promise.all([turns.runLater(steps('aaaaaa')), turns.inBackground(steps('XXXXXXXXXXXXXXX'))]);
+    expect(trace()).toBe('XXX aaa XXXXXX aaa XXXXXX');
+  });
+
   it('that is not a generator pauses only when the turn is over', async () => {
     const { turns, steps, trace } = setUp();
     for (const letter of 'abcde') {
