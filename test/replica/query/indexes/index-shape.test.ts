@@ -158,7 +158,9 @@ describe('a page of tuples', () => {
     const ids = [...'0123456789'];
     const page = { ids, keys: ids.map((_, rank) => [workspace, 'TODO', rank]), below: undefined };
 
-    expect(encodeIndexRecord(page).length).toBeLessThan(workspace.length + 70);
+    const text = Buffer.from(encodeIndexRecord(page)).toString('latin1');
+
+    expect([workspace, 'TODO'].map((field) => text.split(field).length - 1)).toEqual([1, 1]);
   });
 });
 
