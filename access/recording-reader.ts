@@ -7,7 +7,6 @@ import type { DocumentReader } from '../replica/query/indexes/document-reader.ts
 import type { Watched } from '../replica/query/live/result-change.ts';
 import type { Page, PageRequest } from '../replica/query/pages/page-request.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
-import type { Path } from '../replica/values/keypath.ts';
 import { GuardedReader } from './guarded-reader.ts';
 import type { Rights } from './rights.ts';
 
@@ -96,9 +95,8 @@ export class RecordingReader extends GuardedReader {
   override *matching(
     collection: string,
     filter: Filter | undefined,
-    paths: readonly Path[] = [],
   ): Generator<readonly StoredDocument[], void, undefined> {
-    const key = this.#keyOf('matching', collection, spellFilter(filter), paths);
+    const key = this.#keyOf('matching', collection, spellFilter(filter));
     const known = this.#recorder.known(key);
     if (known !== undefined) {
       this.#recorder.record(known);
@@ -108,7 +106,7 @@ export class RecordingReader extends GuardedReader {
     const documents: StoredDocument[] = [];
     let isPartial = true;
     try {
-      for (const batch of super.matching(collection, filter, paths)) {
+      for (const batch of super.matching(collection, filter)) {
         for (const document of batch) documents.push(document);
         yield batch;
       }

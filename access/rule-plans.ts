@@ -8,7 +8,7 @@ import { limits } from '../common/limits.ts';
 import { mapped, SharedSteps, type Steps } from '../replica/environment/turns.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
-import { costOfMatching, matching } from '../replica/query/indexes/query-plan.ts';
+import { costOfMatching, matching, matchingIds } from '../replica/query/indexes/query-plan.ts';
 import type { Page, PageRequest } from '../replica/query/pages/page-request.ts';
 import type { ReadFrom } from './joined-live.ts';
 import { everything, unsettled } from './judgement.ts';
@@ -151,13 +151,20 @@ export class RulePlans {
   *#idsOf(join: Join, filter: Filter): Steps<readonly string[]> {
     const ids = new Set<string>();
     let isFirst = true;
-    for (const matches of matching(this.#reader, join.collection, filter)) {
+    for (const found of this.#batchesOfIds(join, filter)) {
       // A short list does not pause, so that a small query ends in its turn.
       if (!isFirst) yield;
       isFirst = false;
-      for (const match of matches) for (const id of joinedIds(join, match)) ids.add(id);
+      for (const id of found) ids.add(id);
     }
     return [...ids];
+  }
+
+  *#batchesOfIds(join: Join, filter: Filter): Generator<readonly string[], void, undefined> {
+    if (join.kind === 'is') yield* matchingIds(this.#reader, join.collection, filter);
+    else
+      for (const matches of matching(this.#reader, join.collection, filter))
+        yield matches.flatMap((match) => joinedIds(join, match));
   }
 }
 

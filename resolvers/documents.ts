@@ -12,6 +12,7 @@ import type { Context } from './context.ts';
 import { checkName, namedId } from './document-names.ts';
 import { checkFilter, checkOrder, type FilterInput, type OrderInput, scopeOf } from './filters.ts';
 import { checkSearch, type SearchArgument } from './search.ts';
+import { selectedFields } from './selection.ts';
 
 export interface DocumentArguments {
   readonly collection: string;
@@ -57,13 +58,17 @@ export function page(
   return context.turns.run(countedPage(context, checkSearch(collection, args, context)(request), info));
 }
 
+/** The fields of a connection that need none of its documents. */
+const countFields: ReadonlySet<string> = new Set(['totalCount', '__typename']);
+
 /** @param info of the field that shows the page */
 export function* countedPage(
   { reader, memory }: Context,
   request: PageRequest,
   info: GraphQLResolveInfo,
 ): Steps<Connection> {
-  const page = yield* reader.page(request);
+  const isCount = request.first !== 0 && [...selectedFields(info, [])].every((name) => countFields.has(name));
+  const page = yield* reader.page(isCount ? { ...request, first: 0 } : request);
   memory.retainList(page.documents.length, info);
   return page;
 }

@@ -19,16 +19,12 @@ import { asksForTotal, type LiveResult, openingList, openLiveBy, openLiveDocumen
 import type { OpenLive } from '../live-selection.ts';
 import type { TypedDocument } from '../nodes.ts';
 import { checkSearch, type SearchArgument } from '../search.ts';
-import { selectedFields } from '../selection.ts';
 import type { Source } from '../streams.ts';
 import { type TypedInput, typedFilter, typedOrder } from './filters.ts';
 import { followedFilter } from './followed-filter.ts';
 
 export const globalId = ({ document: { collection, id } }: TypedDocument): string =>
   encodeGlobalId({ view: 'typed', collection, id });
-
-/** The fields of a connection that need none of its documents. */
-const countFields: ReadonlySet<string> = new Set(['totalCount', '__typename']);
 
 export interface TypedQueryArguments extends SearchArgument {
   readonly where?: TypedInput | null | undefined;
@@ -57,10 +53,7 @@ export function typedReads(definition: CollectionDefinition) {
   ): Steps<Connection> {
     const { filter, order } = yield* query(args, context);
     const both = allOf([condition, filter].filter((part) => part !== undefined));
-    const request = { collection, filter: both, order, ...checkPage(args) };
-    // A live query keeps the documents of the pages that it reads, and hears of their changes.
-    const isCount = context.at !== undefined && [...selectedFields(info, [])].every((name) => countFields.has(name));
-    return yield* countedPage(context, isCount ? { ...request, first: 0, last: undefined } : request, info);
+    return yield* countedPage(context, { collection, filter: both, order, ...checkPage(args) }, info);
   }
   return {
     query,

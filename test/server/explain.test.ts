@@ -144,6 +144,14 @@ describe('extensions.explain', () => {
     expect(await explain(query)).toMatchObject([{ index: null, suggestedIndex: "indexes: [['amount']]" }]);
   });
 
+  it.each([
+    '{ orders(where: { shopId: { eq: "s1" } }) { totalCount } }',
+    '{ documents(collection: "orders", where: { path: "shop", in: ["s1", "s2"] }, last: 5) { totalCount } }',
+    '{ ordersAggregate(groupBy: [shop]) { groups { count } } }',
+  ])('Q21, Q22: shows that counts from an index read no document: %s', async (query) => {
+    expect(await explain(query)).toMatchObject([{ index: "['shop']", documentsRead: 0, suggestedIndex: null }]);
+  });
+
   it('explains a custom resolver that awaits before it reads', async () => {
     expect(await explain('{ late }')).toContainEqual(expect.objectContaining({ path: 'late', index: "['shop']" }));
   });

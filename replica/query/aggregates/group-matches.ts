@@ -40,10 +40,7 @@ export function* groupMatches(
   const paths = readPaths(definition);
   const planner = yield* plannerFor(reader, collection, filter);
   const wanted = mayUseKeys(definition, options.mayShrink) ? paths : undefined;
-  const search = planner.search(
-    wanted,
-    paths.map((path) => ({ path, direction: 'ASC' })),
-  );
+  const search = planner.search(wanted);
   if (planner.isFromKeys(search, wanted)) {
     const grouping = yield* groupKeys(planner, search, definition, options);
     if (grouping !== undefined) return { grouping, isFromKeys: true };

@@ -101,10 +101,14 @@ export class Planner {
     return conjunction === undefined ? nothing : this.#cheapest(conjunction, this.fits, paths, mostRanges);
   }
 
-  /** Like `cheapest`, ready to be read. It tells the reader how the query is served. */
-  search(paths?: readonly Path[], order: readonly OrderField[] = []): Search | undefined {
+  /**
+   * Like `cheapest`, ready to be read. It tells the reader how the query is served.
+   * @param order in which the caller sorts the matches. Without one, a better index only needs to have the `paths`.
+   */
+  search(paths?: readonly Path[], order?: readonly OrderField[]): Search | undefined {
     const search = this.cheapest(paths);
-    if (this.conjunction !== undefined) this.note(search, order);
+    const lacking = paths === undefined || this.isFromKeys(search, paths) ? [] : paths;
+    if (this.conjunction !== undefined) this.note(search, order ?? lacking.map((path) => ({ path, direction: 'ASC' })));
     return search?.kind === 'ranges' ? this.settled(search) : search;
   }
 

@@ -72,6 +72,18 @@ function* idsOf(search: Exclude<Search, { readonly kind: 'union' }>): Generator<
 
 const noPaths: readonly Path[] = [];
 
+/** The ids of all matches, in batches. Like a count, it reads no document if an index decides the filter. */
+export function* matchingIds(
+  reader: DocumentReader,
+  collection: string,
+  filter: Filter | undefined,
+): Generator<readonly string[], void, undefined> {
+  const planner = yield* asEmptyBatches(plannerFor(reader, collection, filter));
+  const search = planner.search(noPaths);
+  if (planner.isFromKeys(search, noPaths)) yield* idsOf(search);
+  else for (const matches of matchesBy(planner, search, noPaths)) yield matches.map(({ id }) => id);
+}
+
 /** Q21. The number of matches. It reads no document if the fields of one index decide the filter. */
 export function* countMatches(reader: DocumentReader, collection: string, filter: Filter | undefined): Steps<number> {
   const planner = yield* plannerFor(reader, collection, filter);

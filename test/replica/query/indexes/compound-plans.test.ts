@@ -8,7 +8,7 @@ import { compileFilter, type Filter } from '../../../../replica/query/filters/fi
 import { unsettledPath } from '../../../../replica/query/filters/merge-paths.ts';
 import { type OrderField, sortDocuments } from '../../../../replica/query/filters/order.ts';
 import type { IndexField } from '../../../../replica/query/indexes/index-fields.ts';
-import { costOfMatching } from '../../../../replica/query/indexes/query-plan.ts';
+import { costOfMatching, matchingIds } from '../../../../replica/query/indexes/query-plan.ts';
 import { cursorOf } from '../../../../replica/query/pages/cursor.ts';
 import type { PageRequest } from '../../../../replica/query/pages/page-request.ts';
 import type { Path } from '../../../../replica/values/keypath.ts';
@@ -201,6 +201,7 @@ describe('the results of queries with compound indexes, and indexes of members a
           const { filter, order } = query;
           const matches = atOnce(sortDocuments(things(store).filter(compileFilter(filter)), order));
           expect(idsOf(matchesOf(store, 'things', filter)).sort()).toEqual(idsOf(matches).sort());
+          expect([...matchingIds(store, 'things', filter)].flat().sort()).toEqual(idsOf(matches).sort());
           expect(idsOf(sortedMatchesOf(store, 'things', filter, order))).toEqual(idsOf(matches));
           expect(costOfMatching(store, 'things', filter).documents).toBeGreaterThanOrEqual(matches.length);
           expectPage(store, query, cut);

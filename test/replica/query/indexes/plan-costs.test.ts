@@ -196,11 +196,11 @@ describe('a condition at a key of a map', () => {
 
 describe('groups under a rule', () => {
   const grouped = (grouping: GroupingDefinition) => {
-    const { reader, counts } = counting();
+    const { reader, counts, notes } = counting();
     const options = { mayShrink: false, check: () => {} };
     const found = atOnce(groupMatches(reader, { collection: 'things', filter: rule, grouping }, options));
     expect(found.grouping.groups()).toEqual(groupsOf(freshly(things(store), myTeams, []), grouping));
-    return counts;
+    return { ...counts, suggested: notes.at(-1)?.suggest(fieldFor) };
   };
 
   it('Q22: cost by their number if they only count', () => {
@@ -208,6 +208,11 @@ describe('groups under a rule', () => {
 
     expect(counts.documents).toBe(0);
     expect(counts.entries).toBeLessThan(100);
+  });
+
+  it('Q26: are told to add an index only if none has their fields', () => {
+    expect(grouped({ groupBy: [['status']], compute: [] }).suggested).toBeUndefined();
+    expect(grouped({ groupBy: [['size']], compute: [] }).suggested).toEqual(index('team', 'size').fields);
   });
 
   it('Q22: read no document for the extremes of a field of the index', () => {
