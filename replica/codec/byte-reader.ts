@@ -20,13 +20,23 @@ export function checkFormat(bytes: Uint8Array, what: string, format: number): vo
 /** The table of a reader that has read none. */
 const noStrings: string[] = [];
 
+/** A number of eight bytes is copied here: a view of each input would take longer. */
+const eightBytes = new DataView(new ArrayBuffer(8));
+
+/** The strings of an input that another reader has passed. */
+export interface PassedStrings {
+  /** Undefined if no string has the place. @throws {MalformedBytesError} */
+  stringAt(place: number): string | undefined;
+}
+
 export class ByteReader {
-  #bytes: Uint8Array;
+  readonly #bytes: Uint8Array;
   readonly #what: string;
   /** The table from which strings are looked up by their places. */
   #strings: string[];
   /** Whether each written-out string gets the next place. */
   readonly #remembers: boolean;
+  readonly #passed: PassedStrings | undefined;
   /** The memory in bytes that the rest of the input may still take. */
   #room = Number.POSITIVE_INFINITY;
   #at: number;
@@ -36,42 +46,32 @@ export class ByteReader {
    * @param what names the input in errors
    * @param at the index of the first byte to read
    * @param places FIRST_USE: each string gets a place when it is first read; SECOND_USE: only strings in a table have
-   * places
+   * places; or another reader's strings
    */
-  constructor(bytes: Uint8Array, what: string, at: number, places: StringPlaces) {
+  constructor(bytes: Uint8Array, what: string, at: number, places: StringPlaces | PassedStrings) {
     this.#bytes = bytes;
     this.#what = what;
     this.#at = at;
     this.#end = bytes.length;
     this.#remembers = places === 'FIRST_USE';
+    this.#passed = typeof places === 'string' ? undefined : places;
     this.#strings = this.#remembers ? [] : noStrings;
   }
 
-  /** Goes on in other bytes. */
-  protected restart(bytes: Uint8Array, at: number): void {
-    this.#bytes = bytes;
-    this.#at = at;
-    this.#end = bytes.length;
-  }
-
-  protected get bytes(): Uint8Array {
-    return this.#bytes;
-  }
-
   byte(): number {
-    return this.#bytes[this.skip(1)] ?? 0;
+    return this.#bytes[this.#take(1)] ?? 0;
   }
 
   /** Reads a length, then returns a view of that many bytes. */
   sized(): Uint8Array {
     const length = this.count(1);
-    const start = this.skip(length);
+    const start = this.#take(length);
     return this.#bytes.subarray(start, start + length);
   }
 
   /** Reads bytes, and returns them as hex digits. */
   hex(length: number): string {
-    const start = this.skip(length);
+    const start = this.#take(length);
     let digits = '';
     for (let at = start; at < start + length; at++) digits += (this.#bytes[at] ?? 0).toString(16).padStart(2, '0');
     return digits;
@@ -86,7 +86,7 @@ export class ByteReader {
     let value = 0;
     let scale = 1;
     for (;;) {
-      const byte = this.#bytes[this.skip(1)] ?? 0;
+      const byte = this.#bytes[this.#take(1)] ?? 0;
       value += (byte & 0x7f) * scale;
       if (value > Number.MAX_SAFE_INTEGER || scale > Number.MAX_SAFE_INTEGER)
         throw this.malformed('an integer is too large');
@@ -99,17 +99,17 @@ export class ByteReader {
   }
 
   float(): number {
-    const value = this.#view(8).getFloat64(0, true);
+    const value = this.#eightBytes().getFloat64(0, true);
     if (!Number.isFinite(value)) throw this.malformed('a number is not finite');
     return value;
   }
 
   int64(): bigint {
-    return this.#view(8).getBigInt64(0, true);
+    return this.#eightBytes().getBigInt64(0, true);
   }
 
   uint64(): bigint {
-    return this.#view(8).getBigUint64(0, true);
+    return this.#eightBytes().getBigUint64(0, true);
   }
 
   string(): string {
@@ -129,7 +129,7 @@ export class ByteReader {
       if (this.#remembers) this.#strings.push(text);
       return text;
     }
-    const text = this.#strings[half];
+    const text = this.#strings[half] ?? this.#passed?.stringAt(half);
     if (text === undefined) throw this.malformed('a string is not in the table');
     return text;
   }
@@ -188,7 +188,7 @@ export class ByteReader {
    */
   enter(length: number): number {
     const outer = this.#end;
-    const start = this.skip(length);
+    const start = this.#take(length);
     this.#at = start;
     this.#end = start + length;
     return outer;
@@ -228,15 +228,12 @@ export class ByteReader {
   #field(last: number): number {
     const tag = this.varint();
     if (tag <= last) throw this.malformed('optional fields are out of order');
-    this.skip(this.count(1));
+    this.#take(this.count(1));
     return tag;
   }
 
   #text(length: number, read: typeof readText): string {
-    return this.textAt(this.skip(length), length, read);
-  }
-
-  protected textAt(start: number, length: number, read: typeof readText): string {
+    const start = this.#take(length);
     try {
       return read(this.#bytes, start, length);
     } catch (cause) {
@@ -244,14 +241,14 @@ export class ByteReader {
     }
   }
 
-  /** Takes bytes. */
-  #view(length: number): DataView {
-    const start = this.skip(length);
-    return new DataView(this.#bytes.buffer, this.#bytes.byteOffset + start, length);
+  #eightBytes(): DataView {
+    const start = this.#take(8);
+    for (let at = 0; at < 8; at++) eightBytes.setUint8(at, this.#bytes[start + at] ?? 0);
+    return eightBytes;
   }
 
-  /** @returns the index of the first byte skipped */
-  skip(length: number): number {
+  /** @returns the index of the first byte taken */
+  #take(length: number): number {
     const start = this.#at;
     if (length > this.#end - start) throw this.malformed('it ends too early');
     this.#at = start + length;

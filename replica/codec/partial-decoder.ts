@@ -7,7 +7,6 @@ import { limits } from '../../common/limits.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import { MapNode } from '../crdt/map-node.ts';
 import { makeStamp } from '../crdt/stamp.ts';
-import { memoryOf } from '../values/memory-costs.ts';
 import { emptyObject, type Value } from '../values/value.ts';
 import { skipCell } from './cell-codec.ts';
 import {
@@ -52,7 +51,6 @@ export class PartialDecoder {
     if (bytes[0] === voidedDocumentFormat) return undefined;
     const reader = this.#reader;
     reader.begin(bytes, 1);
-    reader.allow(documentRoomBytes);
     const has = reader.byte();
     if ((has & ~parts.children) !== parts.presence || skipStamps(reader, has & parts.presence) !== 1) return undefined;
     const root = MapNode.present(unknownStamp);
@@ -80,16 +78,18 @@ function readPlainNode(reader: SkippingReader, depth: number): Value | undefined
   else if ((has & ~partsOfMaps) === 0) return readPlainMap(reader, has, depth);
   else if (has === parts.registers && reader.varint() === 1) skipStamp(reader, reader.varint());
   else return undefined;
-  return readValue(reader, limits.documentDepth - depth);
+  const value = reader.fork();
+  value.allow(documentRoomBytes);
+  skipValue(reader, limits.documentDepth - depth);
+  return readValue(value, limits.documentDepth - depth);
 }
 
 function readPlainMap(reader: SkippingReader, has: number, depth: number): Value | undefined {
   skipStamps(reader, has & parts.presence);
-  const count = countOf(reader, has & parts.children);
-  reader.spend(memoryOf.object + (memoryOf.key + memoryOf.scalar) * count);
   const object = emptyObject();
-  for (let left = count; left > 0; left--) {
-    const key = readKey(reader);
+  for (let left = countOf(reader, has & parts.children); left > 0; left--) {
+    const key = readKey(reader.fork());
+    reader.skipString();
     const value = readPlainNode(reader, depth + 1);
     if (value === undefined) return undefined;
     object[key] = value;
@@ -127,7 +127,7 @@ function partsOfNode(reader: SkippingReader, depth: number): number {
 }
 
 /** @param has 0 if there is no list */
-const countOf = (reader: SkippingReader, has: number): number => (has === 0 ? 0 : reader.count(1));
+const countOf = (reader: SkippingReader, has: number): number => (has === 0 ? 0 : reader.varint());
 
 /** @param has 0 if there is no list @returns their number */
 function skipStamps(reader: SkippingReader, has: number): number {

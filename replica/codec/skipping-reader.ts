@@ -1,13 +1,16 @@
 /**
- * A reader that can pass strings without making them. Later bytes may refer to any earlier string by its place
- * (FIRST_USE), so it notes where each one lies. One reader serves many inputs.
+ * Passes the parts of an input without making them. Later bytes may refer to any earlier string by its place
+ * (FIRST_USE), so it notes where each one lies. One reader serves many inputs. It checks only what keeps its work
+ * proportional to the input: whatever is used is read again by a ByteReader.
  */
-import { ByteReader } from './byte-reader.ts';
+import { MalformedBytesError } from '../../common/errors.ts';
+import { ByteReader, type PassedStrings } from './byte-reader.ts';
 import { readRareText } from './text.ts';
 
-const noBytes = new Uint8Array();
-
-export class SkippingReader extends ByteReader {
+export class SkippingReader implements PassedStrings {
+  readonly #what: string;
+  #bytes: Uint8Array = new Uint8Array();
+  #at = 0;
   /** By the place of a string. Only the first `#count` belong to the present input. */
   readonly #starts: number[] = [];
   readonly #lengths: number[] = [];
@@ -15,25 +18,63 @@ export class SkippingReader extends ByteReader {
 
   /** @param what names the input in errors */
   constructor(what: string) {
-    super(noBytes, what, 0, 'FIRST_USE');
+    this.#what = what;
   }
 
   /** @param at the index of the first byte to read */
   begin(bytes: Uint8Array, at: number): void {
-    this.restart(bytes, at);
+    this.#bytes = bytes;
+    this.#at = at;
     this.#count = 0;
   }
 
-  /** Nobody keeps what this reader makes for long, so equal strings need not be one. */
-  override stringOf(head: number): string {
-    const place = this.skipStringOf(head);
-    return this.textAt(this.#starts[place] ?? 0, this.#lengths[place] ?? 0, readRareText);
+  /** A reader from here on. It knows the strings that this one has passed by the time it reads. */
+  fork(): ByteReader {
+    return new ByteReader(this.#bytes, this.#what, this.#at, this);
   }
 
-  /** Reads a string, and returns its index among some texts in UTF-8; -1 if it is none of them. */
+  stringAt(place: number): string | undefined {
+    if (place >= this.#count) return undefined;
+    try {
+      return readRareText(this.#bytes, this.#starts[place] ?? 0, this.#lengths[place] ?? 0);
+    } catch {
+      throw this.malformed('a string is not valid UTF-8');
+    }
+  }
+
+  byte(): number {
+    const byte = this.#bytes[this.#at++];
+    if (byte === undefined) throw this.malformed('it ends too early');
+    return byte;
+  }
+
+  varint(): number {
+    let byte = this.byte();
+    let value = byte & 0x7f;
+    for (let scale = 0x80; byte >= 0x80; scale *= 0x80) {
+      if (scale > Number.MAX_SAFE_INTEGER) throw this.malformed('an integer is too large');
+      byte = this.byte();
+      value += (byte & 0x7f) * scale;
+    }
+    return value;
+  }
+
+  skipVarint(): void {
+    const bytes = this.#bytes;
+    let at = this.#at;
+    while ((bytes[at++] ?? 0) >= 0x80);
+    this.#at = at;
+  }
+
+  skip(length: number): void {
+    if (length > this.#bytes.length - this.#at) throw this.malformed('it ends too early');
+    this.#at += length;
+  }
+
+  /** Passes a string, and returns its index among some texts in UTF-8; -1 if it is none of them. */
   oneOf(texts: readonly Uint8Array[]): number {
     const place = this.skipString();
-    const { bytes } = this;
+    const bytes = this.#bytes;
     const start = this.#starts[place] ?? 0;
     const length = this.#lengths[place];
     for (let index = 0; index < texts.length; index++) {
@@ -51,19 +92,21 @@ export class SkippingReader extends ByteReader {
     return this.skipStringOf(this.varint());
   }
 
-  /** @param head as for `stringOf` @returns the place of the string */
+  /** @param head as for ByteReader.stringOf @returns the place of the string */
   skipStringOf(head: number): number {
-    const half = Math.floor(head / 2);
-    if (head === 2 * half) {
+    if (head >= 2 ** 32) throw this.malformed('a string is too long');
+    const half = head >>> 1;
+    if ((head & 1) === 0) {
       if (half >= this.#count) throw this.malformed('a string is not in the table');
       return half;
     }
-    this.#starts[this.#count] = this.skip(half);
+    this.#starts[this.#count] = this.#at;
     this.#lengths[this.#count] = half;
+    this.skip(half);
     return this.#count++;
   }
 
-  skipVarint(): void {
-    while (this.byte() >= 0x80);
+  malformed(problem: string): MalformedBytesError {
+    return new MalformedBytesError(`${this.#what} is malformed at byte ${this.#at}: ${problem}`);
   }
 }

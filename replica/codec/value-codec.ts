@@ -102,7 +102,7 @@ export function skipValue(reader: SkippingReader, levels: number): void {
   else if (tag !== tags.array && tag !== tags.object) throw reader.malformed(`a value has the unknown tag ${tag}`);
   else if (levels === 0) throw reader.malformed('a value is too deep');
   else
-    for (let left = reader.count(1); left > 0; left--) {
+    for (let left = reader.varint(); left > 0; left--) {
       if (tag === tags.object) reader.skipString();
       skipValue(reader, levels - 1);
     }
