@@ -94,8 +94,8 @@ interface Following {
 interface Source {
   readonly live: OpenLiveQuery;
   readonly idsOf: Parameters<Find>[1];
-  /** The last event that the definition takes into account. */
-  seen: LiveEvent;
+  /** Stands for all after the last event that the definition takes into account. */
+  unseen: LiveEvent;
 }
 
 const ignore = () => {};
@@ -146,7 +146,7 @@ export class JoinedLiveQuery<Definition, Change extends Following> implements Op
     const find: Find = (source, idsOf) => {
       const live = watch(watching(source), changed);
       const seen = live.first();
-      sources.push({ live, idsOf, seen });
+      sources.push({ live, idsOf, unseen: afterEvent(seen) });
       return [...seen.change.after];
     };
     try {
@@ -212,8 +212,8 @@ export class JoinedLiveQuery<Definition, Change extends Following> implements Op
 
 /** Takes the changes of a source into account. @returns false if they may give other ids, and were not taken */
 function catchesUp(source: Source): boolean {
-  const { live, idsOf, seen } = source;
-  const event = live.since(afterEvent(seen));
+  const { live, idsOf, unseen } = source;
+  const event = live.since(unseen);
   if (event === undefined) return true;
   const { before, inserted, removed, updated } = event.change;
   if (idsOf === undefined || inserted.length + removed.length > 0) return false;
@@ -221,7 +221,7 @@ function catchesUp(source: Source): boolean {
   const isSame = updated.every(({ index, document }) =>
     equalValues(idsOf(before.at(index) ?? document), idsOf(document)),
   );
-  if (isSame) source.seen = event;
+  if (isSame) source.unseen = afterEvent(event);
   return isSame;
 }
 

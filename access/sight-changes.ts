@@ -3,10 +3,12 @@
  *      changed documents behind the references, or by the filters of the reads, whichever reads fewer.
  */
 import { limits } from '../common/limits.ts';
+import { isUnsettled } from '../replica/crdt/unsettled.ts';
 import { atOnce } from '../replica/environment/turns.ts';
-import { type Past, upToJudged } from '../replica/past.ts';
+import { type FieldsRead, type Past, upToJudged } from '../replica/past.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
+import { mayDifferAt } from '../replica/query/indexes/index-fields.ts';
 import { costOfMatching, matching } from '../replica/query/indexes/query-plan.ts';
 import type { DocumentChange, Watched } from '../replica/query/live/result-change.ts';
 import { concerning, type Touched, type Watch, type Watcher } from '../replica/query/live/watches.ts';
@@ -14,7 +16,7 @@ import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Replica } from '../replica/replica.ts';
 import { isPlain, type Join, joinsOf, type RuleFilter } from './rule-filter.ts';
 import { RulePlans } from './rule-plans.ts';
-import { RuleTimeline } from './rule-timeline.ts';
+import { fieldsReadBy, RuleTimeline } from './rule-timeline.ts';
 import { both } from './sight.ts';
 
 /** Watches the documents behind a join for which its condition may hold. */
@@ -32,6 +34,7 @@ export class WatchedSight implements Disposable {
   readonly #collection: string;
   readonly #rule: RuleFilter;
   readonly #watcher: Watcher;
+  readonly #fields: FieldsRead;
   #links: readonly Link[] = [];
 
   constructor(replica: Pick<Replica, 'read' | 'watches'>, collection: string, rule: RuleFilter, watcher: Watcher) {
@@ -39,6 +42,7 @@ export class WatchedSight implements Disposable {
     this.#collection = collection;
     this.#rule = rule;
     this.#watcher = watcher;
+    this.#fields = fieldsReadBy(collection, rule);
     this.follow(undefined);
   }
 
@@ -49,7 +53,13 @@ export class WatchedSight implements Disposable {
 
   /** The changes that concern the documents behind the rule's references. */
   changesIn({ changes }: Touched): readonly DocumentChange[] {
-    return this.#links.flatMap((link) => changes.get(link) ?? []);
+    return this.#links.flatMap((link) => changes.get(link)?.filter((change) => this.#mayTurn(change)) ?? []);
+  }
+
+  /** Most writes leave the fields that the rule reads as they are. */
+  #mayTurn({ collection, before, after }: DocumentChange): boolean {
+    if (before === undefined || after === undefined || isUnsettled(before.state) || isUnsettled(after.state)) return true;
+    return this.#fields.get(collection)?.some((field) => mayDifferAt([field])(before.state, after.state)) ?? true;
   }
 
   /**
@@ -58,7 +68,8 @@ export class WatchedSight implements Disposable {
    * @param touched undefined if anything may have changed
    */
   follow(touched: Touched | undefined): void {
-    if (touched !== undefined && !this.#links.some((link) => link.isBehind && touched.changes.has(link))) return;
+    const isOutdated = (link: Link) => link.isBehind && touched?.changes.get(link)?.some((one) => this.#mayTurn(one));
+    if (touched !== undefined && !this.#links.some(isOutdated)) return;
     this[Symbol.dispose]();
     using view = this.#replica.read();
     const plans = new RulePlans(view);

@@ -91,11 +91,11 @@ class LiveSelection implements OpenLiveQuery {
 
   constructor(options: SelectionOptions) {
     this.#options = options;
-    const changed = () => this.#changed();
+    const changed = () => this.#outdated.size > 0 && this.#changed();
     const ended = (error: Error) => this.#end(error);
     this.#reads = options.replica.watchReads({ outdated: ({ part }) => this.#outdated.add(part), changed, ended });
     this.#precedes = compilePrecedes(options.list?.order ?? []);
-    this.#live = options.open(changed, ended);
+    this.#live = options.open((event) => this.#changed(event), ended);
     this.#last = this.#live.first();
     this.#follow(this.#last.change);
   }
@@ -165,11 +165,15 @@ class LiveSelection implements OpenLiveQuery {
     }
   }
 
-  #changed(): void {
+  /** @param told the event of the list, if that is why it is called */
+  #changed(told?: LiveEvent): void {
     if (this.#isClosed) return;
     try {
       const unseen = afterEvent(this.#last);
-      const own = this.#live.since(unseen);
+      const isNext = told !== undefined && told.change.before === unseen.change.before;
+      const own = isNext
+        ? { ...told, writes: { after: unseen.writes.after, upTo: told.writes.upTo } }
+        : this.#live.since(unseen);
       if (own === undefined && this.#outdated.size === 0) return;
       this.#count += 1;
       if (own !== undefined) this.#follow(own.change);

@@ -38,6 +38,8 @@ interface Results<Result, Change> {
   readonly whole: (result: Result) => Change;
   /** Undefined if they are equal. @param token of the first event that `before` lacks, or of an earlier version */
   readonly between: (before: Result, after: Result, token: string, isVisible?: Predicate) => Change | undefined;
+  /** The change of one turn as `between` gives it, without the work. */
+  readonly judged: (change: Change, token: string, isVisible?: Predicate) => Change;
 }
 
 export const openedLiveQuery = (
@@ -54,6 +56,11 @@ export const openedLiveQuery = (
       between: (before, after, token, isVisible) =>
         changeBetween(before, after, reasons(durable.state, definition, token, isVisible)) ??
         countChange(definition, before, after),
+      judged(change, token, isVisible) {
+        if (change.removed.length === 0) return change;
+        const reasonOf = reasons(durable.state, definition, token, isVisible);
+        return { ...change, removed: change.removed.map(({ index, id }) => ({ index, id, reason: reasonOf(id) })) };
+      },
     },
     notify,
   );
@@ -70,6 +77,7 @@ export const openedLiveAggregate = (
       open: (changed) => durable.live.aggregates.open(definition, changed),
       whole: allGroups,
       between: groupsBetween,
+      judged: (change) => change,
     },
     notify,
   );
@@ -81,6 +89,8 @@ class OpenedLive<Result, Change extends { readonly before: Result }> implements 
   readonly #reader: LiveReader<Result, Change>;
   /** How many writes the events had shown before the next one. */
   #shownWrites: number;
+  /** The change of which the reader is being told. All readers of the result share it. */
+  #present: Change | undefined;
 
   constructor(
     durable: Durable,
@@ -95,7 +105,9 @@ class OpenedLive<Result, Change extends { readonly before: Result }> implements 
     this.#reader = results.open((change) => {
       const writes = { after: this.#shownWrites, upTo: durable.state.writes.count };
       this.#shownWrites = writes.upTo;
+      this.#present = change;
       notify({ initial: false, change, token: durable.state.token, writes });
+      this.#present = undefined;
     });
   }
 
@@ -110,7 +122,11 @@ class OpenedLive<Result, Change extends { readonly before: Result }> implements 
 
   since(missed: LiveEvent<Change>, isVisible?: Predicate): LiveEvent<Change> | undefined {
     const { state } = this.#durable;
-    const change = this.#results.between(missed.change.before, this.#reader.result, missed.token, isVisible);
+    const { before } = missed.change;
+    const change =
+      this.#present?.before === before
+        ? this.#results.judged(this.#present, missed.token, isVisible)
+        : this.#results.between(before, this.#reader.result, missed.token, isVisible);
     const writes = { after: missed.writes.after, upTo: state.writes.count };
     return change && { initial: false, change, token: state.token, writes };
   }
@@ -135,11 +151,13 @@ function reasons(
   const { recent } = state.prefix;
   let formers: Formers | undefined;
   return (id) => {
+    const present = state.durable.get(collection, id);
+    if (present !== undefined && isVisible(present)) return 'LEFT_RESULT';
     formers ??= recent.since(collection, decodeToken(token, 'token').position - 1) ?? recent.known(collection);
     const logged = [...(formers.get(id) ?? []), { state: state.prefix.state(collection, id) }];
     const states = logged.map((former) => storedDocument(collection, id, former.state));
     const isEvicted = state.reasonToBeMissing(collection, id) === 'EVICTED';
-    return removalReason([...states, state.durable.get(collection, id)], isVisible, isEvicted);
+    return removalReason([...states, present], isVisible, isEvicted);
   };
 }
 
