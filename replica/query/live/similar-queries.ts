@@ -71,15 +71,16 @@ export class SimilarQueries<Definition extends Watched, Result, Change> {
     if (base === undefined) return undefined;
     const { collection, filter } = definition;
     const search = costOfMatching(this.#reader, collection, filter);
-    if (base.query.isServedByIndex) {
-      // An exact search reads a window again, or ends once it has found too many.
+    const concerned = differenceOfLists(base.definition.filter, filter);
+    const documents = base.query.isServedByIndex
+      ? Number.POSITIVE_INFINITY
+      : costOfMatching(this.#reader, collection, concerned).documents;
+    // A search that reads little more than the difference may give a window, which the base lacks if it is small.
+    if (documents > limits.liveDocuments || search.documents <= Math.min(2 * documents, limits.liveDocuments)) {
+      // An exact search reads a window, or ends once it has found too many.
       if (search.documents > limits.liveDocuments && !search.isExact) throw tooManyConcerned(collection);
       return undefined;
     }
-    const concerned = differenceOfLists(base.definition.filter, filter);
-    const { documents } = costOfMatching(this.#reader, collection, concerned);
-    if (Math.min(documents, search.documents) > limits.liveDocuments) throw tooManyConcerned(collection);
-    if (search.documents < documents) return undefined;
     return base.query.refiltered(definition, [...matching(this.#reader, collection, concerned)].flat());
   }
 

@@ -64,3 +64,19 @@ it('L59, L71: counts that an index serves read no document and have no limit, wh
   expect(counts).toEqual([[200, 100, 100], [400, 200, 200], [0]]);
   expect([get.mock.calls.length, scan.mock.calls.length]).toEqual([0, 0]);
 });
+
+it('L71: a column keeps only a window after its reader has joined the board', () => {
+  const { live, get } = openBoards();
+  const column = all(eq('board', 'b1'), eq('status', 'open'));
+  const order = [{ path: ['rank'], direction: 'ASC' }] as const;
+  const open = (...boards: readonly string[]) =>
+    live.documents.open(
+      { collection: 'things', filter: underRule(column, ...boards), order, first: 5, most: 50 },
+      ignore,
+    );
+
+  expect(open().result.total).toBe(0);
+  const { result } = open('b1');
+
+  expect([result.total, result.root.count, get.mock.calls.length]).toEqual([100, 15, 15]);
+});
