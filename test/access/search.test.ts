@@ -49,7 +49,9 @@ it('a member finds the merged texts of her workspaces, by query, subscription an
 
   expect(await live.next()).toEqual(nodes('1', '2'));
   expect((await b.ask(`{ ${search} }`, {}, ann)).data).toEqual(nodes('1', '2'));
-  expect((await b.ask('{ issues(search: "fire drag", offset: 1) { nodes { _id } } }', {}, ann)).data).toEqual(nodes('2'));
+  expect((await b.ask('{ issues(search: "fire drag", offset: 1) { nodes { _id } } }', {}, ann)).data).toEqual(
+    nodes('2'),
+  );
   const where = { path: 'title', eq: 'FIRE', mode: 'INSENSITIVE' };
   expect(await post(b, '/api/v1/store/find', ann, { collection: 'issues', search: 'drag', where })).toMatchObject({
     documents: [{ _id: '1' }],

@@ -79,22 +79,29 @@ function* entriesOf(lookup: WordLookup, word: string, isPrefix: boolean): Steps<
     if (!key.startsWith(pattern.head)) break;
     if (skips > documents) return { word, ranges: [], count: Number.MAX_VALUE };
     const { head, tenant } = partsOf(key);
-    const wanted = tenants ? tenants[partitionPoint(0, tenants.length, (at) => (tenants[at] ?? '') < tenant)] : tenant;
-    if (wanted === undefined) place = placeAfter(index, place, head);
-    else {
-      const beginning = head + wanted + pattern.tail;
-      const from = placeBeyond(index, place, (other) => compareStrings(other, beginning) < 0);
-      const to = placeAfter(index, from, beginning);
-      if (from < to) ranges.push([from, to]);
-      count += to - from;
-      place = placeAfter(index, to, head + wanted);
+    const passed = partitionPoint(0, tenants?.length ?? 0, (at) => (tenants?.[at] ?? '') <= tenant);
+    if (tenants === undefined || tenants[passed - 1] === tenant) {
+      const from = placeOf(index, place, head + tenant + pattern.tail);
+      place = placeAfter(index, from, head + tenant + pattern.tail);
+      if (from < place) ranges.push([from, place]);
+      count += place - from;
     }
+    // Each seek may decode a leaf, so it goes straight to where the next entries can be.
+    const wanted = tenants?.[passed];
+    if (wanted !== undefined) place = placeOf(index, place, head + wanted + pattern.tail);
+    else if (tenants === undefined) place = placeAfter(index, place, head + tenant);
+    else if (head === pattern.head) break;
+    else place = placeAfter(index, place, head);
     if (skips % documentsAtOnce > 0) continue;
     yield;
     index = lookup.index();
   }
   return { word, ranges, count };
 }
+
+/** The first place, from one on, that is not before a key. */
+const placeOf = (index: SortedIndex, from: number, key: string): number =>
+  placeBeyond(index, from, (other) => compareStrings(other, key) < 0);
 
 /** The first place, from one on, after all keys with a beginning. */
 const placeAfter = (index: SortedIndex, from: number, beginning: string): number =>
@@ -121,11 +128,13 @@ function* scoresOf(
   // The least important field first, so that its place tells its weight.
   const fromEnds = lookup.search.fields.map((path) => stored.length - stored.indexOf(formatKeypath(path))).reverse();
   const sums = new Map<string, number>();
+  let index = lookup.index();
+  let room = entriesAtOnce;
   for (const [from, to] of ranges) {
     for (let place = from; place < to; ) {
-      const index = lookup.index();
-      for (const id of index.ids(place, Math.min(to, place + entriesAtOnce))) {
+      for (const id of index.ids(place, Math.min(to, place + room))) {
         place += 1;
+        room -= 1;
         const before = among === undefined ? 0 : among.get(id);
         if (before === undefined) continue;
         const key = String(index.keyAt(place - 1));
@@ -137,7 +146,10 @@ function* scoresOf(
         }
         if (score > 0) sums.set(id, before + score);
       }
+      if (room > 0) continue;
+      room = entriesAtOnce;
       yield;
+      index = lookup.index();
     }
   }
   return sums;

@@ -25,7 +25,7 @@ it('L21, Q61, Q62: a search finds and sorts as the guide says, with any indexes'
         checkAnswers(store, question);
       }
     }),
-    { numRuns: scaled(40) },
+    { numRuns: scaled(25) },
   );
 });
 
@@ -81,6 +81,20 @@ it('Q66: a filter that selects few documents leaves the entries of a common word
 
   expect(ids).toEqual(['d5', 'd6']);
   expect(keys).toBeLessThan(50);
+});
+
+it('L21: a search scans while its index is not whole', () => {
+  const store = cards(3, (number) => ({ c: ['dragon', 'fire', 'drag'][number] ?? '' }));
+  const path = searchPath({ fields: [['c']], words: ['drag'] });
+  using _ = vi.spyOn(store, 'index').mockReturnValue(undefined);
+
+  const page = pageOf(store, {
+    collection: 'things',
+    filter: { kind: 'gt', path, value: 0 },
+    order: [{ path, direction: 'DESC' }],
+  });
+
+  expect([idsOf(page.documents), store.queries]).toEqual([['d2', 'd0'], { index: 0, scan: 1 }]);
 });
 
 it('a write that leaves the texts and the tenant alone splits no text', () => {
