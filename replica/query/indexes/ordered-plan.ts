@@ -5,6 +5,7 @@ import type { Filter } from '../filters/filter.ts';
 import { type OrderField, sortDocuments } from '../filters/order.ts';
 import { selectionOf } from '../filters/selection.ts';
 import type { StoredDocument } from '../stored-document.ts';
+import { listedIds } from './conditions.ts';
 import type { DocumentReader } from './document-reader.ts';
 import { type IndexFit, withLists } from './index-fit.ts';
 import { orderIn, plainOrder } from './index-order.ts';
@@ -47,8 +48,12 @@ export function orderedPlan(
   order: readonly OrderField[],
   wanted: number | undefined,
 ): OrderedPlan | undefined {
-  const plain = planner.conjunction && plainOrder(order, planner.conjunction);
-  if (plain === undefined) return undefined;
+  const { conjunction } = planner;
+  const plain = conjunction && plainOrder(order, conjunction);
+  if (conjunction === undefined || plain === undefined) return undefined;
+  // All of these documents would be read anyway, and reading by ids needs no index.
+  const ids = listedIds(conjunction);
+  if (ids !== undefined && ids.length <= (wanted ?? 0)) return undefined;
   const all = planner.fits.flatMap((fit): Walk | readonly [] => {
     const sorted = orderIn(fit.shape, plain);
     return sorted === undefined ? [] : { fit, sorted };
@@ -56,7 +61,10 @@ export function orderedPlan(
   const walks = all.filter(canMerge);
   const exact = exactPlan(planner, walks);
   if (exact !== undefined || all.length === 0) return exact;
-  const listed = all.flatMap((walk) => listedWalk(planner, walk) ?? []).filter(canMerge);
+  // The keys of an index are worth a look only if it leaves less to test on documents than the others.
+  const leastRest = Math.min(...walks.map(({ fit }) => fit.rest.length));
+  const tighter = all.filter(({ fit }) => fit.rest.length < leastRest);
+  const listed = tighter.flatMap((walk) => listedWalk(planner, walk) ?? []).filter(canMerge);
   return exactPlan(planner, listed) ?? testingPlan(planner, [...walks, ...listed], order, wanted);
 }
 

@@ -48,6 +48,9 @@ export const guessedShare = 0.3;
 /** The lists of several fields multiply. Beyond this number of ranges, the later lists are tested on the keys. */
 const mostRanges = 1_000;
 
+/** So many documents are read sooner than a page of an index that is not in memory. */
+const fewIds = 8;
+
 const nothing: Search = { kind: 'ids', ids: [] };
 
 /** Plans one query, in one turn. It measures each index at most once. */
@@ -177,6 +180,7 @@ export class Planner {
     const ids = listedIds(conjunction);
     let best: Search | undefined = ids && { kind: 'ids', ids };
     let least = ids?.length ?? Number.POSITIVE_INFINITY;
+    if (least <= fewIds) return best;
     for (const fit of fits) {
       if (fit.rangeCount * costs.range >= least) break;
       const hasKeys = fit.rest.length === 0 && this.#hasKeysOf(fit.shape, paths);

@@ -143,6 +143,16 @@ describe('a page under a rule', () => {
     expect(read(eq('team', 1), order, { first: 10 }).counts.documents).toBe(10);
   });
 
+  it('Q23: asks no index for a few listed ids', () => {
+    const reader = { ...counting().reader, index: () => expect.unreachable('the ids are listed') };
+    const filter = all(rule, oneOf('_id', 'i1', 'i2', 'i3', 'none'));
+
+    expect(idsOf(pageOf(reader, { collection: 'things', filter, order: [], first: 10 }).documents)).toEqual([
+      'i1',
+      'i3',
+    ]);
+  });
+
   it('Q23: walks for a frequent condition, and sorts the matches of two rare ones without a walk', () => {
     const frequent = read({ kind: 'gt', path: ['size'], value: 4 }, by('DESC', 'created'), { first: 10 });
     const watched: Filter = { kind: 'exists', path: ['watchers', 'user3'], value: true };
