@@ -6,7 +6,7 @@ import { type GroupedQuery, groupMatches } from '../replica/query/aggregates/gro
 import { checkGroupCount, type Group, type Grouping, readPaths } from '../replica/query/aggregates/grouping.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import type { DocumentKey, DocumentReader } from '../replica/query/indexes/document-reader.ts';
-import { countMatches, matching } from '../replica/query/indexes/query-plan.ts';
+import { asEmptyBatches, countMatches, matching } from '../replica/query/indexes/query-plan.ts';
 import { readPage } from '../replica/query/pages/page.ts';
 import type { Page, PageRequest } from '../replica/query/pages/page-request.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
@@ -94,15 +94,9 @@ export class GuardedReader {
 
   /**
    * All matching documents, in arbitrary order and in batches: the caller may pause after each.
-   * @param paths that the caller reads in them
-   * @throws {BadUserInputError} the filter or a path names a hidden field
+   * @throws {BadUserInputError} the filter names a hidden field
    */
-  *matching(
-    collection: string,
-    filter: Filter | undefined,
-    paths: readonly Path[] = [],
-  ): Generator<readonly StoredDocument[], void, undefined> {
-    checkRead(this.rights, collection, paths);
+  *matching(collection: string, filter: Filter | undefined): Generator<readonly StoredDocument[], void, undefined> {
     const visible = yield* asEmptyBatches(this.visibleFilter(collection, filter));
     for (const matches of matching(this.#reader, collection, visible))
       yield matches.map((document) => shownPart(this.rights, document));
@@ -183,11 +177,4 @@ export class TransactionReader extends GuardedReader {
     this.forgetSearches();
     return super.plans;
   }
-}
-
-/** Does steps within a search, whose caller may pause after each batch. */
-export function* asEmptyBatches<Result>(steps: Steps<Result>): Generator<readonly never[], Result, undefined> {
-  let step = steps.next();
-  for (; !step.done; step = steps.next()) yield [];
-  return step.value;
 }

@@ -6,12 +6,10 @@
 import { PayloadTooLargeError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
 import { isRemnant, rivalStates } from '../replica/crdt/unsettled.ts';
-import type { Steps } from '../replica/environment/turns.ts';
 import { fieldReader, idPath } from '../replica/query/filters/fields.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Path } from '../replica/values/keypath.ts';
-import type { ReadFrom } from './joined-live.ts';
 
 export type RuleFilter =
   | { readonly kind: 'and' | 'or'; readonly filters: readonly RuleFilter[] }
@@ -83,22 +81,6 @@ export function joinedIds(join: Join, match: StoredDocument): readonly string[] 
   if (join.countsDoubtful) return referredIds(match, join.reference);
   const [id, ...others] = valuesAt(match, join.reference);
   return typeof id === 'string' && !isRemnant(match.state) && others.every((other) => other === id) ? [id] : [];
-}
-
-/**
- * The filter that finds the documents for which a rule holds: it has a list of ids for each join.
- * @param find returns the matching documents; all calls must read one version
- */
-export function* filterOfRule(
-  rule: RuleFilter,
-  find: (source: ReadFrom) => Steps<readonly StoredDocument[]>,
-): Steps<Filter> {
-  const lists = new Map<Join, readonly string[]>();
-  for (const join of joinsOf(rule)) {
-    const matches = yield* find({ collection: join.collection, filter: yield* filterOfRule(join.filter, find) });
-    lists.set(join, [...new Set(matches.flatMap((match) => joinedIds(join, match)))]);
-  }
-  return withoutJoins(rule, (join) => ({ kind: 'in', path: pathOfJoin(join), values: lists.get(join) ?? [] }));
 }
 
 /** The error for a search behind a reference that finds more than `limits.liveDocuments` documents. */

@@ -3,10 +3,11 @@
  * L66. Other commits wait for the run at commit. So that run looks behind a reference only at the documents that the
  *      first run found there, and at what changed since.
  */
-import { asEmptyBatches, type GuardedReader } from '../../access/guarded-reader.ts';
+import type { GuardedReader } from '../../access/guarded-reader.ts';
 import type { CollectionDefinition, Definitions } from '../../definitions/definitions.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import { sameFilter } from '../../replica/query/filters/spelling.ts';
+import { asEmptyBatches } from '../../replica/query/indexes/query-plan.ts';
 import type { FilterOfMany } from '../../replica/transaction.ts';
 import { allOf, checkSelection } from '../filters.ts';
 import { type TypedInput, typedFilter } from './filters.ts';

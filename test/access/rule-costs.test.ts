@@ -13,6 +13,7 @@ import { type DocumentReader, indexesOf } from '../../replica/query/indexes/docu
 import { cursorOf } from '../../replica/query/pages/cursor.ts';
 import type { PageRequest } from '../../replica/query/pages/page-request.ts';
 import type { ValueObject } from '../../replica/values/value.ts';
+import { type TypedInput, typedFilter } from '../../resolvers/typed/filters.ts';
 import { idsOf, withoutIndexes } from '../replica/query/store.ts';
 import { scaled } from '../seed.ts';
 import { person } from './rights.ts';
@@ -62,6 +63,12 @@ const listOf = (name: string, request?: Partial<PageRequest>) => (reader: Guarde
   return [idsOf(page.documents), atOnce(page.totalCount())];
 };
 
+const typed = (name: string, where: TypedInput) => (reader: GuardedReader) => {
+  const definition = tracker.get(name);
+  const filter = definition && atOnce(typedFilter(definition, where, { definitions: tracker, reader }));
+  return listOf(name, { filter })(reader);
+};
+
 describe('Q3: a member of two workspaces reads no more documents among 2,000 than among 20', () => {
   const sites = [20, 2_000].map((count) =>
     open({
@@ -84,6 +91,8 @@ describe('Q3: a member of two workspaces reads no more documents among 2,000 tha
     ['issues', listOf('issues'), [['i0', 'i1'], 2]],
     ['the newest comments', listOf('comments', { order: byTime }), [['c1', 'c0'], 2]],
     ['the issues of a workspace of others', listOf('issues', { filter: eq('workspace', 'w9') }), [[], 0]],
+    ['a typed filter with `is`', typed('comments', { issue: { is: { title: { exists: false } } } }), [['c0', 'c1'], 2]],
+    ['a typed filter with `none`', typed('issues', { comments: { none: { at: { gt: 0 } } } }), [['i0'], 1]],
     ['one comment', (reader: GuardedReader) => reader.get('comments', 'c1')?.id, 'c1'],
   ])('for %s', (_, operation, found) => {
     const [few, many] = sites.map(({ cost }) => cost<unknown>('ann', operation));

@@ -44,11 +44,11 @@ export const compileFilter = (filter: Filter | undefined): Predicate =>
   filter === undefined ? () => true : compileWith(filter, undefined);
 
 /** The result of each condition on a missing field, which `not` turns around; undefined: as L6 says. */
-export type IfMissing = boolean | undefined;
+type IfMissing = boolean | undefined;
 
-export const negated = (ifMissing: IfMissing): IfMissing => (ifMissing === undefined ? undefined : !ifMissing);
+const negated = (ifMissing: IfMissing): IfMissing => (ifMissing === undefined ? undefined : !ifMissing);
 
-export function compileWith(filter: Filter, ifMissing: IfMissing): Predicate {
+function compileWith(filter: Filter, ifMissing: IfMissing): Predicate {
   switch (filter.kind) {
     case 'and': {
       const predicates = filter.filters.map((member) => compileWith(member, ifMissing));
@@ -63,7 +63,7 @@ export function compileWith(filter: Filter, ifMissing: IfMissing): Predicate {
       return (document) => !predicate(document);
     }
     case 'certain':
-      return certain<[]>((ifMissing) => compileWith(filter.filter, ifMissing));
+      return certain(filter.filter);
     case 'exists': {
       const read = fieldReader(filter.path);
       const { value } = filter;
@@ -84,19 +84,14 @@ export function compileWith(filter: Filter, ifMissing: IfMissing): Predicate {
  * R1. In a remnant, a condition on a missing field is unknown, and so is its negation.
  * R2. For a document with two creators, the condition must hold for what each of them wrote.
  */
-export function certain<More extends readonly unknown[]>(
-  compile: (ifMissing: IfMissing) => (document: StoredDocument, ...more: More) => boolean,
-): (document: StoredDocument, ...more: More) => boolean {
-  const holds = compile(undefined);
-  let holdsInRemnant: typeof holds | undefined;
-  return (document, ...more) => {
-    if (!isRemnant(document.state)) {
-      return (
-        holds(document, ...more) && rivalStates(document.state).every((state) => holds({ ...document, state }, ...more))
-      );
-    }
-    holdsInRemnant ??= compile(false);
-    return holdsInRemnant(document, ...more);
+function certain(filter: Filter): Predicate {
+  const holds = compileWith(filter, undefined);
+  let holdsInRemnant: Predicate | undefined;
+  return (document) => {
+    if (!isRemnant(document.state))
+      return holds(document) && rivalStates(document.state).every((state) => holds({ ...document, state }));
+    holdsInRemnant ??= compileWith(filter, false);
+    return holdsInRemnant(document);
   };
 }
 
