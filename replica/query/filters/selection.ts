@@ -21,7 +21,7 @@ export interface Selection {
   readonly isWhole: boolean;
 }
 
-/** A reader of stored records. Callers go through `scanned` and `selected` (indexes/scan.ts), which serve any reader. */
+/** A reader of stored records. Callers use `scanned` and `selected` (indexes/scan.ts), which serve any reader. */
 export interface SelectingReader {
   /**
    * The matches of a collection in arbitrary order. They come in batches, some empty; in a view, the caller may pause

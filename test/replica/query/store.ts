@@ -7,9 +7,12 @@ import { applyOperations, documentExists } from '../../../replica/crdt/document.
 import type { DocumentState } from '../../../replica/crdt/document-node.ts';
 import type { Writer } from '../../../replica/crdt/version.ts';
 import { DocumentDraft } from '../../../replica/crdt/writes.ts';
+import { everything, type Selection } from '../../../replica/query/filters/selection.ts';
+import { withoutHidden } from '../../../replica/query/hidden-fields.ts';
 import type { DocumentKey, DocumentReader } from '../../../replica/query/indexes/document-reader.ts';
 import type { IndexField } from '../../../replica/query/indexes/index-fields.ts';
 import type { IndexShape } from '../../../replica/query/indexes/index-shape.ts';
+import { matchesAmong } from '../../../replica/query/indexes/scan.ts';
 import type { SortedIndex } from '../../../replica/query/indexes/sorted-index.ts';
 import type { DocumentChange } from '../../../replica/query/live/result-change.ts';
 import type { StoredDocument } from '../../../replica/query/stored-document.ts';
@@ -71,6 +74,16 @@ export class Store implements DocumentReader {
 
   all(collection: string): Iterable<StoredDocument> {
     return this.#shown.get(collection)?.values() ?? [];
+  }
+
+  /** As a table does, it leaves out the fields that the selection does not name. */
+  select(collection: string, id: string, selection: Selection): StoredDocument | undefined {
+    return matchOf(this.get(collection, id), selection);
+  }
+
+  *scan(collection: string, selection: Selection): Iterable<readonly StoredDocument[]> {
+    for (const documents of matchesAmong(this.all(collection), everything))
+      yield documents.flatMap((document) => matchOf(document, selection) ?? []);
   }
 
   collections(): Iterable<string> {
@@ -136,6 +149,14 @@ export class Store implements DocumentReader {
     }
     return draft.state;
   }
+}
+
+function matchOf(whole: StoredDocument | undefined, { fields, isMatch, isWhole }: Selection) {
+  if (whole === undefined) return undefined;
+  const others = fields && [...(whole.state.root.map?.keys() ?? [])].filter((key) => !fields.includes(key));
+  const part = withoutHidden(whole, others?.map((key) => [key]) ?? []);
+  if (!isMatch(part)) return undefined;
+  return isWhole ? whole : part;
 }
 
 const writer = (number: number): Writer => ({
