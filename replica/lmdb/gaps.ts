@@ -1,43 +1,50 @@
 /**
  * Q83. Ascending keys fill the pages of a table, wherever they go. LMDB leaves a page full only if the key that splits
  * it is its last one. So the few records that follow a gap in the same page would leave each page half empty, while
- * they move on from one to the next. A transaction takes them out before it fills the gap, and puts them back after.
+ * they move on from one to the next. A transaction ends the page at the gap, with a record that it removes again.
  */
 import type { Table, Write } from './store.ts';
 
 /** So many keys in one gap are worth it: some dozen pages. */
 const runKeys = 256;
-/** A split leaves at most half of a page behind the new key. */
-const liftedBytes = 2_048;
-/** What LMDB needs for a record besides its key and value. */
-const nodeBytes = 10;
+/** These go first. Otherwise the page before the gap may be so empty that LMDB joins it with the next one again. */
+const leadingKeys = 64;
+/** The key and value of a record of which two fill a page of 4 KiB. LMDB keeps a larger value in a page of its own. */
+const fenceBytes = 2_020;
 
-/** The same writes, within others that change nothing. @param writes all writes of a transaction to the table */
-export function fillingPages(table: Table, writes: readonly Write[]): readonly Write[] {
-  const lifted = new Map<string, Write>();
-  for (let at = 0; at < writes.length; at += runKeys) {
-    const [first, last] = [writes[at]?.[1], writes[at + runKeys - 1]?.[1]];
-    if (first === undefined || last === undefined || first.compare(last) >= 0) continue;
-    for (const record of recordsBehind(table, first, last)) lifted.set(record[1].toString('latin1'), record);
-  }
-  const records = [...lifted.values()];
-  // A record that the transaction writes must not get its former value back.
-  const [least] = records.map(([, key]) => key).sort(Buffer.compare);
-  if (least === undefined) return writes;
-  for (const [, key] of writes) if (key.compare(least) >= 0) lifted.delete(key.toString('latin1'));
-  return [...records.map(([, key]): Write => [table, key, undefined]), ...writes, ...lifted.values()];
+/** Writes that go between the same two records. */
+interface Run {
+  readonly from: number;
+  last: Buffer;
 }
 
-/** The first records after two keys; none unless the table has no record from the one to the other. */
-function recordsBehind(table: Table, first: Buffer, last: Buffer): readonly Write[] {
-  const records: Write[] = [];
-  let bytes = 0;
-  for (const key of table.getKeys({ start: first })) {
-    if (key.compare(last) <= 0) break;
-    const value = table.getBinaryFast(key);
-    bytes += nodeBytes + key.length + (value?.length ?? 0);
-    if (value === undefined || bytes > liftedBytes) break;
-    records.push([table, key, table.getBinary(key)]);
+/** The same writes, among others that change nothing. @param writes of documents, whose keys are text */
+export function fillingPages(table: Table, writes: readonly Write[]): readonly Write[] {
+  const all = [...writes];
+  for (const { from, last } of runsIn(table, writes).reverse()) {
+    // No text has this byte.
+    const [first, second] = [Buffer.concat([last, Buffer.of(0xff)]), Buffer.concat([last, Buffer.of(0xff, 0xff)])];
+    const value = Buffer.alloc(fenceBytes - second.length);
+    // No page has room for both and a record before them, so a page begins with one of them.
+    all.splice(from + leadingKeys, 0, [table, first, value], [table, second, value], [table, first, undefined]);
+    all.push([table, second, undefined]);
   }
-  return records;
+  return all;
+}
+
+/** Those that are long, in their order. It looks only at some keys: a wrong guess costs only room. */
+function runsIn(table: Table, writes: readonly Write[]): Run[] {
+  const runsByNext = new Map<string, Run>();
+  for (let from = 0; from < writes.length && writes.length >= runKeys; from += runKeys) {
+    const isLong = from + runKeys <= writes.length;
+    const [first, last] = [writes[from]?.[1], writes.at(isLong ? from + runKeys - 1 : -1)?.[1]];
+    if (first === undefined || last === undefined || first.compare(last) > 0) continue;
+    const [next] = table.getKeys({ start: first, limit: 1 });
+    if (next === undefined || next.compare(last) <= 0) continue;
+    const name = next.toString('latin1');
+    const run = runsByNext.get(name);
+    if (run !== undefined) run.last = last;
+    else if (isLong) runsByNext.set(name, { from, last });
+  }
+  return [...runsByNext.values()];
 }

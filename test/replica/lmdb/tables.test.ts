@@ -86,15 +86,18 @@ describe('Q83: documents in the order of their keys', () => {
     Array.from({ length: 1_000 }, (_, at) => documentOf('cars', String(10_000 + from + at), state));
   const people = ['ann', 'bob', 'cy'].map((id) => documentOf('people', id, Buffer.from(id)));
 
-  it('fill their pages, although another collection follows them', async () => {
+  it.each([3, 25, 40, 200])('fill their pages, although %i documents of another collection follow', async (count) => {
+    const others = Array.from({ length: count }, (_, at) => documentOf('people', `${at}`, Buffer.alloc(80, 3)));
     const path = await newPath();
     await using disk = await underTest(path);
     const table = disk.tables.begin();
-    for (const documents of [people, carsFrom(0), carsFrom(1_000)])
+    for (const documents of [others, carsFrom(0), carsFrom(1_000)])
       await table.write({ documents, origins, runs: [], whole });
     await disk[Symbol.asyncDispose]();
 
-    expect((2_000 * state.length) / (await leafBytesOf(path, 'kept-states'))).toBeGreaterThan(0.75);
+    // With their keys and checksums. Pages that are split in the middle are less than two thirds full.
+    const bytes = 2_000 * (state.length + 16) + (80 + 16) * count;
+    expect(bytes / (await leafBytesOf(path, 'kept-states'))).toBeGreaterThan(0.75);
   });
 
   it('leave the documents behind them as the transaction has them', async () => {
