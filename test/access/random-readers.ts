@@ -50,8 +50,18 @@ const fieldsOf = ({ secret, pin, likes }: HiddenFrom) => ({
 /** Only the admin reads and writes these. */
 const shares = collection('Share', { item: reference('items', { reverse: 'shares' }), user: string() });
 
+/** The keys of one have a hidden field. */
+const indexes = [
+  ['owner', 'team', 'text'],
+  ['team', 'secret'],
+  ['members', 'text'],
+] as const;
+
 export const itemsWithoutRules = checkDefinitions(
-  defineCollections({ items: collection('Item', fieldsOf({}), { search: ['note', 'text', 'profile.name'] }), shares }),
+  defineCollections({
+    items: collection('Item', fieldsOf({}), { search: ['note', 'text', 'profile.name'], indexes }),
+    shares,
+  }),
 );
 
 const own = { owner: { eq: claim('sub') } };

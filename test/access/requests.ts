@@ -121,13 +121,14 @@ const pages = fc
     orderBy: orders,
     first: sizes,
     last: sizes,
+    offset: sizes,
     cursor: fc.option(anyId, { nil: undefined, freq: 2 }),
   })
   .map(
-    ({ cursor, ...variables }): Request => ({
-      query: `query ($where: Filter, $search: String, $orderBy: [Order!], $first: Int, $last: Int, $after: String) {
-      documents(collection: "items", where: $where, search: $search, orderBy: $orderBy, first: $first, last: $last, after: $after) { ${page} } }`,
-      variables,
+    ({ cursor, offset, ...variables }): Request => ({
+      query: `query ($where: Filter, $search: String, $orderBy: [Order!], $first: Int, $last: Int, $offset: Int, $after: String) {
+      documents(collection: "items", where: $where, search: $search, orderBy: $orderBy, first: $first, last: $last, offset: $offset, after: $after) { ${page} } }`,
+      variables: variables.last === undefined ? { ...variables, offset } : variables,
       cursor: cursor === undefined ? undefined : { id: cursor, order: orderOf(variables.orderBy) },
     }),
   );
