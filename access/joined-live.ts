@@ -79,8 +79,8 @@ export interface JoinedOptions<Definition, Change> {
   readonly next: (event: LiveEvent<Change>) => void;
   /** The definition cannot be read any more. */
   readonly ended: (error: Error) => void;
-  /** @see OpenLiveQuery.since */
-  readonly isVisible?: Predicate;
+  /** Opens a judge of the present version, for the reasons why documents left. @see OpenLiveQuery.since */
+  readonly judge?: () => { readonly isVisible: Predicate } & Disposable;
 }
 
 type Tokened = Pick<LiveEvent, 'token'>;
@@ -124,7 +124,8 @@ export class JoinedLiveQuery<Definition, Change extends Following> implements Op
 
   since(missed: LiveEvent<Change>): LiveEvent<Change> | undefined {
     this.#refresh();
-    return this.#live.since(missed, this.#options.isVisible);
+    using judge = this.#options.judge?.();
+    return this.#live.since(missed, judge?.isVisible);
   }
 
   preferAsBase(): void {

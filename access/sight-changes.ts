@@ -25,7 +25,7 @@ interface Link extends Watch {
   readonly isBehind: boolean;
 }
 
-/** The most documents that are read for the filter of a link. With more, it hears of all writes to its collection. */
+/** A few times so many documents are read for a link's filter. With more, it hears of all writes to its collection. */
 const listedForLink = 1_000;
 
 /** Watches what the rule of a collection says to one reader. */
@@ -58,7 +58,8 @@ export class WatchedSight implements Disposable {
 
   /** Most writes leave the fields that the rule reads as they are. */
   #mayTurn({ collection, before, after }: DocumentChange): boolean {
-    if (before === undefined || after === undefined || isUnsettled(before.state) || isUnsettled(after.state)) return true;
+    if (before === undefined || after === undefined || isUnsettled(before.state) || isUnsettled(after.state))
+      return true;
     return this.#fields.get(collection)?.some((field) => mayDifferAt([field])(before.state, after.state)) ?? true;
   }
 

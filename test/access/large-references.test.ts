@@ -37,9 +37,9 @@ async function openWith(projects: number, turnMilliseconds: number): Promise<Api
 describe('A14: a rule that follows a reference', () => {
   let api: Api;
   beforeAll(async () => {
-    api = await openWith(4_000, 0);
+    api = await openWith(8_000, 0);
     // With fewer notes than projects, a query would test each note instead.
-    const all = Array.from({ length: 4_000 }, () => ({ project: 'gone' }));
+    const all = Array.from({ length: 8_000 }, () => ({ project: 'gone' }));
     const upsert = 'mutation ($all: [JSON!]!) { upsertMany(collection: "notes", documents: $all) { __typename } }';
     await api.as(operator).run(upsert, { all });
   });
@@ -121,7 +121,7 @@ describe('A14: a rule that follows a reference', () => {
     await api.as(operator).run('mutation { removeProject(id: "p2") { __typename } }');
 
     const { documents, hasMore, token } = atOnce(steps);
-    expect([documents.map(({ id }) => id), hasMore]).toEqual([['one', 'two'], true]);
+    expect([documents.map(({ id }) => id).sort(), hasMore]).toEqual([['one', 'two'], true]);
     expect(atOnce(replica.changes({ ...request, after: token }))).toMatchObject({ documents: [], removed: ['two'] });
     expect(api.replica.counters.liveQueries).toBe(0);
   });
@@ -137,7 +137,7 @@ it('A14: a live list is refused if its rule holds for too many documents behind 
   expect(await owner.run('{ changes(collection: "notes") { documents { _id } } }')).toEqual({
     changes: { documents: [{ _id: 'one' }, { _id: 'two' }] },
   });
-  await using watched = await owner.subscribe('subscription { note(id: "one") { document { _id } } }');
-  expect(await watched.next()).toEqual({ note: { document: { _id: 'one' } } });
+  await using watched = await owner.subscribe('subscription { note(id: "one") { note { _id } } }');
+  expect(await watched.next()).toEqual({ note: { note: { _id: 'one' } } });
   expect(await owner.run('{ note(id: "one") { _id } }')).toEqual({ note: { _id: 'one' } });
 }, 120_000);

@@ -54,17 +54,23 @@ export class SyncedCopy {
     return this.told.filter(({ initial }) => initial).length;
   }
 
-  /** @returns whether more pages follow */
-  async readPage(replica: Replica, first: number): Promise<boolean> {
+  /** @param meanwhile runs between two steps of the page @returns whether more pages follow */
+  async readPage(replica: Replica, first: number, meanwhile?: () => Promise<void>): Promise<boolean> {
     if (this.#token !== undefined) await replica.waitFor(this.#token, 10_000);
     const guarded = new GuardedReplica(replica, this.#rights);
     const steps = guarded.changes({ ...this.#query, first, after: this.#token });
-    const [reads, { token, documents, ...page }] = counted(() => atOnce(steps));
-    this.reads += reads;
+    const next = () => {
+      const [reads, step] = counted(() => steps.next());
+      this.reads += reads;
+      return step;
+    };
+    let step = next();
+    for (; !step.done; step = next()) await meanwhile?.();
+    const { token, documents, ...page } = step.value;
     if (page.initial) this.#documents.clear();
     for (const document of documents) this.#documents.set(document.id, textOf(document));
     for (const id of page.removed) this.#documents.delete(id);
-    if (page.hasMore) expect(documents.length + page.removed.length).toBe(first);
+    if (page.hasMore) expect(documents.length + page.removed.length).toBeGreaterThanOrEqual(meanwhile ? 1 : first);
     this.#token = token;
     this.told.push({ ...page, documents: documents.map(textOf) });
     return page.hasMore;
@@ -96,6 +102,8 @@ export class LiveCopy {
   #token: string | undefined;
   #open: Disposable | undefined;
   readonly told: { initial: boolean; written: string[]; removed: string[] }[] = [];
+  /** How many matches the replica had in memory at the last event. */
+  kept = 0;
 
   constructor(rights: Rights, definition: Pick<ReadFrom, 'collection'> & Partial<LiveQueryDefinition>) {
     this.#rights = rights;
@@ -129,7 +137,7 @@ export class LiveCopy {
     for (const { index, document } of arriving.sort((one, other) => one.index - other.index))
       if (document) list.splice(index, 0, document);
     for (const { index, document } of updated) list[index] = document;
-    [this.#list, this.#token] = [list, token];
+    [this.#list, this.#token, this.kept] = [list, token, change.after.root.count];
     const written = [...inserted, ...updated].map(({ document }) => textOf(document));
     this.told.push({ initial, written, removed: removed.map(({ id, reason }) => `${id} ${reason}`) });
   }

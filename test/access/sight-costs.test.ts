@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { rightsByRules } from '../../access/rules.ts';
 import { type Api, openApi } from '../schema/api.ts';
 import { searchesOf } from '../schema/turns-of-search.ts';
-import { person } from './rights.ts';
+import { operator, person } from './rights.ts';
 import { counted, eq, LiveCopy, SyncedCopy } from './sight-clients.ts';
 import { commit, many, put, rightsIn, trackerWith, type Write } from './sight-tracker.ts';
 
@@ -54,12 +54,47 @@ describe('changes', () => {
     },
   );
 
+  it.each(['issues', 'comments'])('L69: of %s lead to a right copy if access changes within a page', async (name) => {
+    await write(joins('large'));
+    const copy = new SyncedCopy(rights, name);
+    const writes = [
+      leaves('small'),
+      put('issues', 'large 500', { workspace: 'next' }),
+      joins('next'),
+      put('issues', 'large 3'),
+      leaves('large'),
+      put('issues', 'large 4', { workspace: 'next' }),
+      joins('small'),
+      joins('large'),
+    ].flatMap((one) => [one, put('issues', 'large 9', { rank: 9 })]);
+    const meanwhile = () => write(...writes.splice(0, 1));
+
+    for (let hasMore = true; hasMore || writes.length > 0; ) {
+      hasMore = await copy.readPage(api.replica, 150, meanwhile);
+      await meanwhile();
+    }
+    await copy.sync(api.replica, 150);
+
+    copy.check(api.replica);
+    expect(copy.beginnings).toBe(1);
+  });
+
+  it('Q43: begin anew once if a membership is evicted, and go on from there', async () => {
+    const copy = new SyncedCopy(rights, 'issues');
+    await write(joins('next'));
+    await copy.sync(api.replica, 7);
+
+    await api.as(operator).run('mutation { evict(collection: "memberships", id: "ann in small") { __typename } }');
+    expect(await copy.sync(api.replica, 7)).toEqual({ documents: 20, removed: 0 });
+    await write(put('issues', 'small 0'), put('issues', 'next 0'));
+
+    expect(await copy.sync(api.replica, 7)).toEqual({ documents: 0, removed: 1 });
+    copy.check(api.replica);
+    expect(copy.beginnings).toBe(2);
+  });
+
   it('L54: with a filter cost what matches, for a reader of everything too', async () => {
-    const copy = new SyncedCopy(
-      rightsByRules(definitions)({ ...person('admin'), isAdmin: true }),
-      'issues',
-      eq('workspace', 'next'),
-    );
+    const copy = new SyncedCopy(rightsByRules(definitions)(operator), 'issues', eq('workspace', 'next'));
     expect(await copy.sync(api.replica, 5)).toEqual({ documents: 20, removed: 0 });
     expect(copy.reads).toBeLessThan(200);
   });
@@ -82,6 +117,18 @@ describe('a live query', () => {
       { written: { length: 1 } },
       { removed: [expect.stringContaining('ACCESS_LOST')] },
     ]);
+    live.disconnect();
+  });
+
+  it('L71: of a board reads only its window when the member joins the workspace', async () => {
+    const order = [{ path: ['rank'], direction: 'ASC' }] as const;
+    const live = new LiveCopy(rights, { collection: 'issues', filter: eq('workspace', 'large'), order, first: 5 });
+    live.connect(api.replica);
+
+    await write(joins('large'));
+
+    live.check(api.replica);
+    expect(live.kept).toBeLessThan(100);
     live.disconnect();
   });
 

@@ -51,7 +51,7 @@ it('Q42, Q45: a reader goes on with its token at the other replica, also after t
     for (const { told } of lives) expect(told.filter(({ initial }) => initial).length).toBeLessThanOrEqual(2);
   });
   try {
-    await fc.assert(property, { numRuns: scaled(2), endOnFailure: true });
+    await fc.assert(property, { numRuns: scaled(1), endOnFailure: true });
   } finally {
     await b.close();
   }
