@@ -185,7 +185,7 @@ export const limits = {
   auditedNameCharacters: 200,
   /**
    * The cost of one client's operations in a minute: 10,000 objects or 1,000 writes a second. Half of it, which a
-   * client may use at once, is an import of 25,000 rows, or a first sync of 250,000.
+   * client may use at once, is an import of 25,000 rows, or a first sync of 100,000.
    */
   clientCostPerMinute: 600_000,
   /** The part of it that a client may use at once, as for an import: the rest becomes available evenly. */
