@@ -10,6 +10,7 @@ import { Server } from '../../cli/client/server.ts';
 import { command as importing } from '../../cli/commands/import.ts';
 import { batchesOf, type Place } from '../../cli/import/batches.ts';
 import { DocumentSorter, type Outgoing } from '../../cli/import/document-sorter.ts';
+import { importFile } from '../../cli/import/import-file.ts';
 import { limits } from '../../common/limits.ts';
 import { scaled } from '../seed.ts';
 import { openServer, type TestServer } from '../servers/tideline.ts';
@@ -95,7 +96,7 @@ it('Q82: continues after any batch with all that is left, and adds no document t
   );
 });
 
-it('Q81: writes a large file in the order of ids, and reports by its lines', async () => {
+it('Q81: writes a large file in the order of ids unless it must keep its own, and reports by its lines', async () => {
   const path = join(folder, 'large.ndjson');
   const lines = ['{"_id":"c","n":1,"m":1}', '{"_id":"b","__proto__":1}', '{"_id":"a"}', '{"_id":"c","n":2}', '[]'];
   await writeFile(path, `${lines.join('\n')}\n${' '.repeat(limits.importSortedBytes)}`);
@@ -109,11 +110,18 @@ it('Q81: writes a large file in the order of ids, and reports by its lines', asy
 
   const { code, stderr } = await run('all');
   await run('rest', '--from-id', 'bb');
+  const work = { path, url: `${server.url}/graphql`, idField: undefined, batchDocuments: 1, from: 1, to: 3 };
+  const stopped = new AbortController().signal;
+  vi.spyOn(console, 'log').mockImplementation(() => {});
+  vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  onTestFinished(() => void vi.restoreAllMocks());
+  await importFile({ ...work, collection: 'kept', keepOrder: true, stopped, commandFrom: String });
 
   expect(code).toBe(1);
   expect(stderr).toMatch(/rejected: line 5: NOT_SENT/);
   expect(stderr).toMatch(/rejected: line 2, _id b: BAD_USER_INPUT/);
   expect(stderr).toMatch(/line 4 has the _id "c" of line 1/);
   expect(await asWritten('all')).toEqual([{ _id: 'a' }, { _id: 'c', n: 2, m: 1 }]);
+  expect(await asWritten('kept')).toEqual([{ _id: 'c', n: 1, m: 1 }, { _id: 'a' }]);
   expect(await asWritten('rest')).toEqual([{ _id: 'c', n: 2, m: 1 }]);
 });

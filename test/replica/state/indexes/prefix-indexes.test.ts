@@ -261,10 +261,13 @@ const emptied: Parameters<typeof play> = [
 describe('P91: the indexes of a prefix', () => {
   it('have what the documents have, or are not there, whatever happens to disk and process', () => {
     const steps = fc.array(step, { maxLength: 60, size: 'max' });
-    fc.assert(fc.property(fc.constantFrom(0, 20_000, 1_000_000), steps, play), {
-      numRuns: scaled(300),
-      examples: [emptied],
-    });
+    fc.assert(
+      fc.property(fc.constantFrom(0, 20_000, 1_000_000), steps, (bytes, all) => play(bytes, all)),
+      {
+        numRuns: scaled(300),
+        examples: [emptied],
+      },
+    );
   });
 
   it('Q80: are the same if their changes are pending meanwhile', () => {
