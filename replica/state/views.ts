@@ -17,7 +17,7 @@ import { SmallSet } from '../query/structures/small-set.ts';
 import type { Path } from '../values/keypath.ts';
 import type { View } from '../view.ts';
 import { DocumentMap } from './prefix/document-map.ts';
-import { inRanges, type MatchesInRange, type States, withReplaced } from './prefix/states.ts';
+import { type IdRange, inRanges, type MatchesInRange, type States, throughLayer } from './prefix/states.ts';
 
 /** Whether a document is hidden from readers, as some states have it. */
 export type Hides = (collection: string, id: string, states: Pick<States, 'state'>) => boolean;
@@ -70,12 +70,13 @@ export class CurrentReader implements DocumentReader {
   }
 
   scan(collection: string, selection: Selection): Iterable<readonly StoredDocument[]> {
-    return inRanges((after) => this.range(collection, after, selection));
+    return inRanges(collection, (range) => this.range(range, selection));
   }
 
   /** @see States.range */
-  range(collection: string, after: string, selection: Selection): MatchesInRange {
-    const { matches, last } = this.#states.range(collection, after, observedSelection(collection, selection));
+  range(range: IdRange, selection: Selection): MatchesInRange {
+    const { collection } = range;
+    const { matches, last } = this.#states.range(range, observedSelection(collection, selection));
     return { matches: matches.filter(({ id }) => !this.#hides(collection, id, this.#states)), last };
   }
 
@@ -225,11 +226,10 @@ export class OpenView implements View {
 
   /** Q4. It may go on in later turns, as each range is read in one. */
   scan(collection: string, selection: Selection): Iterable<readonly StoredDocument[]> {
-    return inRanges((after) => {
+    const present = (range: IdRange) => this.#current.range(range, selection);
+    return inRanges(collection, (range) => {
       this.#check();
-      const present = this.#current.range(collection, after, selection);
-      const changed = this.version.kept.idsBetween(collection, after, present.last);
-      return withReplaced(present, changed, (id) => this.select(collection, id, selection));
+      return throughLayer(this.version.kept, range, present, (id) => this.select(collection, id, selection));
     });
   }
 

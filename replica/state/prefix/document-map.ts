@@ -70,10 +70,15 @@ export class DocumentMap<Value> {
   }
 
   /**
-   * The ids that come after one and up to another, in their order.
+   * The ids that come after one and up to another, in their order: at most `limit`.
    * @param after '': from the first on @param last undefined: up to the end
    */
-  idsBetween(collection: string, after: string, last: string | undefined): readonly string[] {
+  idsBetween(
+    collection: string,
+    after: string,
+    last: string | undefined,
+    limit = Number.POSITIVE_INFINITY,
+  ): readonly string[] {
     const values = this.#collections?.get(collection);
     if (values === undefined) return [];
     let sorted = this.#sorted?.get(collection);
@@ -86,9 +91,13 @@ export class DocumentMap<Value> {
     }
     const { ids } = sorted;
     const countUpTo = (id: string) => partitionPoint(0, ids.length, (at) => compareStrings(ids[at] ?? '', id) <= 0);
-    return ids
-      .slice(countUpTo(after), last === undefined ? ids.length : countUpTo(last))
-      .filter((id) => values.has(id));
+    const end = last === undefined ? ids.length : countUpTo(last);
+    const found: string[] = [];
+    for (let at = countUpTo(after); at < end && found.length < limit; at += 1) {
+      const id = ids[at];
+      if (id !== undefined && values.has(id)) found.push(id);
+    }
+    return found;
   }
 
   ofCollection(collection: string): Iterable<readonly [string, Value]> {

@@ -13,7 +13,7 @@ import type { Selection } from '../../query/filters/selection.ts';
 import { ifMatch } from '../../query/indexes/scan.ts';
 import { type StoredDocument, storedDocument } from '../../query/stored-document.ts';
 import { DocumentMap } from './document-map.ts';
-import { type MatchesInRange, type States, withReplaced } from './states.ts';
+import { type IdRange, type MatchesInRange, type States, throughLayer } from './states.ts';
 
 /** What one transaction does to one document. */
 interface Laid {
@@ -165,10 +165,9 @@ export class Overlay implements States {
     return ifMatch(storedDocument(collection, id, this.state(collection, id)), selection);
   }
 
-  range(collection: string, after: string, selection: Selection): MatchesInRange {
-    const beneath = this.#base.range(collection, after, selection);
-    const ids = this.#layers.idsBetween(collection, after, beneath.last);
-    return withReplaced(beneath, ids, (id) => this.select(collection, id, selection));
+  range(range: IdRange, selection: Selection): MatchesInRange {
+    const beneath = (part: IdRange) => this.#base.range(part, selection);
+    return throughLayer(this.#layers, range, beneath, (id) => this.select(range.collection, id, selection));
   }
 
   *collections(): Iterable<string> {

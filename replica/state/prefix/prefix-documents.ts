@@ -18,7 +18,7 @@ import { compareStrings, sortStrings } from '../../values/value.ts';
 import { PrefixIndexes } from '../indexes/prefix-indexes.ts';
 import { DocumentMap } from './document-map.ts';
 import { RecentDocuments } from './recent-documents.ts';
-import { type MatchesInRange, type States, withReplaced } from './states.ts';
+import { type IdRange, isUpTo, type MatchesInRange, type States, throughLayer } from './states.ts';
 import { decoded, partlyDecoded, walkRange } from './stored-records.ts';
 
 /** Ids that are read from the table at a time. */
@@ -89,9 +89,16 @@ export class PrefixDocuments implements States {
    * with the same matches then hold each of them once.
    * @throws as `state` does
    */
-  range(collection: string, after: string, selection: Selection): MatchesInRange {
+  range(range: IdRange, selection: Selection): MatchesInRange {
+    const matchOf = (id: string) => this.select(range.collection, id, selection);
+    const atRest = (part: IdRange) => this.#rangeAtRest(part, selection);
+    return throughLayer(this.#changed, range, (part) => throughLayer(this.#given, part, atRest, matchOf), matchOf);
+  }
+
+  #rangeAtRest(range: IdRange, selection: Selection): MatchesInRange {
+    const { collection } = range;
     const stored: StoredDocument[] = [];
-    const last = walkRange(this.table, collection, after, (id, bytes) => {
+    const last = walkRange(this.table, range, (id, bytes) => {
       if (this.#unwritten(collection, id)) return;
       const state =
         partlyDecoded(collection, id, bytes, selection.fields) ??
@@ -102,8 +109,7 @@ export class PrefixDocuments implements States {
     // After the walk, because a test may read other documents.
     const found = stored.filter((document) => selection.isMatch(document));
     const matches = selection.isWhole ? found.flatMap((match) => this.#kept(match, selection) ?? []) : found;
-    const unwritten = this.#unwrittenBetween(collection, after, last);
-    return withReplaced({ matches, last }, unwritten, (id) => this.select(collection, id, selection));
+    return { matches, last };
   }
 
   /**
@@ -113,7 +119,7 @@ export class PrefixDocuments implements States {
   *check(): Steps<void> {
     for (const collection of this.table.collections())
       for (let after: string | undefined = ''; after !== undefined; ) {
-        after = walkRange(this.table, collection, after, (_, bytes) => checkDocumentFormat(bytes));
+        after = walkRange(this.table, { collection, after, upTo: undefined }, (_, bytes) => checkDocumentFormat(bytes));
         yield;
       }
     let removals = 0;
@@ -147,7 +153,7 @@ export class PrefixDocuments implements States {
     const both = [this.table, this.table.removals].map((records) => this.#idsAfter(collection, after, records));
     const [last] = sortStrings(both.flatMap(({ last }) => last ?? []));
     const ids = [...new Set(both.flatMap(({ ids }) => ids))];
-    return { ids: ids.filter((id) => last === undefined || compareStrings(id, last) <= 0), last };
+    return { ids: ids.filter((id) => isUpTo(id, last)), last };
   }
 
   /** As `state`, but the document does not come into memory, nor stay there longer. */
@@ -252,21 +258,17 @@ export class PrefixDocuments implements States {
   #idsAfter(collection: string, after: string, records: RecordsByDocument<unknown>): SomeIds {
     const atRest = records.ids(collection, after, idsAtOnce);
     const last = atRest.length < idsAtOnce ? undefined : atRest.at(-1);
-    return { ids: merged(atRest, this.#unwrittenBetween(collection, after, last)), last };
+    const unwritten = [this.#changed, this.#given].flatMap((layer) => layer.idsBetween(collection, after, last));
+    return { ids: merged(atRest, unwritten), last };
   }
 
   #atRest(collection: string, id: string): DocumentState | undefined {
     const bytes = this.table.get(collection, id);
     return bytes && decoded(collection, id, bytes);
   }
-
-  /** @see DocumentMap.idsBetween */
-  #unwrittenBetween(collection: string, after: string, last: string | undefined): readonly string[] {
-    return merged(this.#changed.idsBetween(collection, after, last), this.#given.idsBetween(collection, after, last));
-  }
 }
 
-/** Both sorted; what is in both comes once. */
+/** Sorted, each once. @param some are sorted */
 function merged(some: readonly string[], others: readonly string[]): readonly string[] {
   if (others.length === 0) return some;
   return sortStrings([...new Set([...some, ...others])]);

@@ -6,6 +6,8 @@
 import type { DocumentState } from '../../crdt/document-node.ts';
 import type { Selection } from '../../query/filters/selection.ts';
 import type { StoredDocument } from '../../query/stored-document.ts';
+import { compareStrings } from '../../values/value.ts';
+import type { DocumentMap } from './document-map.ts';
 
 /** Document states, including those of hidden documents. */
 export interface States {
@@ -13,48 +15,63 @@ export interface States {
   state(collection: string, id: string): DocumentState | undefined;
   /** A document, if it exists and matches. */
   select(collection: string, id: string, selection: Selection): StoredDocument | undefined;
-  /** @param after '': from the first on */
-  range(collection: string, after: string, selection: Selection): MatchesInRange;
+  /** The matches at the beginning of a range: as far as one step gets. */
+  range(range: IdRange, selection: Selection): MatchesInRange;
   collections(): Iterable<string>;
 }
 
-/** The matches whose ids come after one and up to `last`, or to the end of the collection if that is undefined. */
+export interface IdRange {
+  readonly collection: string;
+  /** '': from the first on. */
+  readonly after: string;
+  /** Undefined: up to the end. */
+  readonly upTo: string | undefined;
+}
+
+/** The matches of a range up to `last`, or to the end of the collection if that is undefined. */
 export interface MatchesInRange {
   /** In arbitrary order. */
   readonly matches: readonly StoredDocument[];
   readonly last: string | undefined;
 }
 
+export const isUpTo = (id: string, last: string | undefined): boolean =>
+  last === undefined || compareStrings(id, last) <= 0;
+
+/** The most documents of one layer that a step tests. */
+const testedAtOnce = 256;
+
 /**
- * A range as a layer above shows it.
- * @param ids of the layer's documents in the range @param matchOf returns one of these, if it matches
+ * Reads a range as a layer shows it.
+ * @param beneath reads a range without the layer @param matchOf returns a document of the layer, if it matches
  */
-export function withReplaced(
-  beneath: MatchesInRange,
-  ids: readonly string[],
+export function throughLayer(
+  layer: DocumentMap<unknown>,
+  range: IdRange,
+  beneath: (range: IdRange) => MatchesInRange,
   matchOf: (id: string) => StoredDocument | undefined,
 ): MatchesInRange {
-  if (ids.length === 0) return beneath;
-  const replaced = new Set(ids);
-  const matches = beneath.matches.filter(({ id }) => !replaced.has(id));
+  const { collection, after, upTo } = range;
+  const ids = layer.idsBetween(collection, after, upTo, testedAtOnce);
+  if (ids.length === 0) return beneath(range);
+  const { matches: all, last } = beneath({ collection, after, upTo: ids[testedAtOnce - 1] ?? upTo });
+  const matches = all.filter(({ id }) => !layer.has(collection, id));
   for (const id of ids) {
+    if (!isUpTo(id, last)) break;
     const match = matchOf(id);
     if (match) matches.push(match);
   }
-  return { matches, last: beneath.last };
+  return { matches, last };
 }
 
-/** The most matches of a batch. A range has more if many of its documents are not in the table yet. */
-const matchesAtOnce = 512;
-
-/** Reads one range after the other, and yields their matches in batches, some empty. */
+/** Reads a collection, and yields the matches of one step after the other. */
 export function* inRanges(
-  rangeAfter: (after: string) => MatchesInRange,
+  collection: string,
+  read: (range: IdRange) => MatchesInRange,
 ): Generator<readonly StoredDocument[], void, undefined> {
   for (let after: string | undefined = ''; after !== undefined; ) {
-    const { matches, last } = rangeAfter(after);
-    for (let from = 0; from === 0 || from < matches.length; from += matchesAtOnce)
-      yield matches.slice(from, from + matchesAtOnce);
+    const { matches, last } = read({ collection, after, upTo: undefined });
+    yield matches;
     after = last;
   }
 }

@@ -5,35 +5,39 @@ import { decodeDocument } from '../../codec/document-codec.ts';
 import { PartialDecoder } from '../../codec/partial-decoder.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import type { DocumentTable } from '../../table/table.ts';
+import { type IdRange, isUpTo } from './states.ts';
 
-/** A range ends at the record that reaches this size: a millisecond or two, if all of its records are decoded. */
-const rangeBytes = 48 * 1024;
+/** A step ends at the record that reaches this size: a millisecond or two, if all of its records are decoded. */
+const stepBytes = 64 * 1024;
+/** A record costs as much as so many of its bytes, however small it is. */
+const recordBytes = 100;
 
 /**
- * Visits the records of one range.
+ * Visits the first records of a range.
  * @param visit gets bytes that are valid until it returns, and reads no table
- * @returns the range's last id; undefined if it reaches the end of the collection
+ * @returns the id up to which it came; undefined for the end of the collection
  */
 export function walkRange(
   table: DocumentTable,
-  collection: string,
-  after: string,
+  { collection, after, upTo }: IdRange,
   visit: (id: string, bytes: Uint8Array) => void,
 ): string | undefined {
-  let left = rangeBytes;
-  let last: string | undefined;
+  let left = stepBytes;
+  let last = upTo;
   const take = (id: string, bytes: Uint8Array): boolean => {
+    const isWithin = isUpTo(id, upTo);
+    last = isWithin ? id : upTo;
+    if (!isWithin) return false;
     visit(id, bytes);
-    left -= bytes.length;
-    last = id;
+    left -= recordBytes + bytes.length;
     return left > 0;
   };
   if (table.walk) {
     table.walk(collection, after, take);
-    return left > 0 ? undefined : last;
+    return left > 0 ? upTo : last;
   }
   // A table may count more bytes than a state has, so only an empty answer marks the end.
-  for (const [id, bytes] of table.states(collection, after, rangeBytes)) take(id, bytes);
+  for (const [id, bytes] of table.states(collection, after, stepBytes / 2)) if (!take(id, bytes)) break;
   return last;
 }
 

@@ -129,7 +129,7 @@ export async function loadKept(
 /** P92. Decodes all documents. @throws {MalformedBytesError} @throws {UnknownFormatError} one does not decode */
 function* decodeDocuments(documents: PrefixDocuments): Steps<void> {
   for (const collection of documents.collections())
-    for (const _ of inRanges((after) => documents.range(collection, after, everything))) yield;
+    for (const _ of inRanges(collection, (range) => documents.range(range, everything))) yield;
 }
 
 /** The entries up to the prefix's head, without a gap. @throws {MalformedBytesError} @throws {UnknownFormatError} */

@@ -82,6 +82,36 @@ function* checkedScan(reader: DocumentReader, { filter, paths: read }: Question)
 }
 
 describe('Q4: a scan', () => {
+  it('takes short steps through many documents of any layer, and finds each once', () => {
+    const site = new Site();
+    const replica = new SiteReplica(site, 'a.aaaaaaaa', { recentDocumentBytes: 0, indexes: [] });
+    const all = Array.from({ length: 2_400 }, (_, number) => `d${number}`);
+    const writeTo = (some: readonly string[]) =>
+      replica.write((view) => {
+        for (const id of some) view.upsert('things', id, { a: 1 }, 'MERGE', () => false);
+      });
+    const part = (rest: number) => all.filter((_, number) => number % 4 === rest);
+    // In the table, given to it, changed since, and pending.
+    for (const [rest, keeps] of [2, 1, 0].entries()) {
+      writeTo(part(rest));
+      settleAll(site, [replica]);
+      for (let left = keeps; left > 0; left -= 1) replica.step({ kind: 'keep', isWritten: true });
+    }
+    writeTo(part(3));
+    using view = replica.state.staging.views.open('');
+    writeTo([...all.slice(0, 600), 'new']);
+
+    const batches = [...view.scan('things', selectionOf(undefined, []))];
+
+    expect(
+      batches
+        .flat()
+        .map(({ id }) => id)
+        .sort(),
+    ).toEqual(all.sort());
+    expect(Math.max(...batches.map(({ length }) => length))).toBeLessThanOrEqual(1_024);
+  });
+
   it('finds what the decoded documents of its version match, whatever is written and merged while it pauses', () => {
     const steps = fc.array(fc.tuple(fc.boolean(), fc.oneof(writes, siteSteps, questions)), { minLength: 20 });
     const first = fc.array(fc.tuple(fc.boolean(), writes), { minLength: 10 });

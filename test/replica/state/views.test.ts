@@ -22,7 +22,7 @@ function setUp() {
       return store.get(collection, id)?.state;
     },
     select: (collection: string, id: string) => store.get(collection, id),
-    range: (collection: string) => ({ matches: [...store.all(collection)], last: undefined }),
+    range: ({ collection }: { collection: string }) => ({ matches: [...store.all(collection)], last: undefined }),
     collections: () => ['things'],
   };
   const views = new Views(new CurrentReader(states, () => false, store), () => 0, 1);

@@ -23,7 +23,7 @@ describe('transactions in an overlay', () => {
       if (gone < 1) continue;
       overlay.remove(staged(gone, idOf(gone)));
 
-      const { matches } = overlay.range('cars', '', everything);
+      const { matches } = overlay.range({ collection: 'cars', after: '', upTo: undefined }, everything);
       const shown = new Map(matches.map(({ id, state }) => [id, documentValue(state).n]));
       const expected = Array.from({ length: together }, (_, at) => gone + 1 + at);
       expect(shown).toEqual(new Map(expected.map((n) => [idOf(n), n])));

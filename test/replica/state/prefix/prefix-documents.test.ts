@@ -29,7 +29,7 @@ const step = fc.oneof(
 
 const shownIn = (state: DocumentState | undefined) => state && documentValue(state).value;
 const scan = (documents: PrefixDocuments, selection = everything) =>
-  [...inRanges((after) => documents.range('cars', after, selection))].flat();
+  [...inRanges('cars', (range) => documents.range(range, selection))].flat();
 const valuesIn = (documents: PrefixDocuments, selection = everything) =>
   scan(documents, selection)
     .map(({ id, state }) => [id, shownIn(state)])
@@ -118,7 +118,7 @@ describe('P85: the documents of a prefix', () => {
 
     const before = heapUsed();
     let count = 0;
-    for (const matches of inRanges((after) => documents.range('cars', after, whole))) count += matches.length;
+    for (const matches of inRanges('cars', (range) => documents.range(range, whole))) count += matches.length;
     const taken = heapUsed() - before;
 
     expect(count).toBe(records.length);
