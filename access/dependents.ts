@@ -6,7 +6,7 @@
 import type { Definitions } from '../definitions/definitions.ts';
 import type { Steps } from '../replica/environment/turns.ts';
 import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
-import { matching } from '../replica/query/indexes/query-plan.ts';
+import { matching } from '../replica/query/plans/matching.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { checkDocumentCount, type DocumentWriter } from '../replica/transaction.ts';
 

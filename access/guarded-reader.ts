@@ -6,9 +6,9 @@ import { type GroupedQuery, groupMatches } from '../replica/query/aggregates/gro
 import { checkGroupCount, type Group, type Grouping, readPaths } from '../replica/query/aggregates/grouping.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import type { DocumentKey, DocumentReader } from '../replica/query/indexes/document-reader.ts';
-import { asEmptyBatches, countMatches, matching } from '../replica/query/indexes/query-plan.ts';
 import { readPage } from '../replica/query/pages/page.ts';
 import type { Page, PageRequest } from '../replica/query/pages/page-request.ts';
+import { asEmptyBatches, countMatches, matching } from '../replica/query/plans/matching.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { isSystemCollection } from '../replica/values/collections.ts';
 import type { Path } from '../replica/values/keypath.ts';

@@ -4,7 +4,7 @@
  */
 import { limits } from '../common/limits.ts';
 import type { DocumentKey, DocumentReader } from '../replica/query/indexes/document-reader.ts';
-import { matching } from '../replica/query/indexes/query-plan.ts';
+import { matching } from '../replica/query/plans/matching.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Rights } from './rights.ts';
 import { isVisible } from './sight.ts';

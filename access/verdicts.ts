@@ -7,7 +7,7 @@ import { limits } from '../common/limits.ts';
 import { memoized } from '../common/memoized.ts';
 import { compileFilter, type Filter, type Predicate } from '../replica/query/filters/filter.ts';
 import type { DocumentKey, DocumentReader } from '../replica/query/indexes/document-reader.ts';
-import { matching } from '../replica/query/indexes/query-plan.ts';
+import { matching } from '../replica/query/plans/matching.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { unsettled } from './judgement.ts';
 import {

@@ -9,7 +9,7 @@ import { PayloadTooLargeError } from '../common/errors.ts';
 import { atOnce, done, type Steps } from '../replica/environment/turns.ts';
 import { idPath, isIdPath } from '../replica/query/filters/fields.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
-import { costOfMatching } from '../replica/query/indexes/query-plan.ts';
+import { costOfMatching } from '../replica/query/plans/matching.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Replica } from '../replica/replica.ts';
 import type { Path } from '../replica/values/keypath.ts';

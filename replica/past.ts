@@ -8,7 +8,7 @@ import { isIdPath } from './query/filters/fields.ts';
 import type { Filter } from './query/filters/filter.ts';
 import { mergeTestAt } from './query/filters/merge-paths.ts';
 import type { DocumentReader } from './query/indexes/document-reader.ts';
-import { matching } from './query/indexes/query-plan.ts';
+import { matching } from './query/plans/matching.ts';
 import type { StoredDocument } from './query/stored-document.ts';
 
 /** A document as it was before the transaction at a position; undefined if it did not exist. */

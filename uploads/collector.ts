@@ -11,7 +11,7 @@ import { limits } from '../common/limits.ts';
 import type { Logger } from '../common/logger.ts';
 import type { Timers } from '../replica/environment/timers.ts';
 import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
-import { matching } from '../replica/query/indexes/query-plan.ts';
+import { matching } from '../replica/query/plans/matching.ts';
 import type { Replica } from '../replica/replica.ts';
 import type { DocumentWriter } from '../replica/transaction.ts';
 import type { BlobStore } from './blobs/blobs.ts';

@@ -31,8 +31,8 @@ const [issues, requests] = [Number(options.issues), Number(options.requests)];
 const sizes = { issues, visits: 5 * issues, workspaces: Math.max(400, issues / 10) };
 const isChosen = (key: string): boolean => options.only?.split(',').includes(key) ?? true;
 
-const ofReads: Rounds = { warmUp: 3, measured: 6, requests };
-const ofWrites: Rounds = { warmUp: 2, measured: 4, requests: 3 * requests };
+const ofReads: Rounds = { warmUp: 4, measured: 6, requests };
+const ofWrites: Rounds = { warmUp: 5, measured: 4, requests: 3 * requests };
 const ofScans: Rounds = { warmUp: 1, measured: 4, requests: 3 };
 
 async function compareAll(works: readonly Work[], first: Server, second: Server, rounds: Rounds) {

@@ -8,7 +8,7 @@ import type { Position } from '../crdt/version.ts';
 import { each, type Steps } from '../environment/turns.ts';
 import { addMatches, dependentsOf, judgedAtOnce, upToJudged } from '../past.ts';
 import type { Filter } from '../query/filters/filter.ts';
-import { costOfMatching } from '../query/indexes/query-plan.ts';
+import { costOfMatching } from '../query/plans/matching.ts';
 import type { Place } from '../state/indexes/touch-indexes.ts';
 import { sorted } from '../values/merge-sort.ts';
 import { compareStrings } from '../values/value.ts';

@@ -8,7 +8,7 @@ import { atOnce, done, each, type Steps } from '../environment/turns.ts';
 import { compileFilter, type Filter } from '../query/filters/filter.ts';
 import { sameFilter } from '../query/filters/spelling.ts';
 import type { DocumentReader } from '../query/indexes/document-reader.ts';
-import { matching } from '../query/indexes/query-plan.ts';
+import { matching } from '../query/plans/matching.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
 import {
   checkDocumentCount,

@@ -7,7 +7,7 @@ import type { GuardedReader } from '../../access/guarded-reader.ts';
 import type { CollectionDefinition, Definitions } from '../../definitions/definitions.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import { sameFilter } from '../../replica/query/filters/spelling.ts';
-import { asEmptyBatches } from '../../replica/query/indexes/query-plan.ts';
+import { asEmptyBatches } from '../../replica/query/plans/matching.ts';
 import type { FilterOfMany } from '../../replica/transaction.ts';
 import { allOf, checkSelection } from '../filters.ts';
 import { type TypedInput, typedFilter } from './filters.ts';

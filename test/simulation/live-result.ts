@@ -4,8 +4,8 @@ import { atOnce } from '../../replica/environment/turns.ts';
 import { compileFilter } from '../../replica/query/filters/filter.ts';
 import { sortDocuments } from '../../replica/query/filters/order.ts';
 import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
-import { sortedMatches } from '../../replica/query/indexes/ordered-plan.ts';
 import type { LiveQueryDefinition, ResultChange } from '../../replica/query/live/result-change.ts';
+import { sortedMatches } from '../../replica/query/plans/ordered-plan.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 
 export class LiveResult {

@@ -39,6 +39,7 @@ export const folders: readonly Folder[] = [
   { path: 'replica/query/text/', packages: nothing },
   { path: 'replica/query/filters/', packages: nothing },
   { path: 'replica/query/indexes/', packages: nothing },
+  { path: 'replica/query/plans/', packages: nothing },
   { path: 'replica/query/pages/', packages: hashing },
   { path: 'replica/query/aggregates/', packages: nothing },
   { path: 'replica/query/live/', packages: nothing },

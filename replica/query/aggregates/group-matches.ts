@@ -8,12 +8,12 @@ import { formAt, isIdPath } from '../filters/fields.ts';
 import type { Filter } from '../filters/filter.ts';
 import type { Key } from '../filters/key-set.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
-import { placeOfValue } from '../indexes/index-fit.ts';
-import { compileEntryKeys } from '../indexes/index-order.ts';
-import { alikeEntries, type IndexRanges } from '../indexes/index-ranges.ts';
-import type { Planner } from '../indexes/planner.ts';
-import { matchesBy } from '../indexes/query-plan.ts';
-import { plannerFor } from '../indexes/searching-planner.ts';
+import { placeOfValue } from '../plans/index-fit.ts';
+import { compileEntryKeys } from '../plans/index-order.ts';
+import { alikeEntries, type IndexRanges } from '../plans/index-ranges.ts';
+import { matchesBy } from '../plans/matching.ts';
+import type { Planner } from '../plans/planner.ts';
+import { plannerFor } from '../plans/searching-planner.ts';
 import { Grouping, type GroupingDefinition, readPaths } from './grouping.ts';
 
 export interface GroupedQuery {

@@ -9,7 +9,7 @@ import { limits } from '../../../common/limits.ts';
 import type { Filter } from '../filters/filter.ts';
 import { unsettledPath } from '../filters/merge-paths.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
-import { costOfMatching, matching } from '../indexes/query-plan.ts';
+import { costOfMatching, matching } from '../plans/matching.ts';
 import type { LiveQuery, Watched } from './result-change.ts';
 
 interface OpenQuery<Result, Change> {

@@ -4,8 +4,8 @@
  */
 import { atOnce, type Steps } from '../../environment/turns.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
-import { matching } from '../indexes/query-plan.ts';
 import { KeptIndex } from '../indexes/sorted-index.ts';
+import { matching } from '../plans/matching.ts';
 import { QueryIndex } from './query-index.ts';
 import type { LiveQuery, Watched } from './result-change.ts';
 

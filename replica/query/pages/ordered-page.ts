@@ -1,9 +1,9 @@
 /** A page read from an index that has the order of the query, whether all entries match or each must be tested. */
 import { done, type Steps } from '../../environment/turns.ts';
 import type { OrderField } from '../filters/order.ts';
-import { compileEntryKeys } from '../indexes/index-order.ts';
-import { inOrder, type OrderedPlan } from '../indexes/ordered-plan.ts';
-import { countMatches } from '../indexes/query-plan.ts';
+import { compileEntryKeys } from '../plans/index-order.ts';
+import { countMatches } from '../plans/matching.ts';
+import { inOrder, type OrderedPlan } from '../plans/ordered-plan.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { collectedPage } from './collected-page.ts';
 import { type Cursor, compileCursorOrder } from './cursor.ts';

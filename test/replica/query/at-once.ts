@@ -3,13 +3,13 @@ import { atOnce } from '../../../replica/environment/turns.ts';
 import type { Filter } from '../../../replica/query/filters/filter.ts';
 import type { OrderField } from '../../../replica/query/filters/order.ts';
 import type { DocumentReader } from '../../../replica/query/indexes/document-reader.ts';
-import { sortedMatches } from '../../../replica/query/indexes/ordered-plan.ts';
-import { matching } from '../../../replica/query/indexes/query-plan.ts';
 import { openLiveQuery } from '../../../replica/query/live/live-query.ts';
 import { MissedChanges } from '../../../replica/query/live/missed-changes.ts';
 import type { LiveQuery, LiveQueryDefinition } from '../../../replica/query/live/result-change.ts';
 import { readPage } from '../../../replica/query/pages/page.ts';
 import type { PageRequest } from '../../../replica/query/pages/page-request.ts';
+import { matching } from '../../../replica/query/plans/matching.ts';
+import { sortedMatches } from '../../../replica/query/plans/ordered-plan.ts';
 
 /** The page, whose other properties are computed when they are read. */
 export function pageOf(reader: DocumentReader, request: PageRequest) {

@@ -6,8 +6,8 @@ import { invariant } from '../../../common/invariant.ts';
 import { partitionPoint } from '../../values/binary-search.ts';
 import { compareStrings, compareValues } from '../../values/value.ts';
 import type { Key } from '../filters/key-set.ts';
+import type { IndexEntry } from '../indexes/sorted-index.ts';
 import { entriesAtOnce, type IndexRanges, type Range } from './index-ranges.ts';
-import type { IndexEntry } from './sorted-index.ts';
 import { type IsBefore, SortedRun } from './sorted-run.ts';
 
 /** How the fields of an index give the order of a query. */

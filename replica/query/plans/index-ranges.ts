@@ -2,11 +2,11 @@
 import { HistoryUnavailableError } from '../../../common/errors.ts';
 import { compareValues } from '../../values/value.ts';
 import { type Cut, hasKey, isBefore, type Key } from '../filters/key-set.ts';
+import type { DocumentReader } from '../indexes/document-reader.ts';
+import type { IndexShape } from '../indexes/index-shape.ts';
+import type { IndexEntry, SortedIndex } from '../indexes/sorted-index.ts';
 import type { Condition } from './conditions.ts';
-import type { DocumentReader } from './document-reader.ts';
 import type { IndexFit } from './index-fit.ts';
-import type { IndexShape } from './index-shape.ts';
-import type { IndexEntry, SortedIndex } from './sorted-index.ts';
 
 /** The places [from, to), whose keys all begin with `prefix`. */
 export interface Range {

@@ -4,10 +4,10 @@
  */
 import { compileFilter, type Filter, ifSettled } from '../filters/filter.ts';
 import { unsettledPath } from '../filters/merge-paths.ts';
+import type { DocumentReader } from '../indexes/document-reader.ts';
+import { KeptIndex, LaidOverIndex, type SortedIndex } from '../indexes/sorted-index.ts';
 import type { StoredDocument } from '../stored-document.ts';
-import type { DocumentReader } from './document-reader.ts';
 import { type IndexRanges, rangesIn } from './index-ranges.ts';
-import { KeptIndex, LaidOverIndex, type SortedIndex } from './sorted-index.ts';
 
 /** A plan is made in one turn. So many documents are read and tested in some milliseconds. */
 const mostUnsettled = 1_000;

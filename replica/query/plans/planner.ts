@@ -7,13 +7,13 @@ import type { Path } from '../../values/keypath.ts';
 import { isIdPath } from '../filters/fields.ts';
 import { type Filter, ifSettled } from '../filters/filter.ts';
 import type { OrderField } from '../filters/order.ts';
+import { type DocumentReader, indexesOf } from '../indexes/document-reader.ts';
+import type { IndexShape } from '../indexes/index-shape.ts';
+import type { SortedIndex } from '../indexes/sorted-index.ts';
 import { type Condition, type Conjunction, conjunctionOf, fixedKeyAt, listedIds } from './conditions.ts';
-import { type DocumentReader, indexesOf } from './document-reader.ts';
 import { fitsOf, type IndexFit, placeOfValue } from './index-fit.ts';
 import { type IndexRanges, rangesIn, rangesOf } from './index-ranges.ts';
-import type { IndexShape } from './index-shape.ts';
 import { settledRanges } from './settled-entries.ts';
-import type { SortedIndex } from './sorted-index.ts';
 import { suggestedIndex } from './suggested-index.ts';
 
 /** A way to all matches, and perhaps to other documents. */

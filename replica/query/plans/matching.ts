@@ -3,11 +3,11 @@ import type { Steps } from '../../environment/turns.ts';
 import type { Path } from '../../values/keypath.ts';
 import { compileFilter, type Filter } from '../filters/filter.ts';
 import { type Selection, selectionOf } from '../filters/selection.ts';
+import type { DocumentReader } from '../indexes/document-reader.ts';
+import { scanned, selected } from '../indexes/scan.ts';
 import type { StoredDocument } from '../stored-document.ts';
-import type { DocumentReader } from './document-reader.ts';
 import { alikeEntries, entriesAtOnce, type IndexRanges, passingEntries } from './index-ranges.ts';
 import { isExact, Planner, type Search } from './planner.ts';
-import { scanned, selected } from './scan.ts';
 import { plannerFor } from './searching-planner.ts';
 
 /** Documents in batches, some empty. The caller may pause after each. */

@@ -3,15 +3,15 @@ import { each, type Steps } from '../../environment/turns.ts';
 import type { Filter } from '../filters/filter.ts';
 import { isList } from '../filters/key-set.ts';
 import { selectionOf } from '../filters/selection.ts';
+import { type DocumentReader, indexesOf } from '../indexes/document-reader.ts';
+import { shapeOfPath } from '../indexes/index-shape.ts';
+import { selected } from '../indexes/scan.ts';
+import { KeptIndex } from '../indexes/sorted-index.ts';
 import { isSearchPath, relevanceReader, searchAt } from '../text/search.ts';
 import { tenantOf, type WordsField } from '../text/word-keys.ts';
 import { type Conjunction, keysAt, samePath } from './conditions.ts';
-import { type DocumentReader, indexesOf } from './document-reader.ts';
 import { entriesAtOnce, indexNow } from './index-ranges.ts';
-import { shapeOfPath } from './index-shape.ts';
 import { Planner } from './planner.ts';
-import { selected } from './scan.ts';
-import { KeptIndex } from './sorted-index.ts';
 import { lookUp } from './word-lookup.ts';
 
 /** It pauses only if the filter has a search. */

@@ -4,11 +4,11 @@ import type { Path } from '../../values/keypath.ts';
 import { isIdPath } from '../filters/fields.ts';
 import { isList } from '../filters/key-set.ts';
 import type { OrderField } from '../filters/order.ts';
+import type { IndexField } from '../indexes/index-fields.ts';
+import { IndexShape } from '../indexes/index-shape.ts';
 import { type Conjunction, listedIds, samePath } from './conditions.ts';
-import type { IndexField } from './index-fields.ts';
 import { fitsOf, type IndexFit } from './index-fit.ts';
 import { orderIn, plainOrder } from './index-order.ts';
-import { IndexShape } from './index-shape.ts';
 
 /**
  * The field by which an index can have a keypath: its value, the members of the list there, or the keys of the map

@@ -8,9 +8,9 @@ import { compileFilter, type Filter } from '../../../../replica/query/filters/fi
 import { unsettledPath } from '../../../../replica/query/filters/merge-paths.ts';
 import { type OrderField, sortDocuments } from '../../../../replica/query/filters/order.ts';
 import type { IndexField } from '../../../../replica/query/indexes/index-fields.ts';
-import { costOfMatching, matchingIds } from '../../../../replica/query/indexes/query-plan.ts';
 import { cursorOf } from '../../../../replica/query/pages/cursor.ts';
 import type { PageRequest } from '../../../../replica/query/pages/page-request.ts';
+import { costOfMatching, matchingIds } from '../../../../replica/query/plans/matching.ts';
 import type { Path } from '../../../../replica/values/keypath.ts';
 import type { Value, ValueObject } from '../../../../replica/values/value.ts';
 import { scaled } from '../../../seed.ts';

@@ -3,9 +3,9 @@ import type { Path } from '../../values/keypath.ts';
 import { isIdPath } from '../filters/fields.ts';
 import type { Key } from '../filters/key-set.ts';
 import type { OrderField, OrderKeys } from '../filters/order.ts';
+import type { IndexShape } from '../indexes/index-shape.ts';
 import { type Conjunction, fixedKeyAt, samePath } from './conditions.ts';
 import { placeOfValue } from './index-fit.ts';
-import type { IndexShape } from './index-shape.ts';
 import type { IndexOrder } from './ordered-entries.ts';
 
 /** An order without the fields that decide nothing among the matches. */

@@ -15,9 +15,9 @@ import {
   onlyKey,
   unionOf,
 } from '../filters/key-set.ts';
+import type { IndexField } from '../indexes/index-fields.ts';
+import type { IndexShape } from '../indexes/index-shape.ts';
 import { type Condition, type Conjunction, keysAt, samePath } from './conditions.ts';
-import type { IndexField } from './index-fields.ts';
-import type { IndexShape } from './index-shape.ts';
 
 export interface IndexFit {
   readonly shape: IndexShape;

@@ -4,16 +4,16 @@ import type { Steps } from '../../environment/turns.ts';
 import type { Filter } from '../filters/filter.ts';
 import { type OrderField, sortDocuments } from '../filters/order.ts';
 import { selectionOf } from '../filters/selection.ts';
+import type { DocumentReader } from '../indexes/document-reader.ts';
+import { selected } from '../indexes/scan.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { listedIds } from './conditions.ts';
-import type { DocumentReader } from './document-reader.ts';
 import { type IndexFit, withLists } from './index-fit.ts';
 import { orderIn, plainOrder } from './index-order.ts';
 import { type IndexRanges, prefixesIn } from './index-ranges.ts';
+import { type Batches, candidatesOf, matchesBy, restOf } from './matching.ts';
 import { type IndexOrder, OrderedEntries } from './ordered-entries.ts';
 import { costOfEntry, costs, isExact, type Planner } from './planner.ts';
-import { type Batches, candidatesOf, matchesBy, restOf } from './query-plan.ts';
-import { selected } from './scan.ts';
 import { plannerFor } from './searching-planner.ts';
 
 /** In a view, a plan holds in every turn. */

@@ -4,9 +4,9 @@ import type { Steps } from '../../environment/turns.ts';
 import { partitionPoint } from '../../values/binary-search.ts';
 import { formatKeypath } from '../../values/keypath.ts';
 import { compareStrings } from '../../values/value.ts';
+import type { SortedIndex } from '../indexes/sorted-index.ts';
 import { raised, type Search } from '../text/search.ts';
 import { occurrencesIn, partsOf, patternOf, type WordsField, wordLengthIn } from '../text/word-keys.ts';
-import type { SortedIndex } from './sorted-index.ts';
 
 export interface WordLookup {
   readonly search: Search;

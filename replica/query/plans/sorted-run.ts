@@ -5,9 +5,9 @@
 import { partitionPoint } from '../../values/binary-search.ts';
 import { compareValues } from '../../values/value.ts';
 import type { Key } from '../filters/key-set.ts';
+import type { IndexShape } from '../indexes/index-shape.ts';
+import type { IndexEntry, SortedIndex } from '../indexes/sorted-index.ts';
 import { compareToPrefix, entriesAt, type Range } from './index-ranges.ts';
-import type { IndexShape } from './index-shape.ts';
-import type { IndexEntry, SortedIndex } from './sorted-index.ts';
 
 /** Holds for the entries before some point of an order, and for no others; also for entries that no index has. */
 export type IsBefore = (key: Key, id: string) => boolean;
