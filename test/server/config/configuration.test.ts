@@ -67,6 +67,7 @@ describe('configuration', () => {
         adminSecret: undefined,
       },
       logLevel: 'info',
+      slowOperationMilliseconds: 200,
     });
   });
 
@@ -99,6 +100,7 @@ describe('configuration', () => {
         JWT_CLOCK_TOLERANCE: '0',
         ADMIN_SECRET: admin,
         LOG_LEVEL: 'DEBUG',
+        SLOW_OPERATION_MILLISECONDS: '50',
       }),
     ).toEqual({
       port: 0,
@@ -131,6 +133,7 @@ describe('configuration', () => {
         adminSecret: admin,
       },
       logLevel: 'debug',
+      slowOperationMilliseconds: 50,
     });
   });
 
