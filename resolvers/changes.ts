@@ -26,8 +26,8 @@ export async function since(_: unknown, args: ChangesArguments, context: Context
   const filter = checkFilter(args.where, 'where', scopeOf(collection, context));
   const first = checkPageSize(args.first, 'first') ?? limits.pageSize;
   context.warnings?.query({ collection, filter });
-  await waitForAfter(context.replica, args.after);
-  const page = await context.turns.run(
+  const page = await context.turns.runAfter(
+    waitForAfter(context.replica, args.after),
     context.replica.changes({ collection, filter, first, after: args.after ?? undefined }),
   );
   return { ...page, removed: page.removed.map((id) => ({ collection, id })) };

@@ -27,7 +27,17 @@ export class OperationTurns {
 
   /** Returns a promise only if the work does not end in this turn. */
   run<Result>(work: Steps<Result>): MaybePromise<Result> {
+    return this.#run(this.profile?.steps(work) ?? work);
+  }
+
+  /** Runs work after a wait. It counts for the field that calls this, whichever others are resolved meanwhile. */
+  async runAfter<Result>(waiting: Promise<void>, work: Steps<Result>): Promise<Result> {
     const steps = this.profile?.steps(work) ?? work;
+    await waiting;
+    return this.#run(steps);
+  }
+
+  #run<Result>(steps: Steps<Result>): MaybePromise<Result> {
     this.#cost += costOfRead;
     const mustWait = this.#cost > smallCost && this.#turns.isOver;
     const running = mustWait ? this.#turns.runLater(steps, this.#meter) : this.#turns.run(steps, this.#meter);

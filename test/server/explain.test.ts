@@ -152,6 +152,20 @@ describe('extensions.explain', () => {
     expect(await explain(query)).toMatchObject([{ index: "['shop']", documentsRead: 0, suggestedIndex: null }]);
   });
 
+  it('explains `changes`, each under its own path', async () => {
+    const fields = await explain(`{
+      ofShop: changes(collection: "orders", where: { path: "shop", eq: "s1" }, first: 2) { hasMore }
+      shops: changes(collection: "shops") { hasMore }
+      late }`);
+
+    expect(fields.map(({ path, collection, index }) => [path, collection, index]).sort()).toEqual([
+      ['late', 'orders', "['shop']"],
+      ['ofShop', 'orders', "['shop']"],
+      ['shops', 'shops', "['_id']"],
+    ]);
+    expect(fields.find(({ path }) => path === 'shops')?.documentsRead).toBeGreaterThanOrEqual(4);
+  });
+
   it('explains a custom resolver that awaits before it reads', async () => {
     expect(await explain('{ late }')).toContainEqual(expect.objectContaining({ path: 'late', index: "['shop']" }));
   });
