@@ -25,6 +25,8 @@ export type Write =
   | { readonly kind: 'upsert'; readonly id: string; readonly fields: ValueObject }
   /** Creates the document on a replica that has seen nothing of it, so it has two creators. */
   | { readonly kind: 'rival'; readonly id: string; readonly fields: ValueObject }
+  /** Removes the document while another replica writes these fields to it, so only they are left. */
+  | { readonly kind: 'remnant'; readonly id: string; readonly fields: ValueObject }
   | { readonly kind: 'set'; readonly id: string; readonly path: Path; readonly value: Value }
   /** Increments the counter `counted`. */
   | { readonly kind: 'count'; readonly id: string; readonly by: number }
@@ -143,6 +145,13 @@ export class Store implements DocumentReader {
         const created = new DocumentDraft(undefined, rival);
         created.upsert(write.fields, 'MERGE', isCounter);
         return applyOperations(state, created.operations, rival);
+      }
+      case 'remnant': {
+        const rival = { ...writer(this.#number), origin: 'rival.aaaaaaaa' };
+        const concurrent = new DocumentDraft(state, rival);
+        concurrent.upsert(write.fields, 'MERGE', isCounter);
+        draft.remove();
+        return applyOperations(draft.state, concurrent.operations, rival);
       }
       case 'rewrite':
         return applyOperations(state, [], writer(this.#number));

@@ -98,6 +98,36 @@ describe('a live query that follows references', () => {
     );
   });
 
+  it('L36, L63: resumes with only what changed on both sides meanwhile', async () => {
+    await write(`${project('p', 'isOpen: true')} ${project('q', 'isOpen: false')} ${project('r', 'isOpen: true')}
+      ${note('a', 'project: "p"')} ${note('b', 'project: "q"')} ${note('c', 'project: "r"')} ${note('d', 'project: "r"')}`);
+    const firstEvent = async (after?: string) => {
+      await using watched = await api.subscribe(
+        `subscription ($after: CausalToken) { notes(where: ${inOpenProjects}, after: $after) {
+          token initial inserted { index node { _id } } updated { node { _id } } removed { _id reason } } }`,
+        { after },
+      );
+      return await watched.next();
+    };
+    const left = await firstEvent();
+    await write(`${project('p', 'isOpen: false')} ${note('c', 'n: 1')}`);
+    await write(project('q', 'isOpen: true'));
+
+    const resumed = await firstEvent(textAt(left, 'notes.token'));
+
+    expect(resumed).toMatchObject({
+      notes: {
+        initial: false,
+        inserted: [{ index: 0, node: { _id: 'b' } }],
+        updated: [{ node: { _id: 'c' } }],
+        removed: [{ _id: 'a', reason: 'LEFT_RESULT' }],
+      },
+    });
+    expect(await firstEvent(textAt(resumed, 'notes.token'))).toMatchObject({
+      notes: { initial: false, inserted: [], updated: [], removed: [] },
+    });
+  });
+
   const ids = fc.constantFrom('1', '2', '3');
   /** Sums of these depend on the order of additions, unless they are exact. */
   const costs = fc.constantFrom(0.1, 0.2, 1e16, -1e16, 1e300, -1e300);

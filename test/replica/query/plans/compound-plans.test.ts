@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { isRemnant } from '../../../../replica/crdt/unsettled.ts';
 import { atOnce } from '../../../../replica/environment/turns.ts';
 import { groupMatches } from '../../../../replica/query/aggregates/group-matches.ts';
 import type { GroupingDefinition } from '../../../../replica/query/aggregates/grouping.ts';
@@ -27,18 +28,15 @@ const scalars: fc.Arbitrary<Value> = fc.oneof(
   { weight: 1, arbitrary: values },
 );
 const members = fc.constantFrom<Value>('x', 'y', 'xy', 1);
-const documents = fc
-  .record(
-    {
-      a: scalars,
-      b: scalars,
-      c: scalars,
-      list: fc.oneof({ weight: 5, arbitrary: fc.array(members, { maxLength: 3 }) }, { weight: 1, arbitrary: members }),
-      map: fc.dictionary(fc.constantFrom('x', 'y'), fc.oneof(scalars, fc.constant(object({ z: 1 })))).map(object),
-    },
-    { requiredKeys: ['a', 'c'] },
-  )
-  .map(object);
+const model = {
+  a: scalars,
+  b: scalars,
+  c: scalars,
+  list: fc.oneof({ weight: 5, arbitrary: fc.array(members, { maxLength: 3 }) }, { weight: 1, arbitrary: members }),
+  map: fc.dictionary(fc.constantFrom('x', 'y'), fc.oneof(scalars, fc.constant(object({ z: 1 })))).map(object),
+};
+const documents = fc.record(model, { requiredKeys: ['a', 'c'] }).map(object);
+const someFields = fc.record(model, { requiredKeys: [] }).map(object);
 
 const idOf = (place: number) => `d${(place * 37) % 101}`;
 const plainPaths: readonly Path[] = [['a'], ['b'], ['c'], pathAs(['c'], 'integer')];
@@ -141,6 +139,7 @@ const worlds = fc
       kinds: fc.array(documents, { minLength: 1, maxLength: 25, size: 'max' }),
       count: fc.integer({ min: 0, max: 80 }),
       rivals: fc.array(fc.tuple(fc.nat(20), documents), { maxLength: 3 }),
+      remnants: fc.array(fc.tuple(fc.nat(20), someFields), { maxLength: 3 }),
       queries: fc.array(fc.tuple(fc.constantFrom(...all).chain(queriesFor), cuts, groupings), {
         minLength: 1,
         maxLength: 12,
@@ -151,7 +150,7 @@ const worlds = fc
 
 type World = typeof worlds extends fc.Arbitrary<infer One> ? One : never;
 
-function storeOfWorld({ indexed, kinds, count, rivals }: World): Store {
+function storeOfWorld({ indexed, kinds, count, rivals, remnants }: World): Store {
   const store = new Store(indexed);
   const upsert = (_: unknown, n: number): Write => ({
     kind: 'upsert',
@@ -160,6 +159,7 @@ function storeOfWorld({ indexed, kinds, count, rivals }: World): Store {
   });
   store.turn(Array.from({ length: count }, upsert));
   store.turn(rivals.map(([place, fields]) => ({ kind: 'rival', id: idOf(place), fields })));
+  store.turn(remnants.map(([place, fields]) => ({ kind: 'remnant', id: idOf(place), fields })));
   return store;
 }
 
@@ -193,10 +193,12 @@ function expectPage(
 }
 
 describe('the results of queries with compound indexes, and indexes of members and keys', () => {
-  it('L21, Q20, Q25: equal those of a full scan, in pages, counts and groups, also among unsettled documents', () => {
+  it('L21, Q20, Q25: equal those of a full scan, in pages, counts and groups, also among remnants and rivals', () => {
+    let remnants = 0;
     fc.assert(
       fc.property(worlds, (world) => {
         const store = storeOfWorld(world);
+        remnants += things(store).filter(({ state }) => isRemnant(state)).length;
         for (const [query, cut, grouping] of world.queries) {
           const { filter, order } = query;
           const matches = atOnce(sortDocuments(things(store).filter(compileFilter(filter)), order));
@@ -212,6 +214,7 @@ describe('the results of queries with compound indexes, and indexes of members a
       }),
       { numRuns: scaled(200) },
     );
+    expect(remnants).toBeGreaterThan(0);
   });
 
   it('Q24: have the right documents at each offset and cursor of merged ranges, in all four directions', () => {
