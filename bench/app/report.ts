@@ -97,6 +97,15 @@ function growthTable({ sizes, withWorkspaces, withIssues }: Results): string {
   ]);
 }
 
+const growthLines = (results: Results) => [
+  '## When other tenants grow',
+  '',
+  "The further workspaces and issues belong to others, so the member's answers stay the same. Tideline is compared with",
+  'itself:',
+  '',
+  growthTable(results),
+];
+
 const useLines = ({ loads, drags, refused, openingMilliseconds, dragMilliseconds }: OrdinaryUse) => [
   '## On default settings',
   '',
@@ -122,12 +131,7 @@ export function report(results: Results): readonly string[] {
     loadTable(peers),
     `The peer's bytes include ${formatNumber(peers.disk.postgres.log / 1e6)} MB of write-ahead log, and Tideline's its log.`,
     '',
-    '## When other tenants grow',
-    '',
-    "The further workspaces and issues belong to others, so the member's answers stay the same. Tideline is compared with",
-    'itself:',
-    '',
-    growthTable(results),
+    ...(results.withWorkspaces || results.withIssues ? growthLines(results) : []),
     ...(use ? useLines(use) : []),
     '## Method',
     '',
