@@ -4,11 +4,12 @@
  * Q82. Each batch says where to continue after it. An import from there leaves out nothing that was not written.
  */
 import { randomUUID } from 'node:crypto';
+import { tmpdir } from 'node:os';
 import { limits } from '../../common/limits.ts';
 import { digitsOf } from '../client/exact-json.ts';
 import { shown } from '../client/notation.ts';
 import type { Document, DocumentFile, Item } from '../client/reading.ts';
-import type { Server } from '../client/server.ts';
+import { messageOf, type Server } from '../client/server.ts';
 import { DocumentSorter, type Outgoing, ownIdOf } from './document-sorter.ts';
 import { FormerAttachments } from './former-attachments.ts';
 import type { Rejection } from './rejections.ts';
@@ -22,7 +23,8 @@ export interface Place {
 export interface Batching extends DocumentFile {
   readonly server: Server;
   readonly batchDocuments: number;
-  readonly isSorted: boolean;
+  /** The memory of the sort; undefined keeps the order of the file. */
+  readonly sortBytes: number | undefined;
   readonly fromId?: string | undefined;
   /** Ends the import after the current batch. */
   readonly stopped: AbortSignal;
@@ -48,12 +50,29 @@ export interface Batch {
 const sortingShare = 0.25;
 
 export async function* batchesOf(work: Batching): AsyncGenerator<Batch, void> {
-  const { server, items, idField, isSorted, fromId, stopped, warn, onProgress } = work;
+  const { server, items, idField, sortBytes, fromId, stopped, warn, onProgress } = work;
   const attachments = new FormerAttachments(server, warn);
   const batcher = new Batcher(work);
-  await using sorter = new DocumentSorter(limits.importRunBytes);
+  await using sorter = new DocumentSorter(sortBytes ?? 0);
+  let isSorted = sortBytes !== undefined;
   /** The first item that waits in the sorter. Documents without an `_id` need not wait unless it comes before them. */
   let firstSorted: number | undefined;
+
+  /** @param hasAll whether the sorter has the rest of the file: otherwise an unread document may have any `_id` */
+  async function* sortedBatches(from: number, hasAll: boolean): AsyncGenerator<Batch, void> {
+    let taken = 0;
+    for await (const some of sorter.sorted())
+      for (const one of some) {
+        if (batcher.isFullBefore(one)) {
+          const id = ownIdOf(one);
+          const next = { number: id === undefined ? one.number : from, id: hasAll ? (id ?? fromId) : fromId };
+          yield batcher.take(next, sortingShare + ((1 - sortingShare) * taken) / sorter.count);
+        }
+        batcher.add(one);
+        taken += 1;
+      }
+  }
+
   for await (const item of items) {
     if (stopped.aborted) return;
     let one = outgoingOf(item, idField);
@@ -63,27 +82,31 @@ export async function* batchesOf(work: Batching): AsyncGenerator<Batch, void> {
       if (one.json.includes('{"$attachment":')) one = { ...one, json: await attachments.renew(one.json) };
       if (isSorted && id !== undefined) firstSorted ??= one.number;
       if (firstSorted !== undefined) {
-        if (sorter.add(one)) await sorter.putAway();
-        if (sorter.count % limits.importDocuments === 0) onProgress(sortingShare);
+        if (sorter.add(one) && !(await madeRoom(sorter, warn))) {
+          yield* sortedBatches(firstSorted, false);
+          [isSorted, firstSorted] = [false, undefined];
+        } else if (sorter.count % limits.importDocuments === 0) onProgress(sortingShare);
         continue;
       }
     }
     if (batcher.isFullBefore(one))
-      yield batcher.take({ number: firstSorted ?? one.number, id: fromId }, sorter.count > 0 ? sortingShare : 1);
+      yield batcher.take({ number: firstSorted ?? one.number, id: fromId }, firstSorted ? sortingShare : 1);
     batcher.add(one);
   }
-  let taken = 0;
-  for await (const some of sorter.sorted())
-    for (const one of some) {
-      if (batcher.isFullBefore(one)) {
-        const id = ownIdOf(one);
-        const next = id === undefined ? { number: one.number, id: fromId } : { number: firstSorted ?? 1, id };
-        yield batcher.take(next, sortingShare + ((1 - sortingShare) * taken) / sorter.count);
-      }
-      batcher.add(one);
-      taken += 1;
-    }
+  if (firstSorted !== undefined) yield* sortedBatches(firstSorted, true);
   yield batcher.take(undefined, 1);
+}
+
+/** The sort only saves time, so an import must not fail for lack of a temporary file. */
+async function madeRoom(sorter: DocumentSorter, warn: Batching['warn']): Promise<boolean> {
+  try {
+    await sorter.putAway();
+    return true;
+  } catch (error) {
+    const problem = `the file cannot be sorted in ${tmpdir()} (${messageOf(error)})`;
+    warn('unsorted', `${problem}, so the import is slower: set TMPDIR to a folder with room for it`);
+    return false;
+  }
 }
 
 /** Fills one batch after the other, and notices ids that come again. */

@@ -4,9 +4,7 @@
  * Source: external merge sort, Knuth, The Art of Computer Programming, volume 3, section 5.4.
  */
 import type { FileHandle } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { partitionPoint } from '../../replica/values/binary-search.ts';
-import { messageOf } from '../client/server.ts';
 import { openSpool } from '../client/spool.ts';
 
 /** A document as it is sent. */
@@ -35,10 +33,10 @@ const overheadBytes = 128;
 /** A block is written or read at once. The merge keeps one block of each run in memory. */
 const blocksPerRun = 256;
 
-/** Sorted documents: those in memory, then those that the blocks have. */
+/** Sorted documents: those in memory, then those of the blocks, each of which is a function that reads it. */
 interface Run {
   documents: readonly Outgoing[];
-  readonly blocks: { readonly position: number; readonly bytes: number }[];
+  readonly blocks: (() => Promise<readonly Outgoing[]>)[];
 }
 
 export class DocumentSorter implements AsyncDisposable {
@@ -62,58 +60,48 @@ export class DocumentSorter implements AsyncDisposable {
     return this.#bytes >= this.#runBytes;
   }
 
-  /** Moves the documents from memory to the file. @throws {Error} there is no room for it */
+  /** Moves the documents from memory to the file. @throws {Error} it cannot be written: then add no more */
   async putAway(): Promise<void> {
+    this.#file ??= await openSpool();
+    const file = this.#file;
     const run: Run = { documents: [], blocks: [] };
-    try {
-      this.#file ??= await openSpool();
-      for (const block of blocksOf(this.#documents.sort(compare), this.#runBytes / blocksPerRun)) {
-        const bytes = Buffer.from(encodeBlock(block));
-        await this.#file.appendFile(bytes);
-        run.blocks.push({ position: this.#fileBytes, bytes: bytes.length });
-        this.#fileBytes += bytes.length;
-      }
-    } catch (cause) {
-      const remedy = 'set TMPDIR to a folder with room for it, or pipe it in to import it unsorted';
-      throw new Error(`the file cannot be sorted in ${tmpdir()} (${messageOf(cause)}): ${remedy}`, { cause });
+    for (const block of this.#blocks()) {
+      const bytes = Buffer.from(encodeBlock(block));
+      await file.appendFile(bytes);
+      run.blocks.push(blockReader(file, this.#fileBytes, bytes.length));
+      this.#fileBytes += bytes.length;
     }
     this.#runs.push(run);
     this.#documents = [];
     this.#bytes = 0;
   }
 
-  /** All documents in their order, some at a time. */
+  /** Takes all documents in their order, some at a time. */
   async *sorted(): AsyncGenerator<readonly Outgoing[]> {
-    if (this.#runs.length === 0) {
-      yield this.#documents.sort(compare);
-      return;
-    }
-    await this.putAway();
-    for (let runs = this.#runs; ; ) {
-      for (const run of runs) if (run.documents.length === 0) run.documents = await this.#nextBlock(run);
+    const last: Run = { documents: [], blocks: Array.from(this.#blocks(), (block) => async () => block) };
+    this.#documents = [];
+    for (let runs = [...this.#runs, last]; ; ) {
+      for (const run of runs) if (run.documents.length === 0) run.documents = (await run.blocks.shift()?.()) ?? [];
       runs = runs.filter(({ documents }) => documents.length > 0);
       if (runs.length === 0) return;
       yield takeLeast(runs);
     }
   }
 
-  async #nextBlock({ blocks }: Run): Promise<readonly Outgoing[]> {
-    const block = blocks.shift();
-    if (block === undefined || this.#file === undefined) return [];
-    const { buffer, bytesRead } = await this.#file.read(
-      Buffer.allocUnsafe(block.bytes),
-      0,
-      block.bytes,
-      block.position,
-    );
-    if (bytesRead < block.bytes) throw new Error('the temporary file of the sort is incomplete');
-    return decodeBlock(buffer.toString());
+  #blocks(): Generator<readonly Outgoing[]> {
+    return blocksOf(this.#documents.sort(compare), this.#runBytes / blocksPerRun);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#file?.close();
   }
 }
+
+const blockReader = (file: FileHandle, position: number, bytes: number) => async () => {
+  const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(bytes), 0, bytes, position);
+  if (bytesRead < bytes) throw new Error('the temporary file of the sort is incomplete');
+  return decodeBlock(buffer.toString());
+};
 
 /** Takes the documents that come before all in later blocks: those up to the least of the runs' last ones. */
 function takeLeast(runs: readonly Run[]): readonly Outgoing[] {

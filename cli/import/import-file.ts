@@ -65,7 +65,8 @@ export async function importFile(work: FileImport): Promise<number> {
     const keptCounters = work.keepCounters ? definition : undefined;
     if (work.keepCounters && !definition)
       throw new Error(`--keep-counters: ${collection} has no definition of counters`);
-    const parts = { keptCounters, isSorted, server, warn, onRejected, onProgress };
+    const sortBytes = isSorted ? limits.importRunBytes : undefined;
+    const parts = { keptCounters, sortBytes, server, warn, onRejected, onProgress };
     await importDocuments({ ...work, ...file, ...parts }, progress);
     if (progress.imported + progress.rejected === 0 && !stopped.aborted) warn('empty', 'the file has no documents');
   } catch (error) {

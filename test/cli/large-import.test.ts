@@ -49,28 +49,32 @@ it('Q81: sorts by _id and then by line, however few documents fit into memory', 
   );
 });
 
-it('names the remedy if there is no room to sort in', async () => {
-  vi.stubEnv('TMPDIR', join(folder, 'missing'));
-  onTestFinished(() => void vi.unstubAllEnvs());
-  await using sorter = new DocumentSorter(1);
-  await expect(sorter.putAway()).rejects.toThrow(/cannot be sorted in .*missing.*: set TMPDIR/);
-});
+/** A sort with room for a few documents. */
+const littleMemory = 1_000;
 
-it('Q82: continues after any batch with all that is left, and adds no document twice', async () => {
-  const batchesFrom = (items: readonly Item[], isSorted: boolean, { number: from, id: fromId }: Place) =>
+it.each([
+  ['a temporary folder', '.'],
+  ['no temporary folder', 'missing'],
+])('Q82: continues after any batch with all that is left, and adds no document twice, with %s', async (_, name) => {
+  vi.stubEnv('TMPDIR', join(folder, name));
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const warnings: string[] = [];
+  const warn = (_: string, message: string) => warnings.push(message);
+  const batchesFrom = (items: readonly Item[], sortBytes: number | undefined, { number: from, id: fromId }: Place) =>
     collect(
       batchesOf({
         items: (async function* () {
           yield* items.filter(({ number }) => number >= from);
         })(),
-        ...{ unit: 'line', idField: undefined, batchDocuments: 3, isSorted, fromId, warn() {}, onProgress() {} },
+        ...{ unit: 'line', idField: undefined, batchDocuments: 3, sortBytes, fromId, warn, onProgress() {} },
         server: new Server({ url: server.url }),
         stopped: new AbortController().signal,
       }),
     );
+  const sorts = fc.constantFrom(undefined, littleMemory, limits.importRunBytes);
   const lines = fc.array(fc.constantFrom('a', 'b', 'c', 'd', 'no id', 'damaged'), { maxLength: 30, size: 'max' });
   await fc.assert(
-    fc.asyncProperty(lines, fc.boolean(), fc.array(fc.nat(3), { maxLength: 3 }), async (all, isSorted, stops) => {
+    fc.asyncProperty(lines, sorts, fc.array(fc.nat(3), { maxLength: 3 }), async (all, sortBytes, stops) => {
       const items = all.map((line, at): Item => {
         const document = line === 'no id' ? {} : { _id: line };
         return { number: at + 1, content: line === 'damaged' ? { problem: line } : { document } };
@@ -79,7 +83,7 @@ it('Q82: continues after any batch with all that is left, and adds no document t
       let next: Place | undefined = { number: 1, id: undefined };
       for (const stop of [...stops, all.length]) {
         if (next === undefined) break;
-        const batches = await batchesFrom(items, isSorted, next);
+        const batches = await batchesFrom(items, sortBytes, next);
         for (const batch of batches.slice(0, stop + 1)) {
           written.push(...batch.documents);
           ({ next } = batch);
@@ -92,8 +96,9 @@ it('Q82: continues after any batch with all that is left, and adds no document t
       // Writing a document again does no harm, if the last writes of an `_id` are in the order of the file.
       for (const id of 'abcd') expect([...new Set(writtenOf(id).reverse())].reverse()).toEqual(numbersOf(id));
     }),
-    { numRuns: scaled(200) },
+    { numRuns: scaled(100) },
   );
+  expect(warnings.some((line) => /cannot be sorted in .*missing.*: set TMPDIR/.test(line))).toBe(name === 'missing');
 });
 
 it('Q81: writes a large file in the order of ids unless it must keep its own, and reports by its lines', async () => {
