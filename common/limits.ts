@@ -424,10 +424,10 @@ export const limits = {
   /** The changes that pages of `changes` have found for the pages after them, of all clients together: some 20 MB. */
   keptListings: 200_000,
   /**
-   * Q42. The history of the fields that rules read, for each collection that is synced under a rule: its records, and
-   * the bytes of one. Most take under a hundred bytes; a map of some hundred members fits.
+   * Q42. The history of the fields that rules read, for each collection that is synced under a rule: its records, the
+   * bytes of one, and of all that a request reads. Most take under a hundred bytes; a map of some hundred members fits.
    */
-  fieldHistory: { records: 100_000, bytes: 16 * kibibyte },
+  fieldHistory: { records: 100_000, bytes: 16 * kibibyte, readBytes: 8 * mebibyte },
   /** The maximum size of the journal; above it, writes are refused. */
   journalBytes: 1024 * mebibyte,
   /** Bytes of log that an embedded store keeps for `transactions(after:)`. */

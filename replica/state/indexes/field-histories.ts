@@ -39,8 +39,9 @@ export interface FormerFields {
   readonly state: DocumentState | undefined;
 }
 
-/** Entries that are decoded in one step: a millisecond. */
+/** What is decoded in one step: a millisecond or two. */
 const entriesAtOnce = 256;
+const bytesAtOnce = 32 * 1024;
 
 export class FieldHistories {
   readonly #store: IndexStore;
@@ -84,7 +85,7 @@ export class FieldHistories {
   }
 
   /**
-   * The writes between two positions, oldest first; undefined if they are not known. Call `keep` first.
+   * The writes between two positions, oldest first; undefined if they are not known, or too large. Call `keep` first.
    * @param upTo not after the head
    */
   *between(collection: string, since: Position, upTo: Position): Steps<readonly FormerFields[] | undefined> {
@@ -102,18 +103,22 @@ export class FieldHistories {
   *#read(index: StoredIndex, since: Position, upTo: Position): Steps<readonly FormerFields[] | undefined> {
     const { entries } = index;
     const formers: FormerFields[] = [];
+    let bytes = 0;
     // Old entries may go between two steps, so each step finds its place anew.
     while (this.#byCollection.get(index.collection) === index && !index.isDamaged) {
       const begin = entries.countWhile((key) => positionIn(key) <= since);
       if (begin === 0) return undefined;
       const end = entries.countWhile((key) => positionIn(key) <= upTo);
       let place = begin + formers.length;
+      const enough = bytes + bytesAtOnce;
       for (const id of entries.ids(place, Math.min(end, place + entriesAtOnce))) {
         const key = entries.keyAt(place++);
         const [, encoded] = Array.isArray(key) ? key : [];
-        if (encoded === undefined) return undefined;
-        const state = typeof encoded === 'string' ? decodeDocument(Buffer.from(encoded, 'base64')) : undefined;
-        formers.push({ position: positionIn(key), id, state });
+        const fields = typeof encoded === 'string' ? Buffer.from(encoded, 'base64') : undefined;
+        bytes += fields?.length ?? 0;
+        if (encoded === undefined || bytes > limits.fieldHistory.readBytes) return undefined;
+        formers.push({ position: positionIn(key), id, state: fields && decodeDocument(fields) });
+        if (bytes >= enough) break;
       }
       if (place >= end) return formers;
       yield;

@@ -60,6 +60,16 @@ describe('Q42: the history of fields', () => {
     expect([since(10), since(11)]).toEqual([undefined, []]);
   });
 
+  it('reads no more than a limit for one request', () => {
+    const { write, since } = openHistory();
+    const { bytes, readBytes } = limits.fieldHistory;
+    const last = 10 + (2 * readBytes) / bytes;
+
+    for (let position = 11; position <= last; position += 1) write(position, { owner: 'a'.repeat(bytes / 2) }, {});
+
+    expect([since(10)?.length, since(last - 100)?.length]).toEqual([undefined, 100]);
+  });
+
   it('forgets its oldest records', () => {
     const { histories, write, since } = openHistory();
     const { state } = writtenDocument('notes', 'a', {});
