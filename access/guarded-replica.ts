@@ -16,7 +16,7 @@ import { fieldsReadBy, RuleTimeline } from './rule-timeline.ts';
 import { SeenTransactions } from './seen-transactions.ts';
 import { both, checkQuery, checkRead, visibleFilter } from './sight.ts';
 import { textOf } from './text.ts';
-import { isTokenOf, taggedFor, taggedWithin, tokenFor, unloggedIn } from './token-tags.ts';
+import { isTokenOf, taggedFor, tokenFor, unloggedIn } from './token-tags.ts';
 import { Verdicts } from './verdicts.ts';
 import { type ReadsListener, WatchedReads } from './watched-reads.ts';
 import { presentFilter, watchRule } from './watched-rules.ts';
@@ -176,14 +176,16 @@ export class GuardedReplica {
     const rights = this.#rights;
     const rule = rights.visible(request.collection);
     const after = this.#known(request.after);
-    if (rule === undefined || isPlain(rule)) {
-      const page = yield* this.#replica.changes({ ...restricted(rights, request, rule), after });
-      // In every format: without its tag, the next page would be the first again.
-      return { ...page, token: taggedFor(rights, page.token) };
-    }
-    const joined = readRule(request.collection, rule, after && unloggedIn(rights, after));
-    const page = yield* this.#replica.changes({ ...restricted(rights, request, undefined), rule: joined, after });
-    return { ...page, token: taggedWithin(rights, page.token, page.unlogged) };
+    const guarded =
+      rule === undefined || isPlain(rule)
+        ? restricted(rights, request, rule)
+        : {
+            ...restricted(rights, request, undefined),
+            rule: readRule(request.collection, rule, after && unloggedIn(rights, after)),
+          };
+    const page = yield* this.#replica.changes({ ...guarded, after });
+    // In every format: without its tag, the next page would be the first again.
+    return { ...page, token: taggedFor(rights, page.token, page.unlogged) };
   }
 
   /** @see Replica.transactions @param shows whether the reader wants the changes of a collection */

@@ -6,21 +6,14 @@
 
 import { createHash } from 'node:crypto';
 import { memoized } from '../common/memoized.ts';
-import { decodeToken, tagOf, withTag } from '../replica/token.ts';
+import { tagOf, withTag } from '../replica/token.ts';
 import type { Rights } from './rights.ts';
 
 const tagFor = memoized(({ key }: Rights) => createHash('sha256').update(key).digest('base64url').slice(0, 8));
 
-export const taggedFor = (rights: Rights, token: string): string => withTag(token, tagFor(rights));
-
-/** Q41. Older replicas would continue such a sync without the documents that came or went. They begin anew at this. */
-const betweenPages = '-';
-
-/** For a page of `changes` under a rule that follows references. @param unlogged Q43 */
-export function taggedWithin(rights: Rights, token: string, unlogged: string | undefined): string {
-  const isBetweenPages = decodeToken(token, 'token').progress?.since !== undefined;
-  return withTag(token, tagFor(rights) + (unlogged ?? (isBetweenPages ? betweenPages : '')));
-}
+/** @param unlogged Q43. A token of `changes` has it behind the hash. */
+export const taggedFor = (rights: Rights, token: string, unlogged = ''): string =>
+  withTag(token, tagFor(rights) + unlogged);
 
 /** A site of format 1 may have replicas of the first release, which refuse a token with a tag. */
 export const tokenFor = (rights: Rights, token: string, siteFormat: number): string =>
@@ -28,8 +21,6 @@ export const tokenFor = (rights: Rights, token: string, siteFormat: number): str
 
 export const isTokenOf = (rights: Rights, token: string): boolean => tagOf(token)?.startsWith(tagFor(rights)) ?? false;
 
-/** @see taggedWithin */
-export function unloggedIn(rights: Rights, token: string): string | undefined {
-  const rest = tagOf(token)?.slice(tagFor(rights).length);
-  return rest === '' || rest === betweenPages ? undefined : rest;
-}
+/** @see taggedFor */
+export const unloggedIn = (rights: Rights, token: string): string | undefined =>
+  tagOf(token)?.slice(tagFor(rights).length) || undefined;

@@ -14,7 +14,6 @@ import {
   signedIn,
   string,
 } from '../../definitions/language.ts';
-import { tagOf } from '../../replica/token.ts';
 import { type Api, openApi, textAt } from '../schema/api.ts';
 import { operator, person } from './rights.ts';
 
@@ -128,18 +127,6 @@ describe('a rule that follows a reference', () => {
     await leave('p', 'ann');
     const third = await api.as(ann).run(changes, { after: textAt(second, 'changes.token') });
     expect(third).toMatchObject({ changes: { initial: false, documents: [], removed: [{ _id: 'a' }] } });
-  });
-
-  it('Q41: marks the tokens between the pages of a later sync, which earlier releases cannot continue', async () => {
-    const changes = 'query ($after: CausalToken) { changes(collection: "notes", after: $after, first: 1) { token } }';
-    const next = async (after?: string) => textAt(await api.as(bob).run(changes, { after }), 'changes.token');
-    const withinCopy = await next();
-    const copied = await next(withinCopy);
-    await leave('q', 'bob');
-    const betweenPages = await next(copied);
-
-    const tag = tagOf(copied);
-    expect([withinCopy, betweenPages, await next(betweenPages)].map(tagOf)).toEqual([tag, `${tag}-`, tag]);
   });
 
   it('limits the feed of transactions', async () => {
