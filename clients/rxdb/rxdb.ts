@@ -98,6 +98,7 @@ export function replicateTideline(options: TidelineReplicationOptions): RxReplic
     remote,
     lane,
     ...countersIn(collection.schema.jsonSchema),
+    schemaVersion: collection.schema.version,
     async load() {
       const state = replication.internalReplicationState;
       return state && (await getLastCheckpointDoc<unknown, Progress>(state, 'down'));

@@ -34,6 +34,8 @@ export interface Progress {
   readonly isLoading: boolean;
   /** The place in the storage up to which all edits were sent. */
   readonly sentUpTo: unknown;
+  /** The version of the collection's schema for which `sentUpTo` holds. Missing in earlier formats. */
+  readonly schemaVersion?: number;
   /** The causality token of the last push, until a pull has shown it: replicas may be behind each other. */
   readonly written: string | undefined;
   /** Missing in the first format, which has no owner: its unsent edits may belong to a user who is not signed in. */
@@ -49,6 +51,7 @@ export interface SynchronizationOptions {
   readonly lane: Lane;
   readonly counters: readonly string[];
   readonly isCounter: IsCounter;
+  readonly schemaVersion: number;
   load(): Promise<Progress | undefined>;
   /** @throws if the replication has ended: nothing more may be sent */
   save(progress: Progress): Promise<void>;
@@ -97,7 +100,11 @@ export class Synchronization {
   async run(takeovers: number): Promise<void> {
     // Another tab may have been at work meanwhile.
     const stored = await this.#options.load();
-    this.#progress = stored !== undefined && (stored.takeovers ?? 0) === takeovers ? stored : { ...begun, takeovers };
+    const progress = stored !== undefined && (stored.takeovers ?? 0) === takeovers ? stored : { ...begun, takeovers };
+    // A migration changes documents, and leaves them in their places in the storage.
+    const { schemaVersion } = this.#options;
+    this.#progress =
+      progress.schemaVersion === schemaVersion ? progress : { ...progress, sentUpTo: null, schemaVersion };
     this.#postponed.clear();
     await this.#push();
     await this.#pull();
