@@ -1,12 +1,13 @@
 /** Finds the matches of a search and their relevance in a text index. */
 import { limits } from '../../../common/limits.ts';
-import type { Steps } from '../../environment/turns.ts';
+import { each, type Steps } from '../../environment/turns.ts';
 import { partitionPoint } from '../../values/binary-search.ts';
 import { formatKeypath } from '../../values/keypath.ts';
 import { compareStrings } from '../../values/value.ts';
 import type { SortedIndex } from '../indexes/sorted-index.ts';
 import { raised, type Search } from '../text/search.ts';
 import { occurrencesIn, partsOf, patternOf, type WordsField, wordLengthIn } from '../text/word-keys.ts';
+import { readingsOf } from '../text/words.ts';
 
 export interface WordLookup {
   readonly search: Search;
@@ -38,15 +39,29 @@ const documentsAtOnce = 32;
 const stepsBeforeSeek = 3;
 
 /**
- * Q66. Intersects the entries of the words, the rarest first. It reads documents only if those that are left are
- * cheaper than the entries of the next word.
+ * A match has the relevance of its best reading (Q67).
  * @returns the relevance of each match by its id; undefined if reading `documents` is cheaper, or takes less memory
  */
 export function* lookUp(lookup: WordLookup): Steps<ReadonlyMap<string, number> | undefined> {
-  const {
-    search: { words },
-    documents,
-  } = lookup;
+  let best: Map<string, number> | undefined;
+  for (const words of readingsOf(lookup.search.words)) {
+    const found = yield* matchesOf(lookup, words);
+    if (found === undefined) return;
+    if (best !== undefined) {
+      const keepBest = ([id, score]: [string, number]) => found.set(id, Math.max(score, found.get(id) ?? 0));
+      yield* each(best, keepBest, entriesAtOnce);
+    }
+    best = found;
+  }
+  return best;
+}
+
+/**
+ * Q66. Intersects the entries of the words, the rarest first. It reads documents only if those that are left are
+ * cheaper than the entries of the next word.
+ */
+function* matchesOf(lookup: WordLookup, words: readonly string[]): Steps<Map<string, number> | undefined> {
+  const { documents } = lookup;
   const all: Entries[] = [];
   for (const [place, word] of words.entries()) {
     const entries = yield* entriesOf(lookup, word, place === words.length - 1);
@@ -123,7 +138,7 @@ function* scoresOf(
   lookup: WordLookup,
   { word, ranges }: Entries,
   among: ReadonlyMap<string, number> | undefined,
-): Steps<ReadonlyMap<string, number>> {
+): Steps<Map<string, number>> {
   const stored = lookup.field.paths.map(formatKeypath);
   // The least important field first, so that its place tells its weight.
   const fromEnds = lookup.search.fields.map((path) => stored.length - stored.indexOf(formatKeypath(path))).reverse();
@@ -155,7 +170,7 @@ function* scoresOf(
   return sums;
 }
 
-function* tested(lookup: WordLookup, ids: Iterable<string>): Steps<ReadonlyMap<string, number>> {
+function* tested(lookup: WordLookup, ids: Iterable<string>): Steps<Map<string, number>> {
   const found = new Map<string, number>();
   let read = 0;
   for (const id of ids) {

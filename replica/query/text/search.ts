@@ -13,7 +13,7 @@ import type { DocumentState } from '../../crdt/document-node.ts';
 import { formatKeypath, type Path, parseKeypath } from '../../values/keypath.ts';
 import { isValueObject } from '../../values/value.ts';
 import type { StoredDocument } from '../stored-document.ts';
-import { wordsOf } from './words.ts';
+import { readingsOf, wordsOf } from './words.ts';
 
 export interface Search {
   /** The most important first. */
@@ -42,19 +42,21 @@ export const searchAt = ([, words = '', ...fields]: Path): Search => ({
 
 /** Sorting a live result reads the same matches again and again, so their relevance is kept as long as they are. */
 export const relevanceReader = memoized((path: Path): ((document: StoredDocument) => number) => {
-  const search = searchAt(path);
+  const { fields, words } = searchAt(path);
+  const readings = readingsOf(words);
   const ofMatches = new WeakMap<DocumentState, number>();
   return ({ state }) => {
     const known = ofMatches.get(state);
     if (known !== undefined) return known;
-    const relevance = relevanceOf(state, search);
+    const found = fields.map((field) => wordsAt(state, field));
+    const relevance = Math.max(...readings.map((reading) => relevanceOf(found, reading)));
     if (relevance > 0) ofMatches.set(state, relevance);
     return relevance;
   };
 });
 
-function relevanceOf(state: DocumentState, { fields, words }: Search): number {
-  const found = fields.map((path) => wordsAt(state, path));
+/** @param found the words of each field of a document */
+function relevanceOf(found: readonly (readonly string[])[], words: readonly string[]): number {
   let relevance = 0;
   for (const [place, wanted] of words.entries()) {
     const isPrefix = place === words.length - 1;
@@ -62,7 +64,7 @@ function relevanceOf(state: DocumentState, { fields, words }: Search): number {
     for (const [field, ofField] of found.entries())
       for (const word of ofField)
         if (isPrefix ? word.startsWith(wanted) : word === wanted)
-          score = raised(score, fields.length - field, word === wanted, 1);
+          score = raised(score, found.length - field, word === wanted, 1);
     if (score === 0) return 0;
     relevance += score;
   }

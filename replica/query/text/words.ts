@@ -50,3 +50,21 @@ const fold = (run: string): string =>
 
 const segments = (run: string): readonly string[] =>
   alphabetic.test(run) ? [run] : Array.from(segmenter.segment(run), ({ segment }) => segment);
+
+const withoutSpaces = /^[\p{scx=Han}\p{scx=Hira}\p{scx=Kana}\p{scx=Thai}\p{scx=Laoo}\p{scx=Khmr}\p{scx=Mymr}]+$/u;
+/** Each reading is a lookup of its own, and the beginning of a word rarely falls into more pieces. */
+const mostPieces = 4;
+
+/**
+ * Q67. The dictionaries lack unfinished words, so the segmenter splits the ラー of ラーメン into ラ and ー. The last
+ * words of a search therefore also count as the beginning of one word, if their script has no spaces.
+ * @returns the words as they are, and with the last two or more of them joined
+ */
+export function readingsOf(words: readonly string[]): (readonly string[])[] {
+  const readings = [words];
+  for (let count = 2; count <= Math.min(words.length, mostPieces); count += 1) {
+    const joined = words.slice(-count).join('');
+    if (withoutSpaces.test(joined)) readings.push([...words.slice(0, -count), joined]);
+  }
+  return readings;
+}

@@ -5,16 +5,25 @@ import { searchAt } from '../../../../replica/query/text/search.ts';
 import { wordsOf } from '../../../../replica/query/text/words.ts';
 import type { Path } from '../../../../replica/values/keypath.ts';
 
-/** Another number than the product's, in the same order; 0 if the document does not match. */
+/**
+ * Another number than the product's, in the same order; 0 if the document does not match. Of Q67 it knows what the
+ * random searches need: two words of katakana.
+ */
 export function relevanceIn({ state }: StoredDocument, path: Path): number {
   const { fields, words } = searchAt(path);
   const byField = fields.map((field) => wordsOf([valueAt(state, field)].flat().filter(isText).join(' ')));
+  const [one = '', other = ''] = words.slice(-2);
+  const joined = /^[ァ-ー]+ [ァ-ー]+$/.test(`${one} ${other}`) ? [...words.slice(0, -2), one + other] : words;
+  return Math.max(relevanceOf(words, byField), relevanceOf(joined, byField));
+}
+
+function relevanceOf(words: readonly string[], byField: readonly (readonly string[])[]): number {
   let [weights, wholes, occurrences] = [0, 0, 0];
   for (const [place, wanted] of words.entries()) {
     const fits = (word: string) => word === wanted || (place === words.length - 1 && word.startsWith(wanted));
     const best = byField.findIndex((found) => found.some(fits));
     if (best < 0) return 0;
-    weights += fields.length - best;
+    weights += byField.length - best;
     wholes += Number(byField[best]?.includes(wanted));
     occurrences += Math.min(30, byField.flat().filter(fits).length);
   }

@@ -5,6 +5,7 @@ import type { Filter } from '../../../../replica/query/filters/filter.ts';
 import { shapeOfOption } from '../../../../replica/query/indexes/index-shape.ts';
 import { PagedIndex } from '../../../../replica/query/indexes/paged-index.ts';
 import { searchPath } from '../../../../replica/query/text/search.ts';
+import { wordsOf } from '../../../../replica/query/text/words.ts';
 import { scaled } from '../../../seed.ts';
 import { pageOf } from '../at-once.ts';
 import { freshly } from '../queries.ts';
@@ -45,6 +46,24 @@ const cards = (count: number, fields: (number: number) => Readonly<Record<string
   storeOf(Object.fromEntries(Array.from({ length: count }, (_, number) => [`d${number}`, fields(number)])), [
     textIndex(['a']),
   ]);
+
+it.each(['新しい', 'ラーメン', 'コミュニケーション', 'スケジュール', 'สามารถ'])(
+  'Q67: each beginning of %s finds it, however the segmenter splits that',
+  (word) => {
+    const store = cards(2, (number) => ({ c: number === 0 ? `fire ${word}` : 'fire' }));
+
+    for (let length = 1; length <= word.length; length += 1) {
+      const typed = wordsOf(`fire ${word.slice(0, length)}`).join(' ');
+      expect(searched(store, typed).ids, typed).toEqual(['d0']);
+    }
+  },
+);
+
+it('Q67: words of a script with spaces are never joined', () => {
+  const store = cards(1, () => ({ c: 'dragon' }));
+
+  expect(searched(store, 'dra gon').ids).toEqual([]);
+});
 
 it('Q63: the search of one tenant reads as much among 200 others as among 20, whatever their words', () => {
   const [few, many] = [20, 200].map((others) => {

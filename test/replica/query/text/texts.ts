@@ -14,7 +14,20 @@ import type { Write } from '../store.ts';
 
 const ids = Array.from({ length: 16 }, (_, number) => `d${number}`);
 const id = fc.constantFrom(...ids);
-const word = fc.constantFrom('d', 'dr', 'dra', 'drag', 'dragon', 'dry', 'fire', 'fire', '𐐨𐐨𐐨', '𐐨𐐨𐐨𐐨');
+const word = fc.constantFrom(
+  'd',
+  'dr',
+  'dra',
+  'drag',
+  'dragon',
+  'dry',
+  'fire',
+  'fire',
+  '𐐨𐐨𐐨',
+  '𐐨𐐨𐐨𐐨',
+  'ラ',
+  'ラーメン',
+);
 const text = fc.oneof(
   { weight: 12, arbitrary: fc.array(word, { maxLength: 6 }).map((words) => words.join(' ')) },
   {
@@ -55,10 +68,15 @@ export const indexes: fc.Arbitrary<readonly IndexDefinition[]> = fc
     ...keys.map((key): IndexDefinition => ({ collection: 'things', fields: [{ kind: 'value', path: [key] }] })),
   ]);
 
+const typedWord = fc.oneof(word, fc.constantFrom('f', 'drago', '𐐨'));
+
 const searches = fc
   .record({
     fields: fc.constantFrom<Path[]>([['c'], ['d']], [['c'], ['d']], [['c']], [['d']]),
-    words: fc.array(fc.oneof(word, fc.constantFrom('f', 'drago', '𐐨')), { minLength: 1, maxLength: 2 }),
+    words: fc.oneof(
+      { weight: 8, arbitrary: fc.array(typedWord, { minLength: 1, maxLength: 2 }) },
+      { weight: 1, arbitrary: fc.constantFrom(['ラ', 'ー'], ['fire', 'ラ', 'ー']) },
+    ),
   })
   .map(searchPath);
 
