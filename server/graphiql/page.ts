@@ -14,6 +14,9 @@ const icon = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 40 40" width=
  */
 const style = '.graphiql-tab { transform: none !important; } .graphiql-logo > div { gap: 8px; }';
 
+/** GraphiQL has no editor for the extensions of a request, and the bundle takes no buttons for its toolbar. */
+const explainSwitch = `<label title="Show which index serves each field, and which to add" style="position: fixed; right: 36px; bottom: 28px; z-index: 1; font: 14px Roboto, sans-serif; color: gray; cursor: pointer"><input id="explain" type="checkbox" /> Explain</label>`;
+
 /**
  * The script that starts GraphiQL in the browser. The bundles before it define `graphqlWs` and `YogaGraphiQL`;
  * `settings` is JSON. Subscriptions use a WebSocket, whose client waits while the server is away; everything else is
@@ -113,7 +116,8 @@ async function treeOf(query, passed) {
 async function fetcher({ query, operationName, variables }, { headers, documentAST: passed } = {}) {
   const documentAST = await treeOf(query, passed);
   const isGone = documentAST !== passed && !operationsOf(documentAST).some(isNamed(operationName));
-  const request = { query, operationName: isGone ? undefined : operationName ?? undefined, variables };
+  const extensions = document.querySelector('#explain').checked ? { explain: true } : undefined;
+  const request = { query, operationName: isGone ? undefined : operationName ?? undefined, variables, extensions };
   return isSubscription(documentAST, operationName)
     ? clientWith(headers).iterate(request)
     : post(request, headers, documentAST);
@@ -181,6 +185,7 @@ ${start}
   <body class="no-focus-outline">
     <noscript>GraphiQL needs JavaScript.</noscript>
     <div id="root"></div>
+    ${explainSwitch}
     <script>${script}</script>
   </body>
 </html>

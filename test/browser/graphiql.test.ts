@@ -110,6 +110,24 @@ describe('GraphiQL in a browser', () => {
     await page.close();
   });
 
+  it('explains queries and subscriptions while Explain is checked', async () => {
+    await using visitor = await openBrowser();
+    const { page, complaints } = await open(visitor);
+    await run(page, '"Norway"');
+    expect(await answer(page)).not.toContain('"explain"');
+
+    await page.setViewportSize({ width: 1280, height: 2000 });
+    await page.getByLabel('Explain').check();
+    await run(page, '"documentsRead"');
+    await picture(page, 'explain');
+    await choose(page, 'Watch');
+    await run(page, '"initial": true');
+
+    expect(await answer(page)).toContain('"documentsRead"');
+    expect(complaints).toEqual([]);
+    await page.close();
+  });
+
   it('switches to each tab at the first click of a new visitor, and uploads the file of an example', async () => {
     await using visitor = await openBrowser();
     const { page, complaints } = await open(visitor);
