@@ -127,6 +127,11 @@ function referenceConditions(scope: Scope, to: string, source: unknown, path: re
     throw new DefinitionError(`${place} needs a condition of the other document: { ${place}: { is: … } }`);
   }
   const { is, ...tests } = source;
+  const stray = Object.keys(tests).find((test) => test !== 'exists');
+  if (stray !== undefined) {
+    const remedy = `write { ${place}: { is: … } } to test the other document, or { ${place}Id: { eq: … } } to test its id`;
+    throw new DefinitionError(`${place}.${stray}: a reference has only is and exists: ${remedy}`);
+  }
   const conditions = Object.keys(tests).length === 0 ? [] : comparisons(tests, path, idField, ['exists']);
   if (is !== undefined) {
     const condition = checkCondition(is, { ...scope, fields: scope.others.get(to) });

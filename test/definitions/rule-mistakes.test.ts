@@ -78,6 +78,14 @@ describe('the start refuses', () => {
     expect(() => definitionsWith({ update: signedIn(true, options) })).toThrow(`access.update: ${problem}`);
   });
 
+  it.each(['eq', 'members'])('%s directly under a reference, and names both remedies', (test) => {
+    const where: object = { project: { [test]: 'a' } };
+
+    expect(() => definitionsWith({}, { read: signedIn(where) })).toThrow(
+      'write { project: { is: … } } to test the other document, or { projectId: { eq: … } } to test its id',
+    );
+  });
+
   it.each([
     [{ tasks: {} }, 'tasks lists the documents that refer to this one: write { tasks: { some: … } } or'],
     [{ tasks: { every: {} } }, 'tasks.every is no test: write { tasks: { some: … } } or'],
