@@ -18,7 +18,7 @@ there, only \`exists: false\` (and \`not\`) holds: \`ne\` needs a value, like al
       in: t.field({ type: ['JSON'], description: 'Equal to one of these.' }),
       exists: t.boolean({ description: 'Whether a value is present; null is a value.' }),
       contains: t.field({ type: 'JSON', description: 'A substring of a string, or a member of an array.' }),
-      startsWith: t.string({ description: 'A string that starts with this; upper and lower case differ.' }),
+      startsWith: t.string({ description: 'A string that starts with this.' }),
       mode: t.field({ type: 'QueryMode', description: modeDescription }),
       hasConflicts: t.boolean({
         description:
