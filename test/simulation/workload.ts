@@ -12,8 +12,12 @@ import { limits } from '../../common/limits.ts';
 import { documentValue } from '../../replica/crdt/document.ts';
 import type { LastWriter } from '../../replica/crdt/document-node.ts';
 import type { UpdateOperation, WriteStrategy } from '../../replica/crdt/writes.ts';
+import type { Filter } from '../../replica/query/filters/filter.ts';
+import type { IndexField } from '../../replica/query/indexes/index-fields.ts';
+import type { IndexDefinition } from '../../replica/query/indexes/index-shape.ts';
 import type { LiveQueryDefinition } from '../../replica/query/live/result-change.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import { searchPath } from '../../replica/query/text/search.ts';
 import { decodeToken, type Token } from '../../replica/token.ts';
 import type { DocumentWriter, RequestResult, Transaction } from '../../replica/transaction.ts';
 import { objectFromJson, valueFromJson } from '../../replica/values/json.ts';
@@ -55,8 +59,26 @@ const strategies: readonly WriteStrategy[] = [
   'UPDATE_DIFFERENT',
 ];
 
-/** Keypaths with an index. The last key has none. */
-export const indexedPaths = keys.slice(0, 2).map((key) => ({ collection: chaosCollection, path: [key] }));
+const field = (kind: 'value' | 'members' | 'keys', key: string): IndexField => ({ kind, path: [key] });
+const searched = [['a'], ['b']];
+
+/** Indexes of each kind. None has the order of the last key alone. */
+export const indexes: readonly IndexDefinition[] = [
+  [field('value', 'a')],
+  [field('value', 'b')],
+  [field('value', 'a'), field('value', 'c')],
+  [field('members', 'b'), field('value', 'c')],
+  [field('keys', 'a')],
+  [{ kind: 'words', path: [], paths: searched, tenant: ['c'], version: '' } as const],
+].map((fields) => ({ collection: chaosCollection, fields }));
+
+/** Each of these has an index that is compound, or has several entries of a document. */
+const servedFilters: readonly Filter[] = [
+  { kind: 'in', path: ['a'], values: [null, true, 0, 1, 'text'] },
+  { kind: 'contains', path: ['b'], value: 'two' },
+  { kind: 'exists', path: ['a', 'b'], value: true },
+  { kind: 'gt', path: searchPath({ fields: searched, words: ['t'] }), value: 0 },
+];
 
 /** Live queries over documents that all clients write. */
 export function randomQueries(random: Random): readonly LiveQueryDefinition[] {
@@ -74,6 +96,9 @@ export function randomQueries(random: Random): readonly LiveQueryDefinition[] {
       order: [],
       first: undefined,
     },
+    ...servedFilters.map((filter): LiveQueryDefinition => {
+      return { collection: chaosCollection, filter, order: [{ path: ['c'], direction: 'ASC' }], first: 2 };
+    }),
   ];
 }
 

@@ -22,7 +22,7 @@ import { Scheduler } from './scheduler.ts';
 import { type SavedServer, Server } from './server.ts';
 import { type Sizes, sizesOf } from './sizes.ts';
 import { Trace } from './trace.ts';
-import { indexedPaths } from './workload.ts';
+import { indexes } from './workload.ts';
 
 /** The site violated an invariant: it showed, lost or left over something that it must not. */
 export class InvariantError extends Error {}
@@ -144,7 +144,7 @@ export class World {
       ...{ timers: process.timers, turns: process.turns },
       random: (bytes) => random.bytes(bytes),
       logger: this.#loggerOf(machine, process),
-      indexes: indexedPaths,
+      indexes,
       ...sizes.documents,
       timing: {
         heartbeatMilliseconds,
