@@ -4,10 +4,12 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import {
   atOnce,
+  type DocumentReader,
   documentJson,
   groupsIn,
   objectFromJson,
   openStore,
+  type PageRequest,
   parseKeypath,
   readPage,
 } from '../../replica/store/library.ts';
@@ -62,4 +64,41 @@ it('shares documents by Redis, without a folder', async () => {
 
 it('needs a place for its documents', async () => {
   await expect(openStore({})).rejects.toMatchObject({ code: 'CONFIGURATION' });
+});
+
+it('uses the indexes of a reader that has only the members of the second release', async () => {
+  await using folder = await temporaryFolder();
+  const path = ['size'];
+  const { replica, close } = await openStore({ folder: folder.path, indexes: [{ collection: 'cars', path }] });
+  await replica.ready;
+  const transaction = replica.begin();
+  for (let size = 0; size < 100; size += 1)
+    transaction.request((writer) =>
+      writer.upsert('cars', `${size}`, objectFromJson({ size }, 'car'), 'MERGE', () => false),
+    );
+  await replica.commit(transaction);
+  transaction.close();
+  const view = replica.read();
+  const served: string[] = [];
+  const own: DocumentReader = {
+    get: (collection, id) => view.get(collection, id),
+    all: (collection) => view.all(collection),
+    collections: () => view.collections(),
+    count: (collection) => view.count(collection),
+    index: (collection, path) => view.index(collection, path),
+    documentsWith: (attachment) => view.documentsWith(attachment),
+    noteQuery: (how) => served.push(how),
+  };
+  const idsOf = (query: Partial<PageRequest>) =>
+    atOnce(readPage(own, { collection: 'cars', filter: undefined, order: [], first: 2, ...query })).documents.map(
+      ({ id }) => id,
+    );
+
+  expect(idsOf({})).toEqual(['0', '1']);
+  expect(idsOf({ filter: { kind: 'gt', path, value: 97 } })).toEqual(['98', '99']);
+  expect(idsOf({ order: [{ path, direction: 'DESC' }] })).toEqual(['99', '98']);
+  expect(idsOf({ filter: { kind: 'exists', path: ['colour'], value: true } })).toEqual([]);
+  expect(served).toEqual(['index', 'index', 'index', 'scan']);
+  view.close();
+  await close();
 });

@@ -46,7 +46,7 @@ export function selectionOf(filter: Filter | undefined, paths?: readonly Path[])
 /** All documents with all their fields, for a caller that keeps none. */
 export const everything: Selection = { isMatch: () => true, fields: undefined, isWhole: false };
 
-function pathsOfFilter(filter: Filter | undefined): readonly Path[] {
+export function pathsOfFilter(filter: Filter | undefined): readonly Path[] {
   if (filter === undefined) return [];
   if ('filters' in filter) return filter.filters.flatMap(pathsOfFilter);
   return 'filter' in filter ? pathsOfFilter(filter.filter) : [filter.path];

@@ -43,7 +43,7 @@ export interface MadeIndex {
 export const costs = { range: 0.5, entry: 0.05, scanned: 0.3, sorted: 0.05 } as const;
 
 /** The share of documents that is assumed to pass a condition which no range has measured. */
-export const guessedShare = 0.3;
+const guessedShare = 0.3;
 
 /** The lists of several fields multiply. Beyond this number of ranges, the later lists are tested on the keys. */
 const mostRanges = 1_000;
