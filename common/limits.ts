@@ -409,6 +409,8 @@ export const limits = {
   keepMilliseconds: 1_000,
   /** It is written sooner after this many changed documents. More would save index writes, but block work longer. */
   checkpointDocuments: 4_000,
+  /** Q86. New documents of a burst that defers indexes: in all, and in each interval of `keepMilliseconds`. */
+  burst: { least: 10_000, most: 2_000_000, perTick: 500 },
   /** How long a replica with a checkpoint tries to reach Redis before it serves: longer than connecting takes. */
   siteMilliseconds: 3_000,
   /** A snapshot writer that is silent for longer has lost its lease. */

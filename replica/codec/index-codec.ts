@@ -58,12 +58,19 @@ export interface EntryChange {
   readonly isAdded: boolean;
 }
 
-export type IndexRecord = IndexHeader | IndexPage;
+/** Q85. A part of a sorted run of changes. Only the process that wrote it reads it. */
+export interface RunBlock {
+  readonly block: Uint8Array;
+}
+
+export type IndexRecord = IndexHeader | IndexPage | RunBlock;
 
 export const isPage = (record: IndexRecord): record is IndexPage => 'ids' in record;
+export const isBlock = (record: IndexRecord): record is RunBlock => 'block' in record;
 
-/** The second byte: a header, or what a page has. */
+/** The second byte: a header, a block, or what a page has. */
 const header = 0;
+const block = 8;
 const hasIds = 1;
 const hasKeys = 2;
 const hasPages = 4;
@@ -79,6 +86,7 @@ const writer = new ByteWriter(strings);
 export function encodeIndexRecord(record: IndexRecord): Uint8Array {
   writer.byte(indexFormat);
   if (isPage(record)) writePage(record);
+  else if (isBlock(record)) writeBlock(record);
   else writeHeader(record);
   return writer.take();
 }
@@ -98,11 +106,17 @@ export function decodeIndexRecord(bytes: Uint8Array): IndexRecord {
 function readRecord(reader: ByteReader, format: number | undefined): IndexRecord {
   const kind = reader.byte();
   if (kind === header) return readHeader(reader);
+  if (kind === block) return { block: new Uint8Array(reader.sized()) };
   if (kind % 2 !== hasIds || kind > hasIds + hasKeys + hasPages) throw reader.malformed(`the unknown kind ${kind}`);
   if (format === indexFormat) return readPage(reader, kind);
   const page = readPageOfFormat1(reader, kind);
   if (format === bufferedFormat) readBuffersOfFormat2(reader, page);
   return page;
+}
+
+function writeBlock(record: RunBlock): void {
+  writer.byte(block);
+  writer.sized(record.block);
 }
 
 function writeHeader({ collection, path, nextPage, progress }: IndexHeader): void {

@@ -19,6 +19,7 @@ import type { ChangedRecord } from '../state/indexes/index-records.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
 import type { KeptRecord } from '../state/prefix/prefix-documents.ts';
 import type { TableChange, TableDocument, TableIndexRecord, TableKeys, TableRun, Tables } from '../table/table.ts';
+import { Bursts } from './bursts.ts';
 import { IndexBuilder } from './index-builder.ts';
 
 export interface TableWriterOptions {
@@ -45,6 +46,7 @@ export class TableWriter {
   readonly #options: TableWriterOptions;
   #prefix: Prefix | undefined;
   #watch: Disposable | undefined;
+  #bursts: Bursts | undefined;
   #changedOrigins = new Map<Origin, number>();
   /** Up to where entries of the log are in the table. */
   #entriesUpTo: Position = 0;
@@ -82,8 +84,11 @@ export class TableWriter {
     this.#isDamaged = false;
     this.#entriesUpTo = isWhole ? prefix.head.position : prefix.kept.keptFrom;
     this.#keysFrom = isWhole ? prefix.idempotencyKeys.newest : 0;
+    this.#bursts?.endAll();
+    this.#bursts = new Bursts(prefix.documents.indexes);
     this.#watch = prefix.watch({
-      put: () => {
+      put: ({ collection }, isNew) => {
+        if (isNew) this.#bursts?.add(collection);
         // A smaller checkpoint blocks other work for a shorter time. This turn has enough to do with applying.
         if (prefix.documents.changedCount === limits.checkpointDocuments)
           void this.#options.turns.later('background').then(() => this.flush());
@@ -135,6 +140,7 @@ export class TableWriter {
     this.#timer?.[Symbol.dispose]();
     if (this.#stopped) return;
     this.#timer = this.#options.timers.after(this.#options.intervalMilliseconds, () => {
+      this.#bursts?.tick();
       this.#buildIndexes();
       void this.#sweep();
       void this.flush().then(() => this.#schedule());

@@ -60,6 +60,8 @@ export interface Pages {
   malformed(problem: string): Error;
   /** Takes note that the pages have missed changes, so that nobody may load them again. */
   lose(): void;
+  /** Gives the index the changes that were kept from it, as somebody is about to read it. */
+  catchUp(): void;
 }
 
 /** The page at which every index begins. */
@@ -128,12 +130,17 @@ export class PagedIndex implements SortedIndex {
 
   /** @param entry must not be in the index yet */
   add({ key, id }: IndexEntry): void {
-    this.#pend({ key, id, isAdded: true });
+    this.pend({ key, id, isAdded: true });
   }
 
   /** @param entry must be in the index */
   delete({ key, id }: IndexEntry): void {
-    this.#pend({ key, id, isAdded: false });
+    this.pend({ key, id, isAdded: false });
+  }
+
+  /** Gives the pages changes at once. @param batch sorted, without large keys; none of its entries is pending */
+  takeSorted(batch: readonly EntryChange[]): void {
+    this.#change(batch, false);
   }
 
   /** The number of changes since settling began last. */
@@ -160,7 +167,8 @@ export class PagedIndex implements SortedIndex {
     this.#settling = undefined;
   }
 
-  #pend(change: EntryChange): void {
+  /** @see add @see delete */
+  pend(change: EntryChange): void {
     this.#pending ??= new PendingChanges();
     this.#pending.add(change);
   }
@@ -178,6 +186,7 @@ export class PagedIndex implements SortedIndex {
   }
 
   #root(): IndexPage {
+    this.#pages.catchUp();
     if (!this.isSettled) atOnce(this.settle());
     return this.#pages.get(rootPage);
   }

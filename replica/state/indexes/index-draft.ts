@@ -4,6 +4,7 @@
  */
 import type { IndexRecord } from '../../codec/index-codec.ts';
 import { atOnce, type Steps } from '../../environment/turns.ts';
+import type { EntryChanges } from '../../query/indexes/index-shape.ts';
 import type { Records } from './index-records.ts';
 import type { StoredIndex } from './stored-index.ts';
 
@@ -16,6 +17,8 @@ export class IndexDraft implements Records {
   readonly records = new Map<number, IndexRecord | undefined>();
   /** What becomes of each index that changes. */
   readonly indexes = new Map<StoredIndex, StoredIndex>();
+  /** Q85. The changes of deferred indexes, of which it has no copies. */
+  readonly deferred: (readonly [StoredIndex, EntryChanges])[] = [];
   /** Collections of which documents are removed. */
   readonly shrunk = new Set<string>();
   /** Whether an index turned out to be damaged. */

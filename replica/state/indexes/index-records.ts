@@ -2,7 +2,7 @@
  * The records of a prefix's indexes. Those that changed since the table was last written are in memory, and a bounded
  * number of those that were read lately; all others are at rest in the table, as documents are (P85).
  */
-import { decodeIndexRecord, type IndexRecord, isPage } from '../../codec/index-codec.ts';
+import { decodeIndexRecord, type IndexRecord, isBlock, isPage } from '../../codec/index-codec.ts';
 import { bytesOfPage } from '../../query/indexes/index-pages.ts';
 import type { DocumentTable } from '../../table/table.ts';
 
@@ -113,7 +113,8 @@ class RecentRecords {
   }
 
   set(number: number, record: IndexRecord | undefined): void {
-    if (record !== undefined) {
+    // A block is read once.
+    if (record !== undefined && !isBlock(record)) {
       this.#keep(number, { record, memoryBytes: bytesOf(record) });
       return;
     }

@@ -1,7 +1,7 @@
 /** Keeps a prefix's indexes in its table: numbers them, deletes the records of dropped ones, and takes over drafts. */
 import { isUndecodable } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
-import { hasNewestFormat, type IndexHeader, isPage } from '../../codec/index-codec.ts';
+import { hasNewestFormat, type IndexHeader, isBlock, isPage } from '../../codec/index-codec.ts';
 import { atOnce, type Steps } from '../../environment/turns.ts';
 import type { IndexShape } from '../../query/indexes/index-shape.ts';
 import type { IndexedPath } from '../../query/indexes/sorted-index.ts';
@@ -21,6 +21,9 @@ export interface IndexStoreOptions {
 const pageBytes = 12 * 1024;
 /** About the memory of a pending change with its key. */
 const pendingBytes = 128;
+/** Q85. A run is sorted in one step: some milliseconds. Each deferred index has the memory for one. */
+const mostRunBytes = 1024 * 1024;
+const runsInMemory = 32;
 
 export class IndexStore {
   readonly #table: DocumentTable;
@@ -103,12 +106,17 @@ export class IndexStore {
 
   /** Whether an index has no entries; false if it turns out to be damaged. */
   isEmpty(index: StoredIndex): boolean {
+    return this.lengthOf(index) === 0;
+  }
+
+  /** Undefined if the index turns out to be damaged. */
+  lengthOf(index: StoredIndex): number | undefined {
     atOnce(index.settle());
     try {
-      return !index.isDamaged && index.entries.length === 0;
+      return index.isDamaged ? undefined : index.entries.length;
     } catch (error) {
       if (!isUndecodable(error)) throw error;
-      return false;
+      return undefined;
     }
   }
 
@@ -135,9 +143,26 @@ export class IndexStore {
     return this.#options.recentBytes / pendingBytes;
   }
 
-  drop({ number, collection, shape, isDamaged, entries }: StoredIndex): void {
+  /** Q85. */
+  defer(index: StoredIndex): void {
+    if (index.isDeferred || index.isDamaged) return;
+    this.#version = undefined;
+    index.defer(Math.min(mostRunBytes, Math.ceil(this.#options.recentBytes / runsInMemory)));
+  }
+
+  /** One step of the merge of a deferred index, which leaves drafts alone. Afterwards, see `isDamaged`. */
+  mergeSome(index: StoredIndex): void {
+    try {
+      index.mergeSome();
+    } catch (error) {
+      if (!isUndecodable(error)) throw error;
+    }
+  }
+
+  drop(index: StoredIndex): void {
+    const { number, collection, shape, isDamaged } = index;
     if (isDamaged) this.#damaged.push({ collection, path: shape.path });
-    entries.abandon();
+    index.abandon();
     this.#drop(number);
   }
 
@@ -157,12 +182,13 @@ export class IndexStore {
 
   /** Takes over a draft. @returns false if it does not fit any more, and was not taken */
   take(draft: IndexDraft): boolean {
-    if (this.#version !== draft.from) return false;
+    if (this.#version !== draft.from || draft.deferred.some(([index]) => !index.isDeferred)) return false;
     atOnce(draft.settle());
     if (draft.isFailed) return false;
-    this.#version = draft.to;
     for (const [number, record] of draft.records) this.#records.set(number, record);
     for (const [index, changed] of draft.indexes) index.become(changed);
+    for (const [index, changes] of draft.deferred) this.change(index, () => index.change(changes));
+    this.#version = draft.to;
     return true;
   }
 
@@ -216,7 +242,7 @@ export class IndexStore {
   #headerOf(number: number): IndexHeader | undefined {
     try {
       const record = this.#records.get(number * recordsOfIndex);
-      return record === undefined || isPage(record) ? undefined : record;
+      return record === undefined || isPage(record) || isBlock(record) ? undefined : record;
     } catch (error) {
       // A newer version may have written it. An index can be built again.
       if (!isUndecodable(error)) throw error;

@@ -2,8 +2,10 @@
  * The indexes of a prefix: in each collection that on `_id`, and those that definitions ask for; and
  * one of all documents by their attachments. They are at rest in the prefix's table, as of the same position
  * as its documents.
- * P91. An index that the table lacks, or that is damaged, is built in short turns. Nobody gets it before it is whole.
+ * P91. An index that the table lacks, or that is damaged, is built in short turns. Nobody gets it before it is whole,
+ *      nor while it is deferred (Q85).
  */
+import { limits } from '../../../common/limits.ts';
 import type { IndexProgress } from '../../codec/index-codec.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import type { DocumentKey, DocumentRecord } from '../../log/log.ts';
@@ -54,6 +56,10 @@ export class PrefixIndexes {
   readonly #byCollection = new Map<string, OfCollection>();
   /** Collections with an index that is not whole. */
   readonly #unfinished = new Set<string>();
+  /** Q86. Those of them whose indexes wait for the end of a burst. */
+  readonly #waiting = new Set<string>();
+  /** Collections of which somebody has asked for an index that could be deferred. */
+  readonly #asked = new Set<string>();
 
   constructor(table: DocumentTable, options: IndexOptions) {
     for (const option of options.indexes) {
@@ -88,8 +94,10 @@ export class PrefixIndexes {
     const text = textOfName(path);
     if (indexes === undefined) return this.#shapeOf(collection, text) && nothing;
     const index = indexes.get(text);
-    if (index?.isDamaged) this.#renew(index);
-    return index === undefined || index.isDamaged || index.progress !== undefined ? undefined : index.entries;
+    if (index === undefined) return undefined;
+    if (index.isDamaged) this.#renew(index);
+    if (isDeferrable(index)) this.#asked.add(collection);
+    return index.isDamaged || index.isDeferred || index.progress !== undefined ? undefined : index.entries;
   }
 
   /** The documents that contain an attachment; undefined if the index is not whole. */
@@ -108,14 +116,21 @@ export class PrefixIndexes {
     const before = storedDocument(collection, id, former);
     const after = storedDocument(collection, id, state);
     if (before === undefined && after === undefined) return;
-    const change = (index: StoredIndex) => index.change(before, after);
+    const change = (index: StoredIndex) => {
+      const changes = index.changesOf(before, after);
+      if (changes === undefined) return;
+      if (draft && index.isDeferred) draft.deferred.push([index, changes]);
+      else index.change(changes);
+    };
     const byAttachment = this.#byCollection.get(everything)?.get(attachmentsShape.text);
     if (byAttachment) this.#change(byAttachment, change, draft);
     // Even a draft may begin them: readers see no difference between an empty index and none.
     const indexes = this.#byCollection.get(collection) ?? this.#begin(collection, undefined);
     // The index on `_id` has only the documents that exist.
     if (indexes.size === 1 && before !== undefined && after !== undefined) return;
-    for (const index of indexes.values()) this.#change(index, change, draft);
+    for (const index of indexes.values())
+      if (draft && index.isDeferred) change(index);
+      else this.#change(index, change, draft);
     if (after !== undefined) return;
     if (draft) draft.shrunk.add(collection);
     else this.#endIfEmpty(collection);
@@ -128,14 +143,44 @@ export class PrefixIndexes {
     return true;
   }
 
-  /** Whether all indexes are whole, or cannot be built. */
+  /** Q85. The indexes of a collection, but that on `_id`, are not whole until `resume`, and `build` after it. */
+  defer(collection: string): void {
+    for (const index of this.#byCollection.get(collection)?.values() ?? []) {
+      if (!isDeferrable(index)) continue;
+      this.store.defer(index);
+      this.#unfinished.add(collection);
+      this.#waiting.add(collection);
+    }
+  }
+
+  resume(collection: string): void {
+    this.#waiting.delete(collection);
+  }
+
+  /** Whether somebody has asked for an index that `defer` would take away, since the last call. */
+  takeAsked(collection: string): boolean {
+    return this.#asked.delete(collection);
+  }
+
+  /** The number of documents in the index on `_id`; 0 if it is damaged. */
+  countOf(collection: string): number {
+    const index = this.#byCollection.get(collection)?.get(idShape.text);
+    return (index && this.store.lengthOf(index)) ?? 0;
+  }
+
+  /** Whether `build` has nothing to do: all indexes are whole, wait for the end of a burst, or cannot be built. */
   get isBuilt(): boolean {
-    return this.#unfinished.size === 0;
+    return this.#next() === undefined;
+  }
+
+  #next(): string | undefined {
+    for (const collection of this.#unfinished) if (!this.#waiting.has(collection)) return collection;
+    return undefined;
   }
 
   /** The number of documents that some index still lacks. @param counts of documents, by collection */
   lacking(counts: ReadonlyMap<string, number>): number {
-    if (this.isBuilt) return 0;
+    if (this.#unfinished.size === 0) return 0;
     let all = 0;
     let lacking = 0;
     for (const [collection, documents] of counts) {
@@ -146,29 +191,38 @@ export class PrefixIndexes {
   }
 
   /**
-   * Takes the next documents into indexes that are not whole.
+   * Takes the next documents into indexes that are not whole; or, once they have all, merges some of their changes.
    * @throws {MalformedBytesError}
    * @throws {UnknownFormatError} a document does not decode: its collection is left as it is
    */
   build(documents: DocumentsInOrder): void {
-    const [collection] = this.#unfinished;
+    const collection = this.#next();
     if (collection === undefined) return;
     const indexes = [...(this.#byCollection.get(collection)?.values() ?? [])];
     const unfinished = indexes.find((index) => index.progress);
     const progress = unfinished?.progress;
     if (unfinished === undefined || progress === undefined) {
-      this.#unfinished.delete(collection);
+      this.#mergeSome(collection, indexes);
       return;
     }
     try {
       const some = nextDocuments(documents, collection, unfinished.shape, progress);
-      for (const index of indexes)
-        if (index.progress?.upTo === progress.upTo)
-          this.#change(index, () => index.take(some.documents, some.progress));
+      for (const index of indexes) {
+        if (index.progress?.upTo !== progress.upTo) continue;
+        if (progress.documents >= limits.burst.least && isDeferrable(index)) this.store.defer(index);
+        this.#change(index, () => index.take(some.documents, some.progress));
+      }
     } catch (error) {
       this.#unfinished.delete(collection);
       throw error;
     }
+  }
+
+  #mergeSome(collection: string, indexes: readonly StoredIndex[]): void {
+    const index = indexes.find(({ isDeferred, isDamaged }) => isDeferred || isDamaged);
+    if (index === undefined) this.#unfinished.delete(collection);
+    else if (index.isDamaged) this.#renew(index);
+    else this.store.mergeSome(index);
   }
 
   #shapeOf(collection: string, text: string): IndexShape | undefined {
@@ -177,9 +231,12 @@ export class PrefixIndexes {
 
   #lackingIn(collection: string, documents: number): number {
     if (!this.#unfinished.has(collection)) return 0;
-    const indexes = this.#byCollection.get(collection)?.values() ?? [];
-    const taken = Array.from(indexes, ({ progress }) => progress?.documents ?? Number.POSITIVE_INFINITY);
-    return Math.max(0, documents - Math.min(...taken));
+    const indexes = [...(this.#byCollection.get(collection)?.values() ?? [])];
+    const unread = Math.max(0, ...indexes.map(({ progress }) => documents - (progress?.documents ?? documents)));
+    // Indexes are merged one after the other. Each counts alike, so that the number falls all the time.
+    const unmerged = indexes.reduce((sum, { unmergedShare }) => sum + unmergedShare, 0);
+    if (unmerged === 0) return unread;
+    return Math.max(unread, Math.ceil((documents * unmerged) / indexes.filter(isDeferrable).length));
   }
 
   #load(index: StoredIndex): void {
@@ -215,7 +272,7 @@ export class PrefixIndexes {
   #end(collection: string): void {
     for (const index of this.#byCollection.get(collection)?.values() ?? []) this.store.drop(index);
     this.#byCollection.delete(collection);
-    this.#unfinished.delete(collection);
+    for (const collections of [this.#unfinished, this.#waiting, this.#asked]) collections.delete(collection);
   }
 
   /** Begins the index again if it is damaged. */
@@ -231,6 +288,9 @@ export class PrefixIndexes {
     this.#begin(index.collection, atStart);
   }
 }
+
+/** Imports add to the index on `_id` in its order, and few documents have attachments. */
+const isDeferrable = ({ collection, shape }: StoredIndex): boolean => shape !== idShape && collection !== everything;
 
 /** Some documents that come after those that an index has, and how far it is with them. */
 function nextDocuments(

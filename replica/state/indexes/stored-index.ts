@@ -1,14 +1,15 @@
 /** One index of a prefix: its header and its pages, at consecutive numbers among the records of all indexes. */
 import { isUndecodable, MalformedBytesError } from '../../../common/errors.ts';
-import { type IndexHeader, type IndexPage, type IndexProgress, isPage } from '../../codec/index-codec.ts';
-import type { Steps } from '../../environment/turns.ts';
+import { type EntryChange, type IndexHeader, type IndexPage, type IndexProgress, isBlock, isPage, type RunBlock } from '../../codec/index-codec.ts';
+import { atOnce, type Steps } from '../../environment/turns.ts';
 import { isIdPath } from '../../query/filters/fields.ts';
 import { emptyPage, sliceOf } from '../../query/indexes/index-pages.ts';
-import type { IndexShape } from '../../query/indexes/index-shape.ts';
+import type { EntryChanges, IndexShape } from '../../query/indexes/index-shape.ts';
 import { PagedIndex, type Pages, rootPage } from '../../query/indexes/paged-index.ts';
 import type { StoredDocument } from '../../query/stored-document.ts';
 import { compareStrings } from '../../values/value.ts';
 import type { Records } from './index-records.ts';
+import { type Blocks, SortedRuns } from './sorted-runs.ts';
 
 /** The numbers that each index has for its records. The first is the header's. */
 export const recordsOfIndex = 2 ** 32;
@@ -23,7 +24,13 @@ export interface NewIndex {
   readonly progress: IndexProgress | undefined;
 }
 
-export class StoredIndex implements Pages {
+/** Q85. The changes that are kept from the pages of an index, and the steps that give them to these. */
+interface Deferral {
+  readonly runs: SortedRuns;
+  readonly steps: Steps<void>;
+}
+
+export class StoredIndex implements Pages, Blocks {
   /** Of this index among all. */
   readonly number: number;
   readonly collection: string;
@@ -32,6 +39,7 @@ export class StoredIndex implements Pages {
   readonly #records: Records;
   readonly #pageEntries: number | undefined;
   #header: IndexHeader;
+  #deferral: Deferral | undefined;
   /** Whether a page did not decode, or lacked an entry. */
   isDamaged = false;
 
@@ -75,8 +83,7 @@ export class StoredIndex implements Pages {
 
   /** Takes the documents that come next. @throws {MalformedBytesError} @throws {UnknownFormatError} */
   take(documents: readonly StoredDocument[], progress: IndexProgress | undefined): void {
-    for (const document of documents)
-      for (const entry of this.shape.changes(undefined, document).come) this.entries.add(entry);
+    for (const document of documents) this.change(this.shape.changes(undefined, document));
     this.advance(progress);
   }
 
@@ -90,13 +97,69 @@ export class StoredIndex implements Pages {
     return progress === undefined || compareStrings(place, progress.upTo) <= 0;
   }
 
-  /** A document is another one now. @throws {MalformedBytesError} @throws {UnknownFormatError} */
-  change(before: StoredDocument | undefined, after: StoredDocument | undefined): void {
+  /** What it means to this index that a document is another one now; undefined if nothing. */
+  changesOf(before: StoredDocument | undefined, after: StoredDocument | undefined): EntryChanges | undefined {
     const document = after ?? before;
     if (document === undefined || (this.progress !== undefined && !this.reaches(this.shape.idOf(document)))) return;
-    const { gone, come } = this.shape.changes(before, after);
-    for (const entry of gone) this.entries.delete(entry);
-    for (const entry of come) this.entries.add(entry);
+    return this.shape.changes(before, after);
+  }
+
+  change({ gone, come }: EntryChanges): void {
+    for (const { key, id } of gone) this.#pend({ key, id, isAdded: false });
+    for (const { key, id } of come) this.#pend({ key, id, isAdded: true });
+  }
+
+  #pend(change: EntryChange): void {
+    if (!this.#deferral?.runs.add(change)) this.entries.pend(change);
+  }
+
+  /** Q85. Keeps changes from the pages until they are merged. Meanwhile it has no header, so no start loads it. */
+  defer(runBytes: number): void {
+    if (this.#deferral) return;
+    const runs = new SortedRuns(this, runBytes);
+    this.#deferral = { runs, steps: this.#merge(runs) };
+    this.#records.set(this.#numberOf(0), undefined);
+  }
+
+  get isDeferred(): boolean {
+    return this.#deferral !== undefined;
+  }
+
+  /** The part of its deferred changes that the pages lack: above 0 until they have all. */
+  get unmergedShare(): number {
+    const runs = this.#deferral?.runs;
+    return runs ? 1 - runs.merged / (runs.added + 1) : 0;
+  }
+
+  /** One step towards the end of the deferral. @throws {MalformedBytesError} @throws {UnknownFormatError} */
+  mergeSome(): void {
+    try {
+      this.#deferral?.steps.next();
+    } catch (error) {
+      this.lose();
+      throw error;
+    }
+  }
+
+  /** Only a reader who got the index before it was deferred needs this. */
+  catchUp(): void {
+    while (this.#deferral) this.mergeSome();
+  }
+
+  /** Writes go on during a round, and make up the next one. */
+  *#merge(runs: SortedRuns): Steps<void> {
+    yield* this.entries.settle();
+    const take = (batch: readonly EntryChange[]) => this.entries.takeSorted(batch);
+    while (!runs.areFew) yield* runs.merge(take);
+    atOnce(runs.merge(take));
+    this.#deferral = undefined;
+    this.#setHeader({});
+  }
+
+  /** Forgets the changes that the pages lack, as these are given up. */
+  abandon(): void {
+    this.#deferral = undefined;
+    this.entries.abandon();
   }
 
   /** Q80. Gives the pages their pending changes. Afterwards, `isDamaged` says whether it has to be begun again. */
@@ -110,6 +173,7 @@ export class StoredIndex implements Pages {
 
   /** Without its header, the table's records of it are nobody's. */
   lose(): void {
+    this.abandon();
     this.isDamaged = true;
     this.#records.set(this.#numberOf(0), undefined);
   }
@@ -133,11 +197,22 @@ export class StoredIndex implements Pages {
     return copy;
   }
 
-  set(page: number, content: IndexPage | undefined): void {
+  set(page: number, content: IndexPage | RunBlock | undefined): void {
     this.#records.set(this.#numberOf(page), content);
   }
 
-  add(content: IndexPage): number {
+  addBlock(block: Uint8Array): number {
+    return this.add({ block });
+  }
+
+  takeBlock(number: number): Uint8Array {
+    const record = this.#records.get(this.#numberOf(number));
+    if (record === undefined || !isBlock(record)) throw this.malformed(`has no block ${number}`);
+    this.set(number, undefined);
+    return record.block;
+  }
+
+  add(content: IndexPage | RunBlock): number {
     const { nextPage } = this.#header;
     this.set(nextPage, content);
     this.#setHeader({ nextPage: nextPage + 1 });
@@ -150,7 +225,7 @@ export class StoredIndex implements Pages {
 
   #setHeader(changes: Partial<IndexHeader>): void {
     this.#header = { ...this.#header, ...changes };
-    this.#records.set(this.#numberOf(0), this.#header);
+    if (!this.#deferral) this.#records.set(this.#numberOf(0), this.#header);
   }
 
   malformed(problem: string): MalformedBytesError {

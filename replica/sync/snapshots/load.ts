@@ -15,6 +15,7 @@ import type { ClosedLog, Generation, GenerationName, Manifest, Snapshots } from 
 import { Prefix } from '../../state/prefix/prefix.ts';
 import { type DocumentsOptions, PrefixDocuments } from '../../state/prefix/prefix-documents.ts';
 import type { Tables } from '../../table/table.ts';
+import { Bursts } from '../bursts.ts';
 import { writePart } from '../table-writer.ts';
 import { ChunkLabels } from './chunk-labels.ts';
 
@@ -96,6 +97,7 @@ async function loadGeneration(
   const { begin, origins, skipped, chunks, name } = generation;
   const prefix = new Prefix(begin, closedLogs, newDocuments(parts), origins, skipped);
   const labels = new ChunkLabels(begin);
+  const bursts = new Bursts(prefix.documents.indexes);
   for (let first = 0; first < chunks; first += limits.chunksAtOnce) {
     const indexes = Array.from({ length: Math.min(limits.chunksAtOnce, chunks - first) }, (_, at) => first + at);
     const read = await Promise.all(indexes.map((index) => readChunk(parts, generation, index)));
@@ -103,13 +105,18 @@ async function loadGeneration(
       if (!chunk) return undefined;
       await parts.turns.pause('background');
       labels.add(chunk);
-      for (const record of chunk.records) prefix.take(record);
+      for (const record of chunk.records) {
+        prefix.take(record);
+        bursts.add(record.collection);
+      }
       for (const removed of chunk.removed) prefix.takeRemoved(removed);
       // The chunks come in their order, and so do the blocks of keys.
       for (const block of chunk.keys) prefix.idempotencyKeys.load(block);
     }
     await putAway(parts, prefix);
   }
+  bursts.endAll();
+  await finishIndexes(parts, prefix);
   await follow(parts, prefix, name, labels, () => putAway(parts, prefix));
   // A chunk from after the log's end would show effects without their causes.
   return labels.newest > prefix.head.position ? undefined : prefix;
@@ -117,13 +124,29 @@ async function loadGeneration(
 
 const newDocuments = (parts: LoadParts) => new PrefixDocuments(parts.tables.begin(), parts);
 
-/** Moves documents from memory to the new table. What a disk does not take stays in memory. */
-async function putAway({ turns, logger }: LoadParts, prefix: Prefix): Promise<void> {
+/** Q85. A loaded state serves with whole indexes. */
+async function finishIndexes(parts: LoadParts, prefix: Prefix): Promise<void> {
+  const { documents } = prefix;
+  for (let hasRoom = true; !documents.indexes.isBuilt; await parts.turns.pause('background')) {
+    documents.indexes.build(documents);
+    if (hasRoom && documents.indexes.store.excess > 0) hasRoom = await putAway(parts, prefix, limits.keysPerTurn);
+  }
+}
+
+/**
+ * Moves documents from memory to the new table. What a disk does not take stays in memory.
+ * @param records so many records of indexes go there in any case
+ * @returns whether the disk took all
+ */
+async function putAway({ turns, logger }: LoadParts, prefix: Prefix, records?: number): Promise<boolean> {
   try {
+    if (records !== undefined) await writePart(prefix, turns, records);
     while (prefix.documents.changedCount > limits.chunkDocuments) await writePart(prefix, turns);
+    return true;
   } catch (error) {
     if (!(error instanceof StoreUnavailableError)) throw error;
     logger.warn({ err: error }, 'documents that were loaded could not be put into the data folder');
+    return false;
   }
 }
 
@@ -157,7 +180,7 @@ async function follow(
   prefix: Prefix,
   missing: GenerationName | undefined,
   labels?: ChunkLabels,
-  followed?: () => Promise<void>,
+  followed?: () => Promise<unknown>,
 ): Promise<void> {
   try {
     for (

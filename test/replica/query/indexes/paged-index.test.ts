@@ -50,6 +50,8 @@ class EncodedPages implements Pages {
 
   lose(): void {}
 
+  catchUp(): void {}
+
   /** Writes what the index owns. */
   settle(): void {
     for (const [number, content] of this.#owned) this.bytes.set(number, encodeIndexRecord(content));
@@ -88,6 +90,8 @@ class CountedPages implements Pages {
   }
 
   lose(): void {}
+
+  catchUp(): void {}
 }
 
 const scattered = (at: number): IndexEntry => ({ id: `${at}`, key: (at * 7_919) % 100_003 });

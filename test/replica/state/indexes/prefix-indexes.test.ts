@@ -159,7 +159,7 @@ const step = fc.oneof(
   { weight: 3, arbitrary: fc.record({ kind: fc.constant('take' as const) }) },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant('give' as const) }) },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant('settle' as const), isWritten: fc.boolean() }) },
-  { weight: 1, arbitrary: fc.record({ kind: fc.constant('build' as const) }) },
+  { weight: 3, arbitrary: fc.record({ kind: fc.constantFrom('build' as const, 'defer' as const, 'resume' as const) }) },
   {
     weight: 1,
     arbitrary: fc.record({
@@ -209,6 +209,7 @@ function check(disk: Disk): number {
 }
 
 function buildAll({ documents }: Disk): void {
+  documents.indexes.resume('cars');
   while (!documents.indexes.isBuilt) documents.indexes.build(documents);
 }
 
@@ -223,8 +224,10 @@ function play(bytes: number, steps: readonly Step[], readEvery = 1): void {
     else if (one.kind === 'give') disk.give();
     else if (one.kind === 'settle') disk.settle(one.isWritten);
     else if (one.kind === 'build') disk.documents.indexes.build(disk.documents);
+    else if (one.kind === 'defer') disk.documents.indexes.defer('cars');
+    else if (one.kind === 'resume') disk.documents.indexes.resume('cars');
     else if (one.kind === 'damage') disk.damage(one.which);
-    else {
+    else if (one.kind === 'reopen') {
       asked = one.asked.length;
       disk.reopen(one.isWritten, one.asked);
     }
@@ -275,5 +278,62 @@ describe('P91: the indexes of a prefix', () => {
     fc.assert(fc.property(fc.constantFrom(4_000, 1_000_000), steps, fc.constantFrom(7, 100), play), {
       numRuns: scaled(300),
     });
+  });
+});
+
+describe('Q85: deferred indexes', () => {
+  const lacking = ({ documents, present }: Disk) => documents.indexes.lacking(new Map([['cars', present.size]]));
+
+  function checkpoint(disk: Disk): void {
+    disk.give();
+    disk.settle(true);
+  }
+
+  /** A burst of cars, of which the table has the runs. */
+  function inBurst(cars: number): Disk {
+    const disk = new Disk(200_000);
+    disk.put('first', [1, 1]);
+    disk.documents.indexes.defer('cars');
+    for (let car = 0; car < cars; car += 1) disk.put(`car ${car}`, [car % 97, car % 13]);
+    checkpoint(disk);
+    return disk;
+  }
+
+  it('count as lacking until they are merged, and take the writes that come between the steps of the merge', () => {
+    const disk = inBurst(2_500);
+    const { indexes } = disk.documents;
+    expect([check(disk), lacking(disk), indexes.isBuilt]).toEqual([1, 2_501, true]);
+    indexes.resume('cars');
+    for (let step = 0; step < 4; step += 1) {
+      indexes.build(disk.documents);
+      for (let car = step; car < 2_500; car += 7) disk.put(`car ${car}`, car % 3 === 0 ? undefined : [step, null]);
+      checkpoint(disk);
+      expect(lacking(disk)).toBeGreaterThan(0);
+    }
+    buildAll(disk);
+    checkpoint(disk);
+    disk.reopen(false, ['a', 'b']);
+    expect([check(disk), lacking(disk)]).toEqual([3, 0]);
+  });
+
+  it('are built again if the process ends during the merge', () => {
+    const disk = inBurst(1_500);
+    disk.documents.indexes.resume('cars');
+    disk.documents.indexes.build(disk.documents);
+    checkpoint(disk);
+    disk.reopen(false, ['a', 'b']);
+    expect(check(disk)).toBe(1);
+    buildAll(disk);
+    expect(check(disk)).toBe(3);
+  });
+
+  it('have all changes for a reader who got them before', () => {
+    const disk = new Disk(0);
+    disk.put('a', [3, 3]);
+    const held = disk.documents.indexes.get('cars', ['a']);
+    disk.documents.indexes.defer('cars');
+    disk.put('b', [2, 2]);
+    disk.put('a', [1, 1]);
+    expect([...(held?.ids(0, 9) ?? [])]).toEqual(['a', 'b']);
   });
 });
