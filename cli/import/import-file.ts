@@ -9,6 +9,7 @@ import { definitionOf } from '../client/fields.ts';
 import { count, reportProgress, timeAndRate } from '../client/progress.ts';
 import type { FileOptions } from '../client/reading.ts';
 import { messageOf, RefusedError, Server, UnusableServerError } from '../client/server.ts';
+import { awaitIndexes } from './await-indexes.ts';
 import type { Place } from './batches.ts';
 import { openSource } from './document-source.ts';
 import { importDocuments, type Progress } from './import-documents.ts';
@@ -68,6 +69,7 @@ export async function importFile(work: FileImport): Promise<number> {
     const sortBytes = isSorted ? limits.importRunBytes : undefined;
     const parts = { keptCounters, sortBytes, server, warn, onRejected, onProgress };
     await importDocuments({ ...work, ...file, ...parts }, progress);
+    if (progress.imported >= limits.burst.least) await awaitIndexes(server, stopped, (line) => report.say(line));
     if (progress.imported + progress.rejected === 0 && !stopped.aborted) warn('empty', 'the file has no documents');
   } catch (error) {
     if (!stopped.aborted) failure = messageOf(error);

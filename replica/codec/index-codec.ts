@@ -83,7 +83,9 @@ const strings = new StringTable('SECOND_USE');
 strings.clear(true);
 const writer = new ByteWriter(strings);
 
-export function encodeIndexRecord(record: IndexRecord): Uint8Array {
+/** @param record may be encoded already */
+export function encodeIndexRecord(record: IndexRecord | Uint8Array): Uint8Array {
+  if (record instanceof Uint8Array) return record;
   writer.byte(indexFormat);
   if (isPage(record)) writePage(record);
   else if (isBlock(record)) writeBlock(record);

@@ -44,7 +44,8 @@ function insertAll(starts: Int32Array, bytes: Uint8Array, from: number, to: numb
   for (let next = from + 1; next < to; next += 1) {
     const start = starts[next] ?? 0;
     let at = next;
-    for (; at > from && comesBefore(bytes, start, starts[at - 1] ?? 0, depth); at -= 1) starts[at] = starts[at - 1] ?? 0;
+    for (; at > from && comesBefore(bytes, start, starts[at - 1] ?? 0, depth); at -= 1)
+      starts[at] = starts[at - 1] ?? 0;
     starts[at] = start;
   }
 }

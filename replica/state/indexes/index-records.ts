@@ -2,12 +2,14 @@
  * The records of a prefix's indexes. Those that changed since the table was last written are in memory, and a bounded
  * number of those that were read lately; all others are at rest in the table, as documents are (P85).
  */
-import { decodeIndexRecord, type IndexRecord, isBlock, isPage } from '../../codec/index-codec.ts';
+import { decodeIndexRecord, encodeIndexRecord, type IndexRecord, isBlock, isPage } from '../../codec/index-codec.ts';
 import { bytesOfPage } from '../../query/indexes/index-pages.ts';
 import type { DocumentTable } from '../../table/table.ts';
 
-/** A number and its record; undefined: it is not needed any more. */
-export type ChangedRecord = readonly [number: number, record: IndexRecord | undefined];
+/** A record, or its bytes; undefined: it is not needed any more. */
+type Content = IndexRecord | Uint8Array | undefined;
+
+export type ChangedRecord = readonly [number: number, content: Content];
 
 /** Where an index reads and writes its records. */
 export interface Records {
@@ -21,10 +23,13 @@ export interface Records {
 export class IndexRecords implements Records {
   readonly #table: DocumentTable;
   /** Changed since they were last given to the table. Only these may be written to. */
-  #changed = new Map<number, IndexRecord | undefined>();
+  #changed = new Map<number, Content>();
   /** Given to the table, which may not show them yet. */
-  #given = new Map<number, IndexRecord | undefined>();
+  #given = new Map<number, Content>();
   readonly #recent: RecentRecords;
+  /** The records that the current step of a pass has set, and those that the step before did. */
+  #passing: Set<number> | undefined;
+  #passed = new Set<number>();
 
   /** @param recentBytes what records may take in memory that did not change */
   constructor(table: DocumentTable, recentBytes: number) {
@@ -34,8 +39,8 @@ export class IndexRecords implements Records {
 
   get(number: number): IndexRecord | undefined {
     const changed = this.#changed.get(number);
-    if (changed !== undefined || this.#changed.has(number)) return changed;
-    if (this.#given.has(number)) return this.#given.get(number);
+    if (changed !== undefined || this.#changed.has(number)) return recordOf(changed);
+    if (this.#given.has(number)) return recordOf(this.#given.get(number));
     const recent = this.#recent.get(number);
     if (recent !== undefined) return recent;
     const bytes = this.#table.indexRecord(number);
@@ -45,11 +50,31 @@ export class IndexRecords implements Records {
   }
 
   isOwn(number: number): boolean {
-    return this.#changed.has(number);
+    return this.#changed.has(number) && !(this.#changed.get(number) instanceof Uint8Array);
   }
 
   set(number: number, record: IndexRecord | undefined): void {
     this.#changed.set(number, record);
+    this.#passing?.add(number);
+  }
+
+  /**
+   * Q85. Does one step of a pass through an index, and encodes the leaves that it has left behind. Their entries then
+   * die young, which is far cheaper for the garbage collector, and take nobody's place among the recent pages.
+   */
+  pass(step: () => void): void {
+    const passing = new Set<number>();
+    this.#passing = passing;
+    try {
+      step();
+    } finally {
+      this.#passing = undefined;
+    }
+    for (const number of this.#passed) {
+      const record = passing.has(number) || !this.isOwn(number) ? undefined : this.get(number);
+      if (record && isPage(record) && record.below === undefined) this.#changed.set(number, encodeIndexRecord(record));
+    }
+    this.#passed = passing;
   }
 
   /** Forgets changes of the records in [from, to). */
@@ -78,7 +103,8 @@ export class IndexRecords implements Records {
   }
 
   written(): void {
-    for (const [number, record] of this.#given) this.#recent.set(number, record);
+    for (const [number, content] of this.#given)
+      this.#recent.set(number, content instanceof Uint8Array ? undefined : content);
     this.#given = new Map();
   }
 
@@ -87,6 +113,8 @@ export class IndexRecords implements Records {
     this.#given = new Map();
   }
 }
+
+const recordOf = (content: Content) => (content instanceof Uint8Array ? decodeIndexRecord(content) : content);
 
 interface Recent {
   readonly record: IndexRecord;

@@ -81,6 +81,7 @@ export class IndexStore {
    * @param draft takes the change in place of the index
    */
   change(index: StoredIndex, change: (index: StoredIndex) => void, draft?: IndexDraft): void {
+    if (index.isDamaged) index.lose();
     if (index.isDamaged || draft?.isFailed) return;
     try {
       if (draft) change(draft.copyOf(index));
@@ -153,7 +154,7 @@ export class IndexStore {
   /** One step of the merge of a deferred index, which leaves drafts alone. Afterwards, see `isDamaged`. */
   mergeSome(index: StoredIndex): void {
     try {
-      index.mergeSome();
+      this.#records.pass(() => index.mergeSome());
     } catch (error) {
       if (!isUndecodable(error)) throw error;
     }

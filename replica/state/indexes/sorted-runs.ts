@@ -1,6 +1,6 @@
 /**
- * Q85. Sorts any number of changes of an index in bounded memory. They are gathered as bytes; each full buffer is sorted
- *      and goes to rest as a run of blocks; a merge reads each block once, and frees it.
+ * Q85. Sorts any number of changes of an index in bounded memory. They are gathered as bytes; each full buffer is
+ *      sorted and goes to rest as a run of blocks; a merge reads each block once, and frees it.
  * Source: external merge sort with a tree of losers, Knuth, The Art of Computer Programming, volume 3, section 5.4.1.
  */
 import type { EntryChange } from '../../codec/index-codec.ts';
@@ -22,7 +22,7 @@ export interface Blocks {
   takeBlock(number: number): Uint8Array;
 }
 
-/** The numbers of its blocks. In a block, a change is: the bytes it shares with the one before, its length, the rest. */
+/** The numbers of its blocks. A change in them is: how many bytes it shares with the last, its length, the rest. */
 type Run = readonly number[];
 
 export class SortedRuns {
@@ -82,7 +82,8 @@ export class SortedRuns {
 
   #starts(): Int32Array {
     const starts = new Int32Array(this.#buffered);
-    for (let place = 0, at = 0; place < starts.length; place += 1, at += 1 + (this.#buffer[at] ?? 0)) starts[place] = at;
+    for (let place = 0, at = 0; place < starts.length; place += 1, at += 1 + (this.#buffer[at] ?? 0))
+      starts[place] = at;
     return starts;
   }
 

@@ -1,6 +1,14 @@
 /** One index of a prefix: its header and its pages, at consecutive numbers among the records of all indexes. */
 import { isUndecodable, MalformedBytesError } from '../../../common/errors.ts';
-import { type EntryChange, type IndexHeader, type IndexPage, type IndexProgress, isBlock, isPage, type RunBlock } from '../../codec/index-codec.ts';
+import {
+  type EntryChange,
+  type IndexHeader,
+  type IndexPage,
+  type IndexProgress,
+  isBlock,
+  isPage,
+  type RunBlock,
+} from '../../codec/index-codec.ts';
 import { atOnce, type Steps } from '../../environment/turns.ts';
 import { isIdPath } from '../../query/filters/fields.ts';
 import { emptyPage, sliceOf } from '../../query/indexes/index-pages.ts';

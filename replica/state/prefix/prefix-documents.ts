@@ -230,7 +230,9 @@ export class PrefixDocuments implements States {
 
   /** The table shows what was given. */
   *written(): Steps<void> {
-    const keep = ({ collection, id, state }: KeptRecord) => this.#recent.set(collection, id, state);
+    const isBulk = this.#given.size >= limits.checkpointDocuments;
+    const keep = ({ collection, id, state }: KeptRecord) =>
+      isBulk ? this.#recent.update(collection, id, state) : this.#recent.set(collection, id, state);
     yield* each(this.#given.values(), keep, limits.keysPerTurn);
     this.#given = new DocumentMap();
   }

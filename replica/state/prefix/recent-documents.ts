@@ -37,6 +37,10 @@ class Generation {
     this.#shardOf(id).set(collection, id, kept);
   }
 
+  delete(collection: string, id: string): void {
+    this.#shardOf(id).delete(collection, id);
+  }
+
   /** Most ids differ at their end, and some only at their beginning. */
   #shardOf(id: string): DocumentMap<Kept> {
     const shard = this.#shards[(codeUnitAt(id, 0) + codeUnitAt(id, id.length - 1)) & (shards - 1)];
@@ -73,6 +77,19 @@ export class RecentDocuments {
 
   set(collection: string, id: string, state: DocumentState | undefined): void {
     this.#keep(collection, id, keptOf(state));
+  }
+
+  /** As `set`, but only if there is a former state here: so a bulk of new documents drives out no others. */
+  update(collection: string, id: string, state: DocumentState | undefined): void {
+    const known = this.peek(collection, id);
+    if (known === undefined) return;
+    if (known.state !== undefined) {
+      this.set(collection, id, state);
+      return;
+    }
+    this.#youngerBytes -= this.#younger.get(collection, id)?.memoryBytes ?? 0;
+    this.#younger.delete(collection, id);
+    this.#older.delete(collection, id);
   }
 
   /** Takes a document if it is not here, and there is room: no other one is forgotten for it. */
