@@ -18,15 +18,15 @@ const factorsByUnit: Readonly<Record<string, number>> = {
 };
 
 it('docs/guide/limits.md gives each limit the value that it has in common/limits.ts', () => {
-  const stated = [...page.matchAll(/(\d[\d,]*)(?: (\S+))? <!-- (\w+) -->/g)].map(
+  const stated = [...page.matchAll(/(\d[\d,]*)(?: (\S+))? <!-- ([\w.]+) -->/g)].map(
     ([, digits = '', unit = '', name = '']) => ({
       name,
       value: Number(digits.replaceAll(',', '')) * (factorsByUnit[unit] ?? 1),
     }),
   );
   expect(stated).toHaveLength(page.split('<!--').length - 1);
-  const valuesByName = new Map(Object.entries(limits));
-  expect(stated).toEqual(stated.map(({ name }) => ({ name, value: valuesByName.get(name) })));
+  const limitNamed = (name: string) => name.split('.').reduce((group: unknown, key) => Object(group)[key], limits);
+  expect(stated).toEqual(stated.map(({ name }) => ({ name, value: limitNamed(name) })));
 });
 
 it('each row of docs/guide/limits.md names the limit that its value comes from', () => {
