@@ -190,8 +190,10 @@ export const limits = {
   clientCostPerMinute: 600_000,
   /** The part of it that a client may use at once, as for an import: the rest becomes available evenly. */
   clientCostBurst: 1 / 2,
-  /** Q50. A client gets a millisecond of each replica's time for so much of its cost budget: by default, a tenth. */
-  costOfMillisecond: 100,
+  /** The smallest operation takes as long as ten objects of a page. */
+  costOfOperation: 10,
+  /** Q50. The time that a client gets at each replica in a minute: a tenth. */
+  clientMillisecondsPerMinute: 6_000,
   /** With less, a client that has used up its reserve would wait for more than a minute. */
   leastClientMillisecondsPerMinute: 1_000,
   /** The time that a client may use at once: dozens of screens, even with cold code on a slow machine. */

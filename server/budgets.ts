@@ -12,8 +12,9 @@ type Terms = Pick<ClientBudgetOptions, 'maximum' | 'burst' | 'seconds' | 'rule'>
 export function clientBudgets(
   {
     clientCostPerMinute: cost,
+    clientMillisecondsPerMinute: milliseconds,
     clientUploadBytesPerDay: bytes,
-  }: Pick<Configuration, 'clientCostPerMinute' | 'clientUploadBytesPerDay'>,
+  }: Pick<Configuration, 'clientCostPerMinute' | 'clientMillisecondsPerMinute' | 'clientUploadBytesPerDay'>,
   usage: Usage | undefined,
   { elapsed, timers }: { readonly elapsed: () => number; readonly timers: Pick<Timers, 'after'> },
   limited: (name: string) => void,
@@ -28,7 +29,6 @@ export function clientBudgets(
   const burst = Math.floor(cost * limits.clientCostBurst);
   const costRule = `the operations of one client may cost ${cost} a minute, and ${burst} at once`;
   const uploadRule = `one client may upload ${bytes} bytes a day`;
-  const milliseconds = Math.max(cost / limits.costOfMillisecond, limits.leastClientMillisecondsPerMinute);
   return {
     time: new ClientTime({ share: milliseconds / 60_000, elapsed, timers }),
     costs: budgetOf('cost', { maximum: cost, burst, seconds: 60, rule: costRule }),

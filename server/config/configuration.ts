@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { asVariable, ConfigurationError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import { isLoopback } from '../http/origin-policy.ts';
 import type { IdentitySettings, KeySource } from '../identity/settings.ts';
 import { conflicts, tlsConflicts } from './conflicts.ts';
@@ -115,7 +116,17 @@ function configurationOf(values: Values<typeof commonSettings>, listening: Liste
     adminSecret,
   };
   const isSchemaPublic = introspection === undefined ? !isExposed || access === 'open' : introspection === 'everyone';
-  return { ...plain, ...listening, identity, isSchemaPublic };
+  return { ...plain, ...listening, ...clientBudgetsOf(values), identity, isSchemaPublic };
+}
+
+/** Whoever sets only the cost may spend all of it on the cheapest operations, at a millisecond each. */
+function clientBudgetsOf(values: Values<typeof commonSettings>) {
+  const { clientCostPerMinute: cost, clientMillisecondsPerMinute: milliseconds } = values;
+  const forCost = cost && Math.max(cost / limits.costOfOperation, limits.leastClientMillisecondsPerMinute);
+  return {
+    clientCostPerMinute: cost ?? limits.clientCostPerMinute,
+    clientMillisecondsPerMinute: milliseconds ?? forCost ?? limits.clientMillisecondsPerMinute,
+  };
 }
 
 function keySourceOf(secret?: string, path?: string, url?: URL): KeySource | undefined {

@@ -51,6 +51,11 @@ export interface SettingOptions {
   readonly maxUploadBytes?: number | undefined;
   /** What the operations of one client may cost in a minute. Default: `600000`. */
   readonly clientCostPerMinute?: number | undefined;
+  /**
+   * How much processor time the operations of one client may take at a replica in a minute. Default: `6000`, or a tenth
+   * of `CLIENT_COST_PER_MINUTE` if that is set.
+   */
+  readonly clientMillisecondsPerMinute?: number | undefined;
   /** How many bytes one client may upload in a day. Default: 10 GiB. */
   readonly clientUploadBytesPerDay?: number | undefined;
   /** The secret that signs tokens with HS256, HS384 or HS512: at least 32 characters. */

@@ -86,6 +86,8 @@ export const processSettings = {
   },
 } satisfies Settings;
 
+const leastMilliseconds = limits.leastClientMillisecondsPerMinute;
+
 /** A process reads these as variables, and `createTideline` as options. */
 export const commonSettings = {
   dataFolder: {
@@ -176,9 +178,16 @@ export const commonSettings = {
   clientCostPerMinute: {
     variable: 'CLIENT_COST_PER_MINUTE',
     kind: wholeNumber(1, Number.MAX_SAFE_INTEGER, 'give a whole number above 0'),
-    default: String(limits.clientCostPerMinute),
+    defaultInWords: `\`${limits.clientCostPerMinute}\``,
     help: 'What the operations of one client may cost in a minute.',
     see: 'rate-limits.md',
+  },
+  clientMillisecondsPerMinute: {
+    variable: 'CLIENT_MILLISECONDS_PER_MINUTE',
+    kind: wholeNumber(leastMilliseconds, Number.MAX_SAFE_INTEGER, `give a whole number from ${leastMilliseconds} on`),
+    defaultInWords: `\`${limits.clientMillisecondsPerMinute}\`, or a tenth of \`CLIENT_COST_PER_MINUTE\` if that is set`,
+    help: 'How much processor time the operations of one client may take at a replica in a minute.',
+    see: 'rate-limits.md#processor-time',
   },
   clientUploadBytesPerDay: {
     variable: 'CLIENT_UPLOAD_BYTES_PER_DAY',

@@ -1,9 +1,9 @@
 /**
- * Estimates what an operation costs before it runs. The unit is one object in a response. The cost is `baseCost`, plus
- * 1 for each object that the operation may return, plus `writeCost` for each document that it writes. The schema and
- * the requested sizes of lists determine these numbers. Nothing tells the length of a list without a size, or the work
- * of a scan, so a client's time has a budget of its own (Q50). Source: IBM, GraphQL Cost Directives (slicing
- * arguments and sized fields).
+ * Estimates what an operation costs before it runs. The unit is one object in a response. The cost is
+ * `limits.costOfOperation`, plus 1 for each object that the operation may return, plus `writeCost` for each document
+ * that it writes. The schema and the requested sizes of lists determine these numbers. Nothing tells the length of a
+ * list without a size, or the work of a scan, so a client's time has a budget of its own (Q50). Source: IBM, GraphQL
+ * Cost Directives (slicing arguments and sized fields).
  */
 
 import {
@@ -26,8 +26,6 @@ import {
 import { limits } from '../../common/limits.ts';
 import { fragmentsOf } from './fragments.ts';
 
-/** The smallest operation takes as long as ten objects of a page. */
-const baseCost = 10;
 /** A document that is written goes to the log, and from there to every replica. */
 const writeCost = 10;
 
@@ -110,7 +108,7 @@ class Estimator {
   estimate(): Estimate {
     const { operation, selectionSet } = this.#definition;
     const { once, perItem } = this.#objectsIn(selectionSet, this.#schema.getRootType(operation));
-    return { cost: baseCost + once + perItem, sizes: this.#sizes };
+    return { cost: limits.costOfOperation + once + perItem, sizes: this.#sizes };
   }
 
   #objectsIn({ selections }: SelectionSetNode, type: GraphQLNamedType | null | undefined): Objects {

@@ -3,7 +3,6 @@ import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
 import { z } from 'zod';
-import { limits } from '../../common/limits.ts';
 import type { EmbeddedServer } from '../servers/tideline.ts';
 import { admin, type ClosedSite, openClosedSite, user } from './closed-site.ts';
 
@@ -115,7 +114,7 @@ const membership = (user: string, workspace: string) => ({ _id: `${user}-${works
 
 beforeAll(async () => {
   site = await openClosedSite();
-  const usual = { CLIENT_COST_PER_MINUTE: String(limits.clientCostPerMinute) };
+  const usual = { CLIENT_COST_PER_MINUTE: '' };
   a = await site.open('a', definitions, usual);
   b = await site.open('b', definitions, usual);
   await upsert(admin, 'User', [{ _id: 'ann', name: 'Ann' }]);

@@ -138,7 +138,7 @@ it('Q50: an operation that takes half a minute gets its client refused for five 
     Object.assign(clock, { now: now + stall, stall: 0 });
     return now;
   };
-  const settings = { JWT_SECRET: jwtSecret, CLIENT_COST_PER_MINUTE: String(limits.clientCostPerMinute) };
+  const settings = { JWT_SECRET: jwtSecret, CLIENT_COST_PER_MINUTE: '' };
   await using server = await openServer(settings, { elapsed: () => clock.now, processorTime });
   const [ada, ben] = [await signedInAs('ada'), await signedInAs('ben')];
   const query = '{ viewer { subject } }';

@@ -56,6 +56,7 @@ describe('configuration', () => {
       trustedHops: 0,
       maximumUploadBytes: limits.uploadBytes,
       clientCostPerMinute: limits.clientCostPerMinute,
+      clientMillisecondsPerMinute: limits.clientMillisecondsPerMinute,
       clientUploadBytesPerDay: limits.clientUploadBytesPerDay,
       identity: {
         keys: undefined,
@@ -91,6 +92,7 @@ describe('configuration', () => {
         TRUST_PROXY: '2',
         MAX_UPLOAD_BYTES: '1000',
         CLIENT_COST_PER_MINUTE: '5000',
+        CLIENT_MILLISECONDS_PER_MINUTE: '2000',
         CLIENT_UPLOAD_BYTES_PER_DAY: '7000',
         JWT_SECRET: secret,
         JWT_ISSUER: 'https://issuer.example/',
@@ -122,6 +124,7 @@ describe('configuration', () => {
       trustedHops: 2,
       maximumUploadBytes: 1000,
       clientCostPerMinute: 5000,
+      clientMillisecondsPerMinute: 2000,
       clientUploadBytesPerDay: 7000,
       identity: {
         keys: { kind: 'SECRET', secret },

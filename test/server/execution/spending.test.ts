@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { limits } from '../../../common/limits.ts';
 import { type Steps, Turns } from '../../../replica/environment/turns.ts';
 import { clientBudgets } from '../../../server/budgets.ts';
+import { readConfiguration } from '../../../server/config/configuration.ts';
 import { Spending } from '../../../server/execution/spending.ts';
 import { ManualTimers } from '../../replica/sync/inside.ts';
 import { there } from '../../servers/there.ts';
@@ -10,11 +11,11 @@ import { there } from '../../servers/there.ts';
 const [ada, ben] = [{ client: 'ada' }, { client: 'ben' }];
 const refusal = (retryAfterSeconds: number) => expect.objectContaining({ code: 'RATE_LIMITED', retryAfterSeconds });
 
-function openSpending(clientCostPerMinute: number = limits.clientCostPerMinute) {
+function openSpending(settings = {}) {
   const timers = new ManualTimers();
   const clock = { processorTime: 0 };
   const elapsed = () => timers.now();
-  const terms = { clientCostPerMinute, clientUploadBytesPerDay: 1 };
+  const terms = readConfiguration(settings, 'a', '/srv');
   const { costs, time } = clientBudgets(terms, undefined, { elapsed, timers }, () => undefined);
   const spending = new Spending({ budget: costs, time, elapsed, processorTime: () => clock.processorTime });
   const nextTurn: (() => void)[] = [];
@@ -67,18 +68,23 @@ it('Q50: three tabs that each load a screen ten times in a row never wait, even 
 });
 
 it.each([
-  { scans: 1, cost: limits.clientCostPerMinute, share: 0.1 },
-  { scans: 50, cost: limits.clientCostPerMinute, share: 0.1 },
-  { scans: 1, cost: 3_000_000, share: 0.5 },
-  { scans: 1, cost: 60_000, share: 1 / 60 },
-])('Q50: $scans endless scans with a cost budget of $cost get a share of $share', async ({ scans, cost, share }) => {
-  const { clock, scan, pass } = openSpending(cost);
-  for (let count = 0; count < scans; count += 1) scan(ada, Number.POSITIVE_INFINITY);
-  await pass(25_000);
-  const before = clock.processorTime;
-  await pass(60_000);
-  expect((clock.processorTime - before) / 60_000).toBeCloseTo(share, 2);
-});
+  { scans: 1, settings: {}, share: 0.1 },
+  { scans: 50, settings: {}, share: 0.1 },
+  { scans: 1, settings: { CLIENT_MILLISECONDS_PER_MINUTE: '30000' }, share: 0.5 },
+  // 6,000 of the cheapest operations, of a millisecond each.
+  { scans: 1, settings: { CLIENT_COST_PER_MINUTE: '60000' }, share: 0.1 },
+  { scans: 1, settings: { CLIENT_COST_PER_MINUTE: '100' }, share: 1 / 60 },
+])(
+  'Q50: $scans endless scans with the settings $settings get a share of $share',
+  async ({ scans, settings, share }) => {
+    const { clock, scan, pass } = openSpending(settings);
+    for (let count = 0; count < scans; count += 1) scan(ada, Number.POSITIVE_INFINITY);
+    await pass(25_000);
+    const before = clock.processorTime;
+    await pass(60_000);
+    expect((clock.processorTime - before) / 60_000).toBeCloseTo(share, 2);
+  },
+);
 
 it('Q50: beside its endless scan, a client runs short operations at once and longer ones slowly', async () => {
   const { run, scan, pass } = openSpending();
