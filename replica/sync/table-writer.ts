@@ -129,11 +129,18 @@ export class TableWriter {
 
   /** Writes what is left, and nothing more. */
   async stop(): Promise<void> {
+    const isUnfinished = !this.#stopped && !this.#isWhole;
     if (!this.#stopped) await this.flush();
     this.#stopped = true;
     this.indexBuilder.stop();
     for (const disposable of [this.#timer, this.#again, this.#watch]) disposable?.[Symbol.dispose]();
     await this.#working;
+    // The write that made the table whole was under way, and lacks what was applied since it began.
+    if (isUnfinished && this.#isWhole) await this.#writeChanged().catch((error: unknown) => this.#warn(error));
+  }
+
+  #warn(error: unknown): void {
+    this.#options.logger.warn({ err: error }, 'the state could not be written to the data folder');
   }
 
   #schedule(): void {
@@ -187,9 +194,7 @@ export class TableWriter {
   #inTurn(work: () => Promise<void>): Promise<void> {
     this.#working = this.#working
       .then(() => (this.#stopped ? undefined : work()))
-      .catch((error: unknown) =>
-        this.#options.logger.warn({ err: error }, 'the state could not be written to the data folder'),
-      );
+      .catch((error: unknown) => this.#warn(error));
     return this.#working;
   }
 

@@ -36,6 +36,29 @@ it('P33: a prefix that was replaced before it was on the disk leaves nothing in 
   await writer.stop();
 });
 
+it('P33: a stop during the first write of a prefix also writes what was applied since that began', async () => {
+  const { tables } = await openFolder(await newPath());
+  const writer = new TableWriter({ tables, timers, turns, logger: quiet, intervalMilliseconds: 60_000 });
+  const prefix = prefixWith(tables, ['vw'], { 'a.x': 5 });
+  const { table } = prefix.documents;
+  const write = table.write.bind(table);
+  const context = { log, position: 1, numberBefore: 5, others: new Map<string, number>() };
+  const delta = { origin: 'a.x', number: 6, context, time: 6, operations: [] };
+
+  await new Promise<void>((stopped) => {
+    table.write = (change) => {
+      if (change.whole === undefined) return write(change);
+      table.write = write;
+      prefix.put({ delta, position: 2, after: [], isVoid: false, ahead: undefined });
+      stopped(writer.stop());
+      return write(change);
+    };
+    writer.begin(prefix, false);
+  });
+
+  expect(await contentsOf(tables)).toEqual({ ids: ['vw'], origins: { 'a.x': 6 } });
+});
+
 it('P33, P85: a prefix that the disk refused stays in memory, and is written once the disk accepts it', async () => {
   const folder = await openFolder(await newPath());
   let isFull = false;
