@@ -44,7 +44,8 @@ async function install(): Promise<Installation> {
       await writeFile(join(fresh, 'package.json'), '{ "private": true }');
       await npmInstall(fresh, join(fresh, name));
       for (const former of await readdir(store)) {
-        if (!former.startsWith('new-')) await rm(join(store, former), { recursive: true, force: true });
+        if (former === hash || former.startsWith('new-')) continue;
+        await rm(join(store, former), { recursive: true, force: true });
       }
       // Another process may have been faster.
       await rename(fresh, folder).catch(() => undefined);
