@@ -22,7 +22,7 @@ export type Members = Readonly<Record<string, unknown>>;
 export const isRecord = (value: unknown): value is Members =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-const isClaim = (value: unknown): value is { readonly $claim: unknown } => isRecord(value) && '$claim' in value;
+export const isClaim = (value: unknown): value is { readonly $claim: unknown } => isRecord(value) && '$claim' in value;
 
 /** The similar name, or all names if none is similar. */
 export function suggestion(name: string, names: readonly string[]): string {
@@ -222,7 +222,7 @@ export function asDefinition<Result>(check: () => Result): Result {
   }
 }
 
-function claimOf({ $claim }: { readonly $claim: unknown }): ClaimReference {
+export function claimOf({ $claim }: { readonly $claim: unknown }): ClaimReference {
   if (typeof $claim !== 'string') throw new DefinitionError("claim needs the name of a claim, such as claim('sub')");
   return new ClaimReference(parseClaimPath($claim));
 }

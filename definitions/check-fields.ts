@@ -5,6 +5,7 @@ import { valueFromJson } from '../replica/values/json.ts';
 import type { Value } from '../replica/values/value.ts';
 import { asDefinition, isRecord, type Members, suggestion } from './check-conditions.ts';
 import { checkGrantee } from './check-rules.ts';
+import { serverValueOf } from './check-server-values.ts';
 import type {
   FieldDefinition,
   FieldDefinitions,
@@ -27,30 +28,29 @@ export const isTypeName = (name: unknown): name is string => typeof name === 'st
 /** `and`, `or`, `not` are members of filters; the enum of field names cannot contain `true`, `false`, `null`. */
 export const reservedFields = new Set(['_id', 'id', 'document', 'and', 'or', 'not', 'true', 'false', 'null']);
 
-export const notUnique =
-  'values cannot be unique, because replicas accept writes while they are apart. Make the value the _id: documents with the same _id are one document';
-
 const everywhere = ['description', 'deprecated', 'was', 'read', 'write'];
 const ofValues = ['required', 'default', 'index'];
-const ofNumbers = [...ofValues, 'min', 'max'];
+const ofCompared = ['unique', 'onCreate', 'onWrite'];
+const ofPlainValues = [...ofValues, ...ofCompared];
+const ofNumbers = [...ofPlainValues, 'min', 'max'];
 
 /** The options of each kind of field, besides those that every field has. */
 const optionsByKind: Readonly<Record<FieldDefinition['kind'], readonly string[]>> = {
-  string: [...ofValues, 'minLength', 'maxLength', 'pattern'],
-  id: ofValues,
-  enumeration: ofValues,
+  string: [...ofPlainValues, 'minLength', 'maxLength', 'pattern'],
+  id: ofPlainValues,
+  enumeration: ofPlainValues,
   int: ofNumbers,
   int64: ofNumbers,
   uint64: ofNumbers,
   float: ofNumbers,
   decimal: ofNumbers,
-  boolean: ofValues,
-  date: ofValues,
-  dateTime: ofValues,
+  boolean: ofPlainValues,
+  date: ofPlainValues,
+  dateTime: [...ofPlainValues, 'expires'],
   json: ofValues,
   counter: ['index'],
   attachment: ['required', 'index'],
-  reference: ['required', 'index', 'reverse', 'onRemove'],
+  reference: ['required', 'index', 'reverse', 'onRemove', 'mustExist', ...ofCompared],
   list: ofValues,
   map: ['required'],
   mapOf: ['required', 'index'],
@@ -64,11 +64,16 @@ const ofKeypaths = new Map([
   ['index', 'an index'],
   ['required', 'required'],
   ['default', 'a default'],
+  ['unique', 'unique'],
+  ['onCreate', 'onCreate'],
+  ['onWrite', 'onWrite'],
+  ['expires', 'expires'],
 ]);
 
 /** Members that the functions of the language set themselves, besides `kind`. */
 const structureByKind: Partial<Record<FieldDefinition['kind'], readonly string[]>> = {
   string: ['format'],
+  int: ['sequencePer'],
   enumeration: ['name', 'values'],
   reference: ['to'],
   list: ['of'],
@@ -167,8 +172,14 @@ function fieldOf(source: unknown, place: Place): FieldDefinition | undefined {
     }
     default: {
       if (kind === 'counter' && inValue) throw new DefinitionError('a counter cannot be inside a list or a mapOf');
-      if (kind === 'reference') return { kind, ...options, ...referenceOf(source, inValue) };
-      const field = { ...options, index: flagOf(source, 'index') };
+      const field = {
+        ...options,
+        index: flagOf(source, 'index'),
+        unique: flagOf(source, 'unique'),
+        expires: flagOf(source, 'expires'),
+        serverValue: serverValueOf(source, inValue),
+      };
+      if (kind === 'reference') return { kind, ...field, ...referenceOf(source, inValue) };
       const scalar = kind === 'enumeration' ? { kind, ...enumerationOf(source), ...field } : { kind, ...field };
       return withDefault({ ...scalar, ...checksOf(source, scalar) }, source);
     }
@@ -177,7 +188,6 @@ function fieldOf(source: unknown, place: Place): FieldDefinition | undefined {
 
 /** @throws {DefinitionError} the kind of field does not have the option, or not at this place */
 function checkOptions(source: Members, kind: FieldDefinition['kind'], inValue: boolean): void {
-  if (source.unique !== undefined) throw new DefinitionError(notUnique);
   const known = [...everywhere, ...optionsByKind[kind]];
   if (source.index && !known.includes('index'))
     throw new DefinitionError(`a ${kind} cannot have an index: give one to its fields`);
@@ -218,10 +228,8 @@ function withDefault<Field extends FieldDefinition>(field: Field, source: Member
 /** @throws {DefinitionError} @throws {BadUserInputError} */
 function fixedValue(source: Members, name: 'default' | 'min' | 'max'): Value {
   const given = source[name];
-  if ([given].flat().some((one) => isRecord(one) && '$claim' in one))
-    throw new DefinitionError(
-      `its ${name} must be a fixed value, as only rules read claims: let clients send the value, and compare it with the claim in a rule`,
-    );
+  if ([given].flat().some((one) => isRecord(one) && ('$claim' in one || '$now' in one)))
+    throw new DefinitionError(`its ${name} must be a fixed value: for a claim or the time, use onCreate or onWrite`);
   return valueFromJson(given, name);
 }
 
@@ -264,7 +272,7 @@ function referenceOf(source: Members, inValue: boolean): Omit<ReferenceDefinitio
     to,
     onRemove,
     reverse: optionalText(source, 'reverse'),
-    index: flagOf(source, 'index'),
+    mustExist: flagOf(source, 'mustExist'),
   };
 }
 

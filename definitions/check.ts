@@ -5,6 +5,7 @@ import { isRecord, suggestion } from './check-conditions.ts';
 import { checkFieldsOf, isGraphqlName, isTypeName } from './check-fields.ts';
 import { checkNames } from './check-names.ts';
 import { checkAccess } from './check-rules.ts';
+import { checkSequences, checkUnique } from './check-unique.ts';
 import type { CollectionDefinition, Definitions, Extension, FieldDefinition, Judge } from './definitions.ts';
 import { checkIndexes, indexesOf } from './indexes.ts';
 import { singularField } from './names.ts';
@@ -54,7 +55,17 @@ export function checkDefinitions(source: unknown): Definitions {
 type CheckedOptions = Pick<Definitions, 'otherRules' | 'extend'>;
 
 const siteOptionNames = ['otherCollections', 'extend'];
-const collectionOptionNames = ['description', 'plural', 'indexes', 'search', 'access', 'beforeCommit'];
+const collectionOptionNames = [
+  'description',
+  'plural',
+  'indexes',
+  'search',
+  'unique',
+  'strict',
+  'api',
+  'access',
+  'beforeCommit',
+];
 
 /** Nothing checks the types of a definitions file, and a misspelt option would silently do nothing. */
 const unknownOptions = (options: object, known: readonly string[], owner: string): readonly string[] =>
@@ -95,7 +106,7 @@ function checkCollection(name: string, source: unknown, faults: string[]): Colle
   if (!isRecord(source)) return fault("it must be made with collection('Type', { … })");
   const { type, fields: givenFields, ...options } = source;
   unknownOptions(options, collectionOptionNames, 'a collection').forEach(fault);
-  const { description, plural = name, beforeCommit } = options;
+  const { description, plural = name, beforeCommit, strict, api } = options;
   if (!isTypeName(type)) {
     return fault('its type must be a GraphQL name with a capital first letter, such as Person');
   }
@@ -110,6 +121,8 @@ function checkCollection(name: string, source: unknown, faults: string[]): Colle
       `the fields of one and of many would both be ${plural}: rename the latter, such as collection('${type}', { … }, { plural: 'all${type}' })`,
     );
   }
+  if (!isFlag(strict)) return fault('its strict must be true or false');
+  if (!isFlag(api)) return fault('its api must be true or false');
   if (beforeCommit !== undefined && !isJudge(beforeCommit))
     return fault('its beforeCommit must be a function: ({ before, after }) => …');
   const fields = checkFieldsOf(givenFields, {
@@ -126,11 +139,17 @@ function checkCollection(name: string, source: unknown, faults: string[]): Colle
     fields,
     indexes: checkIndexes(options.indexes, fields, fault),
     search: checkSearch(options.search, fields, fault),
+    unique: checkUnique(options.unique, fields, fault),
+    sequences: checkSequences(fields, fault),
+    strict,
+    api,
     defaults: defaultsOf(fields),
     required: requiredPaths(fields),
     beforeCommit,
   };
 }
+
+const isFlag = (value: unknown): value is boolean | undefined => value === undefined || typeof value === 'boolean';
 
 const isJudge = (value: unknown): value is Judge => typeof value === 'function';
 

@@ -42,8 +42,28 @@ interface Indexable {
   readonly index?: boolean | undefined;
 }
 
+/** Where the value of a field comes from that clients do not write. */
+export type ValueSource =
+  | { readonly kind: 'now' }
+  | { readonly kind: 'claim'; readonly path: Path }
+  /** `per` has the names of the fields whose values choose the sequence. */
+  | { readonly kind: 'sequence'; readonly per: readonly string[] };
+
+export interface ServerValue {
+  /** `write` includes the creation. */
+  readonly on: 'create' | 'write';
+  readonly source: ValueSource;
+}
+
 /** What all fields with a single value have in common. */
-export interface SingleValue extends OneValue, ValueChecks, Indexable {}
+export interface SingleValue extends OneValue, ValueChecks, Indexable {
+  /** Undefined if clients write the field. */
+  readonly serverValue?: ServerValue | undefined;
+  /** Whether no two documents may have the same value. */
+  readonly unique?: boolean | undefined;
+  /** Of a dateTime: whether the site removes the document after this instant. */
+  readonly expires?: boolean | undefined;
+}
 
 export interface EnumerationDefinition extends SingleValue {
   readonly kind: 'enumeration';
@@ -61,6 +81,8 @@ export interface ReferenceDefinition extends SingleValue {
   readonly reverse?: string | undefined;
   /** What happens to a document when the one to which it refers is removed; undefined: nothing. */
   readonly onRemove?: OnRemove | undefined;
+  /** Whether a write must name a document that exists, and that its writer may see. */
+  readonly mustExist?: boolean | undefined;
 }
 
 /** `clear` removes the reference, `removeDependents` the document that has it. */
@@ -110,6 +132,13 @@ export interface Dependents {
   readonly onRemove: OnRemove;
 }
 
+/** A field that numbers its documents. */
+export interface Sequence {
+  readonly path: Path;
+  /** Documents that differ in one of these fields are numbered apart. */
+  readonly per: readonly Path[];
+}
+
 export interface CollectionDefinition {
   readonly name: string;
   /**
@@ -125,6 +154,14 @@ export interface CollectionDefinition {
   readonly indexes: readonly (readonly IndexField[])[];
   /** The keypaths of the fields that a search finds, the most important first; undefined without a text index. */
   readonly search?: readonly Path[] | undefined;
+  /** The fields, or combinations of fields, whose values no two documents may share; undefined if there are none. */
+  readonly unique?: readonly (readonly Path[])[] | undefined;
+  /** Undefined if there are none. */
+  readonly sequences?: readonly Sequence[] | undefined;
+  /** Whether writes of fields without a definition are refused. */
+  readonly strict?: boolean | undefined;
+  /** False: only own code and the admin reach the collection. */
+  readonly api?: boolean | undefined;
   /** The fields of a new document about which its writer says nothing. */
   readonly defaults?: ValueObject | undefined;
   /** The keypaths of required fields. */

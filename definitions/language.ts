@@ -3,10 +3,9 @@
  * The functions only create plain data; definitions/check.ts checks it.
  */
 import type { Value } from '../replica/values/value.ts';
-import type { notUnique } from './check-fields.ts';
 import type { FieldDefinition, FieldDefinitions, OnRemove, ScalarDefinition } from './definitions.ts';
 import type { BeforeCommit, Extend } from './extension.ts';
-import type { Access, Grant } from './rule-language.ts';
+import type { Access, Claim, Grant } from './rule-language.ts';
 import { siteOptions } from './site-options.ts';
 
 // Compilers name these types where a project that exports its definitions writes declaration files.
@@ -21,6 +20,9 @@ export interface CollectionSource<Fields = FieldDefinitions, Type extends string
   readonly plural?: string | undefined;
   readonly indexes?: unknown;
   readonly search?: unknown;
+  readonly unique?: unknown;
+  readonly strict?: boolean | undefined;
+  readonly api?: boolean | undefined;
   readonly access?: unknown;
   readonly beforeCommit?: unknown;
 }
@@ -54,6 +56,12 @@ export type CollectionOptions<Fields = FieldDefinitions> =
        * strings. It keeps a text index.
        */
       readonly search?: readonly IndexedName<Fields>[] | undefined;
+      /** Combinations of fields whose values no two documents may share, such as `[['workspace', 'user']]`. */
+      readonly unique?: readonly (readonly IndexedName<Fields>[])[] | undefined;
+      /** Refuses fields that the definition lacks, through the generic API too. */
+      readonly strict?: boolean | undefined;
+      /** False: the collection has no root fields, and is closed to the generic API. For own code and the admin. */
+      readonly api?: boolean | undefined;
       /** The rules that say who may do what. They apply if the server knows tokens. */
       readonly access?: Access<Fields>;
       /**
@@ -136,8 +144,19 @@ interface WithDefault<Value> extends Written {
 interface ValueOptions extends CommonOptions {
   /** Keeps a sorted index, which serves filters and orders on this field. It takes disk space, and slows writes. */
   readonly index?: boolean | undefined;
-  /** Not possible; the type says why, and what to do instead. */
-  readonly unique?: typeof notUnique | undefined;
+}
+
+/** The time of the write, for `onCreate` and `onWrite`. */
+export const now = { $now: true } as const;
+
+/** Of every field with one value that can be compared. */
+interface PlainValueOptions<Source = Claim> extends ValueOptions {
+  /** No two documents may have the same value. A replica that is cut off refuses writes of such a field. */
+  readonly unique?: boolean | undefined;
+  /** The server sets the field when the document is created. Clients cannot write it. */
+  readonly onCreate?: Source | undefined;
+  /** The server sets the field at each write of the document. Clients cannot write it. */
+  readonly onWrite?: Source | undefined;
 }
 
 interface MembersOptions extends CommonOptions {
@@ -151,7 +170,7 @@ export type FieldOptions = string | ValueOptions;
 /** Options of a field with members; a string is its description. */
 export type GroupOptions = string | (CommonOptions & Written);
 
-type OptionsOf<Value> = string | (ValueOptions & WithDefault<Value>);
+type OptionsOf<Value, Source = Claim> = string | (PlainValueOptions<Source> & WithDefault<Value>);
 
 /** Checks of written values; documents that are stored already keep theirs. */
 interface Range<Limit> {
@@ -159,7 +178,7 @@ interface Range<Limit> {
   readonly max?: Limit | undefined;
 }
 
-type NumberOptions<Limit> = OptionsOf<Limit> | (ValueOptions & WithDefault<Limit> & Range<Limit>);
+type NumberOptions<Limit> = OptionsOf<Limit> | (PlainValueOptions & WithDefault<Limit> & Range<Limit>);
 
 /** Checks of written texts; documents that are stored already keep theirs. */
 interface TextChecks {
@@ -178,6 +197,18 @@ interface ReferenceOptions {
    * `removeDependents` the document that has it. By default, the reference stays, and reads null. It keeps an index.
    */
   readonly onRemove?: OnRemove | undefined;
+  /** Refuses a write that names a document that does not exist, or that the writer may not see. */
+  readonly mustExist?: boolean | undefined;
+}
+
+interface DateTimeOptions extends PlainValueOptions<Claim | typeof now>, WithDefault<string> {
+  /** The site removes the document after this instant, within a minute. It keeps an index. */
+  readonly expires?: boolean | undefined;
+}
+
+interface SequenceOptions extends Omit<ValueOptions, 'write'> {
+  /** Documents that differ in this field, or in one of these fields, are numbered apart. */
+  readonly per?: string | readonly string[] | undefined;
 }
 
 type ScalarField<Kind extends ScalarDefinition['kind']> = ScalarDefinition & { readonly kind: Kind };
@@ -195,8 +226,9 @@ const scalar = <const Kind, Options extends object>(kind: Kind, options: string 
   ...optionsOf(options),
 });
 
-export const string = (options?: string | (ValueOptions & WithDefault<string> & TextChecks)): ScalarField<'string'> =>
-  scalar('string', options);
+export const string = (
+  options?: string | (PlainValueOptions & WithDefault<string> & TextChecks),
+): ScalarField<'string'> => scalar('string', options);
 
 /** A text that is an email address. */
 export const email = (options?: OptionsOf<string>): ScalarField<'string'> => ({
@@ -236,11 +268,17 @@ export const enumeration = <const Values extends readonly [string, ...string[]]>
  */
 export const reference = <const To extends string>(
   to: To,
-  options?: string | (ValueOptions & Written & ReferenceOptions),
+  options?: string | (PlainValueOptions & Written & ReferenceOptions),
 ): GroupField<'reference', { readonly to: To }> => ({ kind: 'reference', to, ...optionsOf(options) });
 
 /** A 32-bit integer, like GraphQL's `Int`. */
 export const int = (options?: NumberOptions<number>): ScalarField<'int'> => scalar('int', options);
+
+/** An int that numbers new documents 1, 2, 3 and so on. A replica that is cut off cannot create such documents. */
+export const sequence = (options?: string | SequenceOptions): ScalarField<'int'> => {
+  const { per = [], ...others }: SequenceOptions = optionsOf(options);
+  return scalar('int', { ...others, sequencePer: per });
+};
 
 /** A 64-bit integer. Clients get it as a string, because JavaScript would round it. */
 export const int64 = (options?: NumberOptions<number | bigint>): ScalarField<'int64'> => scalar('int64', options);
@@ -260,13 +298,14 @@ export const decimal = (options?: NumberOptions<string>): ScalarField<'decimal'>
 export const boolean = (options?: OptionsOf<boolean>): ScalarField<'boolean'> => scalar('boolean', options);
 
 /** A day of the calendar, without a time: `2026-02-28`. */
-export const date = (options?: OptionsOf<string>): ScalarField<'date'> => scalar('date', options);
+export const date = (options?: OptionsOf<string, Claim | typeof now>): ScalarField<'date'> => scalar('date', options);
 
 /** An instant, in any time zone: `2026-02-28T12:00:00+01:00`. It is stored and shown in UTC. */
-export const dateTime = (options?: OptionsOf<string>): ScalarField<'dateTime'> => scalar('dateTime', options);
+export const dateTime = (options?: string | DateTimeOptions): ScalarField<'dateTime'> => scalar('dateTime', options);
 
 /** Any JSON value. */
-export const json = (options?: OptionsOf<Value>): ScalarField<'json'> => scalar('json', options);
+export const json = (options?: string | (ValueOptions & WithDefault<Value>)): ScalarField<'json'> =>
+  scalar('json', options);
 
 /** A number to which concurrent increments add up; 0 until it is written. Not allowed inside `list` and `mapOf`. */
 export const counter = (options?: FieldOptions): ScalarField<'counter'> => scalar('counter', options);

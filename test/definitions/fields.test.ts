@@ -105,7 +105,12 @@ describe('a written value', () => {
 
 describe('an option of a field', () => {
   it.each([
-    [{ kind: 'string', unique: true }, 'Make the value the _id'],
+    [{ kind: 'string', unique: 'yes' }, 'its unique must be true or false'],
+    [{ kind: 'id', onCreate: 'me' }, "its onCreate must be now, or a claim such as claim('sub')"],
+    [{ kind: 'id', onWrite: { $now: true } }, 'its onWrite is now, which only a dateTime or a date can hold'],
+    [{ kind: 'date', onCreate: { $now: true }, onWrite: { $now: true } }, 'so it cannot have onWrite'],
+    [{ kind: 'id', onCreate: { $claim: 'sub' }, default: 'x' }, 'so it cannot have a default'],
+    [{ kind: 'int', sequencePer: 1 }, 'its per must be the name of a field'],
     [{ kind: 'string', minLenght: 1 }, 'minLenght is not an option of a string: did you mean minLength?'],
     [{ kind: 'boolean', min: 1 }, 'min is not an option of a boolean'],
     [{ kind: 'string', minLength: 3, maxLength: 2 }, 'its minLength, 3, is greater than its maxLength, 2'],
@@ -119,7 +124,10 @@ describe('an option of a field', () => {
     [{ kind: 'int', format: 'email' }, 'format is not an option of an int'],
     [{ kind: 'string', format: 'uuid' }, 'uuid is not a format: use email(), url(), or the option pattern'],
     [{ kind: 'list', of: { kind: 'int' }, requierd: true }, 'did you mean required?'],
-    [{ kind: 'string', default: { $claim: 'sub' } }, 'its default must be a fixed value, as only rules read claims'],
+    [
+      { kind: 'string', default: { $claim: 'sub' } },
+      'its default must be a fixed value: for a claim or the time, use onCreate',
+    ],
     [{ kind: 'int', max: { $claim: 'limit' } }, 'its max must be a fixed value'],
     [{ kind: 'enumeration', values: ['A'] }, 'the name of its enumeration'],
     [{ kind: 'enumeration', name: 'Status', values: [] }, 'needs a list of names'],

@@ -8,6 +8,7 @@ import {
   enumeration,
   float,
   int,
+  json,
   not,
   path,
   reference,
@@ -129,8 +130,8 @@ describe('a rule that does not fit its collection is an error in the editor and 
 
   it('for an option that the field does not have', () => {
     // @ts-expect-error
-    const unique = string({ unique: true });
-    expect(faultsOf({ notes: collection('Note', { unique }) }).join()).toContain('values cannot be unique');
+    const unique = json({ unique: true });
+    expect(faultsOf({ notes: collection('Note', { unique }) }).join()).toContain('unique is not an option of');
     // @ts-expect-error
     const short = int({ minLength: 1 });
     expect(faultsOf({ notes: collection('Note', { short }) }).join()).toContain('minLength is not an option of an int');

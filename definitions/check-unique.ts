@@ -1,0 +1,79 @@
+/** Checks the keys of a collection: its unique fields and combinations, and the fields that choose a sequence. */
+import { DefinitionError } from '../common/errors.ts';
+import { limits } from '../common/limits.ts';
+import type { Path } from '../replica/values/keypath.ts';
+import type { FieldDefinition, FieldDefinitions, Sequence } from './definitions.ts';
+import { fieldNamed, isNames, spelled } from './indexes.ts';
+import { definedFields, kindName } from './values.ts';
+
+type Fault = (problem: string) => void;
+
+/** The fields with `unique: true`, then the combinations of the option `unique`; undefined if there are none. */
+export function checkUnique(source: unknown, fields: FieldDefinitions, fault: Fault): (readonly Path[])[] | undefined {
+  const keys = definedFields({ fields }).flatMap(({ path, field }) =>
+    'unique' in field && field.unique ? [[path]] : [],
+  );
+  const combinations = source ?? [];
+  if (!Array.isArray(combinations) || !combinations.every(isNames)) {
+    fault("its unique must be a list of lists of fields, such as [['project', 'user']]");
+    return undefined;
+  }
+  for (const names of combinations) {
+    reported(`unique ${spelled(names)}`, fault, () => {
+      if (names.length === 0) throw new DefinitionError('it needs at least one field');
+      const key = keyOf(names, fields);
+      if (keys.some((other) => textOf(other) === textOf(key)))
+        throw new DefinitionError('these fields are unique already: remove one of the two');
+      keys.push(key);
+    });
+  }
+  return keys.length === 0 ? undefined : keys;
+}
+
+/** Undefined if there are none. */
+export function checkSequences(fields: FieldDefinitions, fault: Fault): Sequence[] | undefined {
+  const sequences: Sequence[] = [];
+  for (const { path, field } of definedFields({ fields })) {
+    const names = sequencePer(field);
+    if (names === undefined) continue;
+    reported(`the sequence ${path.join('.')}`, fault, () => {
+      const numbered = names.find((name) => sequencePer(fieldNamed(name, fields).field) !== undefined);
+      if (numbered !== undefined) throw new DefinitionError(`its per names a sequence: remove ${numbered}`);
+      sequences.push({ path, per: keyOf(names, fields) });
+    });
+  }
+  return sequences.length === 0 ? undefined : sequences;
+}
+
+function sequencePer(field: FieldDefinition): readonly string[] | undefined {
+  const source = 'serverValue' in field ? field.serverValue?.source : undefined;
+  return source?.kind === 'sequence' ? source.per : undefined;
+}
+
+/** Their values merge or have no plain equality. */
+const unfitKinds: readonly FieldDefinition['kind'][] = ['list', 'mapOf', 'json', 'counter', 'attachment'];
+
+/** @throws {DefinitionError} */
+function keyOf(names: readonly string[], fields: FieldDefinitions): Path[] {
+  if (names.length > limits.indexFields) throw new DefinitionError(`it may have at most ${limits.indexFields} fields`);
+  return names.map((name, place) => {
+    const { path, field } = fieldNamed(name, fields);
+    if (unfitKinds.includes(field.kind))
+      throw new DefinitionError(
+        `${name} is ${kindName(field)}: name fields with one value, such as a string or a reference`,
+      );
+    if (names.indexOf(name) < place) throw new DefinitionError(`it has ${name} twice: remove one`);
+    return path;
+  });
+}
+
+const textOf = (key: readonly Path[]): string => JSON.stringify(key.map(String).sort());
+
+function reported(subject: string, fault: Fault, check: () => void): void {
+  try {
+    check();
+  } catch (error) {
+    if (!(error instanceof DefinitionError)) throw error;
+    fault(`${subject}: ${error.message}`);
+  }
+}
