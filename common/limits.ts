@@ -571,6 +571,15 @@ export const limits = {
   /** How long the rest of a refused upload is read, so that the client gets to read the response. */
   uploadDrainMilliseconds: 2_000,
 
+  // Jobs: work outside of requests
+
+  /** O30. A replica that is silent for longer has lost its jobs. With one look, another has them within 5 s. */
+  jobLeaseMilliseconds: 3_000,
+  /** How often a holder renews a lease, and the other replicas try to take it. */
+  jobLeaseLookMilliseconds: 500,
+  /** How long a job that has to end may take to record what it has done. A job that hangs delays a stop no longer. */
+  jobStopMilliseconds: 1_000,
+
   // Commands that are clients of a server
 
   /** Documents, and bytes of JSON, in one import request. Each is a transaction, small enough not to block others. */

@@ -8,7 +8,7 @@ import type { FieldConditions, ValuesByKind } from './rule-language.ts';
 declare const typeOf: unique symbol;
 
 /** Collections, as far as these types need them. */
-type Sources = Readonly<Record<string, { readonly type: string; readonly fields: unknown }>>;
+export type Sources = Readonly<Record<string, { readonly type: string; readonly fields: unknown }>>;
 
 /** The value that a field shows. */
 type ValueOf<Field> = Field extends { readonly kind: 'enumeration'; readonly values: readonly (infer Value)[] }
@@ -114,7 +114,7 @@ type Modes<Fields> = {
 };
 
 /** A filter, as `where` takes it in GraphQL. */
-type Where<Fields> = FieldConditions<Fields> &
+export type Where<Fields> = FieldConditions<Fields> &
   Modes<Fields> & {
     readonly _id?: { readonly eq?: string; readonly in?: readonly string[] };
     readonly and?: readonly Where<Fields>[];
@@ -151,7 +151,7 @@ interface Offset {
 }
 
 /** Reads the version that the whole operation shows; in a mutation, with what the operation has written so far. */
-interface Reader<Collections extends Sources> {
+export interface Reader<Collections extends Sources> {
   /** Undefined if there is no such document, or the caller may not see it. @param id `_id` or global id */
   get<Name extends keyof Collections>(collection: Name, id: string): DocumentOf<Collections[Name]> | undefined;
   find<Name extends keyof Collections>(
@@ -161,7 +161,7 @@ interface Reader<Collections extends Sources> {
 }
 
 /** Reads and writes within a transaction. Refused writes throw, and undo the whole operation. */
-interface Writer<Collections extends Sources> extends Pick<Reader<Collections>, 'get'> {
+export interface Writer<Collections extends Sources> extends Pick<Reader<Collections>, 'get'> {
   /** Creates or merges. Without `_id`, one is generated. */
   upsert<Name extends keyof Collections>(
     collection: Name,

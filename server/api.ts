@@ -2,7 +2,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { GraphQLSchema } from 'graphql';
 import type { Principal } from '../access/principal.ts';
-import { everyRight, rightsByRules } from '../access/rules.ts';
+import type { Rights } from '../access/rights.ts';
 import { limits } from '../common/limits.ts';
 import type { Collector } from '../uploads/collector.ts';
 import { attachmentsHandler } from '../uploads/http/handler.ts';
@@ -27,10 +27,11 @@ export interface ApiParts extends AttachmentParts {
   readonly audit: AuditLog | undefined;
   readonly attachments: AttachmentService;
   readonly collector: Collector;
+  readonly rightsOf: (principal: Principal) => Rights;
 }
 
 export function createApi(parts: ApiParts): Router {
-  const { configuration, definitions, system, schema, documents, identity, audit, attachments } = parts;
+  const { configuration, definitions, system, schema, documents, identity, audit, attachments, rightsOf } = parts;
   const { replica, usage } = parts.store;
   const { elapsed, processorTime, logger } = system;
   const { isSchemaPublic, maximumUploadBytes, trustedDocumentsOnly: isTrustedOnly } = configuration;
@@ -38,8 +39,6 @@ export function createApi(parts: ApiParts): Router {
   const metrics = createMetrics(replica, () => attachments.counters, parts.collector.counters);
   const { costs, time, uploads } = clientBudgets(configuration, usage, system, metrics.limited);
   const budget = system.budget ?? new ByteBudget(limits.inFlightBytes);
-  const openRights = everyRight(definitions);
-  const rightsOf = identity.isOpen ? () => openRights : rightsByRules(definitions);
   const addressOf = (request: IncomingMessage) => clientAddress(request, policy);
   const beginUploads = (request: IncomingMessage, principal: Principal) => {
     const client = clientOf(principal, addressOf(request));

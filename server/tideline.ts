@@ -1,5 +1,6 @@
 /** One server without a port: opens the adapters, the replica and what answers requests, and closes them in reverse. */
 
+import { everyRight, rightsByRules } from '../access/rules.ts';
 import { StoreUnavailableError } from '../common/errors.ts';
 import type { Definitions } from '../definitions/definitions.ts';
 import { ruleWarnings } from '../definitions/rule-warnings.ts';
@@ -16,6 +17,7 @@ import { readTrustedDocuments } from './config/trusted-documents.ts';
 import type { RequestHandler } from './http/listener.ts';
 import { watchEndedSessions } from './identity/ended-sessions.ts';
 import { openIdentity } from './identity/identity.ts';
+import { openJobs } from './jobs.ts';
 import { AuditLog } from './operation/audit-log.ts';
 import { PersistedDocuments } from './operation/persisted-documents.ts';
 import { reportMisfits } from './stored-values.ts';
@@ -49,8 +51,12 @@ async function open(configuration: Configuration, definitions: Definitions, syst
   const audit = openAuditLog(configuration.auditFile, system, closers);
   const store = await openWatchedStore(configuration, definitions, system, closers);
   const base = { configuration, definitions, system, store, identity };
-  const parts = { ...base, schema, documents, audit, ...(await openAttachments(base, closers)) };
-  const ready = startOnceReady(parts, closers);
+  const openRights = everyRight(definitions);
+  const rightsOf = identity.isOpen ? () => openRights : rightsByRules(definitions);
+  const parts = { ...base, schema, documents, audit, rightsOf, ...(await openAttachments(base, closers)) };
+  const jobs = openJobs(parts);
+  closers.push(() => jobs.close());
+  const ready = startOnceReady(parts, jobs.start, closers);
   const http = createApi(parts);
   closers.push(() => http.close());
   const handler: Tideline['handler'] = (request, response) => http.answer(request, response);
@@ -94,7 +100,7 @@ async function openWatchedStore(
 }
 
 /** Starts the parts that read the replica. Rejects if the server will never be ready. */
-function startOnceReady(parts: ApiParts, closers: Closers): Promise<void> {
+function startOnceReady(parts: ApiParts, startJobs: () => void, closers: Closers): Promise<void> {
   const { definitions, identity, attachments, collector } = parts;
   const { replica } = parts.store;
   const { logger } = parts.system;
@@ -108,6 +114,7 @@ function startOnceReady(parts: ApiParts, closers: Closers): Promise<void> {
     if (!identity.isOpen) watchEndedSessions(replica, identity);
     await attachments.start();
     collector.start();
+    startJobs();
     reportMisfits(replica, definitions, logger, () => isClosing).catch((err: unknown) => {
       logger.error({ err }, 'stored documents could not be checked against their definitions');
     });

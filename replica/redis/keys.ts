@@ -3,7 +3,7 @@
  * into one slot.
  */
 import type { LogId } from '../crdt/version.ts';
-import type { GenerationName, LeaseKind } from '../log/snapshots.ts';
+import type { GenerationName } from '../log/snapshots.ts';
 
 export interface Keys {
   readonly log: string;
@@ -20,7 +20,7 @@ export interface Keys {
   /** The channel to all replicas; transferTo is the channel to one. */
   readonly transfer: string;
   stream(log: LogId): string;
-  lease(kind: LeaseKind): string;
+  lease(name: string): string;
   /** The count of what a client has used. */
   usage(kind: string, client: string): string;
   /** Without braces, so that a cluster distributes the chunks. */
@@ -48,7 +48,7 @@ export function keysOf(namespace: string, database: number): Keys {
     deltas: `${channel}:deltas`,
     heartbeats: `${channel}:heartbeats`,
     transfer: `${channel}:transfer`,
-    lease: (kind) => `${key}:lease:${kind}`,
+    lease: (name) => `${key}:lease:${name}`,
     usage: (kind, client) => `${key}:usage:${kind}:${client}`,
     chunk: (generation, index) => `${namespace}:snapshot:${generation}:${index}`,
     stream: (log) => `${key}:log:${log}`,

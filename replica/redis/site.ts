@@ -6,6 +6,7 @@ import { limits } from '../../common/limits.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Channel } from '../gossip/channel.ts';
 import type { Gossip } from '../gossip/gossip.ts';
+import type { Leases } from '../log/leases.ts';
 import type { Log } from '../log/log.ts';
 import type { Snapshots } from '../log/snapshots.ts';
 import { redisChannel } from './channel.ts';
@@ -32,6 +33,7 @@ export interface RedisSiteOptions {
 export interface RedisSite {
   readonly log: Log;
   readonly snapshots: Snapshots;
+  readonly leases: Leases;
   readonly gossip: Gossip;
   /** @param replicaId the id by which others address this replica */
   channel(replicaId: string): Channel;
@@ -80,6 +82,7 @@ export function openRedisSite({ url, namespace, logger }: RedisSiteOptions): Red
       : { withOwnerOf: (_, commands) => commands(reader.redis), close: () => undefined };
   const followed = new Subscriber(follower);
   const transferred = new Subscriber(transfers);
+  const snapshots = new RedisSnapshots(keys, writer, reader, chunkServers);
   return {
     log: new RedisLog(keys, {
       writer,
@@ -87,7 +90,8 @@ export function openRedisSite({ url, namespace, logger }: RedisSiteOptions): Red
       problem: () => reachability.problem,
       watch: (changed) => reachability.watch(changed),
     }),
-    snapshots: new RedisSnapshots(keys, writer, reader, chunkServers),
+    snapshots,
+    leases: snapshots,
     gossip: redisGossip(keys, writer, followed),
     channel: (replicaId) => redisChannel(keys, replicaId, reader, transferred),
     usage: new RedisUsage(keys, writer),

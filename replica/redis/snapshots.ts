@@ -1,20 +1,14 @@
-/** The snapshots of a site in Redis. docs/internals/protocol.md, P19 to P25, P46 and P47. */
+/** The snapshots and leases of a site in Redis. docs/internals/protocol.md, P19 to P25, P46 and P47. */
 import type { Redis } from 'ioredis';
 import { LogReplacedError, LogUnavailableError, MalformedBytesError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
 import { limits } from '../../common/limits.ts';
 import type { Head, Position } from '../crdt/version.ts';
 import { encodeEntry } from '../log/entry.ts';
+import type { Leases } from '../log/leases.ts';
 import type { LogEntry } from '../log/log.ts';
 import { decodeManifest, encodeManifest } from '../log/manifest.ts';
-import type {
-  GenerationName,
-  LeaseKind,
-  ListedGeneration,
-  LogBeginning,
-  Manifest,
-  Snapshots,
-} from '../log/snapshots.ts';
+import type { GenerationName, ListedGeneration, LogBeginning, Manifest, Snapshots } from '../log/snapshots.ts';
 import type { Connection } from './connection/connection.ts';
 import { orUnavailable } from './connection/errors.ts';
 import { isValue, isValues, shaped } from './connection/shapes.ts';
@@ -34,7 +28,7 @@ type ChunkCommands = (redis: Redis, key: string) => Promise<boolean>;
 
 const putScript = `return redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])`;
 
-export class RedisSnapshots implements Snapshots {
+export class RedisSnapshots implements Snapshots, Leases {
   readonly #keys: Keys;
   readonly #writer: Connection;
   readonly #reader: Connection;
@@ -136,18 +130,18 @@ export class RedisSnapshots implements Snapshots {
     return (await this.#chunks.withOwnerOf(key, read)) ?? undefined;
   }
 
-  async takeLease(kind: LeaseKind, token: string, milliseconds: number): Promise<boolean> {
-    const taken = this.#writer.redis.tidelineTakeLease(this.#keys.lease(kind), token, milliseconds);
+  async takeLease(name: string, token: string, milliseconds: number): Promise<boolean> {
+    const taken = this.#writer.redis.tidelineTakeLease(this.#keys.lease(name), token, milliseconds);
     return (await orUnavailable(taken)) === 1;
   }
 
-  async renewLease(kind: LeaseKind, token: string, milliseconds: number): Promise<boolean> {
-    const renewed = this.#writer.redis.tidelineRenewLease(this.#keys.lease(kind), token, milliseconds);
+  async renewLease(name: string, token: string, milliseconds: number): Promise<boolean> {
+    const renewed = this.#writer.redis.tidelineRenewLease(this.#keys.lease(name), token, milliseconds);
     return (await orUnavailable(renewed)) === 1;
   }
 
-  async releaseLease(kind: LeaseKind, token: string): Promise<void> {
-    await orUnavailable(this.#writer.redis.tidelineReleaseLease(this.#keys.lease(kind), token));
+  async releaseLease(name: string, token: string): Promise<void> {
+    await orUnavailable(this.#writer.redis.tidelineReleaseLease(this.#keys.lease(name), token));
   }
 
   async prepareLog(entries: readonly LogEntry[], keepMilliseconds: number): Promise<void> {

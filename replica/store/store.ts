@@ -6,6 +6,7 @@ import type { Channel } from '../gossip/channel.ts';
 import { inProcessGossip } from '../gossip/in-process.ts';
 import { type DataFolder, openDataFolder } from '../lmdb/folder.ts';
 import { networkWarning } from '../lmdb/holder.ts';
+import type { Leases } from '../log/leases.ts';
 import type { ReplicaOptions } from '../options.ts';
 import { openRedisSite, type RedisSite } from '../redis/site.ts';
 import type { Replica } from '../replica.ts';
@@ -42,9 +43,10 @@ export interface Usage {
 
 export interface Store {
   readonly replica: Replica;
-  /** Messages to other replicas; undefined, as `usage` is, if there are none. */
+  /** Messages to other replicas; undefined, as `usage` and `leases` are, if there are none. */
   readonly channel: ((replicaId: string) => Channel) | undefined;
   readonly usage: Usage | undefined;
+  readonly leases?: Leases | undefined;
   /** Finishes running work, and releases everything. Idempotent. */
   readonly close: () => Promise<void>;
 }
@@ -79,7 +81,7 @@ export function openStore(options: StoreOptions): Promise<Store> {
       tables: folder?.tables ?? memoryTables,
     });
     closers.push(() => replica.close());
-    return { replica, channel: site?.channel, usage: site?.usage };
+    return { replica, channel: site?.channel, usage: site?.usage, leases: site?.leases };
   });
 }
 

@@ -24,7 +24,7 @@ interface ResolverEvent {
   readonly token: string;
 }
 
-interface ResolverQuery extends TypedQueryArguments {
+export interface ResolverQuery extends TypedQueryArguments {
   readonly first?: number | null | undefined;
   readonly offset?: number | null | undefined;
 }
@@ -53,7 +53,7 @@ const reader = (context: Context) => ({
 });
 
 /** @param context reads what the run of the transaction has written so far */
-const writerOf = (context: Context, writer: GuardedWriter, newId: () => string) => ({
+export const writerOf = (context: Context, writer: GuardedWriter, newId: () => string) => ({
   get: reader(context).get,
 
   upsert(collection: string, document: TypedInput): ResolverDocument {

@@ -85,6 +85,7 @@ export const folders: readonly Folder[] = [
   { path: 'server/traffic/' },
   { path: 'server/subscriptions/' },
   { path: 'server/execution/' },
+  { path: 'server/jobs/' },
   { path: 'server/identity/' },
   { path: 'server/graphiql/' },
   { path: 'server/websocket/' },

@@ -1,0 +1,123 @@
+/** How jobs read and write, and the tools that their own code gets. */
+import { createHash } from 'node:crypto';
+import { anonymous, type Principal } from '../../access/principal.ts';
+import { invariant } from '../../common/invariant.ts';
+import type { MaybePromise } from '../../replica/environment/turns.ts';
+import type { IdempotencyKey } from '../../replica/replica.ts';
+import type { CommitCheck, Transaction } from '../../replica/transaction.ts';
+import type { Context } from '../../resolvers/context.ts';
+import { commitCheck } from '../../resolvers/typed/commit-check.ts';
+import { extensionTools, type ResolverQuery, writerOf } from '../../resolvers/typed/extension-tools.ts';
+import { Runner, type RunnerOptions } from '../execution/runner.ts';
+
+/** In whose name a job reads and writes. */
+export interface Actor {
+  readonly principal: Principal;
+  /** What the log names as the author of its writes. */
+  readonly author: string;
+}
+
+const admin: Principal = { ...anonymous, isAdmin: true };
+
+const hashOf = (parts: readonly unknown[], digits: number): string =>
+  createHash('sha256').update(JSON.stringify(parts)).digest('hex').slice(0, digits);
+
+/**
+ * @param name such as `sink:mail`; no principal has the author that is made of it
+ * @param role undefined for the rights of the admin
+ */
+export const actorOf = (name: string, role?: string): Actor => ({
+  principal: role === undefined ? admin : { ...anonymous, subject: name, roles: [role], claims: { sub: name } },
+  author: hashOf(['job', name], 16),
+});
+
+/** No client's key has this form (server/operation/idempotency.ts). */
+const keyOf = (parts: readonly unknown[]): IdempotencyKey => ({
+  key: hashOf([{ job: parts }], 32),
+  fingerprint: '00000000',
+});
+
+type Writer = ReturnType<typeof writerOf>;
+
+export class JobAccess {
+  readonly #options: RunnerOptions;
+  readonly #runner: Runner;
+  readonly #check: CommitCheck | undefined;
+
+  constructor(options: RunnerOptions) {
+    this.#options = options;
+    this.#runner = new Runner(options);
+    this.#check = commitCheck(options.definitions);
+  }
+
+  /** Reads one version. */
+  async read<Value>({ principal }: Actor, use: (context: Context) => MaybePromise<Value>): Promise<Value> {
+    using view = this.#options.replica.read();
+    return await use(this.#runner.contextOf(requestOf(principal), view));
+  }
+
+  /**
+   * Makes one transaction, which the definitions judge like a mutation.
+   * @param key of all transactions with equal keys only the first counts, while keys last; undefined for no key
+   * @param request makes the requests: through the context by the rules, or through the transaction without them
+   * @returns false if another transaction with the key counts instead
+   */
+  async write(
+    { principal, author }: Actor,
+    key: readonly unknown[] | undefined,
+    request: (context: Context, transaction: Transaction) => unknown,
+  ): Promise<boolean> {
+    const { replica } = this.#options;
+    const begun = key === undefined ? replica.begin() : await replica.beginOnce(keyOf(key));
+    if ('token' in begun) {
+      begun.replay?.view.close();
+      return false;
+    }
+    try {
+      const requested = request(this.#runner.contextOf(requestOf(principal), begun.reader, begun), begun);
+      if (requested instanceof Promise) await requested;
+      const { again, replay } = await replica.commit(begun, author, this.#check);
+      again?.close();
+      replay?.view.close();
+      return replay === undefined;
+    } finally {
+      begun.close();
+    }
+  }
+
+  /**
+   * The tools for one attempt at one piece of work.
+   * The key of a transaction is made of the work's key, and of the transaction's name or else its number in the
+   * attempt. So the transactions of a later attempt meet those of an earlier one.
+   * @param key the same for each attempt at the work, at any replica
+   */
+  toolsOf(actor: Actor, key: readonly unknown[], signal: AbortSignal) {
+    let unnamed = 0;
+    return {
+      signal,
+      get: (collection: string, id: string) => {
+        using view = this.#options.replica.read();
+        return extensionTools.reader(this.#runner.contextOf(requestOf(actor.principal), view)).get(collection, id);
+      },
+      find: (collection: string, query?: ResolverQuery) =>
+        this.read(actor, (context) => extensionTools.reader(context).find(collection, query)),
+      transaction: async (run: (writer: Writer) => unknown, name?: string): Promise<unknown> => {
+        signal.throwIfAborted();
+        if (name !== undefined && typeof name !== 'string') throw new Error("a transaction's name must be a string");
+        let result: unknown;
+        const hasCounted = await this.write(actor, [...key, name ?? unnamed++], (context) => {
+          invariant(context.transaction !== undefined, 'the context of a transaction has it');
+          context.transaction.request((writer, newId) => {
+            result = run(writerOf({ ...context, reader: writer }, writer, newId));
+            if (!(result instanceof Promise)) return [];
+            result.catch(() => undefined);
+            throw new Error('the function of a transaction must not be async: await what it needs before');
+          });
+        });
+        return hasCounted ? result : undefined;
+      },
+    };
+  }
+}
+
+const requestOf = (principal: Principal) => ({ principal, operationName: undefined, variables: undefined, client: undefined });
