@@ -580,6 +580,41 @@ export const limits = {
   /** How long a job that has to end may take to record what it has done. A job that hangs delays a stop no longer. */
   jobStopMilliseconds: 1_000,
 
+  // Sinks: the delivery of events
+
+  sinks: {
+    /** Each sink has its own copy of its events, and its own lease. */
+    count: 100,
+    /** The events of one attempt, and their stored bytes: most receivers take a body of a megabyte. */
+    usualBatch: 100,
+    largestBatch: 1_000,
+    batchBytes: 512 * kibibyte,
+    /** Standard Webhooks recommends 15 to 30 s. */
+    usualTimeoutSeconds: 30,
+    longestTimeoutSeconds: 3_600,
+    /** The first and the longest delay after a failure. One request a minute burdens no receiver. */
+    backoffMilliseconds: [500, 60_000],
+    /** A wrong `Retry-After` stops a sink for no longer. */
+    retryAfterMilliseconds: 60 * 60 * 1_000,
+    /** The cursor is moved by a transaction, so not for each event. */
+    saveMilliseconds: 1_000,
+    /** How soon a sink notices the commands of an operator. */
+    lookMilliseconds: 500,
+    /** What is read of a receiver's answer, and what is kept of it or of an error's message. */
+    answerBytes: 64 * kibibyte,
+    problemCharacters: 500,
+    /** Of one sink. More than these are an outage, not bad events, so the sink waits. */
+    deadLetters: 1_000,
+    /** Writes of handlers, each caused by the one before. A longer chain is a loop. */
+    chain: 8,
+    /** The events of one page of a feed, and the open streams of one replica and of one client there. */
+    feedEvents: 1_000,
+    feedStreams: 1_000,
+    feedStreamsOfClient: 16,
+    /** How long a start waits for the registration of new sinks. Former versions may keep the site from taking it. */
+    declareMilliseconds: 5_000,
+  },
+
   // Commands that are clients of a server
 
   /** Documents, and bytes of JSON, in one import request. Each is a transaction, small enough not to block others. */

@@ -1,0 +1,32 @@
+/** Checked sinks. */
+import type { Grantee } from './rules.ts';
+
+/** Own code. */
+export type Callback = (...values: readonly object[]) => unknown;
+
+export interface Pushed {
+  /** The most events in one attempt; undefined if the receiver takes single events. */
+  readonly batch: number | undefined;
+  readonly deadLetterAfter: number | undefined;
+  readonly timeoutMilliseconds: number;
+}
+
+export type HandlerTarget = Pushed & { readonly kind: 'sink'; readonly handle: Callback };
+export type WebhookTarget = Pushed & {
+  readonly kind: 'webhook';
+  readonly urlFrom: string;
+  readonly secretFrom: string;
+};
+
+export interface SinkDefinition {
+  readonly name: string;
+  readonly collections: readonly string[];
+  readonly before: boolean;
+  readonly filter: Callback | undefined;
+  /** Undefined for the rights of the admin. */
+  readonly role: string | undefined;
+  /** Those who may pull the events, beside the admin. */
+  readonly read: Grantee | undefined;
+  /** Undefined if the events are only pulled. */
+  readonly target: HandlerTarget | WebhookTarget | undefined;
+}
