@@ -55,6 +55,22 @@ export const limits = {
   keyBlocks: 4_096,
   /** Ids and collection names that are recorded with a key: enough for the results of ten requests. */
   recordedResultBytes: 256,
+  /** What a site stores for its sinks. All replicas derive it from the log, so these belong to the site's format. */
+  events: {
+    /** Delivered events can be replayed for so long. */
+    keptMilliseconds: 24 * 60 * 60 * 1_000,
+    /** Of one sink: some hundred thousand events. They are in each data folder, and in each snapshot. */
+    keptBytes: 256 * mebibyte,
+    /** The documents of one event, and its paths: enough for a batch of an import. */
+    valueBytes: 4 * mebibyte,
+    /** A selection that no replica has had for so long is dropped. A deployment by mistake is undone sooner. */
+    undeclaredMilliseconds: 24 * 60 * 60 * 1_000,
+    /** How often a selection is confirmed: a transaction each time. */
+    confirmMilliseconds: 60 * 60 * 1_000,
+    /** How often a replica looks for what is too old, and how many events one transaction drops: a few milliseconds. */
+    tidyMilliseconds: 60_000,
+    droppedAtOnce: 256,
+  },
   /** Writes that live events can name to their authors: those that a client may have missed while it reconnected. */
   recentWrites: 1_000,
   /** Compiled rights in the cache: enough for all principals that are active at once, at some kibibytes each. */
