@@ -5,6 +5,7 @@ import { isRecord, suggestion } from './check-conditions.ts';
 import { checkFieldsOf, isGraphqlName, isTypeName } from './check-fields.ts';
 import { checkNames } from './check-names.ts';
 import { checkAccess } from './check-rules.ts';
+import { checkSinks } from './check-sinks.ts';
 import { checkSequences, checkUnique } from './check-unique.ts';
 import type { CollectionDefinition, Definitions, Extension, FieldDefinition, Judge } from './definitions.ts';
 import { checkIndexes, indexesOf } from './indexes.ts';
@@ -47,14 +48,14 @@ export function checkDefinitions(source: unknown): Definitions {
     };
   });
   checkNames(collections, faults);
-  const options = checkOptions(siteOptions in source ? source[siteOptions] : undefined, faults);
+  const options = checkOptions(siteOptions in source ? source[siteOptions] : undefined, Object.keys(source), faults);
   if (faults.length > 0) throw new DefinitionError(faults.join('\n'));
   return definitionsOf(collections, options);
 }
 
-type CheckedOptions = Pick<Definitions, 'otherRules' | 'extend'>;
+type CheckedOptions = Pick<Definitions, 'otherRules' | 'extend' | 'sinks'>;
 
-const siteOptionNames = ['otherCollections', 'extend'];
+const siteOptionNames = ['otherCollections', 'extend', 'sinks'];
 const collectionOptionNames = [
   'description',
   'plural',
@@ -73,7 +74,7 @@ const unknownOptions = (options: object, known: readonly string[], owner: string
     .filter(([name, value]) => value !== undefined && !known.includes(name))
     .map(([name]) => `${name} is not an option of ${owner}: ${suggestion(name, known)}`);
 
-function checkOptions(options: unknown, faults: string[]): CheckedOptions {
+function checkOptions(options: unknown, defined: readonly string[], faults: string[]): CheckedOptions {
   const nothing = { otherRules: noRules };
   if (options === undefined) return nothing;
   if (!isRecord(options)) {
@@ -88,7 +89,8 @@ function checkOptions(options: unknown, faults: string[]): CheckedOptions {
     faults.push(`otherCollections: ${problem}`),
   );
   if (extend !== undefined && !isExtension(extend)) faults.push('extend must be a function: (builder, tools) => { … }');
-  return { otherRules: otherRules ?? noRules, extend: isExtension(extend) ? extend : undefined };
+  const sinks = checkSinks(options.sinks, defined, faults);
+  return { otherRules: otherRules ?? noRules, extend: isExtension(extend) ? extend : undefined, sinks };
 }
 
 const isExtension = (value: unknown): value is Extension => typeof value === 'function';

@@ -6,11 +6,13 @@ import type { Value } from '../replica/values/value.ts';
 import type { FieldDefinition, FieldDefinitions, OnRemove, ScalarDefinition } from './definitions.ts';
 import type { BeforeCommit, Extend } from './extension.ts';
 import type { Access, Claim, Grant } from './rule-language.ts';
+import type { SinkSource } from './sink-language.ts';
 import { siteOptions } from './site-options.ts';
 
 // Compilers name these types where a project that exports its definitions writes declaration files.
 export type { FieldDefinition, SingleValue } from './definitions.ts';
 export { and, anyone, claim, not, or, path, role, signedIn } from './rule-language.ts';
+export { feed, type SinkChange, type SinkEvent, type SinkSource, sink, webhook } from './sink-language.ts';
 
 /** One collection: the name of its GraphQL type (`Person`) and the known fields of its documents. */
 export interface CollectionSource<Fields = FieldDefinitions, Type extends string = string> {
@@ -80,6 +82,8 @@ export interface SiteOptions<Sources extends CollectionSources = CollectionSourc
   readonly otherCollections?: { readonly access: Access<FieldDefinitions> };
   /** Called at the start with the builder of the schema, which is that of Pothos: https://pothos-graphql.dev */
   readonly extend?: Extend<Sources>;
+  /** What gets the changes of documents after the commit, by name: `sink`, `webhook` or `feed`. */
+  readonly sinks?: Readonly<Record<string, SinkSource<Sources>>>;
 }
 
 /** The collections to which fields refer. */
