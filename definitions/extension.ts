@@ -197,6 +197,12 @@ interface LiveEvent<Document> {
   readonly token: string;
 }
 
+/** Signs a token that this site accepts. It needs `JWT_SECRET`. The token is valid for a day by default. */
+export type IssueToken = (
+  claims: { readonly sub: string; readonly [claim: string]: Json },
+  options?: { readonly expiresInSeconds?: number | undefined },
+) => Promise<string>;
+
 export interface ExtensionTools<Collections extends Sources> {
   reader(context: OperationContext): Reader<Collections>;
   /**
@@ -219,6 +225,7 @@ export interface ExtensionTools<Collections extends Sources> {
   ): Promise<AsyncIterable<LiveEvent<DocumentOf<Collections[Name]>>>>;
   /** The same operation, without the limits that rules set to its sender. */
   asAdmin(context: OperationContext): OperationContext;
+  readonly issueToken: IssueToken;
 }
 
 /** What the builder knows by name: the types of the definitions, their inputs and filters, and the scalars. */

@@ -3,6 +3,7 @@ import type { GraphQLSchema } from 'graphql';
 import { DefinitionError } from '../common/errors.ts';
 import { ApiNames } from '../definitions/api-names.ts';
 import type { Definitions, Extension } from '../definitions/definitions.ts';
+import type { IssueToken } from '../definitions/extension.ts';
 import { extensionTools } from '../resolvers/typed/extension-tools.ts';
 import { type Builder, createBuilder } from './builder/builder.ts';
 import { builtInView, collectionsView, runExtension } from './builder/views.ts';
@@ -31,23 +32,25 @@ const description = `Begin with \`collections\`: it lists the collections that h
 \`countries\` has \`countries\`, \`country\`, \`upsertCountry\`, \`updateCountry\` and \`removeCountry\`. Subscriptions with the same
 names send changes as they happen. \`replica\` shows the state of this server and of the other replicas of its site.`;
 
+const withoutServer: IssueToken = () => Promise.reject(new Error('issueToken needs a running server'));
+
 /** @throws {DefinitionError} a custom resolver does not fit the schema */
-export function buildSchema(definitions: Definitions): GraphQLSchema {
+export function buildSchema(definitions: Definitions, issueToken = withoutServer): GraphQLSchema {
   const { collections, extend } = definitions;
   const schema =
     extend === undefined
       ? generatedSchema(definitions, new ApiNames(collections, []))
-      : extendedBy(extend, definitions);
+      : extendedBy(extend, definitions, issueToken);
   schema.description = description;
   profileFields(schema);
   paceLists(schema);
   return schema;
 }
 
-function extendedBy(extend: Extension, definitions: Definitions): GraphQLSchema {
+function extendedBy(extend: Extension, definitions: Definitions, issueToken: IssueToken): GraphQLSchema {
   try {
     const builder = createBuilder();
-    const own = runExtension(builder, (view) => extend(view, extensionTools));
+    const own = runExtension(builder, (view) => extend(view, { ...extensionTools, issueToken }));
     const names = new ApiNames(definitions.collections, own.keys);
     addGenerated(builder, definitions, names);
     own.addRootFields();

@@ -17,6 +17,7 @@ import { readTrustedDocuments } from './config/trusted-documents.ts';
 import type { RequestHandler } from './http/listener.ts';
 import { watchEndedSessions } from './identity/ended-sessions.ts';
 import { openIdentity } from './identity/identity.ts';
+import { tokenIssuer } from './identity/issue-token.ts';
 import { openJobs } from './jobs.ts';
 import { AuditLog } from './operation/audit-log.ts';
 import { PersistedDocuments } from './operation/persisted-documents.ts';
@@ -42,7 +43,7 @@ export const openTideline = (
 
 async function open(configuration: Configuration, definitions: Definitions, system: System, closers: Closers) {
   const { timers, elapsed, logger } = system;
-  const schema = buildSchema(definitions);
+  const schema = buildSchema(definitions, tokenIssuer(configuration.identity, timers.now));
   for (const warning of ruleWarnings(definitions)) logger.warn({}, warning);
   const trusted = await readTrustedDocuments(configuration.trustedDocumentFiles, schema);
   const documents = new PersistedDocuments({ trusted, trustedOnly: configuration.trustedDocumentsOnly });

@@ -1,4 +1,4 @@
-/** Signs tokens as an issuer does, for development and tests of an app. */
+/** Signs tokens as an issuer does: for own code, and for the command `tideline token`. */
 import { CompactSign } from 'jose';
 import type { Path } from '../../replica/values/keypath.ts';
 import { isValueObject, type Value, type ValueObject } from '../../replica/values/value.ts';
@@ -10,20 +10,23 @@ export interface TokenRequest {
   readonly roles: readonly string[];
   /** Further claims. They replace those that the settings imply, and `iat` and `exp`. */
   readonly claims?: ValueObject;
+  /** A day by default. */
+  readonly expiresInSeconds?: number | undefined;
   readonly secret: string;
 }
 
 const daySeconds = 86_400;
 
-/** @returns a token that a server with these settings accepts for a day */
+/** @returns a token that a server with these settings accepts */
 export function signToken(
-  { subject, roles, claims, secret }: TokenRequest,
+  { subject, roles, claims, expiresInSeconds = daySeconds, secret }: TokenRequest,
   { issuer, audience, requiredClaims, rolesClaim }: IdentitySettings,
+  nowMilliseconds = Date.now(),
 ): Promise<string> {
-  const now = Math.floor(Date.now() / 1_000);
+  const now = Math.floor(nowMilliseconds / 1_000);
   const usual = {
     iat: now,
-    exp: now + daySeconds,
+    exp: now + expiresInSeconds,
     ...(issuer !== undefined && { iss: issuer }),
     ...(audience !== undefined && { aud: audience }),
   };

@@ -1,9 +1,9 @@
 /**
  * Estimates what an operation costs before it runs. The unit is one object in a response. The cost is
  * `limits.costOfOperation`, plus 1 for each object that the operation may return, plus `writeCost` for each document
- * that it writes. The schema and the requested sizes of lists determine these numbers. Nothing tells the length of a
- * list without a size, or the work of a scan, so a client's time has a budget of its own (Q50). Source: IBM, GraphQL
- * Cost Directives (slicing arguments and sized fields).
+ * that it writes, plus what its custom fields declare. The schema and the requested sizes of lists determine these
+ * numbers. Nothing tells the length of a list without a size, or the work of a scan, so a client's time has a budget of
+ * its own (Q50). Source: IBM, GraphQL Cost Directives (slicing arguments and sized fields).
  */
 
 import {
@@ -11,6 +11,7 @@ import {
   type DocumentNode,
   type FieldNode,
   type FragmentDefinitionNode,
+  type GraphQLField,
   type GraphQLNamedType,
   type GraphQLSchema,
   getNamedType,
@@ -135,13 +136,13 @@ class Estimator {
     const field = isObjectType(type) || isInterfaceType(type) ? type.getFields()[name.value] : undefined;
     if (field === undefined) return none;
     const size = this.#sizeIn(argumentNodes);
-    const written = type === this.#schema.getMutationType() ? writeCost * (size ?? 1) : 0;
-    if (selectionSet === undefined) return { once: written, perItem: 0 };
+    const own = declaredCost(field) + (type === this.#schema.getMutationType() ? writeCost * (size ?? 1) : 0);
+    if (selectionSet === undefined) return { once: own, perItem: 0 };
     const below = this.#objectsIn(selectionSet, getNamedType(field.type));
     if (!isListType(getNullableType(field.type)))
-      return { once: written + 1 + below.once + (size ?? 1) * below.perItem, perItem: 0 };
+      return { once: own + 1 + below.once + (size ?? 1) * below.perItem, perItem: 0 };
     const item = 1 + below.once + below.perItem;
-    return size === undefined ? { once: written, perItem: item } : { once: written + size * item, perItem: 0 };
+    return size === undefined ? { once: own, perItem: item } : { once: own + size * item, perItem: 0 };
   }
 
   #objectsOfFragment(name: string): Objects {
@@ -179,5 +180,9 @@ class Estimator {
     return this.#sizeOf(definition?.defaultValue);
   }
 }
+
+/** The cost that a custom field declares for work that the server cannot see, such as hashing a password. */
+const declaredCost = ({ extensions: { cost } }: GraphQLField<unknown, unknown>): number =>
+  typeof cost === 'number' && cost > 0 ? Math.ceil(cost) : 0;
 
 const none: Objects = { once: 0, perItem: 0 };

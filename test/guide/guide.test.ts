@@ -18,6 +18,7 @@ const runElsewhere: ReadonlySet<string> = new Set([
   'reconnect',
   'settings',
   'generated',
+  'accounts',
 ]);
 
 const isRunElsewhere = ({ tag, text }: Block): boolean =>
