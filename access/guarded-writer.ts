@@ -6,8 +6,9 @@
 
 import { AttachmentNotFoundError, DocumentNotFoundError } from '../common/errors.ts';
 import { invariant } from '../common/invariant.ts';
-import type { Definitions } from '../definitions/definitions.ts';
+import type { CollectionDefinition, Definitions } from '../definitions/definitions.ts';
 import { dividedMapsWritten } from '../replica/crdt/unsettled.ts';
+import type { Time } from '../replica/crdt/version.ts';
 import { DraftWriter } from '../replica/crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation, type WriteStrategy } from '../replica/crdt/writes.ts';
 import { atOnce, done, type Steps } from '../replica/environment/turns.ts';
@@ -28,6 +29,7 @@ import { followRemoval } from './dependents.ts';
 import { GuardedReader } from './guarded-reader.ts';
 import { isNamedByHidden } from './named-ids.ts';
 import { type Rights, refusal } from './rights.ts';
+import { nobody, ServerValues } from './server-values.ts';
 import { checkFields, checkOperations, isVisible, shownPart } from './sight.ts';
 import { unusedCollection, unusedMark, useAttachment } from './unused.ts';
 import type { Referred, Written } from './verdicts.ts';
@@ -37,14 +39,35 @@ export interface Touched {
   add(collection: string, id: string): void;
 }
 
+/** What a definition adds to a write. D4. Rules judge the document with it, and only the fields that were given. */
+export interface Completion {
+  readonly values: ServerValues;
+  /** Learns of a write that the rules have allowed. The documents have their hidden fields. */
+  written(before: StoredDocument | undefined, after: StoredDocument): void;
+}
+
 export class GuardedWriter extends GuardedReader {
   readonly #writer: DocumentWriter;
   readonly #touched: Touched | undefined;
+  #hasCommitChecks = false;
 
   constructor(writer: DocumentWriter, rights: Rights, subject: string | undefined, touched?: Touched) {
     super(writer, rights, subject);
     this.#writer = writer;
     this.#touched = touched;
+  }
+
+  /** @see DocumentWriter.time */
+  get time(): Time {
+    return this.#writer.time;
+  }
+
+  /** @param check gets the document as the transaction leaves it, with hidden fields @see DocumentWriter.atCommit */
+  atCommit({ collection, id }: DocumentKey, check: (document: StoredDocument | undefined) => void): void {
+    // Later requests have writers of their own, and may change what rules find.
+    if (!this.#hasCommitChecks) this.#writer.atCommit(() => this.forgetSearches());
+    this.#hasCommitChecks = true;
+    this.#writer.atCommit(() => check(this.#writer.get(collection, id)));
   }
 
   /**
@@ -61,6 +84,7 @@ export class GuardedWriter extends GuardedReader {
     strategy: WriteStrategy,
     isCounter: CounterPaths,
     defaults?: ValueObject,
+    completion?: Completion,
   ): StoredDocument {
     const { rights } = this;
     this.#touched?.add(collection, id);
@@ -70,10 +94,13 @@ export class GuardedWriter extends GuardedReader {
     const isTaken = before
       ? !isVisible(rights, before, this.referred)
       : isNamedByHidden(rights, { collection, id }, this.#writer);
+    // An evicted document counts as absent, so each strategy writes to it.
+    const effect = strategy !== 'MERGE' && this.#writer.get(collection, id) === undefined ? 'MERGE' : strategy;
+    const completed = completion?.values.fields(fields, effect, isTaken ? undefined : before) ?? fields;
     if (isTaken) {
       rights.checkUpsert(
         undefined,
-        createdDocument(collection, id, fields, isCounter, defaults),
+        createdDocument(collection, id, completed, isCounter, defaults),
         fields,
         this.referred,
       );
@@ -83,8 +110,9 @@ export class GuardedWriter extends GuardedReader {
     // R1, R2. An upsert of nothing replaces the presence entries of the root, which tell of removals and creators.
     const isIdle = before !== undefined && !this.isUnlimited && Object.keys(fields).length === 0;
     const how = isIdle ? 'INSERT_IF_ABSENT' : strategy;
-    const after = this.#united(before, this.#writer.upsert(collection, id, fields, how, isCounter, defaults));
+    const after = this.#united(before, this.#writer.upsert(collection, id, completed, how, isCounter, defaults));
     this.#judge({ collection, id, before }, (referred) => rights.checkUpsert(former, after, fields, referred));
+    completion?.written(before, after);
     return this.#shown(after);
   }
 
@@ -98,6 +126,7 @@ export class GuardedWriter extends GuardedReader {
     id: string,
     operations: readonly UpdateOperation[],
     isCounter: CounterPaths,
+    completion?: Completion,
   ): StoredDocument {
     this.#touched?.add(collection, id);
     if (operations.some(setsObject)) {
@@ -108,8 +137,10 @@ export class GuardedWriter extends GuardedReader {
     const before = this.#visible(collection, id);
     if (before === undefined) throw new DocumentNotFoundError(collection, id);
     const rules = this.rights.updateRulesFor(before, this.referred);
-    const after = this.#united(before, this.#writer.update(collection, id, operations, isCounter));
+    const completed = completion?.values.operations(operations, before) ?? operations;
+    const after = this.#united(before, this.#writer.update(collection, id, completed, isCounter));
     this.#judge({ collection, id, before }, (referred) => this.rights.checkUpdate(after, operations, rules, referred));
+    completion?.written(before, after);
     return this.#shown(after);
   }
 
@@ -125,9 +156,10 @@ export class GuardedWriter extends GuardedReader {
     if (before === undefined) return false;
     this.rights.checkRemove(before, this.referred);
     const isRemoved = this.#writer.remove(collection, id);
-    yield* followRemoval(this.#writer, definitions, { collection, id }, (written) =>
-      this.#touched?.add(written.collection, written.id),
-    );
+    yield* followRemoval(this.#writer, definitions, { collection, id }, (written) => {
+      this.#touched?.add(written.collection, written.id);
+      this.#stamp(written, definitions.get(written.collection));
+    });
     this.forgetSearches();
     return isRemoved;
   }
@@ -157,6 +189,14 @@ export class GuardedWriter extends GuardedReader {
     if (isUnused) this.#writer.remove(unusedCollection, attachment);
     if (this.subject === undefined) return;
     this.#writer.upsert(uploadsCollection, uploadId(attachment, this.subject), {}, 'MERGE', () => false);
+  }
+
+  /** D5. Gives the time to a document whose reference a removal has cleared. */
+  #stamp({ collection, id }: DocumentKey, definition: CollectionDefinition | undefined): void {
+    const document = this.#writer.get(collection, id);
+    if (document === undefined || definition === undefined) return;
+    const stamps = new ServerValues(definition, nobody, this.time).stampsOf(document);
+    if (stamps.length > 0) this.#writer.update(collection, id, stamps, () => false);
   }
 
   /** Judges a write that has been made. */

@@ -2,6 +2,7 @@
 
 import { PayloadTooLargeError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
+import type { Time } from './crdt/version.ts';
 import type { UpdateOperation, WriteStrategy } from './crdt/writes.ts';
 import type { Steps } from './environment/turns.ts';
 import type { Filter } from './query/filters/filter.ts';
@@ -15,6 +16,10 @@ export type CounterPaths = (path: Path) => boolean;
 
 /** Reads and writes the transaction's private view. Reads include its own writes. */
 export interface DocumentWriter extends DocumentReader {
+  /** The time that the writes of this run get. */
+  readonly time: Time;
+  /** Calls `check` after the last request, if this run is the one that is committed. Whatever it throws refuses it. */
+  atCommit(check: () => void): void;
   /** The document with which an upsert merges. It is shown, or was evicted here. */
   stored(collection: string, id: string): StoredDocument | undefined;
   /**
@@ -49,8 +54,11 @@ export interface DocumentChange {
   readonly after: StoredDocument | undefined;
 }
 
-/** Judges each change of a transaction just before the commit. Whatever it throws refuses the transaction. */
-export type CommitCheck = (change: DocumentChange) => void;
+/**
+ * Judges each change of a transaction just before the commit. Whatever it throws refuses the transaction.
+ * @param reader shows all writes of the transaction
+ */
+export type CommitCheck = (change: DocumentChange, reader: DocumentReader) => void;
 
 /** The requests of a transaction. */
 export type Requests = Pick<Transaction, 'requestInSteps' | 'requestMany'>;

@@ -1,17 +1,21 @@
 /**
- * Writes documents as their definition asks: new ones get its defaults, required fields keep a value, and indexed
- * lists, maps and texts stay within their limit.
+ * Writes documents as their definition asks: new ones get its defaults, the server sets its fields, required fields
+ * keep a value, references lead to documents, and indexed lists, maps and texts stay within their limit.
  */
-import type { GuardedWriter } from '../access/guarded-writer.ts';
+import type { Completion, GuardedWriter } from '../access/guarded-writer.ts';
+import type { Principal } from '../access/principal.ts';
+import { givenFields, givenOperations, ServerValues } from '../access/server-values.ts';
 import { BadUserInputError } from '../common/errors.ts';
 import type { CollectionDefinition } from '../definitions/definitions.ts';
 import { hasLimitedFields, overfullField } from '../definitions/index-entries.ts';
 import { defaultsFor, fieldLost } from '../definitions/required.ts';
+import { isServerPath } from '../definitions/server-fields.ts';
 import type { UpdateOperation, WriteStrategy } from '../replica/crdt/writes.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, type Path } from '../replica/values/keypath.ts';
 import type { ValueObject } from '../replica/values/value.ts';
 import type { Context } from './context.ts';
+import { checkTargetsAtCommit } from './reference-targets.ts';
 
 /** The name of a field in the arguments of the operation. */
 export type ArgumentOf = (path: Path) => string;
@@ -20,13 +24,19 @@ export class DefinedWriter {
   readonly #writer: GuardedWriter;
   readonly #collection: string;
   readonly #definition: CollectionDefinition | undefined;
+  readonly #principal: Principal;
   readonly #isCounter: (path: Path) => boolean;
 
   /** @param writer that of a request */
-  constructor(writer: GuardedWriter, collection: string, { definitions }: Context) {
+  constructor(
+    writer: GuardedWriter,
+    collection: string,
+    { definitions, principal }: Pick<Context, 'definitions' | 'principal'>,
+  ) {
     this.#writer = writer;
     this.#collection = collection;
     this.#definition = definitions.get(collection);
+    this.#principal = principal;
     this.#isCounter = (path) => definitions.isCounter(collection, path);
   }
 
@@ -34,10 +44,13 @@ export class DefinedWriter {
    * @throws {BadUserInputError} a required field has no value, or an index too many entries
    * @see GuardedWriter.upsert
    */
-  upsert(id: string, fields: ValueObject, strategy: WriteStrategy, argumentOf: ArgumentOf): StoredDocument {
+  upsert(id: string, given: ValueObject, strategy: WriteStrategy, argumentOf: ArgumentOf): StoredDocument {
+    const definition = this.#definition;
     const before = this.#before(id);
-    const defaults = defaultsFor(this.#definition, fields);
-    const after = this.#writer.upsert(this.#collection, id, fields, strategy, this.#isCounter, defaults);
+    const fields = definition ? givenFields(definition, this.#principal, given) : given;
+    const defaults = defaultsFor(definition, fields);
+    const completion = this.#completion(argumentOf);
+    const after = this.#writer.upsert(this.#collection, id, fields, strategy, this.#isCounter, defaults, completion);
     return this.#checked(before, after, argumentOf, defaults);
   }
 
@@ -45,10 +58,21 @@ export class DefinedWriter {
    * @throws {BadUserInputError} a required field would lose its value, or an index get too many entries
    * @see GuardedWriter.update
    */
-  update(id: string, operations: readonly UpdateOperation[], argumentOf: ArgumentOf): StoredDocument {
+  update(id: string, given: readonly UpdateOperation[], argumentOf: ArgumentOf): StoredDocument {
     const before = this.#before(id);
-    const after = this.#writer.update(this.#collection, id, operations, this.#isCounter);
+    const operations = this.#definition ? givenOperations(this.#definition, this.#principal, given) : given;
+    const after = this.#writer.update(this.#collection, id, operations, this.#isCounter, this.#completion(argumentOf));
     return this.#checked(before, after, argumentOf);
+  }
+
+  #completion(argumentOf: ArgumentOf): Completion | undefined {
+    const [definition, writer] = [this.#definition, this.#writer];
+    if (definition === undefined) return undefined;
+    const signer = { claims: this.#principal.claims, needsClaims: !writer.isUnlimited };
+    return {
+      values: new ServerValues(definition, signer, writer.time),
+      written: (before, after) => checkTargetsAtCommit(writer, definition, { before, after }, argumentOf),
+    };
   }
 
   /** The document before a write, if a check needs it. */
@@ -64,7 +88,9 @@ export class DefinedWriter {
     argumentOf: ArgumentOf,
     defaults?: ValueObject,
   ): StoredDocument {
-    const overfull = this.#definition && overfullField(this.#definition, before, after);
+    const definition = this.#definition;
+    if (definition === undefined) return after;
+    const overfull = overfullField(definition, before, after);
     if (overfull !== undefined) {
       const { path, kind, most, count } = overfull;
       throw new BadUserInputError(
@@ -72,13 +98,14 @@ export class DefinedWriter {
         `${formatKeypath(path)} would have ${count} ${kind}, and its index takes at most ${most} of one document: keep them as documents of another collection, or remove the index`,
       );
     }
-    const required = this.#definition?.required;
-    if (required === undefined) return after;
+    if (definition.required === undefined) return after;
+    // The server gives a user's document its own fields, which may be hidden from the user.
+    const required = definition.required.filter((path) => this.#writer.isUnlimited || !isServerPath(definition, path));
     const lost = fieldLost({ required, defaults }, before, after);
     if (lost === undefined) return after;
-    throw new BadUserInputError(
-      argumentOf(lost),
-      `${formatKeypath(lost)} is required: give it a value other than null`,
-    );
+    const remedy = isServerPath(definition, lost)
+      ? 'write with a token that has its claim, or give it a value as the admin'
+      : 'give it a value other than null';
+    throw new BadUserInputError(argumentOf(lost), `${formatKeypath(lost)} is required: ${remedy}`);
   }
 }

@@ -5,6 +5,7 @@
 
 import type { GuardedReader } from '../access/guarded-reader.ts';
 import type { GuardedTransaction, GuardedWriter } from '../access/guarded-writer.ts';
+import { givenFields } from '../access/server-values.ts';
 import { ForbiddenError, TypeMismatchError } from '../common/errors.ts';
 import { takesDigitsIn } from '../definitions/kinds.ts';
 import { rootOf } from '../definitions/values.ts';
@@ -50,14 +51,16 @@ export function transactionOf({ transaction }: Context): GuardedTransaction {
 
 /** Checks a document by itself and by its definition. @throws {BadUserInputError} @throws {PayloadTooLargeError} */
 export function checkDefined(
-  { definitions, reader }: Context,
+  { definitions, reader, principal }: Context,
   collection: string,
   json: unknown,
   argument: string,
 ): CheckedDocument {
   const definition = definitions.get(collection);
   const { id, fields } = checkDocument(json, argument, takesDigitsIn(rootOf(definition)));
-  const stored = definitions.checkDocument(collection, fields, argument);
+  // An app shows a placeholder until the server has set a field, and the placeholder need not fit.
+  const given = definition ? givenFields(definition, principal, fields) : fields;
+  const stored = definitions.checkDocument(collection, given, argument);
   return { id, fields: definition ? membersWithNamedIds(definition.fields, stored, hasIn(reader)) : stored };
 }
 

@@ -90,6 +90,7 @@ function withRules(definitions: Definitions, collection: string, access: AccessR
 
 /** Documents to try actions on: a write returns what would come to be, and changes nothing. */
 export class SampleDocuments implements DocumentWriter {
+  readonly time = 0;
   readonly #byCollection = new Map<string, Map<string, StoredDocument>>();
 
   add(collection: string, id: string, fields: ValueObject, isCounter: CounterPaths): void {
@@ -142,6 +143,9 @@ export class SampleDocuments implements DocumentWriter {
       for (const operation of operations) draft.update(operation, isCounter);
     });
   }
+
+  /** Rules do not decide about what a commit checks. */
+  atCommit(): void {}
 
   remove(): boolean {
     return true;

@@ -4,7 +4,7 @@ import type { DocumentOperations } from '../crdt/delta.ts';
 import type { Time, Writer } from '../crdt/version.ts';
 import { DraftWriter } from '../crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation, type WriteStrategy } from '../crdt/writes.ts';
-import type { Steps } from '../environment/turns.ts';
+import { each, type Steps } from '../environment/turns.ts';
 import type { Eviction } from '../log/journal.ts';
 import type { Selection } from '../query/filters/selection.ts';
 import { type DocumentKey, indexesOf, type QueryNote } from '../query/indexes/document-reader.ts';
@@ -15,7 +15,13 @@ import type { SortedIndex } from '../query/indexes/sorted-index.ts';
 import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
 import { DocumentMap } from '../state/prefix/document-map.ts';
 import { type FormerState, type OpenView, shown } from '../state/views.ts';
-import { type CounterPaths, checkDocumentCount, type DocumentChange, type DocumentWriter } from '../transaction.ts';
+import {
+  type CommitCheck,
+  type CounterPaths,
+  checkDocumentCount,
+  type DocumentChange,
+  type DocumentWriter,
+} from '../transaction.ts';
 import type { Path } from '../values/keypath.ts';
 import type { ValueObject } from '../values/value.ts';
 import { SizeCheck } from './size-check.ts';
@@ -32,6 +38,7 @@ export class PrivateView implements DocumentWriter {
   readonly #drafts = new DocumentMap<Draft>();
   readonly #indexes: OverlaidIndexes;
   #evictions: DocumentMap<Eviction> | undefined;
+  #checks: (() => void)[] | undefined;
   #documentCount = 0;
   /** The document that was last read from the base: requests read the one that they write several times. */
   #lastCollection: string | undefined;
@@ -74,6 +81,17 @@ export class PrivateView implements DocumentWriter {
         touched.push({ collection, id, operations: draft.operations });
       }
     return touched;
+  }
+
+  atCommit(check: () => void): void {
+    this.#checks ??= [];
+    this.#checks.push(check);
+  }
+
+  /** Runs the checks that its requests have left, and then `check` on each change. */
+  *judged(check: CommitCheck | undefined): Steps<void> {
+    if (this.#checks) yield* each(this.#checks, (left) => left());
+    if (check) yield* each(this.changes(), (change) => check(change, this));
   }
 
   *changes(): Generator<DocumentChange> {

@@ -17,7 +17,7 @@ import type { HybridClock } from '../crdt/clock.ts';
 import type { Delta } from '../crdt/delta.ts';
 import { type Context, noOthers, type Origin } from '../crdt/version.ts';
 import type { Random } from '../environment/random.ts';
-import { atOnce, done, each, type Steps, type Turns } from '../environment/turns.ts';
+import { atOnce, done, type Steps, type Turns } from '../environment/turns.ts';
 import type { StagedTransaction } from '../history/staged.ts';
 import { newDocumentId, repeatableDocumentId } from '../log/ids.ts';
 import type { Eviction, Journal } from '../log/journal.ts';
@@ -172,8 +172,8 @@ export class Transactions {
     const base = transaction.stagingVersion === state.staging.version ? undefined : state.staging.views.open('');
     let prepared: Prepared | undefined;
     try {
-      const { view, results, again } = base ? yield* this.#runAgain(transaction, base, check) : firstRunOf(transaction);
-      if (check && !base) yield* this.#paced(view, each(view.changes(), check));
+      const { view, results, again } = base ? yield* this.#runAgain(transaction, base) : firstRunOf(transaction);
+      yield* this.#paced(view, view.judged(check));
       const operations = yield* this.#paced(view, view.checkedOperations());
       const { claim } = transaction;
       const idempotency = claim && { key: claim.key, fingerprint: claim.fingerprint, results: recorded(results) };
@@ -193,12 +193,11 @@ export class Transactions {
   }
 
   /** @param base a view of staging @throws {TransactionConflictError} */
-  *#runAgain(transaction: RequestTransaction, base: OpenView, check: CommitCheck | undefined): Steps<Run> {
+  *#runAgain(transaction: RequestTransaction, base: OpenView): Steps<Run> {
     const { origin, clock } = this.#options;
     const view = new PrivateView(base, { origin, number: this.#nextNumber(), time: clock.tick() });
     try {
       const { results, same } = yield* transaction.runAgain(view);
-      if (check) yield* this.#paced(view, each(view.changes(), check));
       const again = same ? undefined : new RecordedTransaction(view, inOrder(results), () => base.close());
       return { view, results, again };
     } catch (error) {

@@ -1,19 +1,32 @@
 /** Lets the definitions judge what a mutation changes. */
 import { GraphQLError } from 'graphql';
+import type { Principal } from '../../access/principal.ts';
+import { memoized } from '../../common/memoized.ts';
 import type { CollectionDefinition, Definitions } from '../../definitions/definitions.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { CommitCheck } from '../../replica/transaction.ts';
 import { isTypedInput } from './filters.ts';
 import { resolverDocument } from './resolver-documents.ts';
 
+const hasJudges = memoized(({ collections }: Definitions) => collections.some(({ beforeCommit }) => beforeCommit));
+
 /** Undefined if no definition judges changes. */
-export function commitCheck(definitions: Definitions): CommitCheck | undefined {
-  if (definitions.collections.every(({ beforeCommit }) => beforeCommit === undefined)) return undefined;
-  return ({ collection, before, after }) => {
+export function commitCheck(definitions: Definitions, principal: Principal): CommitCheck | undefined {
+  if (!hasJudges(definitions)) return undefined;
+  return ({ collection, before, after }, reader) => {
     const definition = definitions.get(collection);
     if (definition?.beforeCommit === undefined) return;
     const own = (document: StoredDocument | undefined) => document && resolverDocument({ definition, document });
-    const refusal = definition.beforeCommit({ before: own(before), after: own(after) });
+    // D9. No rule limits it: what a check demands must not depend on who writes.
+    const get = (name: string, id: string | null | undefined) => {
+      const other = definitions.get(name);
+      if (other === undefined)
+        throw new Error(`beforeCommit of ${collection} names the collection ${name}, which is not defined`);
+      const document = typeof id === 'string' ? reader.get(name, id) : undefined;
+      return document && resolverDocument({ definition: other, document });
+    };
+    const change = { before: own(before), after: own(after), principal, get };
+    const refusal = definition.beforeCommit(change);
     if (refusal !== undefined) throw errorFor(refusal, definition);
   };
 }

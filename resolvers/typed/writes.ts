@@ -3,6 +3,8 @@
 import { BadUserInputError } from '../../common/errors.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { singularField, storedKey } from '../../definitions/names.ts';
+import { isServerSet } from '../../definitions/server-fields.ts';
+import { fieldAt } from '../../definitions/values.ts';
 import type { UpdateOperation, WriteStrategy } from '../../replica/crdt/writes.ts';
 import type { MaybePromise } from '../../replica/environment/turns.ts';
 import { converted } from '../../replica/environment/turns.ts';
@@ -105,7 +107,7 @@ export function checkUpsert(
 export function checkChanges(definition: CollectionDefinition, args: TypedChanges, context: Context): Updater {
   const { json, attachments } = typedJson(definition.fields, args.set ?? {});
   const operations = [
-    ...removals(definition, args.remove ?? [], json),
+    ...removals(definition, args.remove ?? [], json, context),
     ...replacements(definition, json, context),
     ...incrementOperations(definition.fields, args.increment ?? {}, 'increment'),
   ];
@@ -117,11 +119,14 @@ function removals(
   { fields }: CollectionDefinition,
   names: readonly string[],
   set: TypedInput,
+  { principal }: Context,
 ): readonly UpdateOperation[] {
   return names.map((name, index) => {
     const key = storedKey(fields, name);
     if (Object.hasOwn(set, key))
       throw new BadUserInputError(`remove.${index}`, `${name} is in set as well: choose one`);
+    if (!principal.isAdmin && isServerSet(fieldAt(fields, key)))
+      throw new BadUserInputError(`remove.${index}`, `the server sets ${name}: leave it out`);
     return { kind: 'remove', path: [key] };
   });
 }

@@ -6,7 +6,7 @@ import { tokenFor } from '../../access/token-tags.ts';
 import { IdempotencyMismatchError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
 import type { Committed, IdempotencyKey, Replay } from '../../replica/replica.ts';
-import type { CommitCheck, Transaction } from '../../replica/transaction.ts';
+import type { Transaction } from '../../replica/transaction.ts';
 import { commitCheck } from '../../resolvers/typed/commit-check.ts';
 import type { Warnings } from '../../resolvers/warnings.ts';
 import { idempotencyKeyOf } from '../operation/idempotency.ts';
@@ -18,11 +18,9 @@ import type { Runner, RunnerOptions } from './runner.ts';
 export class Mutations {
   readonly #options: RunnerOptions;
   readonly #runner: Runner;
-  readonly #check: CommitCheck | undefined;
 
   constructor(options: RunnerOptions, runner: Runner) {
     this.#options = options;
-    this.#check = commitCheck(options.definitions);
     this.#runner = runner;
   }
 
@@ -77,7 +75,8 @@ export class Mutations {
     request: OperationRequest,
     warnings: Warnings | undefined,
   ): Promise<Result> {
-    return this.#options.replica.commit(transaction, authorOf(request.principal), this.#check).then(
+    const { replica, definitions } = this.#options;
+    return replica.commit(transaction, authorOf(request.principal), commitCheck(definitions, request.principal)).then(
       (committed) => this.#answer(committed, first, operation, request, warnings),
       (error: unknown) => this.#undone(error),
     );

@@ -4,7 +4,7 @@ import { anonymous, type Principal } from '../../access/principal.ts';
 import { invariant } from '../../common/invariant.ts';
 import type { MaybePromise } from '../../replica/environment/turns.ts';
 import type { IdempotencyKey } from '../../replica/replica.ts';
-import type { CommitCheck, Transaction } from '../../replica/transaction.ts';
+import type { Transaction } from '../../replica/transaction.ts';
 import type { Context } from '../../resolvers/context.ts';
 import { commitCheck } from '../../resolvers/typed/commit-check.ts';
 import { extensionTools, type ResolverQuery, writerOf } from '../../resolvers/typed/extension-tools.ts';
@@ -42,12 +42,10 @@ type Writer = ReturnType<typeof writerOf>;
 export class JobAccess {
   readonly #options: RunnerOptions;
   readonly #runner: Runner;
-  readonly #check: CommitCheck | undefined;
 
   constructor(options: RunnerOptions) {
     this.#options = options;
     this.#runner = new Runner(options);
-    this.#check = commitCheck(options.definitions);
   }
 
   /** Reads one version. */
@@ -76,7 +74,7 @@ export class JobAccess {
     try {
       const requested = request(this.#runner.contextOf(requestOf(principal), begun.reader, begun), begun);
       if (requested instanceof Promise) await requested;
-      const { again, replay } = await replica.commit(begun, author, this.#check);
+      const { again, replay } = await replica.commit(begun, author, commitCheck(this.#options.definitions, principal));
       again?.close();
       replay?.view.close();
       return replay === undefined;
@@ -120,4 +118,9 @@ export class JobAccess {
   }
 }
 
-const requestOf = (principal: Principal) => ({ principal, operationName: undefined, variables: undefined, client: undefined });
+const requestOf = (principal: Principal) => ({
+  principal,
+  operationName: undefined,
+  variables: undefined,
+  client: undefined,
+});

@@ -1,0 +1,33 @@
+/** The fields that the server sets: `onCreate`, `onWrite` and sequences. */
+import { memoized } from '../common/memoized.ts';
+import type { Path } from '../replica/values/keypath.ts';
+import type { Value } from '../replica/values/value.ts';
+import type { CollectionDefinition, FieldDefinition, ServerValue } from './definitions.ts';
+import { type DefinedField, definedFields } from './values.ts';
+
+export interface ServerField extends DefinedField, ServerValue {}
+
+const serverValueIn = (field: FieldDefinition | undefined): ServerValue | undefined =>
+  field !== undefined && 'serverValue' in field ? field.serverValue : undefined;
+
+export const isServerSet = (field: FieldDefinition | undefined): boolean => serverValueIn(field) !== undefined;
+
+/** Including those inside maps. */
+export const serverFieldsOf = memoized((definition: CollectionDefinition): readonly ServerField[] =>
+  definedFields(definition).flatMap(({ path, field }) => {
+    const serverValue = serverValueIn(field);
+    return serverValue === undefined ? [] : [{ path, field, ...serverValue }];
+  }),
+);
+
+/** Whether a keypath is that of a field that the server sets. */
+export const isServerPath = (definition: CollectionDefinition, path: Path): boolean =>
+  serverFieldsOf(definition).some(
+    (server) => server.path.length === path.length && server.path.every((key, depth) => key === path[depth]),
+  );
+
+/** `now` as a date or a dateTime stores it. */
+export function timeAs({ kind }: FieldDefinition, milliseconds: number): Value {
+  const instant = new Date(milliseconds).toISOString();
+  return kind === 'date' ? instant.slice(0, instant.indexOf('T')) : instant;
+}
