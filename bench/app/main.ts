@@ -1,5 +1,10 @@
 /**
- * `npm run bench:app` measures an issue tracker beside PostgreSQL behind PostGraphile. It needs Linux and PostgreSQL.
+ * `npm run bench:app` measures an issue tracker in two parts, of which `--part NAME` chooses one.
+ *
+ * `backend` measures unique values, sequences and sinks, and needs Redis. `--with COMMIT` and `--pairs P` choose the
+ * comparison for a site that uses none of them.
+ *
+ * `postgres` measures queries beside PostgreSQL behind PostGraphile, and needs Linux and PostgreSQL.
  * Options: `--issues N` (the other sizes follow it), `--requests N` (of each round), `--only KEY,KEY` (prints, and
  * leaves the guide alone). The keys are those of works.ts, `use`, and `workspaces` and `issues`, which repeat the chosen
  * lists on a larger site. The import always runs.
@@ -11,6 +16,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Compiled } from '../children.ts';
 import { publish } from '../publish.ts';
+import { measureBackend } from './backend/backend.ts';
 import { type Comparison, compare, type Rounds } from './comparison.ts';
 import { moreIssues, moreWorkspaces, type Rows, tracker, visits } from './data.ts';
 import { useBoard } from './ordinary-use.ts';
@@ -25,6 +31,9 @@ const { values: options } = parseArgs({
     issues: { type: 'string', default: '200000' },
     requests: { type: 'string', default: '100' },
     only: { type: 'string' },
+    part: { type: 'string' },
+    with: { type: 'string', default: '0fe8186c' },
+    pairs: { type: 'string', default: '15' },
   },
 });
 const [issues, requests] = [Number(options.issues), Number(options.requests)];
@@ -110,7 +119,7 @@ async function onDefaults() {
   return await useBoard(tideline);
 }
 
-try {
+async function measureQueries(): Promise<void> {
   const results = {
     sizes,
     peers: await besidePostgres(),
@@ -119,6 +128,14 @@ try {
     use: isChosen('use') ? await onDefaults() : undefined,
   };
   publish('An issue tracker beside PostgreSQL', report(results));
+}
+
+try {
+  if (options.part !== 'backend') await measureQueries();
+  if (options.part !== 'postgres') {
+    const unused = { commit: options.with, pairs: Number(options.pairs) };
+    publish('Unique values, sequences and sinks', await measureBackend(compiled, folder, unused));
+  }
 } finally {
   rmSync(folder, { recursive: true, force: true });
 }

@@ -12,10 +12,10 @@ import { member, type Rows } from './data.ts';
 import { dataOf, idle, type Load, post, type Server, type User, writeRows } from './server.ts';
 
 export const root = join(import.meta.dirname, '../..');
-const adminSecret = 'the-admin-of-a-benchmark-32-characters';
+export const adminSecret = 'the-admin-of-a-benchmark-32-characters';
 
 /** One member sends hundreds of requests a second. */
-const withoutBudget = { CLIENT_COST_PER_MINUTE: '1000000000' };
+export const withoutBudget = { CLIENT_COST_PER_MINUTE: '1000000000' };
 
 export class Tideline implements Server, AsyncDisposable {
   readonly kind = 'tideline';

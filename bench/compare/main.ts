@@ -1,132 +1,19 @@
 /**
- * `npm run bench:compare` compares the cost of a mutation, a page and a fan-out with their cost at another commit.
- * Options: `--with COMMIT`, `--pairs P` (of servers), `--rounds R` (for each pair), `--only` (prints, and leaves the
- * guide alone).
+ * `npm run bench:compare` prints the cost of a mutation, a page and a fan-out beside their cost at another commit.
+ * Options: `--with COMMIT`, `--pairs P` (of servers), `--rounds R` (for each pair).
  */
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { startRedis } from '../../test/servers/redis.ts';
 import { Compiled } from '../children.ts';
-import { ratioOf, rowOf, Side, type Times, timesOf, type Work } from '../pairs.ts';
-import { publish } from '../publish.ts';
-import { Child } from '../site/child.ts';
-import { markdownTable } from '../table.ts';
+import { compareWithCommit } from './with-commit.ts';
 
 const { values: options } = parseArgs({
   options: {
     with: { type: 'string', default: 'HEAD' },
     pairs: { type: 'string', default: '7' },
     rounds: { type: 'string', default: '10' },
-    only: { type: 'boolean' },
   },
 });
-const [pairs, rounds] = [Number(options.pairs), Number(options.rounds)];
-const tasks = 1_000;
-const members = Array.from({ length: 200 }, (_, index) => `u${index}`);
-const asMember = { user: 'u0', events: 0, requests: 500 };
 
-const project: Work = {
-  ...asMember,
-  name: 'the project',
-  query: 'mutation ($document: JSON!) { upsert(collection: "projects", document: $document) { document { _id } } }',
-  variablesOf: () => ({ document: { _id: 'p', members: Object.fromEntries(members.map((user) => [user, true])) } }),
-  requests: 1,
-};
-const filling: Work = {
-  ...asMember,
-  name: 'its tasks',
-  query: 'mutation ($document: JSON!) { upsert(collection: "tasks", document: $document) { document { _id } } }',
-  variablesOf: (rank) => ({ document: { _id: `t${rank}`, project: 'p', title: 'Ebb and flood', rank } }),
-  requests: tasks,
-};
-const mutation: Work = {
-  ...asMember,
-  name: 'a mutation',
-  query: 'mutation ($id: ID!, $points: Int!) { updateTask(id: $id, set: { points: $points }) { task { id points } } }',
-  variablesOf: (points) => ({ id: `t${points % tasks}`, points }),
-};
-const page: Work = {
-  ...asMember,
-  name: 'a page of 20 tasks, ordered by an index',
-  query: 'query ($first: Int!) { tasks(orderBy: { rank: ASC }, first: $first) { nodes { id title points } } }',
-  variablesOf: () => ({ first: 20 }),
-};
-const fanOut: Work = {
-  ...mutation,
-  name: `a mutation and its event to ${members.length} members`,
-  variablesOf: (index) => ({ id: `t${index % 20}`, points: -1 - index }),
-  events: members.length,
-  requests: 10,
-};
-const subscription =
-  'subscription { tasks(orderBy: { rank: ASC }, first: 20) { updated { index node { id title points } } token } }';
-
-const root = join(import.meta.dirname, '../..');
-const folder = mkdtempSync(join(tmpdir(), 'tideline-bench-'));
-const other = join(folder, 'checkout');
-const run = (cwd: string, program: string, ...args: readonly string[]) =>
-  execFileSync(program, args, { cwd, encoding: 'utf8' }).trim();
-const commit = run(root, 'git', 'rev-parse', '--short', options.with);
-
-/** The times of each work, by pair of servers. */
-const measured = new Map<Work, (readonly Times[])[]>([mutation, page, fanOut].map((work) => [work, []]));
-
-async function measurePair(compiled: Compiled): Promise<void> {
-  await using redis = await startRedis({ settings: { appendfsync: 'everysec' } });
-  const open = (checkout: string, namespace: string) => {
-    const environment = {
-      COLLECTIONS: join(import.meta.dirname, 'collections.ts'),
-      REDIS_URL: redis.url,
-      NAMESPACE: namespace,
-      DATA_DIR: mkdtempSync(join(folder, 'data-')),
-      PUBLIC_URL: 'https://api.example.org',
-      CLIENT_COST_PER_MINUTE: '1000000000',
-      LOG_LEVEL: 'warn',
-    };
-    return new Side(compiled, new Child(compiled.start('bench/built-server', [checkout], [], environment)));
-  };
-  await using ours = open(root, 'ours');
-  await using theirs = open(other, 'theirs');
-  for (const side of [ours, theirs]) for (const work of [project, filling]) await side.time(work, 0);
-  for (const [work, byPair] of measured) {
-    if (work === fanOut) for (const side of [ours, theirs]) await subscribeMembers(side);
-    byPair.push(await timesOf(work, ours, theirs, rounds));
-    console.error(rowOf(work, byPair.at(-1) ?? []).join(', '));
-  }
-}
-
-async function subscribeMembers(side: Side): Promise<void> {
-  const tokens = await Promise.all(members.map((user) => side.server.ask('token', user)));
-  const subscribers = tokens.map((token) => ({ init: { authorization: `Bearer ${token}` }, variables: {} }));
-  await side.subscribe(subscription, subscribers);
-}
-
-try {
-  run(root, 'git', 'clone', '--quiet', '--no-checkout', '.', other);
-  run(other, 'git', 'checkout', '--quiet', commit);
-  run(other, 'npm', 'ci');
-  for (const checkout of [root, other]) run(checkout, process.execPath, 'scripts/build.js');
-  using compiled = new Compiled();
-  for (let pair = 0; pair < pairs; pair += 1) await measurePair(compiled);
-} finally {
-  rmSync(folder, { recursive: true, force: true });
-}
-
-const rangeOf = (ratios: readonly number[]) => `${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`;
-
-publish('A member of a team app', [
-  `A signed-in member works on the ${tasks.toLocaleString('en-US')} tasks of a project, under a rule that follows the`,
-  `reference to the project. The server uses Redis. The table compares it with commit ${commit}.`,
-  '',
-  markdownTable([
-    ['processor time of the server (microseconds)', 'this commit', commit, 'ratio', 'ratios of the pairs'],
-    ...Array.from(measured, ([work, byPair]) => [...rowOf(work, byPair.flat()), rangeOf(byPair.map(ratioOf))]),
-  ]),
-  '## Method',
-  '',
-  `The two servers alternate for ${rounds} rounds, with up to 16 requests in flight. Two processes with the same code can`,
-  `differ by a fifth, so ${pairs} pairs of servers follow each other. Times and ratios are medians of all rounds.`,
-]);
+using compiled = new Compiled();
+const repetitions = { pairs: Number(options.pairs), rounds: Number(options.rounds) };
+console.log((await compareWithCommit(compiled, options.with, repetitions)).join('\n'));
