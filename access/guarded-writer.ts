@@ -23,10 +23,12 @@ import type {
   Requests,
 } from '../replica/transaction.ts';
 import { isSystemCollection } from '../replica/values/collections.ts';
+import type { Path } from '../replica/values/keypath.ts';
 import { attachmentsIn, type Value, type ValueObject } from '../replica/values/value.ts';
 import { checkUploader, uploadId, uploadsCollection } from './attachments.ts';
 import { followRemoval } from './dependents.ts';
 import { GuardedReader } from './guarded-reader.ts';
+import { withLeaves } from './judged-fields.ts';
 import { isNamedByHidden } from './named-ids.ts';
 import { type Rights, refusal } from './rights.ts';
 import { nobody, ServerValues } from './server-values.ts';
@@ -42,6 +44,8 @@ export interface Touched {
 /** What a definition adds to a write. D4. Rules judge the document with it, and only the fields that were given. */
 export interface Completion {
   readonly values: ServerValues;
+  /** The members of sets that an upsert removes. Rules judge these like given fields. */
+  readonly discarded?: readonly Path[] | undefined;
   /** Learns of a write that the rules have allowed. The documents have their hidden fields. */
   written(before: StoredDocument | undefined, after: StoredDocument): void;
 }
@@ -95,7 +99,9 @@ export class GuardedWriter extends GuardedReader {
       ? !isVisible(rights, before, this.referred)
       : isNamedByHidden(rights, { collection, id }, this.#writer);
     // An evicted document counts as absent, so each strategy writes to it.
-    const effect = strategy !== 'MERGE' && this.#writer.get(collection, id) === undefined ? 'MERGE' : strategy;
+    const isAbsent = strategy !== 'MERGE' && this.#writer.get(collection, id) === undefined;
+    const discarded = completion?.discarded ?? [];
+    const effect = isAbsent || discarded.length > 0 ? 'MERGE' : strategy;
     const completed = completion?.values.fields(fields, effect, isTaken ? undefined : before) ?? fields;
     if (isTaken) {
       rights.checkUpsert(
@@ -110,8 +116,11 @@ export class GuardedWriter extends GuardedReader {
     // R1, R2. An upsert of nothing replaces the presence entries of the root, which tell of removals and creators.
     const isIdle = before !== undefined && !this.isUnlimited && Object.keys(fields).length === 0;
     const how = isIdle ? 'INSERT_IF_ABSENT' : strategy;
+    const removals = discarded.map((path) => ({ kind: 'remove', path }) as const);
+    if (removals.length > 0) this.#writer.update(collection, id, removals, isCounter);
     const after = this.#united(before, this.#writer.upsert(collection, id, completed, how, isCounter, defaults));
-    this.#judge({ collection, id, before }, (referred) => rights.checkUpsert(former, after, fields, referred));
+    const judged = withLeaves(fields, discarded);
+    this.#judge({ collection, id, before }, (referred) => rights.checkUpsert(former, after, judged, referred));
     completion?.written(before, after);
     return this.#shown(after);
   }

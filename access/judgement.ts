@@ -4,6 +4,7 @@
  * Kleene's strong logic of three values (Introduction to Metamathematics, 1952), so a document passes only if the
  * condition holds for every possible value of the missing claims.
  */
+
 import { claimAs, claimAt } from '../definitions/claims.ts';
 import { fieldComparison } from '../definitions/field-comparison.ts';
 import {
@@ -18,6 +19,7 @@ import { isIdPath } from '../replica/query/filters/fields.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import { unsettledPath } from '../replica/query/filters/merge-paths.ts';
 import type { Path } from '../replica/values/keypath.ts';
+import { isMember, keyOfMember } from '../replica/values/sets.ts';
 import type { Value, ValueObject } from '../replica/values/value.ts';
 import { pathsOf, type RuleFilter } from './rule-filter.ts';
 
@@ -117,11 +119,16 @@ const isList = <Item>(value: Item | readonly Item[]): value is readonly Item[] =
 export function pathOf(keys: RulePath, claims: ValueObject): Path | undefined {
   const path: string[] = [];
   for (const key of keys) {
-    const value = key instanceof ClaimReference ? claimAs({ kind: 'id' }, claimAt(claims, key.path) ?? null) : key;
+    const value = key instanceof ClaimReference ? keyOf(key, claims) : key;
     if (typeof value !== 'string') return undefined;
     path.push(value);
   }
   return path;
+}
+
+function keyOf({ path, memberKind }: ClaimReference, claims: ValueObject): Value | undefined {
+  const value = claimAs({ kind: memberKind ?? 'id' }, claimAt(claims, path) ?? null);
+  return memberKind !== undefined && isMember(value) ? keyOfMember(value) : value;
 }
 
 /** Undefined if a claim is missing. */

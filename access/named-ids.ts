@@ -2,7 +2,9 @@
  * R3. References outlive the document that they name. Whoever creates a document with that `_id` decides who sees the
  * documents whose read rule follows them, and the documents that `some` finds decide who sees the new one.
  */
+
 import { limits } from '../common/limits.ts';
+import { refersToOneOf } from '../definitions/reference-paths.ts';
 import type { DocumentKey, DocumentReader } from '../replica/query/indexes/document-reader.ts';
 import { matching } from '../replica/query/plans/matching.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
@@ -17,7 +19,7 @@ export function isNamedByHidden(rights: Rights, { collection, id }: DocumentKey,
     let ids = [id];
     for (const link of way) {
       const found: StoredDocument[] = [];
-      for (const documents of matching(reader, link.collection, { kind: 'in', path: link.path, values: ids })) {
+      for (const documents of matching(reader, link.collection, refersToOneOf(link.path, ids))) {
         if (link === way.at(-1) && documents.some((document) => !isVisible(rights, document, verdicts))) return true;
         if (found.push(...documents) > limits.transactionDocuments) return true;
       }

@@ -3,8 +3,10 @@
  * A14. One document is judged by reading the documents that it refers to, and by looking up those that refer to it.
  *      Only a list needs a search behind the references, which yields to other work (L65).
  */
+
 import { PayloadTooLargeError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
+import { idsIn } from '../definitions/reference-paths.ts';
 import { isRemnant, rivalStates } from '../replica/crdt/unsettled.ts';
 import { fieldReader, idPath } from '../replica/query/filters/fields.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
@@ -66,21 +68,26 @@ export function withoutJoins(rule: RuleFilter, filterOf: (join: Join) => Filter)
   return 'filter' in rule ? { ...rule, filter: withoutJoins(rule.filter, filterOf) } : rule;
 }
 
-/** The value of a reference as it is shown, and as each creator left it (R2). */
-const valuesAt = (document: StoredDocument, reference: Path) =>
-  [document, ...rivalStates(document.state).map((state) => ({ ...document, state }))].map(fieldReader(reference));
+/** The ids in a reference, or in a set of them, as it is shown, and as each creator left it (R2). */
+const idsAt = (document: StoredDocument, reference: Path) =>
+  [document, ...rivalStates(document.state).map((state) => ({ ...document, state }))]
+    .map(fieldReader(reference))
+    .map((value) => idsIn(reference, value));
 
 /** The ids of all documents to which a document may refer. */
 export const referredIds = (document: StoredDocument, reference: Path): readonly string[] => [
-  ...new Set(valuesAt(document, reference).filter((value) => typeof value === 'string')),
+  ...new Set(idsAt(document, reference).flat()),
 ];
 
 /** The ids for which a join holds because of a document that matches its filter. */
 export function joinedIds(join: Join, match: StoredDocument): readonly string[] {
   if (join.kind === 'is') return [match.id];
   if (join.countsDoubtful) return referredIds(match, join.reference);
-  const [id, ...others] = valuesAt(match, join.reference);
-  return typeof id === 'string' && !isRemnant(match.state) && others.every((other) => other === id) ? [id] : [];
+  if (isRemnant(match.state)) return [];
+  return idsAt(match, join.reference).reduce((ids, ofRival) => {
+    const agreed = new Set(ofRival);
+    return ids.filter((id) => agreed.has(id));
+  });
 }
 
 /** The error for a search behind a reference that finds more than `limits.liveDocuments` documents. */

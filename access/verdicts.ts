@@ -3,8 +3,10 @@
  * Q32. Each verdict behind a reference is reached once. `some` looks its documents up from the cheaper end: among those
  *      that refer to the judged one, or among those that match.
  */
+
 import { limits } from '../common/limits.ts';
 import { memoized } from '../common/memoized.ts';
+import { refersTo } from '../definitions/reference-paths.ts';
 import { compileFilter, type Filter, type Predicate } from '../replica/query/filters/filter.ts';
 import type { DocumentKey, DocumentReader } from '../replica/query/indexes/document-reader.ts';
 import { matching } from '../replica/query/plans/matching.ts';
@@ -111,7 +113,7 @@ export class Verdicts {
     const counts = (match: StoredDocument) => !except?.has(match.id) && joinedIds(some, match).includes(id);
     const written = this.#written?.collection === collection ? this.#written : undefined;
     if (written?.before !== undefined && counts(written.before) && this.allows(filter, written.before)) return true;
-    const refers: Filter = { kind: 'eq', path: reference, value: id };
+    const refers = refersTo(reference, id);
     // R2. An index has a document with two creators only under the reference of one.
     const mayRefer: Filter = countsDoubtful ? { kind: 'or', filters: [refers, unsettled] } : refers;
     const wanted: Filter = { kind: 'and', filters: [mayRefer, this.#tested(filter)] };

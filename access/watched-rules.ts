@@ -5,10 +5,13 @@
  * Q44. A list has only the ids that the query can meet: those that its filter names, or those that its own documents
  *      refer to, if these are fewer than the reader sees behind two references.
  */
+
 import { PayloadTooLargeError } from '../common/errors.ts';
+import { refersToOneOf } from '../definitions/reference-paths.ts';
 import { atOnce, done, type Steps } from '../replica/environment/turns.ts';
 import { idPath, isIdPath } from '../replica/query/filters/fields.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
+import { isMembersPath } from '../replica/query/members.ts';
 import { costOfMatching } from '../replica/query/plans/matching.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Replica } from '../replica/replica.ts';
@@ -53,6 +56,9 @@ export const presentFilter = (replica: Replica, query: ReadFrom, rule: RuleFilte
 
 type FindInSteps = (...source: Parameters<Find>) => Steps<readonly StoredDocument[]>;
 
+/** A set is tested once for each sought id. Beyond this many, all documents behind the join are read. */
+const mostSoughtMembers = 64;
+
 class RuleLists {
   readonly #replica: Pick<Replica, 'read'>;
   readonly #find: FindInSteps;
@@ -94,9 +100,11 @@ class RuleLists {
   *#among(ids: readonly string[], join: Join): Steps<readonly string[]> {
     const { collection } = join;
     const wanted = new Set(ids);
-    const named = oneOf(join.kind === 'is' ? idPath : join.reference, sortStrings([...wanted]));
-    const filter: Filter =
-      join.kind === 'some' && join.countsDoubtful ? { kind: 'or', filters: [named, unsettled] } : named;
+    const path = join.kind === 'is' ? idPath : join.reference;
+    const isLong = isMembersPath(path) && wanted.size > mostSoughtMembers;
+    const named = isLong ? undefined : refersToOneOf(path, sortStrings([...wanted]));
+    const filter: Filter | undefined =
+      named && join.kind === 'some' && join.countsDoubtful ? { kind: 'or', filters: [named, unsettled] } : named;
     const source = { collection, filter: both(filter, yield* this.filterOf({ collection, filter }, join.filter)) };
     return yield* this.#ids(source, (match) => joinedIds(join, match).filter((id) => wanted.has(id)));
   }

@@ -65,6 +65,11 @@ export class ApiNames {
     return names;
   }
 
+  /** A further derived name of a type, which the caller takes. */
+  takeType(wanted: string): string {
+    return this.#take(wanted, []);
+  }
+
   #take(wanted: string, roots: readonly Root[]): string {
     const keys = roots.length === 0 ? [wanted] : roots.map((root) => nameKey(wanted, root));
     if (keys.some((key) => this.#taken.has(key) || olderThanDerived.has(key)))

@@ -1,15 +1,18 @@
 /** Checks the filters of rules against the fields of their collection. */
+
 import { closest, distance } from 'fastest-levenshtein';
 import { BadUserInputError, DefinitionError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
+import { membersPath, withoutMembers } from '../replica/query/members.ts';
 import { valueFromJson } from '../replica/values/json.ts';
 import { claimAs, parseClaimPath } from './claims.ts';
 import { testsByType, testsOf } from './comparisons.ts';
 import type { FieldDefinition, FieldDefinitions, ReverseReference } from './definitions.ts';
+import { queriedPath } from './field-comparison.ts';
 import { readAs } from './kinds.ts';
 import { referenceShownBy, storedKey } from './names.ts';
 import { ClaimReference, type Comparison, type Condition, type RulePath } from './rules.ts';
-import { definedFields, fieldAt, kindName } from './values.ts';
+import { definedFields, fieldAt, hasItems, kindName, referenceIn } from './values.ts';
 
 type Test = Comparison['kind'];
 
@@ -97,11 +100,12 @@ function fieldConditions(
 
 const reverseFields = ({ others }: Scope, fields: FieldDefinitions): readonly ReverseReference[] =>
   [...others].flatMap(([collection, other]) =>
-    definedFields({ fields: other }).flatMap(({ path, field }) =>
-      field.kind === 'reference' && field.reverse !== undefined && others.get(field.to) === fields
-        ? { name: field.reverse, collection, path }
-        : [],
-    ),
+    definedFields({ fields: other }).flatMap(({ path, field }) => {
+      const reference = referenceIn(field);
+      return reference?.reverse !== undefined && others.get(reference.to) === fields
+        ? { name: reference.reverse, collection, path: queriedPath(path, field) }
+        : [];
+    }),
   );
 
 /** `{ some: … }` and `{ none: … }` of a reverse field. As in a filter, an empty condition holds for all documents. */
@@ -184,17 +188,20 @@ function comparisons(
 function comparison(kind: Test, path: RulePath, field: FieldDefinition | undefined, source: unknown): Comparison {
   const place = `${nameOf(path)}.${kind}`;
   if (kind === 'exists' && typeof source !== 'boolean') throw new DefinitionError(`${place} must be true or false`);
+  if (field?.kind === 'setOf' && kind !== 'contains' && kind !== 'exists')
+    throw new DefinitionError(`${place}: a set has only contains and exists`);
   if (kind === 'in' && !Array.isArray(source) && !isClaim(source)) {
     throw new DefinitionError(`${place} needs a list, or a claim that is one`);
   }
-  const expected = kind === 'contains' && field?.kind === 'list' ? field.of : field;
+  const expected = kind === 'contains' && hasItems(field) ? field.of : field;
   const read = (one: unknown, as: FieldDefinition | undefined) => singleOperand(one, as, place, equalities.has(kind));
   // The items of `in` are values of the field. Another list with claims is read as a whole, once these are known.
   const operand =
     Array.isArray(source) && (kind === 'in' || source.some(isClaim))
       ? source.map((item) => read(item, kind === 'in' ? expected : undefined))
       : read(source, kind === 'exists' ? undefined : expected);
-  return { kind, path, operand, fieldKind: expected?.kind, readClaim: (claim) => claimAs(expected, claim) };
+  const tested = field?.kind === 'setOf' ? membersPath(path) : path;
+  return { kind, path: tested, operand, fieldKind: expected?.kind, readClaim: (claim) => claimAs(expected, claim) };
 }
 
 /** The comparisons that take null. */
@@ -271,10 +278,13 @@ export function storedPlace(path: RulePath, fields: FieldDefinitions | undefined
       stored[depth] = storedAs;
       field = definedField(field.fields, storedAs, path.slice(0, depth + 1).map(String));
     } else if (field.kind === 'mapOf') field = field.of;
+    else if (field.kind === 'setOf') throw new DefinitionError(`${above} is a set: test its members with contains`);
     else throw new DefinitionError(`${above} is ${kindName(field)}, which has no members`);
   }
   return { path: stored, field };
 }
 
 export const nameOf = (path: RulePath): string =>
-  path.map((key) => (key instanceof ClaimReference ? `claim('${key.path.join('.')}')` : key)).join('.');
+  withoutMembers(path)
+    .map((key) => (key instanceof ClaimReference ? `claim('${key.path.join('.')}')` : key))
+    .join('.');

@@ -14,7 +14,7 @@ import type {
   ValueChecks,
 } from './definitions.ts';
 import { readAs } from './kinds.ts';
-import { idField } from './names.ts';
+import { idField, idsField } from './names.ts';
 import type { Grantee } from './rules.ts';
 import { compareNumbers } from './value-checks.ts';
 import { described, kindName } from './values.ts';
@@ -52,6 +52,7 @@ const optionsByKind: Readonly<Record<FieldDefinition['kind'], readonly string[]>
   attachment: ['required', 'index'],
   reference: ['required', 'index', 'reverse', 'onRemove', 'mustExist', ...ofCompared],
   list: ofValues,
+  setOf: ofValues,
   map: ['required'],
   mapOf: ['required', 'index'],
 };
@@ -77,6 +78,7 @@ const structureByKind: Partial<Record<FieldDefinition['kind'], readonly string[]
   enumeration: ['name', 'values'],
   reference: ['to'],
   list: ['of'],
+  setOf: ['of'],
   mapOf: ['of'],
   map: ['fields'],
 };
@@ -84,10 +86,12 @@ const structureByKind: Partial<Record<FieldDefinition['kind'], readonly string[]
 const isKind = (kind: unknown): kind is FieldDefinition['kind'] =>
   typeof kind === 'string' && Object.hasOwn(optionsByKind, kind);
 
-/** The place of a field definition in a collection; `inValue` is true inside a list or a mapOf. */
+/** The place of a field definition in a collection; `inValue` is true inside a list, a set or a mapOf. */
 interface Place {
   readonly path: readonly string[];
   readonly inValue: boolean;
+  /** Whether it defines the members of a set. */
+  readonly isMember?: boolean;
   readonly fault: (path: readonly string[], problem: string) => void;
 }
 
@@ -100,10 +104,13 @@ export function checkFieldsOf(source: unknown, place: Place): FieldDefinitions |
   const fields: Record<string, FieldDefinition> = Object.create(null);
   for (const [name, value] of Object.entries(source)) {
     const path = [...place.path, name];
-    const { kind, was } = isRecord(value) ? value : {};
-    const hasTakenId = (reference: string) => kind === 'reference' && Object.hasOwn(source, idField(reference));
+    const { kind, was, of } = isRecord(value) ? value : {};
+    const isSet = kind === 'setOf';
+    const isReference = (isSet && isRecord(of) ? of.kind : kind) === 'reference';
+    const idOf = isSet ? idsField : idField;
+    const hasTakenId = (reference: string) => isReference && Object.hasOwn(source, idOf(reference));
     if (hasTakenId(name))
-      place.fault(path, `the API shows its id as ${idField(name)}, which is a field already: rename one of them`);
+      place.fault(path, `the API shows its id as ${idOf(name)}, which is a field already: rename one of them`);
     const problem = problemOfName(name, place);
     if (problem !== undefined) {
       place.fault(path, problem);
@@ -149,7 +156,7 @@ function fieldOf(source: unknown, place: Place): FieldDefinition | undefined {
     throw new DefinitionError('it must be made with string(), int(), … of the definition language');
   const { kind } = source;
   if (!isKind(kind)) throw new DefinitionError(`${String(kind)} is not a kind of field`);
-  checkOptions(source, kind, inValue);
+  checkOptions(source, kind, place);
   const options = {
     description: optionalText(source, 'description'),
     deprecated: optionalText(source, 'deprecated'),
@@ -170,6 +177,10 @@ function fieldOf(source: unknown, place: Place): FieldDefinition | undefined {
       const field = { of, ...options, index: flagOf(source, 'index') };
       return kind === 'mapOf' ? { kind, ...field } : withDefault({ kind, ...field }, source);
     }
+    case 'setOf': {
+      const of = memberOf(source, place);
+      return of && withDefault({ kind, of, ...options, index: flagOf(source, 'index') }, source);
+    }
     default: {
       if (kind === 'counter' && inValue) throw new DefinitionError('a counter cannot be inside a list or a mapOf');
       const field = {
@@ -179,27 +190,38 @@ function fieldOf(source: unknown, place: Place): FieldDefinition | undefined {
         expires: flagOf(source, 'expires'),
         serverValue: serverValueOf(source, inValue),
       };
-      if (kind === 'reference') return { kind, ...field, ...referenceOf(source, inValue) };
+      if (kind === 'reference') return { kind, ...field, ...referenceOf(source, place) };
       const scalar = kind === 'enumeration' ? { kind, ...enumerationOf(source), ...field } : { kind, ...field };
       return withDefault({ ...scalar, ...checksOf(source, scalar) }, source);
     }
   }
 }
 
+const memberKinds: readonly unknown[] = ['string', 'id', 'int', 'enumeration', 'reference'];
+
+/** The definition of a set's members; undefined if it is faulty. @throws {DefinitionError} */
+function memberOf({ of }: Members, place: Place): FieldDefinition | undefined {
+  if (place.inValue) throw new DefinitionError('a set cannot be inside a list or a mapOf: give it a field of its own');
+  if (!isRecord(of) || !memberKinds.includes(of.kind))
+    throw new DefinitionError('its members must be string(), id(), int(), an enumeration or a reference');
+  return checkField(of, { ...place, path: [...place.path, '*'], inValue: true, isMember: true });
+}
+
 /** @throws {DefinitionError} the kind of field does not have the option, or not at this place */
-function checkOptions(source: Members, kind: FieldDefinition['kind'], inValue: boolean): void {
+function checkOptions(source: Members, kind: FieldDefinition['kind'], { inValue, isMember }: Place): void {
   const known = [...everywhere, ...optionsByKind[kind]];
   if (source.index && !known.includes('index'))
     throw new DefinitionError(`a ${kind} cannot have an index: give one to its fields`);
   for (const [name, option] of Object.entries(source)) {
     if (name === 'kind' || structureByKind[kind]?.includes(name) || option === undefined) continue;
+    if (kind === 'setOf' && ['reverse', 'onRemove', 'mustExist'].includes(name))
+      throw new DefinitionError(`${name} is an option of its members: write setOf(reference(…, { ${name}: … }))`);
     if (!known.includes(name))
       throw new DefinitionError(`${name} is not an option of ${kindName({ kind })}: ${suggestion(name, known)}`);
     const needsKeypath = inValue && option !== false ? ofKeypaths.get(name) : undefined;
     if (needsKeypath === undefined) continue;
-    throw new DefinitionError(
-      `a field inside a list or a mapOf cannot have ${needsKeypath}: it has no keypath of its own`,
-    );
+    const field = isMember ? 'a member of a set' : 'a field inside a list or a mapOf';
+    throw new DefinitionError(`${field} cannot have ${needsKeypath}: it has no keypath of its own`);
   }
 }
 
@@ -259,9 +281,14 @@ function enumerationOf({ name, values }: Members): { readonly name: string; read
   return { name, values: texts };
 }
 
-function referenceOf(source: Members, inValue: boolean): Omit<ReferenceDefinition, 'kind'> {
+function referenceOf(source: Members, { inValue, isMember }: Place): Omit<ReferenceDefinition, 'kind'> {
   const { to, onRemove, required } = source;
-  if (inValue) throw new DefinitionError('a reference cannot be inside a list or a mapOf: give it a field of its own');
+  if (inValue && !isMember)
+    throw new DefinitionError(
+      'a reference cannot be inside a list or a mapOf: give it a field of its own, or use setOf',
+    );
+  if (isMember && onRemove === 'removeDependents')
+    throw new DefinitionError("the onRemove of a set's members can only be 'clear', which discards the member");
   if (typeof to !== 'string')
     throw new DefinitionError("a reference needs the name of a collection: reference('people')");
   if (onRemove !== undefined && onRemove !== 'clear' && onRemove !== 'removeDependents')

@@ -1,4 +1,5 @@
 /** Checks the rules of a collection, and those of a field. */
+
 import { DefinitionError } from '../common/errors.ts';
 import { parseKeypath } from '../replica/values/keypath.ts';
 import {
@@ -9,11 +10,11 @@ import {
   type Members,
   nameOf,
   type Scope,
-  storedPlace,
   suggestion,
 } from './check-conditions.ts';
 import type { FieldDefinition, FieldDefinitions } from './definitions.ts';
 import type { AccessRules, AllowedOperations, Condition, Grantee, Rule, RulePath, UpdateRule } from './rules.ts';
+import { discardable, writtenPlace } from './set-rules.ts';
 
 const actions = ['read', 'create', 'update', 'remove'];
 const operations = ['set', 'remove', 'increment', 'setAttachment'];
@@ -130,14 +131,15 @@ function checkOnly(source: unknown, fields: FieldDefinitions | undefined): Allow
     const paths = source[name] ?? [];
     if (!Array.isArray(paths)) throw new DefinitionError(`only.${name} must be a list of fields`);
     return paths.map((each) => {
-      const { path, field } = storedPlace(writtenPath(each, `only.${name}`), fields);
+      const { path, field } = writtenPlace(writtenPath(each, `only.${name}`), fields);
       if (field === undefined || field.kind === 'json' || fits(field)) return path;
       throw new DefinitionError(`only.${name}: ${nameOf(path)} is defined as ${field.kind}`);
     });
   };
+  const set = pathsOf('set');
   return {
-    set: pathsOf('set'),
-    remove: pathsOf('remove'),
+    set,
+    remove: [...pathsOf('remove'), ...discardable(set, fields)],
     increment: pathsOf('increment', ({ kind }) => kind === 'counter'),
     setAttachment: pathsOf('setAttachment', ({ kind }) => kind === 'attachment'),
   };

@@ -51,7 +51,7 @@ function sequencePer(field: FieldDefinition): readonly string[] | undefined {
 }
 
 /** Their values merge or have no plain equality. */
-const unfitKinds: readonly FieldDefinition['kind'][] = ['list', 'mapOf', 'json', 'counter', 'attachment'];
+const unfitKinds: readonly FieldDefinition['kind'][] = ['list', 'setOf', 'mapOf', 'json', 'counter', 'attachment'];
 
 /** @throws {DefinitionError} */
 function keyOf(names: readonly string[], fields: FieldDefinitions): Path[] {

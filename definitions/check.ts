@@ -165,7 +165,7 @@ function definitionsOf(collections: readonly CollectionDefinition[], options: Ch
     isDefined(name, path) {
       let field: FieldDefinition | undefined = { kind: 'map', fields: byName.get(name)?.fields ?? {} };
       for (const key of path) {
-        if (field?.kind === 'json') return true;
+        if (field?.kind === 'json' || field?.kind === 'setOf') return true;
         if (field?.kind === 'map') field = fieldAt(field.fields, key);
         else field = field?.kind === 'mapOf' ? field.of : undefined;
       }

@@ -47,6 +47,7 @@ const testsOfLists: readonly Test[] = ['contains', 'exists'];
 /** Undefined if the field has no typed filter. */
 export function testsOf(field: FieldDefinition): readonly Test[] | undefined {
   if (field.kind === 'enumeration') return testsOfEnumerations;
+  if (field.kind === 'setOf') return testsOfLists;
   if (field.kind === 'list')
     return field.of.kind === 'list' || testsOf(field.of) === undefined ? undefined : testsOfLists;
   return isComparedKind(field.kind) ? testsByType[typesByKind[field.kind]] : undefined;

@@ -39,7 +39,7 @@ interface OneValue extends FieldOptions {
 }
 
 interface Indexable {
-  /** Whether the field has a sorted index: of its value, of the members of a list, or of the keys of a mapOf. */
+  /** Whether the field has a sorted index: of its value, of the members of a list or set, or of the keys of a mapOf. */
   readonly index?: boolean | undefined;
 }
 
@@ -110,8 +110,12 @@ export type ScalarDefinition =
         | 'attachment';
     });
 
+/** An add-wins set of strings, ids, ints, values of an enumeration, or references. */
+export type SetDefinition = OneValue & Indexable & { readonly kind: 'setOf'; readonly of: FieldDefinition };
+
 export type FieldDefinition =
   | ScalarDefinition
+  | SetDefinition
   | (OneValue & Indexable & { readonly kind: 'list'; readonly of: FieldDefinition })
   | (FieldOptions & { readonly kind: 'map'; readonly fields: FieldDefinitions })
   | (FieldOptions & Indexable & { readonly kind: 'mapOf'; readonly of: FieldDefinition });
@@ -123,12 +127,14 @@ export interface ReverseReference {
   /** The field that lists the documents with the reference. */
   readonly name: string;
   readonly collection: string;
+  /** Of a set of references: the keypath of its members. */
   readonly path: Path;
 }
 
 /** A reference that changes when the document to which it leads is removed. */
 export interface Dependents {
   readonly collection: string;
+  /** Of a set of references: the keypath of its members. */
   readonly path: Path;
   readonly onRemove: OnRemove;
 }

@@ -13,7 +13,7 @@ export type Sources = Readonly<Record<string, { readonly type: string; readonly 
 /** The value that a field shows. */
 type ValueOf<Field> = Field extends { readonly kind: 'enumeration'; readonly values: readonly (infer Value)[] }
   ? Value
-  : Field extends { readonly kind: 'list'; readonly of: infer Item }
+  : Field extends { readonly kind: 'list' | 'setOf'; readonly of: infer Item }
     ? readonly ValueOf<Item>[]
     : Field extends { readonly kind: 'map'; readonly fields: infer Fields }
       ? FieldsOf<Fields>
@@ -31,8 +31,8 @@ type ValueOf<Field> = Field extends { readonly kind: 'enumeration'; readonly val
 type FieldsOf<Fields> = string extends keyof Fields
   ? Readonly<Record<string, unknown>>
   : {
-      readonly [Name in keyof Fields]: Fields[Name] extends { readonly kind: 'counter' }
-        ? number
+      readonly [Name in keyof Fields]: Fields[Name] extends { readonly kind: 'counter' | 'setOf' }
+        ? ValueOf<Fields[Name]>
         : ValueOf<Fields[Name]> | null;
     };
 
@@ -92,11 +92,24 @@ type Increments<Fields> = {
     : number;
 };
 
+/** Members of sets, and keys of mapOfs. */
+type Members<Fields, Kind extends string> = {
+  readonly [Name in NamesOf<Fields, Kind | 'map'>]?: Fields[Name] extends { readonly fields: infer Inner }
+    ? Members<Inner, Kind>
+    : Fields[Name] extends { readonly kind: 'mapOf' }
+      ? readonly string[]
+      : ValueOf<Fields[Name]>;
+};
+
 interface Changes<Fields> {
   readonly set?: Written<Fields>;
   /** What to add to counters. */
   readonly increment?: Increments<Fields>;
   readonly remove?: readonly (keyof Fields)[];
+  /** Members to add to sets. */
+  readonly add?: Members<Fields, 'setOf'>;
+  /** Members to take out of sets, and keys to take out of mapOfs. */
+  readonly discard?: Members<Fields, 'setOf' | 'mapOf'>;
 }
 
 type Text = { readonly kind: 'string' };
@@ -105,7 +118,7 @@ type Text = { readonly kind: 'string' };
 type Modes<Fields> = {
   readonly [Name in keyof Fields as Fields[Name] extends
     | Text
-    | { readonly kind: 'list'; readonly of: Text }
+    | { readonly kind: 'list' | 'setOf'; readonly of: Text }
     | { readonly kind: 'map' }
     ? Name
     : never]?: Fields[Name] extends { readonly fields: infer Inner }

@@ -1,11 +1,14 @@
 /** Comparisons of defined fields whose values mean more than their text or number says. */
+
 import { pathAs } from '../replica/query/filters/fields.ts';
 import type { Comparison, Filter } from '../replica/query/filters/filter.ts';
+import { membersPath } from '../replica/query/members.ts';
 import { foldCase } from '../replica/values/case.ts';
 import { type Form, isTime, sortKey } from '../replica/values/forms.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { FieldDefinition } from './definitions.ts';
 import { formOf } from './kinds.ts';
+import { hasItems } from './values.ts';
 
 /**
  * The filter that compares a field as its kind asks.
@@ -35,13 +38,17 @@ export function sortedPath(path: Path, kind: string | undefined): Path {
   return form === undefined ? path : pathAs(path, form);
 }
 
-/** The kind of a field, or of the innermost items of a list. */
+/** The kind of a field, or of the innermost items of a list or a set. */
 export const innermostKind = (field: FieldDefinition | undefined): string | undefined =>
-  field?.kind === 'list' ? innermostKind(field.of) : field?.kind;
+  hasItems(field) ? innermostKind(field.of) : field?.kind;
+
+/** The keypath at which queries read a field: for a set, that of its members. */
+export const queriedPath = (path: Path, field: FieldDefinition | undefined): Path =>
+  field?.kind === 'setOf' ? membersPath(path) : path;
 
 /** The keypath at which the values of a field are compared and sorted. */
 export const comparedPath = (path: Path, field: FieldDefinition | undefined): Path =>
-  sortedPath(path, innermostKind(field));
+  sortedPath(queriedPath(path, field), innermostKind(field));
 
 /** A counter that was never written is shown as 0, so a comparison that holds for 0 holds for an absent counter. */
 const orUncounted = (filter: Comparison): Filter =>

@@ -44,7 +44,7 @@ function ofSearch(path: Path): LimitedField {
     // Nearly all texts are too short to be worth splitting.
     return typeof value === 'string' && value.length <= most ? 0 : new Set(wordsAt(state, path)).size;
   }
-  return { path, kind: 'distinct words', most, countIn, mayDiffer: mayDifferAt(path) };
+  return { path: storedPath(path), kind: 'distinct words', most, countIn, mayDiffer: mayDifferAt(path) };
 }
 
 export const hasLimitedFields = (definition: CollectionDefinition): boolean => limitedFields(definition).length > 0;

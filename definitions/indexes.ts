@@ -1,4 +1,5 @@
 /** The indexes that definitions declare, and those that references and rules need. */
+
 import { DefinitionError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
 import type { IndexField } from '../replica/query/indexes/index-fields.ts';
@@ -7,8 +8,9 @@ import { suggestion } from './check-conditions.ts';
 import type { CollectionDefinition, FieldDefinition, FieldDefinitions } from './definitions.ts';
 import { comparedPath, sortedPath } from './field-comparison.ts';
 import { referenceShownBy, storedKey } from './names.ts';
+import { indexOfReference } from './reference-paths.ts';
 import { withIndexesOfRules } from './rule-reach.ts';
-import { type DefinedField, definedFields, fieldAt } from './values.ts';
+import { type DefinedField, definedFields, fieldAt, hasItems } from './values.ts';
 
 type Index = readonly IndexField[];
 
@@ -61,7 +63,7 @@ function checkIndex(names: readonly string[], fields: FieldDefinitions): Index {
   if (twice !== undefined) throw new DefinitionError(`it has ${twice} twice: remove one`);
   const several = names.filter((_, place) => index[place]?.kind !== 'value');
   if (several.length > 1)
-    throw new DefinitionError(`it may have only one list or mapOf: give ${several.join(' and ')} an index each`);
+    throw new DefinitionError(`it may have only one list, set or mapOf: give ${several.join(' and ')} an index each`);
   return index;
 }
 
@@ -95,7 +97,7 @@ function remedy(name: string, fields: FieldDefinitions): string {
 
 /** What an index has of a defined field. */
 export function indexField({ path, field }: DefinedField): IndexField {
-  if (field.kind === 'list') return { kind: 'members', path: comparedPath(path, field) };
+  if (hasItems(field)) return { kind: 'members', path: comparedPath(path, field) };
   return field.kind === 'mapOf' ? { kind: 'keys', path } : { kind: 'value', path: sortedPath(path, field.kind) };
 }
 
@@ -104,7 +106,7 @@ export function indexesOf(collections: readonly CollectionDefinition[]): readonl
   const declared = collections.flatMap(({ name, indexes }) => indexes.map((fields) => ({ collection: name, fields })));
   const ofReferences = collections
     .flatMap(({ referencedBy = [], dependents = [] }) => [...referencedBy, ...dependents])
-    .map(({ collection, path }): IndexDefinition => ({ collection, fields: [{ kind: 'value', path }] }));
+    .map(({ collection, path }): IndexDefinition => ({ collection, fields: [indexOfReference(path)] }));
   const indexes: IndexDefinition[] = [...declared];
   for (const needed of withIndexesOfRules(collections, [...declared, ...ofReferences]))
     if (!indexes.some((index) => serves(index, needed))) indexes.push(needed);

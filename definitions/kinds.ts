@@ -2,8 +2,10 @@
  * Reads a value as the kind of its field. Writes, filters, rules and commands all read through here, so that a spelling
  * has one meaning everywhere. Null is a value of every kind.
  */
+
 import { type Form, inForm } from '../replica/values/forms.ts';
 import type { TakesDigits } from '../replica/values/json.ts';
+import { memberOfKey, membersOf, storedSet } from '../replica/values/sets.ts';
 import { lacksZone } from '../replica/values/times.ts';
 import { emptyObject, isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
 import type { FieldDefinition, ScalarDefinition } from './definitions.ts';
@@ -29,6 +31,9 @@ export function readAs(field: FieldDefinition, value: Value, check?: Check): Rea
     case 'list':
       if (Array.isArray(value)) return readItems(field.of, value, check);
       break;
+    case 'setOf':
+      if (Array.isArray(value) || isValueObject(value)) return readSet(field.of, value, check);
+      break;
     case 'map':
       if (isValueObject(value)) return readMembers((key) => fieldAt(field.fields, key), value, check);
       break;
@@ -47,9 +52,12 @@ export function readAs(field: FieldDefinition, value: Value, check?: Check): Rea
 
 /**
  * A stored value as the typed API shows it: in its form, although it may be from before the definition. Undefined if it
- * does not fit. Items of a list are read too, members of a map are not.
+ * does not fit. Items of a list are read too, members of a map are not. A set is the sorted list of those members that
+ * fit: they merge one by one, so one must not hide the others.
  */
 export function readStored(field: FieldDefinition, value: Value): Value | undefined {
+  if (field.kind === 'setOf' && value !== null)
+    return membersOf(value)?.filter((member) => member !== null && fitsField(field.of, member));
   if (field.kind === 'list' && Array.isArray(value)) {
     const items = value.map((item: Value) => readStored(field.of, item) ?? null);
     return items.includes(null) ? undefined : items;
@@ -102,6 +110,21 @@ function readItems(of: FieldDefinition, items: readonly Value[], check: Check | 
   return { value: changed ?? items };
 }
 
+/** @param given a list, or a set as it is stored */
+function readSet(of: FieldDefinition, given: readonly Value[] | ValueObject, check: Check | undefined): Reading {
+  const members: Value[] = [];
+  for (const [key, value] of isValueObject(given) ? Object.entries(given) : given.entries()) {
+    const member = typeof key === 'number' ? value : value === true ? memberOfKey(key) : undefined;
+    if (member === undefined) return { problem: notMember, at: [key] };
+    const read = member === null ? { problem: 'a set must not contain null' } : readAs(of, member, check);
+    if ('problem' in read) return { ...read, at: [key] };
+    members.push(read.value);
+  }
+  return { value: storedSet(members) };
+}
+
+const notMember = 'is no member of a set: give a list, or an object such as {":a text": true} or {"#5": true}';
+
 /** The same object if no member changes. */
 function readMembers(
   fieldOf: (key: string) => FieldDefinition | undefined,
@@ -137,6 +160,7 @@ const needs: Readonly<Record<Exclude<FieldDefinition['kind'], 'enumeration'>, st
   counter: 'a number',
   attachment: 'an attachment, {"$attachment": "its id"}',
   list: 'a list',
+  setOf: 'a list',
   map: 'an object',
   mapOf: 'an object',
 };

@@ -50,11 +50,11 @@ export type CollectionOptions<Fields = FieldDefinitions> =
       readonly plural?: string | undefined;
       /**
        * Compound indexes, such as `[['project', 'status', 'createdAt']]`: first the fields that queries compare for
-       * equality, then that of their order or range. Each serves both directions, and may have one list or mapOf.
+       * equality, then that of their order or range. Each serves both directions, and may have one list, set or mapOf.
        */
       readonly indexes?: readonly (readonly IndexedName<Fields>[])[] | undefined;
       /**
-       * The fields that the argument `search` finds, the most important first: strings, and lists and mapOfs of
+       * The fields that the argument `search` finds, the most important first: strings, and lists, sets and mapOfs of
        * strings. It keeps a text index.
        */
       readonly search?: readonly IndexedName<Fields>[] | undefined;
@@ -92,7 +92,9 @@ type ReferredTo<Fields> = {
     ? To
     : Fields[Name] extends { readonly kind: 'map'; readonly fields: infer Inner }
       ? ReferredTo<Inner>
-      : never;
+      : Fields[Name] extends { readonly kind: 'setOf'; readonly of: { readonly to: infer To } }
+        ? To
+        : never;
 }[keyof Fields];
 
 /** Makes a reference to a collection that is not defined an error in the editor. */
@@ -164,7 +166,7 @@ interface PlainValueOptions<Source = Claim> extends ValueOptions {
 }
 
 interface MembersOptions extends CommonOptions {
-  /** Keeps an index of a list's members, or of a mapOf's keys, which finds the documents that have one. */
+  /** Keeps an index of the members, or of a mapOf's keys, which finds the documents that have one. */
   readonly index?: boolean | undefined;
 }
 
@@ -216,7 +218,7 @@ interface SequenceOptions extends Omit<ValueOptions, 'write'> {
 }
 
 type ScalarField<Kind extends ScalarDefinition['kind']> = ScalarDefinition & { readonly kind: Kind };
-/** An enumeration, a list, a map or a mapOf, whose members the types know. */
+/** An enumeration, a list, a set, a map or a mapOf, whose members the types know. */
 type GroupField<Kind extends FieldDefinition['kind'], Members> = Members & {
   readonly kind: Kind;
   readonly description?: string | undefined;
@@ -323,6 +325,15 @@ export const list = <const Of extends FieldDefinition>(
   of: Of,
   options?: string | (MembersOptions & WithDefault<readonly Value[]>),
 ): GroupField<'list', { readonly of: Of }> => ({ kind: 'list', of, ...optionsOf(options) });
+
+/**
+ * Distinct members that merge one by one; of a concurrent `add` and `discard`, `add` wins. Reads as a sorted list.
+ * @param of `string()`, `id()`, `int()`, an enumeration or a reference
+ */
+export const setOf = <const Of extends ScalarField<'string' | 'id' | 'int' | 'enumeration' | 'reference'>>(
+  of: Of,
+  options?: string | (MembersOptions & WithDefault<readonly (string | number)[]>),
+): GroupField<'setOf', { readonly of: Of }> => ({ kind: 'setOf', of, ...optionsOf(options) });
 
 /** Named fields that merge one by one. */
 export const map = <const Fields extends FieldDefinitions>(

@@ -1,4 +1,5 @@
 /** Finds stored values that do not fit the definition of their field. The typed API shows null for them. */
+import { membersOf } from '../replica/values/sets.ts';
 import { isValueObject, type Value } from '../replica/values/value.ts';
 import type { FieldDefinition } from './definitions.ts';
 import { readStored } from './kinds.ts';
@@ -8,7 +9,10 @@ import { readStored } from './kinds.ts';
  * keypath.
  */
 export function fitsWhole(field: FieldDefinition, value: Value): boolean {
-  if (readStored(field, value) === undefined) return false;
+  const shown = readStored(field, value);
+  if (shown === undefined) return false;
+  if (field.kind === 'setOf' && Array.isArray(shown))
+    return shown.length === (isValueObject(value) ? Object.keys(value) : membersOf(value))?.length;
   if (field.kind !== 'mapOf' || !isValueObject(value)) return true;
   return Object.values(value).every((member) => fitsWhole(field.of, member));
 }

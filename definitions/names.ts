@@ -1,6 +1,8 @@
 /** GraphQL names: those generated from a collection's definition, and the built-in ones. */
+
 import { testsByType } from './comparisons.ts';
 import type { CollectionDefinition, EnumerationDefinition, FieldDefinition, FieldDefinitions } from './definitions.ts';
+import { hasItems } from './values.ts';
 
 export const capitalised = (name: string): string => name.charAt(0).toUpperCase() + name.slice(1);
 
@@ -12,6 +14,9 @@ export const liveCollectionType = ({ plural }: CollectionDefinition): string => 
 
 /** `projectId`: the field that shows the id of the reference `project`. */
 export const idField = (reference: string): string => `${reference}Id`;
+
+/** `watchersIds`: the field that shows the ids of the set of references `watchers`. */
+export const idsField = (set: string): string => `${set}Ids`;
 
 /** A name of a field in the API, and what clients should use instead. */
 interface ShownName {
@@ -121,8 +126,8 @@ export function* enumerationsIn(
   }
 }
 
-/** The field, or the items of a list. */
-const innermost = (field: FieldDefinition): FieldDefinition => (field.kind === 'list' ? innermost(field.of) : field);
+/** The field, or the items of a list or a set. */
+const innermost = (field: FieldDefinition): FieldDefinition => (hasItems(field) ? innermost(field.of) : field);
 
 /** The types that an enumeration adds to the schema. */
 export const enumerationTypes = ({ name }: EnumerationDefinition): readonly string[] => [
@@ -196,6 +201,7 @@ export const genericTypes: readonly string[] = [
   ...['Document', 'DocumentEdge', 'DocumentConnection', 'Collection', 'Filter', 'QueryMode', 'Order'],
   ...['FieldType', 'FieldConflict', 'FieldVariant', 'WriteStrategy', 'StoreAs'],
   ...['SetOperation', 'RemoveFieldOperation', 'ReplaceWithCounterOperation', 'IncrementOperation'],
+  'MembersOperation',
   ...['SetAttachmentOperation', 'UpdateOperation', 'DocumentPayload', 'DocumentsPayload', 'IdsPayload'],
   ...['Attachment', 'AttachmentState', 'AttachmentFetchStatus', 'AttachmentFetchEvent', 'ImageFit'],
   ...['StorageKind', 'VersionEntry', 'Peer', 'Replica', 'Viewer'],

@@ -1,9 +1,11 @@
 /** References: fields with the `_id` of a document of another collection. */
+
 import { suggestion } from './check-conditions.ts';
 import { isGraphqlName, reservedFields } from './check-fields.ts';
-import type { CollectionDefinition } from './definitions.ts';
-import { referenceShownBy, storedKey } from './names.ts';
-import { definedFields } from './values.ts';
+import type { CollectionDefinition, FieldDefinition } from './definitions.ts';
+import { queriedPath } from './field-comparison.ts';
+import { idsField, referenceShownBy, shownNames, storedKey } from './names.ts';
+import { definedFields, referenceIn } from './values.ts';
 
 /** @returns the definitions, each with the references that lead to its documents */
 export function connectReferences(
@@ -13,11 +15,13 @@ export function connectReferences(
   const names = collections.map(({ name }) => name);
   const connected = new Map(collections.map((definition) => [definition.name, definition]));
   for (const { name: collection, fields } of collections) {
-    for (const { path, field } of definedFields({ fields })) {
-      if (field.kind !== 'reference') continue;
-      const { to, reverse, onRemove } = field;
+    for (const { path: stored, field } of definedFields({ fields })) {
+      const reference = referenceIn(field);
+      if (reference === undefined) continue;
+      const { to, reverse, onRemove } = reference;
+      const path = queriedPath(stored, field);
       const fault = (problem: string) =>
-        faults.push(`collection ${JSON.stringify(collection)}, field ${path.join('.')}: ${problem}`);
+        faults.push(`collection ${JSON.stringify(collection)}, field ${stored.join('.')}: ${problem}`);
       const target = connected.get(to);
       if (target === undefined) {
         fault(`there is no collection ${to}: ${suggestion(to, names)}`);
@@ -43,6 +47,12 @@ function problemOf(reverse: string, { name, fields, referencedBy = [] }: Collect
   const isTaken =
     Object.hasOwn(fields, storedKey(fields, reverse)) ||
     referenceShownBy(fields, reverse) !== undefined ||
+    Object.entries(fields).some(([key, field]) => showsIdsAs(reverse, key, field)) ||
     referencedBy.some((other) => other.name === reverse);
   return isTaken ? `its reverse, ${reverse}, is a field of ${name} already: rename one of them` : undefined;
 }
+
+const showsIdsAs = (name: string, key: string, field: FieldDefinition): boolean =>
+  field.kind === 'setOf' &&
+  field.of.kind === 'reference' &&
+  shownNames(key, field).some((shown) => idsField(shown.name) === name);

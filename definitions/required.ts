@@ -4,7 +4,7 @@ import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import { isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
 import type { CollectionDefinition, FieldDefinition, FieldDefinitions } from './definitions.ts';
-import { definedFields } from './values.ts';
+import { definedFields, setPaths } from './values.ts';
 
 /**
  * The defaults of a new document; undefined if there are none. They create a map only if that gives it all its required
@@ -14,7 +14,10 @@ import { definedFields } from './values.ts';
 export function defaultsOf(fields: FieldDefinitions, given?: Value): ValueObject | undefined {
   const defaults: Record<string, Value> = Object.create(null);
   for (const [name, field] of Object.entries(fields)) {
-    const value = field.kind === 'map' ? defaultsOfMap(field.fields, memberAt(given, [name])) : defaultOf(field);
+    const member = memberAt(given, [name]);
+    // The default's members would merge into the given ones.
+    if (field.kind === 'setOf' && member !== undefined) continue;
+    const value = field.kind === 'map' ? defaultsOfMap(field.fields, member) : defaultOf(field);
     if (value !== undefined) defaults[name] = value;
   }
   return Object.keys(defaults).length === 0 ? undefined : defaults;
@@ -26,12 +29,14 @@ function defaultsOfMap(fields: FieldDefinitions, given: Value | undefined): Valu
   return Object.entries(fields).every(([name, { required }]) => !required || name in defaults) ? defaults : undefined;
 }
 
-/** The defaults for the fields that a writer gives. Only with required fields do they depend on these. */
+/** The defaults for the fields that a writer gives. Only with required fields or sets do they depend on these. */
 export const defaultsFor = (
   definition: CollectionDefinition | undefined,
   given: ValueObject,
 ): ValueObject | undefined =>
-  definition?.required === undefined ? definition?.defaults : defaultsOf(definition.fields, given);
+  definition === undefined || (definition.required === undefined && setPaths(definition).length === 0)
+    ? definition?.defaults
+    : defaultsOf(definition.fields, given);
 
 const defaultOf = (field: FieldDefinition): Value | undefined => ('default' in field ? field.default : undefined);
 

@@ -97,15 +97,17 @@ type FieldCondition<Field> = Field extends { readonly kind: 'map'; readonly fiel
   ? FieldConditions<Fields>
   : Field extends { readonly kind: 'reference' }
     ? ReferenceCondition
-    : Field extends { readonly kind: 'list'; readonly of: infer Item }
-      ? [ValueOf<Item>] extends [never]
-        ? never
-        : ItemTests<ValueOf<Item>>
-      : Field extends { readonly kind: 'enumeration' }
-        ? IdComparisons<ValueOf<Field>>
-        : Field extends { readonly kind: infer Kind extends keyof ComparisonsByKind }
-          ? ComparisonsByKind[Kind]
-          : never;
+    : Field extends { readonly kind: 'setOf'; readonly of: infer Member }
+      ? ItemTests<Member extends { readonly kind: 'reference' } ? string : ValueOf<Member>>
+      : Field extends { readonly kind: 'list'; readonly of: infer Item }
+        ? [ValueOf<Item>] extends [never]
+          ? never
+          : ItemTests<ValueOf<Item>>
+        : Field extends { readonly kind: 'enumeration' }
+          ? IdComparisons<ValueOf<Field>>
+          : Field extends { readonly kind: infer Kind extends keyof ComparisonsByKind }
+            ? ComparisonsByKind[Kind]
+            : never;
 
 /** Fields that hold any JSON, and attachments, have no typed filter: `path` tests them. */
 type OwnConditions<Fields> = {
@@ -136,7 +138,7 @@ export interface PathTest<Keys extends readonly Key[], Compared> {
 }
 
 /** The values with which a field can be compared. */
-type ComparedWith<Field> = Field extends { readonly kind: 'list'; readonly of: infer Item }
+type ComparedWith<Field> = Field extends { readonly kind: 'list' | 'setOf'; readonly of: infer Item }
   ? ComparedWith<Item>
   : [ValueOf<Field>] extends [never]
     ? Json
@@ -148,9 +150,11 @@ type TestsAt<Keys extends readonly Key[], Field> =
       ? { [Name in keyof Fields & string]: TestsAt<readonly [...Keys, Name], Fields[Name]> }[keyof Fields & string]
       : Field extends { readonly kind: 'mapOf'; readonly of: infer Member }
         ? TestsAt<readonly [...Keys, Key], Member>
-        : Field extends { readonly kind: 'json' }
-          ? PathTest<readonly [...Keys, Key, ...Key[]], Json>
-          : never);
+        : Field extends { readonly kind: 'setOf' }
+          ? PathTest<readonly [...Keys, Key], never>
+          : Field extends { readonly kind: 'json' }
+            ? PathTest<readonly [...Keys, Key, ...Key[]], Json>
+            : never);
 
 type PathTests<Fields> = string extends keyof Fields
   ? PathTest<readonly Key[], unknown>

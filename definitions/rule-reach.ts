@@ -1,12 +1,15 @@
 /** What rules reach: the references that they follow, in both directions, and the indexes that they need. */
+
 import { unsettledPath } from '../replica/query/filters/merge-paths.ts';
 import type { IndexField } from '../replica/query/indexes/index-fields.ts';
 import type { IndexDefinition } from '../replica/query/indexes/index-shape.ts';
+import { isMembersPath, withoutMembers } from '../replica/query/members.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { CollectionDefinition } from './definitions.ts';
 import { comparedPath, sortedPath } from './field-comparison.ts';
+import { indexOfReference } from './reference-paths.ts';
 import { type AccessRules, ClaimReference, type Comparison, type Condition, hasClaims, noRules } from './rules.ts';
-import { fieldBelow, rootOf } from './values.ts';
+import { fieldBelow, hasItems, rootOf } from './values.ts';
 
 /** A reference of the documents of a collection. */
 export interface Link {
@@ -120,7 +123,7 @@ export function withIndexesOfRules(
     if (condition.kind === 'is') return [on(collection, valueAt(condition.path)), unsettledOf(collection)];
     if (condition.kind === 'some') {
       const { collection: other, reference } = condition;
-      return [on(other, valueAt(reference)), unsettledOf(other), unsettledOf(collection)];
+      return [on(other, indexOfReference(reference)), unsettledOf(other), unsettledOf(collection)];
     }
     const field = fieldWithClaim(condition, byName.get(collection));
     if (field === undefined) {
@@ -129,7 +132,8 @@ export function withIndexesOfRules(
       return names.has(name) ? [unsettledOf(collection)] : [];
     }
     // With the reference after the user, one index has a user's memberships, and the one in a given workspace.
-    const after = foundBy === undefined || foundBy.join() === field.path.join() ? [] : [valueAt(foundBy)];
+    const isAlone = foundBy === undefined || isMembersPath(foundBy) || foundBy.join() === field.path.join();
+    const after = isAlone ? [] : [valueAt(foundBy)];
     return [on(collection, field, ...after), unsettledOf(collection)];
   });
   return distinct([...declared, ...needed]);
@@ -141,13 +145,14 @@ function fieldWithClaim(
   definition: CollectionDefinition | undefined,
 ): IndexField | undefined {
   const place = path.findIndex((key) => key instanceof ClaimReference);
-  const keys = path.slice(0, place < 0 ? undefined : place).map(String);
+  const keys = withoutMembers(path)
+    .slice(0, place < 0 ? undefined : place)
+    .map(String);
   const field = fieldBelow(rootOf(definition), keys);
   if (field === undefined) return undefined;
   if (place >= 0) return field.kind === 'mapOf' ? { kind: 'keys', path: keys } : undefined;
   if (!hasClaims(operand)) return undefined;
-  if (field.kind === 'list')
-    return kind === 'contains' ? { kind: 'members', path: comparedPath(keys, field) } : undefined;
+  if (hasItems(field)) return kind === 'contains' ? { kind: 'members', path: comparedPath(keys, field) } : undefined;
   return kind === 'eq' || kind === 'in' ? valueAt(sortedPath(keys, fieldKind)) : undefined;
 }
 

@@ -10,8 +10,11 @@ export type Grantee =
 /** A placeholder for a claim. Its value comes from the token of each request. */
 export class ClaimReference {
   readonly path: Path;
-  constructor(path: Path) {
+  /** In a keypath: the kind of the set's members, of which the claim names one. */
+  readonly memberKind: 'id' | 'int' | undefined;
+  constructor(path: Path, memberKind?: 'id' | 'int') {
     this.path = path;
+    this.memberKind = memberKind;
   }
 }
 

@@ -1,4 +1,5 @@
 /** Checks the option `search` of a collection, and derives its text index. */
+
 import { DefinitionError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
 import { isIdPath } from '../replica/query/filters/fields.ts';
@@ -6,11 +7,12 @@ import type { IndexDefinition } from '../replica/query/indexes/index-shape.ts';
 import { wordsVersion } from '../replica/query/text/words.ts';
 import { formatKeypath, type Path } from '../replica/values/keypath.ts';
 import type { CollectionDefinition, FieldDefinitions } from './definitions.ts';
+import { queriedPath } from './field-comparison.ts';
 import { fieldNamed, isNames } from './indexes.ts';
 import { type Condition, hasClaims } from './rules.ts';
 import { kindName } from './values.ts';
 
-/** The keypaths of the fields as they are stored; undefined without the option. */
+/** The keypaths of the fields as queries read them; undefined without the option. */
 export function checkSearch(
   source: unknown,
   fields: FieldDefinitions,
@@ -26,9 +28,10 @@ export function checkSearch(
   const paths: Path[] = [];
   for (const name of source) {
     try {
-      const { path, field } = fieldNamed(name, fields);
+      const { path: stored, field } = fieldNamed(name, fields);
+      const path = queriedPath(stored, field);
       if (('of' in field ? field.of : field).kind !== 'string')
-        throw new DefinitionError(`${name} is ${kindName(field)}: name strings, or lists or mapOfs of strings`);
+        throw new DefinitionError(`${name} is ${kindName(field)}: name strings, or lists, sets or mapOfs of strings`);
       if (isAmong(path, paths)) throw new DefinitionError(`it has ${name} twice: remove one`);
       paths.push(path);
     } catch (error) {

@@ -17,7 +17,8 @@ function definitionAt(root: FieldDefinition, path: Path, argument: string): Fiel
     if (field.kind === 'json') return undefined;
     if (field.kind !== 'map' && field.kind !== 'mapOf') {
       const above = formatKeypath(path.slice(0, depth));
-      throw new BadUserInputError(argument, `${above} is defined as ${kindName(field)}, which has no members`);
+      const problem = field.kind === 'setOf' ? ': change its members with add and discard' : ', which has no members';
+      throw new BadUserInputError(argument, `${above} is defined as ${kindName(field)}${problem}`);
     }
     const next = field.kind === 'map' ? fieldAt(field.fields, key) : field.of;
     if (next === undefined) return undefined;
@@ -26,8 +27,8 @@ function definitionAt(root: FieldDefinition, path: Path, argument: string): Fiel
   return field;
 }
 
-const holdsCounter = (field: FieldDefinition): boolean =>
-  field.kind === 'counter' || (field.kind === 'map' && Object.values(field.fields).some(holdsCounter));
+const holds = (field: FieldDefinition, kind: FieldDefinition['kind']): boolean =>
+  field.kind === kind || (field.kind === 'map' && Object.values(field.fields).some((inner) => holds(inner, kind)));
 
 /**
  * @param place the operation's name in the arguments: `operations.0.set`
@@ -44,8 +45,9 @@ export function checkOperation(
   if (field === undefined) return operation;
   if (operation.kind === 'set') {
     const value = checkValue(field, operation.value, `${place}.value`);
-    if (operation.as === 'REGISTER' && operation.value !== null && holdsCounter(field)) {
-      const problem = 'a defined counter cannot be stored in a register: leave it out';
+    const isWhole = operation.as === 'REGISTER' && operation.value !== null;
+    if (isWhole && (holds(field, 'counter') || holds(field, 'setOf'))) {
+      const problem = `a defined ${holds(field, 'counter') ? 'counter' : 'set'} cannot be stored in a register: leave it out`;
       throw new BadUserInputError(`${place}.as`, problem);
     }
     return { ...operation, value };

@@ -1,4 +1,5 @@
 /** Checks values against the definitions of their fields. Null is a value that fits every field. */
+import { memoized } from '../common/memoized.ts';
 import { isDecimal } from '../replica/values/decimal.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import { dayFrom, instantFrom } from '../replica/values/times.ts';
@@ -10,12 +11,24 @@ import {
   minimumInt64,
   type Value,
 } from '../replica/values/value.ts';
-import type { CollectionDefinition, FieldDefinition } from './definitions.ts';
+import type { CollectionDefinition, FieldDefinition, ReferenceDefinition } from './definitions.ts';
 
 /** The kind of a field in error messages: `a counter`, `an int`, `a list`. */
 export function kindName({ kind }: Pick<FieldDefinition, 'kind'>): string {
-  const name = kind === 'mapOf' ? 'map' : kind;
+  const name = kind === 'mapOf' ? 'map' : kind === 'setOf' ? 'set' : kind;
   return /^[aeiou]/.test(name) ? `an ${name}` : `a ${name}`;
+}
+
+/** Whether clients see a field as a list. */
+export const hasItems = (
+  field: FieldDefinition | undefined,
+): field is Extract<FieldDefinition, { readonly kind: 'list' | 'setOf' }> =>
+  field?.kind === 'list' || field?.kind === 'setOf';
+
+/** The reference that a field is, or of which it is a set. */
+export function referenceIn(field: FieldDefinition | undefined): ReferenceDefinition | undefined {
+  const one = field?.kind === 'setOf' ? field.of : field;
+  return one?.kind === 'reference' ? one : undefined;
 }
 
 /** The field with this name, never a property inherited from Object. */
@@ -30,7 +43,7 @@ export function fieldBelow(
 ): FieldDefinition | undefined {
   return keys.reduce((field, key) => {
     if (field?.kind === 'map') return fieldAt(field.fields, String(key));
-    return field?.kind === 'mapOf' || (field?.kind === 'list' && typeof key === 'number') ? field.of : undefined;
+    return field?.kind === 'mapOf' || (hasItems(field) && typeof key === 'number') ? field.of : undefined;
   }, top);
 }
 
@@ -46,6 +59,11 @@ export const definedFields = ({ fields }: Pick<CollectionDefinition, 'fields'>, 
     const within = field.kind === 'map' ? definedFields(field, path) : [];
     return [{ path, field }, ...within];
   });
+
+/** The keypaths of a collection's sets. */
+export const setPaths = memoized((definition: Pick<CollectionDefinition, 'fields'>): readonly Path[] =>
+  definedFields(definition).flatMap(({ path, field }) => (field.kind === 'setOf' ? [path] : [])),
+);
 
 /** A whole document as a field; undefined without a definition. */
 export const rootOf = (definition: CollectionDefinition | undefined): FieldDefinition | undefined =>
@@ -86,6 +104,7 @@ export function fitsField(field: FieldDefinition, value: Value): boolean {
       return value instanceof AttachmentToken;
     case 'map':
     case 'mapOf':
+    case 'setOf':
       return isValueObject(value);
     case 'list':
       return Array.isArray(value) && value.every((item: Value) => item !== null && fitsField(field.of, item));

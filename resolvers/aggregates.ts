@@ -5,12 +5,13 @@ import { type Find, JoinedLiveQuery, type ReadFrom } from '../access/joined-live
 import { BadUserInputError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
 import type { MaybePromise, Steps } from '../replica/environment/turns.ts';
-import type { Group, GroupingDefinition } from '../replica/query/aggregates/grouping.ts';
-import { formAt } from '../replica/query/filters/fields.ts';
+import { type Group, type GroupingDefinition, isByMembers } from '../replica/query/aggregates/grouping.ts';
+import { formAt, storedPath } from '../replica/query/filters/fields.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import { type GroupsChange, groupsIn, type LiveAggregateDefinition } from '../replica/query/live/live-aggregate.ts';
 import type { LiveEvent } from '../replica/replica.ts';
 import { type Json, jsonFromValue } from '../replica/values/json.ts';
+import { formatKeypath, type Path } from '../replica/values/keypath.ts';
 import { checkCollection, checkPageSize, type Resuming } from './arguments.ts';
 import type { Context } from './context.ts';
 import { checkComparedPath, checkFilter, type FilterInput, type Scope, scopeOf } from './filters.ts';
@@ -134,9 +135,16 @@ function checkGrouping({ groupBy, compute }: AggregateArguments, scope: Scope): 
     throw new BadUserInputError(argument, `may have at most ${limits.orderFields} members`);
   }
   return {
-    groupBy: (groupBy ?? []).map((text, index) => checkComparedPath(text, `groupBy.${index}`, scope)),
+    groupBy: checkGroupPaths((groupBy ?? []).map((text, index) => checkComparedPath(text, `groupBy.${index}`, scope))),
     compute: (compute ?? []).map((input, index) => computationOf(input, `compute.${index}`, scope)),
   };
+}
+
+/** @throws {BadUserInputError} a document would be in the groups of all pairs of members */
+export function checkGroupPaths(paths: readonly Path[]): readonly Path[] {
+  const several = paths.filter(isByMembers).map((path) => formatKeypath(storedPath(path)));
+  if (several.length < 2) return paths;
+  throw new BadUserInputError('groupBy', `may have only one set or list: group by ${several.join(' and by ')} apart`);
 }
 
 function computationOf(input: ComputationInput, argument: string, scope: Scope): GroupingDefinition['compute'][number] {

@@ -1,11 +1,14 @@
 /** Comparisons of the generic API at the keypath of a defined field. They read their values as writes do. */
+
 import type { FieldDefinition } from '../definitions/definitions.ts';
 import { fieldComparison, innermostKind } from '../definitions/field-comparison.ts';
 import { formOf, readAs } from '../definitions/kinds.ts';
+import { hasItems } from '../definitions/values.ts';
 import { refusalOf } from '../definitions/written-values.ts';
 import type { Comparison, Filter } from '../replica/query/filters/filter.ts';
 import { decimalFrom } from '../replica/values/decimal.ts';
 import { type Form, isTime } from '../replica/values/forms.ts';
+import { membersOf } from '../replica/values/sets.ts';
 import { equalValues, type Value } from '../replica/values/value.ts';
 import { type HasDocument, withNamedIds } from './document-names.ts';
 
@@ -22,7 +25,7 @@ export function operandField(
   field: FieldDefinition | undefined,
 ): FieldDefinition | undefined {
   if (kind !== 'contains') return field;
-  return field?.kind === 'list' ? field.of : undefined;
+  return hasItems(field) ? field.of : undefined;
 }
 
 /** @throws {BadUserInputError} a value is not of the field's kind, and would select the wrong documents */
@@ -33,6 +36,7 @@ export function definedComparison(
 ): Filter {
   const field = operandField(filter.kind, compared);
   if (field === undefined) return filter;
+  if (field.kind === 'setOf') return ofWholeSet(filter);
   const kind = innermostKind(field);
   const form = formOf(kind);
   if (form === undefined) return inAnySpelling(filter, field, place.has);
@@ -43,6 +47,13 @@ export function definedComparison(
       throw refusalOf(read, filter.kind === 'in' ? `${place.argument}.${index}` : place.argument);
   }
   return fieldComparison(filter, kind);
+}
+
+/** A set compares as the sorted list of its members. */
+function ofWholeSet(filter: Comparison): Filter {
+  const sorted = (value: Value) => membersOf(value) ?? value;
+  if (filter.kind === 'in') return { ...filter, values: filter.values.map(sorted) };
+  return filter.kind === 'startsWith' ? filter : { ...filter, value: sorted(filter.value) };
 }
 
 /** A year, a month or a day. As a text it comes right before the times within it, in UTC. */

@@ -2,6 +2,7 @@
  * Writes documents as their definition asks: new ones get its defaults, the server sets its fields, required fields
  * keep a value, references lead to documents, and indexed lists, maps and texts stay within their limit.
  */
+
 import type { Completion, GuardedWriter } from '../access/guarded-writer.ts';
 import type { Principal } from '../access/principal.ts';
 import { givenFields, givenOperations, ServerValues } from '../access/server-values.ts';
@@ -10,6 +11,8 @@ import type { CollectionDefinition } from '../definitions/definitions.ts';
 import { hasLimitedFields, overfullField } from '../definitions/index-entries.ts';
 import { defaultsFor, fieldLost } from '../definitions/required.ts';
 import { isServerPath } from '../definitions/server-fields.ts';
+import { membersLeftOut, withListsAsSets } from '../definitions/sets.ts';
+import { setPaths } from '../definitions/values.ts';
 import type { UpdateOperation, WriteStrategy } from '../replica/crdt/writes.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, type Path } from '../replica/values/keypath.ts';
@@ -25,6 +28,7 @@ export class DefinedWriter {
   readonly #collection: string;
   readonly #definition: CollectionDefinition | undefined;
   readonly #principal: Principal;
+  readonly #sets: readonly Path[];
   readonly #isCounter: (path: Path) => boolean;
 
   /** @param writer that of a request */
@@ -37,6 +41,7 @@ export class DefinedWriter {
     this.#collection = collection;
     this.#definition = definitions.get(collection);
     this.#principal = principal;
+    this.#sets = this.#definition ? setPaths(this.#definition) : [];
     this.#isCounter = (path) => definitions.isCounter(collection, path);
   }
 
@@ -49,7 +54,7 @@ export class DefinedWriter {
     const before = this.#before(id);
     const fields = definition ? givenFields(definition, this.#principal, given) : given;
     const defaults = defaultsFor(definition, fields);
-    const completion = this.#completion(argumentOf);
+    const completion = this.#completion(argumentOf, before && membersLeftOut(this.#sets, before, fields, strategy));
     const after = this.#writer.upsert(this.#collection, id, fields, strategy, this.#isCounter, defaults, completion);
     return this.#checked(before, after, argumentOf, defaults);
   }
@@ -60,17 +65,19 @@ export class DefinedWriter {
    */
   update(id: string, given: readonly UpdateOperation[], argumentOf: ArgumentOf): StoredDocument {
     const before = this.#before(id);
-    const operations = this.#definition ? givenOperations(this.#definition, this.#principal, given) : given;
+    const allowed = this.#definition ? givenOperations(this.#definition, this.#principal, given) : given;
+    const operations = before ? withListsAsSets(this.#sets, before, allowed) : allowed;
     const after = this.#writer.update(this.#collection, id, operations, this.#isCounter, this.#completion(argumentOf));
     return this.#checked(before, after, argumentOf);
   }
 
-  #completion(argumentOf: ArgumentOf): Completion | undefined {
+  #completion(argumentOf: ArgumentOf, discarded?: readonly Path[]): Completion | undefined {
     const [definition, writer] = [this.#definition, this.#writer];
     if (definition === undefined) return undefined;
     const signer = { claims: this.#principal.claims, needsClaims: !writer.isUnlimited };
     return {
       values: new ServerValues(definition, signer, writer.time),
+      discarded,
       written: (before, after) => checkTargetsAtCommit(writer, definition, { before, after }, argumentOf),
     };
   }
@@ -79,7 +86,7 @@ export class DefinedWriter {
   #before(id: string): StoredDocument | undefined {
     const definition = this.#definition;
     const isNeeded = definition !== undefined && (definition.required !== undefined || hasLimitedFields(definition));
-    return isNeeded ? this.#writer.get(this.#collection, id) : undefined;
+    return isNeeded || this.#sets.length > 0 ? this.#writer.get(this.#collection, id) : undefined;
   }
 
   #checked(

@@ -3,12 +3,14 @@
  * by its global id. Which of them applies depends on the version that is read, so a transaction decides it anew in each
  * run.
  */
+
 import type { GuardedReader } from '../access/guarded-reader.ts';
 import { BadUserInputError, DocumentNotFoundError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
 import type { FieldDefinition, FieldDefinitions } from '../definitions/definitions.ts';
 import { fieldAt } from '../definitions/values.ts';
 import type { LiveQueryDefinition } from '../replica/query/live/result-change.ts';
+import { membersOf, storedSet } from '../replica/values/sets.ts';
 import { compareValues, emptyObject, isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
 import { checkId } from './arguments.ts';
 import type { Context } from './context.ts';
@@ -43,6 +45,8 @@ const idOf = ({ collection, id, globalId }: DocumentName, has: HasDocument): str
 export function withNamedIds(field: FieldDefinition | undefined, value: Value, has: HasDocument): Value {
   if (field?.kind === 'reference' && typeof value === 'string')
     return idOf({ collection: field.to, id: value, globalId: decodeGlobalId(value) }, has);
+  if (field?.kind === 'setOf' && field.of.kind === 'reference' && isValueObject(value))
+    return storedSet((membersOf(value) ?? []).map((member) => withNamedIds(field.of, member, has)));
   return field?.kind === 'map' && isValueObject(value) ? membersWithNamedIds(field.fields, value, has) : value;
 }
 

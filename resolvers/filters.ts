@@ -3,8 +3,8 @@
 import { BadUserInputError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
 import type { FieldDefinition } from '../definitions/definitions.ts';
-import { comparedPath, ignoringCase } from '../definitions/field-comparison.ts';
-import { takesDigitsIn } from '../definitions/kinds.ts';
+import { comparedPath, ignoringCase, innermostKind, queriedPath } from '../definitions/field-comparison.ts';
+import { formOf, takesDigitsIn } from '../definitions/kinds.ts';
 import { fieldBelow, rootOf } from '../definitions/values.ts';
 import { isIdPath } from '../replica/query/filters/fields.ts';
 import type { Comparison, Filter } from '../replica/query/filters/filter.ts';
@@ -180,9 +180,9 @@ function conditionsOf(input: FilterInput, { argument, isNegated, budget, scope }
     const place = `${argument}.${kind}`;
     budget.spend(1, place);
     if (kind === 'exists') return { kind, path: comparedPath(path, field), value: present(input.exists, place) };
-    const comparison = comparisonOf(kind, path, input, place, field);
+    const comparison = comparisonOf(kind, queriedPath(path, field), input, place, field);
     // Numbers and times that are stored as texts have no case.
-    if (input.mode === 'INSENSITIVE' && comparedPath(path, field) === path) return ignoringCase(comparison);
+    if (input.mode === 'INSENSITIVE' && formOf(innermostKind(field)) === undefined) return ignoringCase(comparison);
     return definedComparison(comparison, field, { argument: place, isNegated, has: scope.has });
   });
 }

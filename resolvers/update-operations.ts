@@ -1,4 +1,5 @@
 /** Checks the operations of `update`. */
+
 import type { GuardedReader } from '../access/guarded-reader.ts';
 import { AttachmentNotFoundError, BadUserInputError, IdImmutableError } from '../common/errors.ts';
 import { invariant } from '../common/invariant.ts';
@@ -13,7 +14,8 @@ import { AttachmentToken, isValueObject, levelsOf, type Value } from '../replica
 import { findAttachment } from '../uploads/records/attachments.ts';
 import { checkBytes } from './arguments.ts';
 import type { Context } from './context.ts';
-import { hasIn, withNamedIds } from './document-names.ts';
+import { type HasDocument, hasIn, withNamedIds } from './document-names.ts';
+import { type MemberChange, memberOperations, takesChange } from './member-operations.ts';
 
 /** Exactly one member is set, as the schema declares it @oneOf. */
 export interface UpdateOperationInput {
@@ -26,9 +28,16 @@ export interface UpdateOperationInput {
   readonly replaceWithCounter?: { readonly path: string } | null;
   readonly increment?: { readonly path: string; readonly by: number } | null;
   readonly setAttachment?: { readonly path: string; readonly attachment: string } | null;
+  readonly add?: MembersInput | null;
+  readonly discard?: MembersInput | null;
 }
 
-const kinds = ['set', 'remove', 'replaceWithCounter', 'increment', 'setAttachment'] as const;
+interface MembersInput {
+  readonly path: string;
+  readonly value?: unknown;
+}
+
+const kinds = ['set', 'remove', 'replaceWithCounter', 'increment', 'setAttachment', 'add', 'discard'] as const;
 
 /** @throws {BadUserInputError} @throws {IdImmutableError} */
 export function checkOperations(
@@ -43,6 +52,10 @@ export function checkOperations(
     if (kind === undefined)
       throw new BadUserInputError(`operations.${index}`, `an operation must be one of ${kinds.join(', ')}`);
     const argument = `operations.${index}.${kind}`;
+    if (kind === 'add' || kind === 'discard') {
+      for (const operation of ofMembers(kind, input, argument, root, hasIn(reader))) checked.push(operation);
+      continue;
+    }
     const operation = definitions.checkUpdate(collection, operationOf(input, argument, root), argument);
     if (operation.kind !== 'set') {
       checked.push(operation);
@@ -55,6 +68,22 @@ export function checkOperations(
     checked.push({ ...operation, value: withNamedIds(fieldBelow(root, path), value, hasIn(reader)) });
   }
   return checked;
+}
+
+function ofMembers(
+  change: MemberChange,
+  { [change]: input }: UpdateOperationInput,
+  argument: string,
+  root: FieldDefinition | undefined,
+  has: HasDocument,
+): readonly UpdateOperation[] {
+  invariant(input != null, 'an operation has the member of its kind');
+  const path = pathOf(input, argument);
+  const field = fieldBelow(root, path);
+  if (takesChange(change, field))
+    return memberOperations(change, { path, field }, input.value, `${argument}.value`, has);
+  const remedy = `define it with setOf, or use ${change === 'add' ? 'set' : 'remove'}`;
+  throw new BadUserInputError(`${argument}.path`, `${input.path} is not defined as a set: ${remedy}`);
 }
 
 /** @param argument the operation's name in errors: `operations.0.set` */

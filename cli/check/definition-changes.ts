@@ -85,6 +85,17 @@ function removal(path: string, field: ShownField, come: Fields): Difference {
 const sameTypes = (one: ShownField['types'], other: ShownField['types']): boolean =>
   one.size === other.size && [...one].every(([ending, type]) => other.get(ending) === type);
 
+const isSet = ({ types }: ShownField): boolean => types.get('Add')?.startsWith('[') ?? false;
+
+const becomesSet: Difference = {
+  effect: 'twoSteps',
+  what: 'was a list, and is a set',
+  steps: [
+    '1. Let no client rely on its order or on duplicates. The generic API and the adapters will show it as an object.',
+    '2. Deploy to all replicas at once: one that has the list shows null for a set. Stored lists need no migration.',
+  ],
+};
+
 function difference(was: ShownField, is: ShownField): Difference | undefined {
   const lost = was.values.filter((value) => !is.values.includes(value));
   // A field may also get what it did not have, such as a filter.
@@ -98,7 +109,7 @@ function difference(was: ShownField, is: ShownField): Difference | undefined {
       ],
     };
   }
-  if (lost.length === 0) return undefined;
+  if (lost.length === 0) return isSet(is) && !isSet(was) ? becomesSet : undefined;
   return {
     effect: 'twoSteps',
     what: `loses ${lost.join(', ')}`,
@@ -109,8 +120,10 @@ function difference(was: ShownField, is: ShownField): Difference | undefined {
   };
 }
 
-function kindOf({ types }: ShownField): string {
+function kindOf(field: ShownField): string {
+  const { types } = field;
   const type = types.get('') ?? '';
+  if (isSet(field)) return `a set of ${type.replace(/[[\]!]/g, '')}`;
   if (type === 'JSON') return types.has('Filter') ? 'a map with any keys' : 'any JSON';
   return types.has('Increment') && !types.has('Input') ? 'a counter' : type;
 }

@@ -7,10 +7,11 @@ import {
   getNamedType,
   isEnumType,
   isInputObjectType,
+  isListType,
   isObjectType,
 } from 'graphql';
 import { otherName } from '../../definitions/api-names.ts';
-import { derivedNames, genericRootFields, idField, nestedType, rootFields } from '../../definitions/names.ts';
+import { derivedNames, genericRootFields, idField, idsField, nestedType, rootFields } from '../../definitions/names.ts';
 
 export interface ShownCollection {
   /** The root field that reads many documents. */
@@ -29,7 +30,7 @@ export interface ShownField {
 }
 
 /** The types that are generated from the fields of a collection, or of a map in it. */
-const endings = ['', 'Input', 'Increment', 'Filter', 'Order'];
+const endings = ['', 'Input', 'Increment', 'Add', 'Filter', 'Order'];
 
 /** Custom queries, mutations and subscriptions are shown like fields of a collection: `Mutation.checkout`. */
 export function collectionsIn(schema: GraphQLSchema): readonly ShownCollection[] {
@@ -74,7 +75,9 @@ function* fieldsOf(
 ): Generator<readonly [string, ShownField]> {
   const fields = type.getFields();
   const idsOfReferences = new Set(
-    Object.values(fields).flatMap((field) => (isNode(getNamedType(field.type)) ? [idField(field.name)] : [])),
+    Object.values(fields).flatMap((field) =>
+      isNode(getNamedType(field.type)) ? [(isListType(field.type) ? idsField : idField)(field.name)] : [],
+    ),
   );
   for (const field of Object.values(fields)) {
     const { name } = field;

@@ -1,13 +1,15 @@
 /**
  * Looks for values in the documents of a running server that new definitions would show in another way, or not at all.
  */
+
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { fitsWhole } from '../../definitions/misfits.ts';
 import { memberAt } from '../../definitions/required.ts';
-import { definedFields } from '../../definitions/values.ts';
+import { definedFields, setPaths } from '../../definitions/values.ts';
 import { objectFromJson } from '../../replica/values/json.ts';
 import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
-import { isValueObject, type ValueObject } from '../../replica/values/value.ts';
+import { distinct } from '../../replica/values/sets.ts';
+import { equalValues, isValueObject, type ValueObject } from '../../replica/values/value.ts';
 import { parseExactly } from '../client/exact-json.ts';
 import { reportProgress } from '../client/progress.ts';
 import type { Server } from '../client/server.ts';
@@ -65,8 +67,18 @@ const questionsAbout = (definition: Pick<CollectionDefinition, 'fields' | 'requi
   ...definedFields(definition).map(
     ({ path, field }): Question => ({
       path,
-      what: 'with another kind of value, which clients see as null',
+      what: `with another kind of value, which clients ${field.kind === 'setOf' ? 'do not see' : 'see as null'}`,
       holds: (document) => !fitsWhole(field, memberAt(document, path) ?? null),
+    }),
+  ),
+  ...setPaths(definition).map(
+    (path): Question => ({
+      path,
+      what: 'with a list that has duplicates or another order, which clients see sorted and without them',
+      holds(document) {
+        const value = memberAt(document, path);
+        return Array.isArray(value) && !equalValues(value, distinct(value));
+      },
     }),
   ),
   ...(definition.required ?? []).map(

@@ -1,5 +1,7 @@
 /** The fields of a collection, as a running server tells them. */
+
 import { z } from 'zod';
+import { distinct, isMember, memberOfKey } from '../../replica/values/sets.ts';
 import { isRecord, type Server } from './server.ts';
 
 export interface Field {
@@ -65,3 +67,18 @@ export function withoutCounters(field: Field, value: unknown): unknown {
     }),
   );
 }
+
+/** A value of the generic API, with a list in the place of each set. What is no set stays as it is. */
+export function withSetsAsLists(field: Field | undefined, value: unknown): unknown {
+  if (!isRecord(value)) return value;
+  if (field?.kind === 'map')
+    return Object.fromEntries(
+      Object.entries(value).map(([key, member]) => [key, withSetsAsLists(memberOf(field, key), member)]),
+    );
+  if (field?.kind !== 'setOf') return value;
+  const members = Object.keys(value).map((key) => (value[key] === true ? memberOfKey(key) : undefined));
+  return members.every(isMember) ? distinct(members) : value;
+}
+
+export const hasSets = (field: Field | undefined): boolean =>
+  field?.kind === 'setOf' || Object.values(field?.fields ?? {}).some(hasSets);

@@ -75,11 +75,14 @@ async function write(
 ): Promise<Exported> {
   using report = reportProgress(1);
   let last: Exported = { documents: 0, attachments: 0 };
-  const pages = exportCollection(server, collection, stopped, (exported, total) => {
+  const onPage = (exported: Exported, total: number) => {
     last = exported;
     report.update(total === 0 ? 1 : exported.documents / total, exported.documents);
-  });
-  const warn = (message: string) => report.say(`warning: ${message}`);
-  await pipeline(format === 'csv' ? asCsv(pages, await definitionOf(server, collection, warn)) : pages, target);
+  };
+  // JSON needs no definition: an import reads a set as it is stored, too.
+  const warn = (message: string) => format === 'csv' && report.say(`warning: ${message}`);
+  const definition = await definitionOf(server, collection, warn);
+  const pages = exportCollection(server, collection, stopped, onPage, definition);
+  await pipeline(format === 'csv' ? asCsv(pages, definition) : pages, target);
   return last;
 }

@@ -2,6 +2,7 @@
 
 import { limits } from '../../common/limits.ts';
 import { stringifyExactly } from '../client/exact-json.ts';
+import { type Field, hasSets, withSetsAsLists } from '../client/fields.ts';
 import { isRecord, notUnderstood, pageOf, type Server } from '../client/server.ts';
 
 export interface Exported {
@@ -37,20 +38,24 @@ export async function collectionsOf(server: Server): Promise<readonly string[]> 
  * Each page is read at one version, not older than that of the page before; each document is as it was when its page
  * was read.
  * @param onPage called with the progress so far and the total number of documents
+ * @param definition with it, sets are lists; without it, as they are stored
  */
 export async function* exportCollection(
   server: Server,
   collection: string,
   stopped: AbortSignal,
   onPage: (exported: Exported, total: number) => void,
+  definition?: Field,
 ): AsyncGenerator<string> {
+  const isConverted = hasSets(definition);
   let exported: Exported = { documents: 0, attachments: 0 };
+  const shown = (value: unknown) => (isConverted ? withSetsAsLists(definition, value) : value);
   let first = 50;
   let after: string | undefined;
   do {
     const page = pageOf(await server.ask(pageQuery, { collection, first, after }));
     stopped.throwIfAborted();
-    const text = page.nodes.map(({ value }) => `${stringifyExactly(value)}\n`).join('');
+    const text = page.nodes.map(({ value }) => `${stringifyExactly(shown(value))}\n`).join('');
     yield text;
     const named = text.match(/\{"\$attachment":/g)?.length ?? 0;
     exported = { documents: exported.documents + page.nodes.length, attachments: exported.attachments + named };

@@ -33,7 +33,9 @@ function read(value: unknown, field: Field | undefined, notation: Notation): unk
     return spelled ?? value;
   }
   if (Array.isArray(value))
-    return value.map((item) => read(item, field?.kind === 'list' ? field.of : undefined, notation));
+    return value.map((item) =>
+      read(item, field?.kind === 'list' || field?.kind === 'setOf' ? field.of : undefined, notation),
+    );
   if (!isRecord(value)) return value;
   const keys = Object.keys(value);
   const [first = ''] = keys;

@@ -18,6 +18,7 @@ import { type PushedRow, Remote, type RemoteOptions } from './remote.ts';
 import { type Progress, Synchronization } from './synchronization.ts';
 
 export { Connection, type ConnectionOptions } from '../connection/connection.ts';
+export { membersOf, type StoredSet, withMembers, withoutMembers } from '../connection/sets.ts';
 
 export interface TidelineReplicationOptions extends Omit<RemoteOptions, 'name'> {
   /** Its primary key is `_id`. */

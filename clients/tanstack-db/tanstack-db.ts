@@ -14,6 +14,7 @@ import type { Identified } from './write.ts';
 
 export { Connection, type ConnectionOptions } from '../connection/connection.ts';
 export { RequestError } from '../connection/request-error.ts';
+export { membersOf, type StoredSet, withMembers, withoutMembers } from '../connection/sets.ts';
 export type { RefusedRow } from './reports.ts';
 export type { Filter } from './selection.ts';
 

@@ -95,6 +95,13 @@ export function valueAt(state: DocumentState, path: Path): Value | undefined {
   return shownValue(node);
 }
 
+/** Like valueAt, if a list is shown. It does not build the value of a map to find that it is none. */
+export function listAt(state: DocumentState, path: Path): readonly Value[] | undefined {
+  const node = path.reduce<DocumentNode | undefined>((above, key) => above?.map?.get(key), state.root);
+  const value = node !== undefined && shownType(node) === 'MAP' ? undefined : valueAt(state, path);
+  return Array.isArray(value) ? value : undefined;
+}
+
 /** The member of a value stored whole. @param from the place in the path of the first key below the value */
 function memberAt(whole: Value | undefined, path: Path, from: number): Value | undefined {
   let value = whole;

@@ -1,16 +1,20 @@
 /** Resolvers of a defined collection's aggregates, translated into those of the generic API. */
+
 import type { GraphQLResolveInfo } from 'graphql';
 import type { CollectionDefinition, FieldDefinition } from '../../definitions/definitions.ts';
-import { sortedPath } from '../../definitions/field-comparison.ts';
+import { innermostKind, sortedPath } from '../../definitions/field-comparison.ts';
 import { shownNames } from '../../definitions/names.ts';
-import { fieldAt, fitsField } from '../../definitions/values.ts';
+import { fieldAt, fitsField, hasItems } from '../../definitions/values.ts';
 import type { MaybePromise, Steps } from '../../replica/environment/turns.ts';
 import type { Computation, Group, GroupingDefinition } from '../../replica/query/aggregates/grouping.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
+import { membersPath } from '../../replica/query/members.ts';
+import type { Path } from '../../replica/values/keypath.ts';
 import type { Value } from '../../replica/values/value.ts';
 import {
   type AggregateQuery,
   type AggregateShape,
+  checkGroupPaths,
   grouped,
   type LiveAggregateShape,
   openLiveAggregate,
@@ -36,8 +40,14 @@ export const isNumeric = ({ kind }: FieldDefinition): boolean => numericKinds.in
 /** Whether sums of a field are decimals, as a float would round them. */
 export const isExact = ({ kind }: FieldDefinition): boolean => exactKinds.includes(kind);
 
-/** Whether documents can be grouped by a field. */
-export const isGroupable = ({ kind }: FieldDefinition): boolean => groupKinds.includes(kind);
+/** Whether documents can be grouped by a field, or by the members of a set or a list. */
+export const isGroupable = (field: FieldDefinition): boolean => groupKinds.includes(groupedValue(field).kind);
+
+/** What the key of a group has of a field. */
+export const groupedValue = (field: FieldDefinition): FieldDefinition => (hasItems(field) ? field.of : field);
+
+const groupPath = (name: string, field: FieldDefinition | undefined): Path =>
+  sortedPath(hasItems(field) ? membersPath([name]) : [name], innermostKind(field));
 
 export interface TypedAggregateArguments extends SearchArgument {
   readonly where?: TypedInput | null | undefined;
@@ -64,7 +74,9 @@ export function typedAggregates(definition: CollectionDefinition) {
     filter,
     first: checkPageSize(first, 'first'),
     definition: {
-      groupBy: Array.from(new Set(groupBy), (name) => sortedPath([name], fieldAt(definition.fields, name)?.kind)),
+      groupBy: checkGroupPaths(
+        Array.from(new Set(groupBy), (name) => groupPath(name, fieldAt(definition.fields, name))),
+      ),
       compute: computationsIn(definition, info, lists),
     },
   });
@@ -130,7 +142,7 @@ export const typedGroups = (groups: readonly Group[], definition: GroupingDefini
 /** The value that the documents of a group have in a field; null if they are not grouped by it. */
 export function keyField(name: string, field: FieldDefinition, { group, definition }: TypedGroup) {
   const value = group.key[definition.groupBy.findIndex(([key]) => key === name)] ?? null;
-  return typeof value !== 'object' && fitsField(field, value) ? value : null;
+  return typeof value !== 'object' && fitsField(groupedValue(field), value) ? value : null;
 }
 
 /** The numbers that a group has in a field. */

@@ -4,6 +4,7 @@ import type { GraphQLResolveInfo } from 'graphql';
 import { type Find, type JoinedDefinition, JoinedLiveQuery } from '../../access/joined-live.ts';
 import { limits } from '../../common/limits.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
+import { refersTo } from '../../definitions/reference-paths.ts';
 import type { MaybePromise, Steps } from '../../replica/environment/turns.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import type { LiveQueryDefinition } from '../../replica/query/live/result-change.ts';
@@ -81,7 +82,7 @@ export function typedReads(definition: CollectionDefinition) {
       context: Context,
       info: GraphQLResolveInfo,
     ): MaybePromise<Connection> {
-      return context.turns.run(pageBy({ kind: 'eq', path, value: id }, args, context, info));
+      return context.turns.run(pageBy(refersTo(path, id), args, context, info));
     },
 
     async live(

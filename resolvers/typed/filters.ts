@@ -11,9 +11,10 @@ import type {
   ReferenceDefinition,
   ReverseReference,
 } from '../../definitions/definitions.ts';
-import { fieldComparison, ignoringCase, sortedPath } from '../../definitions/field-comparison.ts';
+import { fieldComparison, ignoringCase, queriedPath, sortedPath } from '../../definitions/field-comparison.ts';
 import { referenceShownBy, storedKey } from '../../definitions/names.ts';
-import { fieldAt } from '../../definitions/values.ts';
+import { idsIn } from '../../definitions/reference-paths.ts';
+import { fieldAt, hasItems } from '../../definitions/values.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
 import { fieldReader } from '../../replica/query/filters/fields.ts';
 import type { Comparison, Filter } from '../../replica/query/filters/filter.ts';
@@ -120,10 +121,13 @@ function* fieldFilter(
   if (field === undefined && reverse !== undefined) return yield* reverseFilter(reverse, conditions, place);
   if (field?.kind === 'mapOf') return memberComparisons(field.of, conditions, place);
   const shown = field ?? fieldAt(fields, referenceShownBy(fields, name) ?? name);
-  return comparisons(shown?.kind === 'list' ? shown.of : shown, conditions, place);
+  return comparisons(hasItems(shown) ? shown.of : shown, conditions, {
+    ...place,
+    path: queriedPath(place.path, shown),
+  });
 }
 
-/** @param field the field, the items of a list, or the reference whose id is compared */
+/** @param field the field, the items of a list or a set, or the reference whose id is compared */
 const comparisons = (field: FieldDefinition | undefined, { mode, ...conditions }: TypedInput, place: Place): Filter[] =>
   Object.entries(conditions).map(([kind, operand]) => {
     const argument = `${place.argument}.${kind}`;
@@ -163,8 +167,8 @@ function* reverseFilter({ collection, path }: ReverseReference, conditions: Type
   const read = fieldReader(path);
   const filters: Filter[] = [];
   for (const [kind, condition] of Object.entries(conditions)) {
-    const ids = new Set((yield* matchesBehind(collection, condition, within(place, kind))).map(read));
-    const values = [...ids].filter((id) => typeof id === 'string');
+    const matches = yield* matchesBehind(collection, condition, within(place, kind));
+    const values = [...new Set(matches.flatMap((match) => idsIn(path, read(match))))];
     const some: Filter = { kind: 'in', path: ['_id'], values };
     filters.push(kind === 'none' ? { kind: 'not', filter: some } : some);
   }

@@ -6,6 +6,8 @@ import { storedKey } from '../../definitions/names.ts';
 import { fieldAt } from '../../definitions/values.ts';
 import type { UpdateOperation } from '../../replica/crdt/writes.ts';
 import type { Path } from '../../replica/values/keypath.ts';
+import type { HasDocument } from '../document-names.ts';
+import { type MemberChange, memberOperations, takesChange } from '../member-operations.ts';
 import { checkFinite } from '../update-operations.ts';
 import { isTypedInput, type TypedInput } from './filters.ts';
 
@@ -57,4 +59,24 @@ export function incrementOperations(
     if (typeof by !== 'number') throw new BadUserInputError(place, 'null is not a number to add: leave it out');
     return [{ kind: 'increment', path, by: checkFinite(by, place) } as const];
   });
+}
+
+/** @throws {BadUserInputError} */
+export function typedMemberOperations(
+  change: MemberChange,
+  fields: FieldDefinitions,
+  input: TypedInput,
+  has: HasDocument,
+): readonly UpdateOperation[] {
+  const within = (defined: FieldDefinitions, given: TypedInput, argument: string, above: Path): UpdateOperation[] =>
+    Object.entries(given).flatMap(([name, members]) => {
+      // Only custom resolvers give undefined members.
+      if (members === undefined) return [];
+      const key = storedKey(defined, name);
+      const [field, path, place] = [fieldAt(defined, key), [...above, key], `${argument}.${name}`];
+      if (field?.kind === 'map' && isTypedInput(members)) return within(field.fields, members, place, path);
+      if (takesChange(change, field)) return memberOperations(change, { path, field }, members, place, has);
+      throw new BadUserInputError(place, 'names no members of a set: leave it out');
+    });
+  return within(fields, input, change, []);
 }

@@ -57,7 +57,7 @@ const memberOf = (map: ValueObject, key: string): Value | undefined => (Object.h
 /** References and attachments are ids. */
 function shownTo(field: FieldDefinition, stored: Value | undefined): unknown {
   const value = readStored(field, stored ?? null) ?? null;
-  if (value === null) return field.kind === 'counter' ? 0 : null;
+  if (value === null) return field.kind === 'counter' ? 0 : field.kind === 'setOf' ? [] : null;
   if (value instanceof AttachmentToken) return value.id;
   if (field.kind === 'json') return jsonFromValue(value);
   if (field.kind === 'list') return Array.isArray(value) ? value.map((item: Value) => shownTo(field.of, item)) : null;

@@ -35,7 +35,7 @@ export function shownValue(
   document: StoredDocument,
   context: Context,
 ): unknown {
-  if (stored === undefined) return field.kind === 'counter' ? 0 : null;
+  if (stored === undefined) return field.kind === 'counter' ? 0 : field.kind === 'setOf' ? [] : null;
   const value = readStored(field, stored) ?? null;
   if (value === null) return null;
   switch (field.kind) {
@@ -50,8 +50,13 @@ export function shownValue(
     case 'reference':
       return typeof value === 'string' ? documentOf(field.to, value, context) : null;
     case 'list':
-      if (Array.isArray(value)) context.memory.retain(value.length * memoryOf.scalar);
-      return Array.isArray(value) ? value.map((item: Value) => shownValue(field.of, item, document, context)) : null;
+    case 'setOf': {
+      if (!Array.isArray(value)) return null;
+      context.memory.retain(value.length * memoryOf.scalar);
+      const items = value.map((item: Value) => shownValue(field.of, item, document, context));
+      // D26. A set of references shows the documents that exist, and that the reader sees.
+      return field.kind === 'setOf' ? items.filter((item) => item !== null) : items;
+    }
     case 'map':
       return { document, map: value };
     default:

@@ -11,7 +11,7 @@ import { converted } from '../../replica/environment/turns.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
 import type { Context } from '../context.ts';
-import { checkName, writableId } from '../document-names.ts';
+import { checkName, hasIn, writableId } from '../document-names.ts';
 import type { TypedDocument } from '../nodes.ts';
 import {
   checkDefined,
@@ -28,13 +28,15 @@ import {
   upsertOf,
 } from '../writes.ts';
 import { isTypedInput, type TypedInput } from './filters.ts';
-import { incrementOperations, typedJson } from './inputs.ts';
+import { incrementOperations, typedJson, typedMemberOperations } from './inputs.ts';
 import { selectingFilter, type TypedSelection } from './selecting-filter.ts';
 
 export interface TypedChanges {
   readonly set?: TypedInput | null | undefined;
   readonly increment?: TypedInput | null | undefined;
   readonly remove?: readonly string[] | null | undefined;
+  readonly add?: TypedInput | null | undefined;
+  readonly discard?: TypedInput | null | undefined;
 }
 
 export interface TypedUpsertManyArguments {
@@ -110,8 +112,15 @@ export function checkChanges(definition: CollectionDefinition, args: TypedChange
     ...removals(definition, args.remove ?? [], json, context),
     ...replacements(definition, json, context),
     ...incrementOperations(definition.fields, args.increment ?? {}, 'increment'),
+    ...(args.discard ? typedMemberOperations('discard', definition.fields, args.discard, hasIn(context.reader)) : []),
+    ...(args.add ? typedMemberOperations('add', definition.fields, args.add, hasIn(context.reader)) : []),
   ];
-  const argumentOf = (path: Path) => (Object.hasOwn(json, path[0] ?? '') ? `set.${formatKeypath(path)}` : 'remove');
+  const added = Object.keys(args.add ?? {}).map((name) => storedKey(definition.fields, name));
+  const argumentOf = (path: Path) => {
+    const [key = ''] = path;
+    if (added.includes(key)) return `add.${formatKeypath(path)}`;
+    return Object.hasOwn(json, key) ? `set.${formatKeypath(path)}` : 'remove';
+  };
   return updaterOf(context, definition.name, operations, attachments, argumentOf);
 }
 

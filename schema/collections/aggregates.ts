@@ -2,6 +2,7 @@
 import type { CollectionDefinition, FieldDefinition } from '../../definitions/definitions.ts';
 import { shownNames } from '../../definitions/names.ts';
 import {
+  groupedValue,
   isExact,
   isGroupable,
   isNumeric,
@@ -84,7 +85,7 @@ function addGroup(builder: Builder, definition: CollectionDefinition, groupable:
               named(groupable).map(({ name, deprecated, key, field }) => [
                 name,
                 t.field({
-                  type: types.valueType(field),
+                  type: types.valueType(groupedValue(field)),
                   nullable: true,
                   description: fieldDescription(field),
                   deprecationReason: deprecated,

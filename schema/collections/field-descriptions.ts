@@ -18,6 +18,7 @@ const byKind: Readonly<Record<FieldDefinition['kind'], string>> = {
   counter: 'A counter: `increment` alone changes it; 0 where it was never written.',
   attachment: 'An uploaded file.',
   list: 'A list, written and merged as one value.',
+  setOf: 'A set, as a sorted list: `add` and `discard` change single members; empty where it was never written.',
   map: 'Fields that merge one by one.',
   mapOf: 'Values by key, which merge key by key.',
 };

@@ -1,11 +1,14 @@
 /**
- * Adds the input types of a collection: documents, filters, orders and increments. Omits a map's type that would have
- * no fields.
+ * Adds the input types of a collection: documents, filters, orders, increments and members. Omits a map's type that
+ * would have no fields.
  */
+
 import type { InputRefShape } from '@pothos/core';
 import { type ComparedType, testsOf, typesByKind } from '../../definitions/comparisons.ts';
 import type { CollectionDefinition, FieldDefinition } from '../../definitions/definitions.ts';
 import { idField, nestedType, shownNames } from '../../definitions/names.ts';
+import { hasItems } from '../../definitions/values.ts';
+import { type MemberChange, takesChange } from '../../resolvers/member-operations.ts';
 import { filterDescriptions } from '../builder/arguments.ts';
 import type { Builder, InputFields } from '../builder/builder.ts';
 import { fieldDescription } from './field-descriptions.ts';
@@ -101,7 +104,8 @@ function valueType(
         fieldDescription(field),
         documentFields(builder, nested, field.fields, types),
       );
-    case 'list': {
+    case 'list':
+    case 'setOf': {
       const item = valueType(builder, field.of, nested, types);
       return item && ((t) => t.listRef(item(t)));
     }
@@ -165,7 +169,7 @@ const withIdFields = (fields: Fields): Fields =>
   );
 
 const filterDescription = (field: FieldDefinition, name: string): string =>
-  field.kind === 'list' ? `Tests the items of the list ${name}.` : `Compares ${name}.`;
+  hasItems(field) ? `Tests the items of the ${field.kind === 'list' ? 'list' : 'set'} ${name}.` : `Compares ${name}.`;
 
 /** Adds `PersonOrder`. */
 export function addOrder(builder: Builder, { name, type, fields }: CollectionDefinition, types: SharedTypes): void {
@@ -185,7 +189,7 @@ const orderFields = (builder: Builder, type: string, fields: Fields): readonly I
     if (field.kind === 'map') {
       return mapInput(builder, `${nested}Order`, 'One field.', orderFields(builder, nested, field.fields), true);
     }
-    return field.kind !== 'list' && testsOf(field) !== undefined ? () => 'Direction' : undefined;
+    return !hasItems(field) && testsOf(field) !== undefined ? () => 'Direction' : undefined;
   });
 
 const orderDescription = (_: FieldDefinition, name: string): string => `Sorts by ${name}.`;
@@ -207,3 +211,30 @@ const incrementFields = (builder: Builder, type: string, fields: Fields): readon
 
 const incrementDescription = (field: FieldDefinition, name: string): string =>
   field.kind === 'map' ? `Counters within ${name}.` : `The number to add to ${name}; it may be negative.`;
+
+const membersDescriptions: Readonly<Record<MemberChange, string>> = {
+  add: 'Sets, with the members to add. An addition wins over a concurrent `discard`.',
+  discard: 'Sets and maps with any keys, with the members or keys to take out.',
+};
+
+/** Adds `PersonAdd` or `PersonDiscard`; undefined if no field takes that change. */
+export function documentMembers(
+  builder: Builder,
+  definition: CollectionDefinition,
+  change: MemberChange,
+  types: SharedTypes,
+) {
+  const inputOf = (type: string, fields: Fields): (() => InputRefShape<NonNullable<unknown>>) | undefined => {
+    const own = inputFields(type, fields, membersDescription, (field, nested) => {
+      if (field.kind === 'map') return inputOf(nested, field.fields);
+      if (!takesChange(change, field)) return undefined;
+      return field.kind === 'mapOf' ? (t) => t.listRef('String') : valueType(builder, field, nested, types);
+    });
+    if (own.length === 0) return undefined;
+    return mapInput(builder, types.takeName(nestedType(type, change)), membersDescriptions[change], own);
+  };
+  return inputOf(definition.type, definition.fields)?.();
+}
+
+const membersDescription = ({ kind }: FieldDefinition, name: string): string =>
+  kind === 'map' ? `Within ${name}.` : `${kind === 'mapOf' ? 'Keys' : 'Members'} of ${name}.`;

@@ -6,7 +6,7 @@ import { typedWrites } from '../../resolvers/typed/writes.ts';
 import { allArgument, argumentDescriptions, documentIdArgument, strategyArgument } from '../builder/arguments.ts';
 import type { Builder } from '../builder/builder.ts';
 import type { FieldEnum } from './document.ts';
-import { documentIncrement, documentInput } from './inputs.ts';
+import { documentIncrement, documentInput, documentMembers } from './inputs.ts';
 import type { CollectionTypes, SharedTypes } from './shared-types.ts';
 
 export function addMutations(
@@ -20,6 +20,8 @@ export function addMutations(
   const writes = typedWrites(definition);
   const input = documentInput(builder, definition, types);
   const increment = documentIncrement(builder, definition);
+  const add = documentMembers(builder, definition, 'add', types);
+  const discard = documentMembers(builder, definition, 'discard', types);
   const payload = addPayload(builder, definition, document);
   const payloadOfMany = addManyPayload(builder, definition, types.of(name));
 
@@ -32,6 +34,8 @@ export function addMutations(
       set: t.arg({ type: input, description: 'Fields and their new values.' }),
       ...(increment && { increment: t.arg({ type: increment, description: 'Counters and what to add to them.' }) }),
       remove: t.arg({ type: [fieldEnum], description: 'Fields to remove.' }),
+      ...(add && { add: t.arg({ type: add, description: 'Members to add to sets.' }) }),
+      ...(discard && { discard: t.arg({ type: discard, description: 'Members or keys to take out.' }) }),
     };
     const selection = {
       where: t.arg({ type: filter, required: true, description: argumentDescriptions.whereOfMany }),

@@ -1,8 +1,10 @@
 /** Output types of defined fields. */
+
 import type { FieldMap, OutputRefShape } from '@pothos/core';
 import { type ComparedType, typesByKind } from '../../definitions/comparisons.ts';
 import type { FieldDefinition } from '../../definitions/definitions.ts';
-import { idField, nestedType, shownNames } from '../../definitions/names.ts';
+import { idField, idsField, nestedType, shownNames } from '../../definitions/names.ts';
+import { hasItems, referenceIn } from '../../definitions/values.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { Value } from '../../replica/values/value.ts';
 import type { Context } from '../../resolvers/context.ts';
@@ -54,12 +56,25 @@ export function exposeFields<Parent extends { readonly document: StoredDocument 
     const shown = { ...options, type: type(t), description: fieldDescription(field) };
     const resolve = (parent: Parent, _args: unknown, context: Context) =>
       shownValue(field, read(parent, key), parent.document, context);
-    if (field.kind !== 'reference') return [[name, t.field({ ...shown, resolve })]] as const;
+    if (referenceIn(field) === undefined) return [[name, t.field({ ...shown, resolve })]] as const;
     const value = t.field({
       ...shown,
       extensions: readsOthers,
       resolve: (parent, args, context, info) => resolve(parent, args, contextAt(context, info)),
     });
+    if (field.kind === 'setOf') {
+      const ids: FieldDefinition = { kind: 'setOf', of: { kind: 'id' } };
+      const ofIds = t.field({
+        ...options,
+        type: listsOf('ID', ids, t),
+        description: `The \`_id\`s in \`${name}\`, whether or not their documents exist.`,
+        resolve: (parent, _args, context) => shownValue(ids, read(parent, key), parent.document, context),
+      });
+      return [
+        [name, value],
+        [idsField(name), ofIds],
+      ] as const;
+    }
     const id = t.id({
       ...options,
       description: `The \`_id\` in \`${name}\`, whether or not its document exists.`,
@@ -86,6 +101,7 @@ function namedType(builder: Builder, nested: string, field: FieldDefinition, typ
     case 'attachment':
       return 'Attachment';
     case 'list':
+    case 'setOf':
       return namedType(builder, nested, field.of, types);
     case 'map': {
       const fields = outputFields(builder, nested, field.fields, types);
@@ -101,7 +117,5 @@ function namedType(builder: Builder, nested: string, field: FieldDefinition, typ
 
 function listsOf(named: NamedType, field: FieldDefinition, t: { listRef: ObjectFields<object>['listRef'] }): NamedType {
   // The item may be null: this replica may not know the attachment yet.
-  return field.kind === 'list'
-    ? t.listRef(listsOf(named, field.of, t), { nullable: field.of.kind === 'attachment' })
-    : named;
+  return hasItems(field) ? t.listRef(listsOf(named, field.of, t), { nullable: field.of.kind === 'attachment' }) : named;
 }

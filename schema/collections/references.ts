@@ -1,7 +1,9 @@
 /** The fields of a document that list the documents that refer to it. */
+
 import type { FieldMap } from '@pothos/core';
 import { invariant } from '../../common/invariant.ts';
 import type { CollectionDefinition, Definitions } from '../../definitions/definitions.ts';
+import { storedPath } from '../../replica/query/filters/fields.ts';
 import type { TypedDocument } from '../../resolvers/nodes.ts';
 import { contextAt, readsOthers } from '../../resolvers/recording.ts';
 import { typedReads } from '../../resolvers/typed/documents.ts';
@@ -33,7 +35,7 @@ export const reverseFields = (
       const { pageOf } = typedReads(definition);
       const field = t.field({
         type: types.of(collection).connection,
-        description: `The documents of \`${collection}\` that refer to this one by \`${path.join('.')}\`, page by page.`,
+        description: `The documents of \`${collection}\` that refer to this one by \`${storedPath(path).join('.')}\`, page by page.`,
         args: { ...queryArguments(t.arg, types.of(collection)), ...pageArguments(t.arg) },
         extensions: readsOthers,
         resolve: ({ document }, args, context, info) => pageOf(path, document.id, args, contextAt(context, info), info),

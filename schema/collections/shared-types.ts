@@ -2,6 +2,7 @@
  * GraphQL types that several collections use: those of each collection, which others may refer to, filters of single
  * values, and enumerations.
  */
+
 import type { EnumRef, InputFieldMap, InputRefShape } from '@pothos/core';
 import { invariant } from '../../common/invariant.ts';
 import type { ApiNames } from '../../definitions/api-names.ts';
@@ -14,6 +15,7 @@ import {
 } from '../../definitions/comparisons.ts';
 import type { CollectionDefinition, EnumerationDefinition, FieldDefinition } from '../../definitions/definitions.ts';
 import { filterType, listFilterType, mapFilterType } from '../../definitions/names.ts';
+import { hasItems } from '../../definitions/values.ts';
 import type { Connection } from '../../resolvers/documents.ts';
 import type { TypedDocument } from '../../resolvers/nodes.ts';
 import type { TypedInput } from '../../resolvers/typed/filters.ts';
@@ -81,6 +83,7 @@ export type CollectionTypes = ReturnType<typeof typesOf>;
 
 export class SharedTypes {
   readonly #builder: Builder;
+  readonly #names: ApiNames;
   readonly #collections: ReadonlyMap<string, CollectionTypes>;
   readonly #filters: Readonly<Record<ComparedType, Filters>>;
   /** Of maps whose values cannot be compared. */
@@ -91,6 +94,7 @@ export class SharedTypes {
   /** @param builtIn adds the filters of built-in types, `builder` all else */
   constructor(builder: Builder, builtIn: Builder, collections: readonly CollectionDefinition[], names: ApiNames) {
     this.#builder = builder;
+    this.#names = names;
     this.#collections = new Map(
       collections.map((definition) => [definition.name, typesOf(builder, definition, names)]),
     );
@@ -121,6 +125,11 @@ export class SharedTypes {
     return types;
   }
 
+  /** The name for a type that only some collections have. It yields to the names of definitions. */
+  takeName(wanted: string): string {
+    return this.#names.takeType(wanted);
+  }
+
   enumeration(definition: EnumerationDefinition): Enumeration {
     return this.#enumerationOf(definition).type;
   }
@@ -135,7 +144,8 @@ export class SharedTypes {
   /** The filter of a field; undefined if its values cannot be compared. */
   filterOf(field: FieldDefinition): FilterRef | undefined {
     if (field.kind === 'mapOf') return this.#filtersOf(field.of)?.map ?? this.#mapOfJson;
-    if (field.kind === 'list') return this.#filtersOf(field.of)?.list;
+    if (field.kind === 'setOf' && field.of.kind === 'reference') return this.#filters.ID.list;
+    if (hasItems(field)) return this.#filtersOf(field.of)?.list;
     return this.#filtersOf(field)?.value;
   }
 

@@ -63,6 +63,13 @@ export function addWriting(builder: Builder): void {
       attachment: t.id({ required: true, description: 'The `id` of an attachment.' }),
     }),
   });
+  const MembersOperation = builder.inputType('MembersOperation', {
+    description: 'Changes members of a field that is defined as a set.',
+    fields: (t) => ({
+      path: t.string({ required: true, description: keypathDescription }),
+      value: t.field({ type: ['JSON'], required: true, description: 'The members.' }),
+    }),
+  });
   builder.inputType('UpdateOperation', {
     description: 'One step of an update: exactly one of these.',
     isOneOf: true,
@@ -72,6 +79,8 @@ export function addWriting(builder: Builder): void {
       replaceWithCounter: t.field({ type: ReplaceWithCounterOperation, description: 'Turns a number into a counter.' }),
       increment: t.field({ type: IncrementOperation, description: 'Adds to a counter.' }),
       setAttachment: t.field({ type: SetAttachmentOperation, description: 'Stores an attachment.' }),
+      add: t.field({ type: MembersOperation, description: 'Adds members to a set.' }),
+      discard: t.field({ type: MembersOperation, description: 'Takes members out of a set, or keys out of a mapOf.' }),
     }),
   });
 

@@ -1,7 +1,9 @@
 /** Examples for GraphiQL that read, write and watch a collection of the user's definitions. */
+
 import type { CollectionDefinition, FieldDefinition, FieldDefinitions } from '../../definitions/definitions.ts';
 import { capitalised, idField, singularField } from '../../definitions/names.ts';
 import { failureOf } from '../../definitions/value-checks.ts';
+import { hasItems } from '../../definitions/values.ts';
 import type { Value } from '../../replica/values/value.ts';
 import type { Example } from './examples.ts';
 
@@ -76,7 +78,7 @@ const selectionOf = (fields: FieldDefinitions): readonly string[] =>
     .slice(0, shownFields);
 
 const isLeaf = (field: FieldDefinition): boolean =>
-  field.kind === 'list'
+  hasItems(field)
     ? field.of.kind !== 'reference' && isLeaf(field.of)
     : field.kind !== 'map' && field.kind !== 'attachment';
 
@@ -102,6 +104,7 @@ function literalOf(field: FieldDefinition): string | undefined {
     case 'mapOf':
       return '{}';
     case 'list':
+    case 'setOf':
       return '[]';
     case 'enumeration':
       return field.values[0];
@@ -115,7 +118,9 @@ function literalOf(field: FieldDefinition): string | undefined {
 }
 
 /** A made-up reference or attachment would lead nowhere. */
-const samples: Readonly<Record<Exclude<FieldDefinition['kind'], 'map' | 'mapOf' | 'list' | 'enumeration'>, Value[]>> = {
+const samples: Readonly<
+  Record<Exclude<FieldDefinition['kind'], 'map' | 'mapOf' | 'list' | 'setOf' | 'enumeration'>, Value[]>
+> = {
   string: ['Hello', 'ada@example.com', 'https://example.com', 'Hello from Tideline, how are you today?', 'Hi', 'A'],
   id: ['first'],
   int: [1],

@@ -1,19 +1,26 @@
 /**
  * Turns what RxDB pushes, two states of a document, into commands that write only what differs between them: changes of
- * other fields merge, and a counter gets the difference of its two numbers.
+ * other fields merge, a counter gets the difference of its two numbers, and a set that of its members.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
 import { LongNumber } from '../../replica/values/long-number.ts';
+import { memberOfKey } from '../../replica/values/sets.ts';
 import type { Command, Operation, PushedRow } from './requests.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
-type IsCounter = (path: Path) => boolean;
+
+/** The fields whose changes are more than a new value. */
+export interface Kinds {
+  isCounter(path: Path): boolean;
+  isSet(path: Path): boolean;
+}
 
 interface Difference {
   /** The fields with new values, to be merged into the document. */
   readonly changed: Fields;
-  /** What cannot be merged: removed fields, and counters. */
+  /** What cannot be merged: removed fields, counters, and the members of sets. */
   readonly operations: readonly Operation[];
 }
 
@@ -22,12 +29,14 @@ type State = PushedRow['newDocumentState'];
 export function commandsFor(
   collection: string,
   { assumedMasterState: before, newDocumentState: after }: PushedRow,
-  isCounter: IsCounter,
+  kinds: Kinds,
 ): readonly Command[] {
   const id = after._id;
   const wasThere = before != null && before._deleted !== true;
   if (after._deleted === true) return wasThere ? [{ method: 'remove', collection, id }] : [];
-  const { changed, operations } = difference(wasThere ? fieldsOf(before) : {}, fieldsOf(after), [], isCounter);
+  // The rule of creation must see the members of a new document's sets.
+  const known = wasThere ? kinds : { ...kinds, isSet: () => false };
+  const { changed, operations } = difference(wasThere ? fieldsOf(before) : {}, fieldsOf(after), [], known);
   const upsert: Command = { method: 'upsert', collection, id, value: changed };
   const update: Command = { method: 'update', collection, id, value: [...operations] };
   if (!wasThere) return operations.length > 0 ? [upsert, update] : [upsert];
@@ -48,7 +57,7 @@ const isMap = (value: unknown): value is Fields =>
   !isNumber(value) &&
   !/^\$/.test(Object.keys(value)[0] ?? '');
 
-function difference(before: Fields, after: Fields, path: Path, isCounter: IsCounter): Difference {
+function difference(before: Fields, after: Fields, path: Path, kinds: Kinds): Difference {
   const changed: Record<string, unknown> = {};
   const operations: Operation[] = [];
   for (const key of Object.keys(before)) {
@@ -58,14 +67,36 @@ function difference(before: Fields, after: Fields, path: Path, isCounter: IsCoun
     const at = [...path, key];
     const former = Object.hasOwn(before, key) ? before[key] : undefined;
     if (isDeepStrictEqual(former, value)) continue;
-    if (isNumber(value) && isCounter(at)) {
+    const members = kinds.isSet(at) ? memberChanges(former, value, formatKeypath(at)) : undefined;
+    if (members !== undefined) operations.push(...members);
+    else if (kinds.isSet(at)) changed[key] = value;
+    else if (isNumber(value) && kinds.isCounter(at)) {
       const counted = isNumber(former) ? Number(former) : 0;
       operations.push({ method: 'increment', path: formatKeypath(at), value: Number(value) - counted });
     } else if (isMap(value)) {
-      const inside = difference(isMap(former) ? former : {}, value, at, isCounter);
+      const inside = difference(isMap(former) ? former : {}, value, at, kinds);
       operations.push(...inside.operations);
       if (!isMap(former) || Object.keys(inside.changed).length > 0) changed[key] = inside.changed;
     } else changed[key] = value;
   }
   return { changed, operations };
+}
+
+/** Undefined if the new value is empty or no set: an upsert then stores it, or says what is wrong with it. */
+function memberChanges(before: unknown, after: unknown, path: string): readonly Operation[] | undefined {
+  const [was, is] = [membersIn(before), membersIn(after)];
+  if (is === undefined || (was === undefined && is.size === 0)) return undefined;
+  const changes = [
+    { method: 'discard', path, value: [...(was ?? [])].filter((member) => !is.has(member)) },
+    { method: 'add', path, value: [...is].filter((member) => !was?.has(member)) },
+  ] as const;
+  return changes.flatMap((change) => (change.value.length === 0 ? [] : { ...change, value: [...change.value] }));
+}
+
+/** Of a list, or of a set as it is stored, where `false` takes a member out. */
+function membersIn(set: unknown): ReadonlySet<unknown> | undefined {
+  if (Array.isArray(set)) return new Set(set);
+  if (!isMap(set) || Object.values(set).some((has) => typeof has !== 'boolean')) return undefined;
+  const members = Object.keys(set).flatMap((key) => (set[key] ? [memberOfKey(key)] : []));
+  return members.includes(undefined) ? undefined : new Set(members);
 }

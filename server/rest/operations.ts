@@ -70,7 +70,9 @@ function updateOperation(step: Step): object {
   const { path } = step;
   switch (step.method) {
     case 'set':
-      return { set: { path, value: step.value } };
+    case 'add':
+    case 'discard':
+      return { [step.method]: { path, value: step.value } };
     case 'increment':
       return { increment: { path, by: step.value } };
     default:
@@ -102,7 +104,7 @@ export function errorOfCommand(error: GraphQLError): GraphQLError {
   const member = argument
     .replace(/^([a-z]+)\d+/i, '$1')
     .replace(/^(document|operations)\b/, 'value')
-    .replace(/^(value\.\d+)\.(?:set|remove|increment|replaceWithCounter)\b/, '$1')
+    .replace(/^(value\.\d+)\.(?:set|remove|increment|replaceWithCounter|add|discard)\b/, '$1')
     .replace(/^(value\.\d+)\.by\b/, '$1.value');
   const problem = message.startsWith(`${argument}: `) ? message.slice(argument.length + 2) : message;
   const named = `${command}.${member}`;

@@ -2,11 +2,13 @@
  * The endpoint from which RxDB replicates a collection: `pull` continues from a checkpoint, `push` writes what changed
  * in one transaction, and `stream` tells when there is something to pull.
  */
+
 import { z } from 'zod';
 import type { Definitions } from '../../definitions/definitions.ts';
+import { fieldBelow, rootOf } from '../../definitions/values.ts';
 import { formatKeypath, parseKeypath } from '../../replica/values/keypath.ts';
 import { clientError } from '../operation/graphql-errors.ts';
-import { commandsFor } from './difference.ts';
+import { commandsFor, type Kinds } from './difference.ts';
 import type { PostEndpoint } from './endpoint.ts';
 import { commandOf, type GraphQLOperation, mutationOf } from './operations.ts';
 import { checked, filterSchema, pulledSchema, pullSchema, pushedSchema, pushSchema } from './requests.ts';
@@ -59,13 +61,13 @@ export const push = (definitions: Definitions): PostEndpoint => ({
   operationFor(body, collection) {
     const { rows, counters = [] } = checked(pushSchema, body);
     const named = new Set(counters.map((path, index) => formatKeypath(parseKeypath(path, `counters.${index}`))));
-    const commands = rows.map((row) =>
-      commandsFor(
-        collection,
-        row,
-        (path) => definitions.isCounter(collection, path) || (named.size > 0 && named.has(formatKeypath(path))),
-      ),
-    );
+    const root = rootOf(definitions.get(collection));
+    const kinds: Kinds = {
+      isCounter: (path) =>
+        definitions.isCounter(collection, path) || (named.size > 0 && named.has(formatKeypath(path))),
+      isSet: (path) => fieldBelow(root, path)?.kind === 'setOf',
+    };
+    const commands = rows.map((row) => commandsFor(collection, row, kinds));
     const rowOf = commands.flatMap((ofRow, index) => ofRow.map(() => index));
     return {
       ...mutationOf(commands.flat()),

@@ -18,6 +18,7 @@ const json = z.unknown().meta({ description: 'Any JSON value.' });
 const isNumber = (value: unknown): value is number | LongNumber =>
   Number.isFinite(value) || value instanceof LongNumber;
 const amount = z.unknown().refine(isNumber, 'must be a number').meta({ type: 'number' });
+const members = z.array(json).meta({ description: 'Members of a set. `discard` also takes keys of a mapOf.' });
 const keypath = z.string().meta({ description: 'A keypath, such as `address.city`.', examples: ['address.city'] });
 const collection = z.string().meta({ description: 'The name of a collection.', examples: ['countries'] });
 const id = z.string().meta({ description: 'The `_id` of a document.', examples: ['ISL'] });
@@ -34,6 +35,8 @@ const operationSchema = z
     z.strictObject({ method: z.literal('remove'), path: keypath }),
     z.strictObject({ method: z.literal('increment'), path: keypath, value: amount }),
     z.strictObject({ method: z.literal('replaceWithCounter'), path: keypath }),
+    z.strictObject({ method: z.literal('add'), path: keypath, value: members }),
+    z.strictObject({ method: z.literal('discard'), path: keypath, value: members }),
   ])
   .meta({ description: 'A change of one field.' })
   .register(components, { id: 'Operation' });

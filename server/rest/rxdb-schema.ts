@@ -21,6 +21,8 @@ function schemaOf(field: FieldDefinition): object {
       return orNull('object');
     case 'list':
       return orNull('array', { items: schemaOf(field.of) });
+    case 'setOf':
+      return orNull('object', { additionalProperties: { type: 'boolean' } });
     case 'map':
       return orNull('object', { properties: schemasOf(field.fields) });
     case 'mapOf':

@@ -171,7 +171,7 @@ function disposable(replica: Replica, closeAdapters: () => Promise<void>): OpenR
 const noCounters = () => false;
 
 export async function upsert(
-  { replica }: OpenReplica,
+  { replica }: Pick<OpenReplica, 'replica'>,
   collection: string,
   document: { readonly _id: string; readonly [key: string]: unknown },
   strategy: WriteStrategy = 'MERGE',

@@ -62,6 +62,7 @@ export function valueOfCell(field: Field, cell: string, notation: Notation): unk
     case 'mapOf':
       return jsonOfCell(field, cell, notation);
     case 'list':
+    case 'setOf':
       return /^\s*\[/.test(cell)
         ? jsonOfCell(field, cell, notation)
         : listOfCell(field.of ?? guessed.text, textOfCell(cell), notation);

@@ -14,7 +14,7 @@ import { alikeEntries, type IndexRanges } from '../plans/index-ranges.ts';
 import { matchesBy } from '../plans/matching.ts';
 import type { Planner } from '../plans/planner.ts';
 import { plannerFor } from '../plans/searching-planner.ts';
-import { Grouping, type GroupingDefinition, readPaths } from './grouping.ts';
+import { Grouping, type GroupingDefinition, isByMembers, readPaths } from './grouping.ts';
 
 export interface GroupedQuery {
   readonly collection: string;
@@ -25,7 +25,7 @@ export interface GroupedQuery {
 export interface GroupingOptions {
   /** Whether documents will be removed from the groups. */
   readonly mayShrink: boolean;
-  /** Is called after each batch, and may throw. */
+  /** Is called before each pause, and may throw. */
   readonly check: (grouping: Grouping, documentsRead: number) => void;
 }
 
@@ -47,14 +47,17 @@ export function* groupMatches(
   }
   const grouping = new Grouping(definition, options.mayShrink);
   const atOnce = Math.ceil(computationsAtOnce / (1 + definition.compute.length));
-  let read = 0;
+  let placed = 0;
   for (const documents of matchesBy(planner, search, paths)) {
     for (const document of documents) {
-      grouping.add(document);
-      read += 1;
-      if (read % atOnce === 0) yield;
+      placed += grouping.add(document);
+      if (placed < atOnce) continue;
+      placed = 0;
+      // A batch of large sets would make millions of groups.
+      options.check(grouping, grouping.documents);
+      yield;
     }
-    options.check(grouping, read);
+    options.check(grouping, grouping.documents);
     yield;
   }
   return { grouping, isFromKeys: false };
@@ -63,7 +66,7 @@ export function* groupMatches(
 /** A key does not tell how a decimal is spelt, and extremes that may shrink keep a value for each document. */
 const mayUseKeys = (definition: GroupingDefinition, mayShrink: boolean): boolean =>
   definition.compute.every(({ kind }) => !mayShrink && (kind === 'min' || kind === 'max')) &&
-  readPaths(definition).every((path) => formAt(path) !== 'decimal' && !isIdPath(path));
+  readPaths(definition).every((path) => formAt(path) !== 'decimal' && !isIdPath(path) && !isByMembers(path));
 
 /** Undefined if a key does not tell the values of its documents. */
 function* groupKeys(

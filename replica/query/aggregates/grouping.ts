@@ -2,13 +2,16 @@
  * Aggregates of documents by groups. docs/internals/live-queries.md.
  * L61. Aggregates do not depend on the order in which documents come and go.
  */
+
 import { BadUserInputError } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
 import { canonicalJson } from '../../values/canonical-json.ts';
+import { inForm } from '../../values/forms.ts';
 import { jsonFromValue } from '../../values/json.ts';
 import type { Path } from '../../values/keypath.ts';
 import { AttachmentToken, compareValues, isValueObject, type Value } from '../../values/value.ts';
-import { type FieldReader, fieldReader, formAt, valueReader } from '../filters/fields.ts';
+import { type FieldReader, fieldReader, formAt, valueReader, withoutForm } from '../filters/fields.ts';
+import { isMembersPath } from '../members.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { type Accumulator, accumulatorOf, type ComputationKind, type Retained } from './accumulators.ts';
 
@@ -21,7 +24,10 @@ export interface Computation {
 }
 
 export interface GroupingDefinition {
-  /** Without any, all documents are one group. */
+  /**
+   * Without any, all documents are one group.
+   * D23. At most one is a keypath of members. A document is in the group of each, or without any in that of null.
+   */
   readonly groupBy: readonly Path[];
   readonly compute: readonly Computation[];
 }
@@ -31,6 +37,8 @@ export const readPaths = ({ groupBy, compute }: GroupingDefinition): readonly Pa
   ...groupBy,
   ...compute.map(({ path }) => path),
 ];
+
+export const isByMembers = (path: Path): boolean => isMembersPath(withoutForm(path));
 
 export interface Group {
   /** The values at the keypaths of `groupBy`; null also if nothing is there. Of 9.5 and 9.50, it has the first. */
@@ -60,6 +68,13 @@ interface Spelling {
   readonly count: number;
 }
 
+/** One of the groups that a document is in. */
+interface Placement {
+  readonly rank: readonly Value[];
+  /** Undefined if ranks are the keys. */
+  readonly key: readonly Value[] | undefined;
+}
+
 interface OpenGroup {
   readonly rank: readonly Value[];
   /** The keys that its documents have, by their text. Empty unless the groups are by a value in a form. */
@@ -74,9 +89,12 @@ export class Grouping {
   readonly #ranks: readonly FieldReader[];
   /** Undefined if ranks are the keys. */
   readonly #keys: readonly FieldReader[] | undefined;
+  /** The place of the keypath of members; -1 if there is none. */
+  readonly #several: number;
   readonly #computations: readonly { readonly read: FieldReader; readonly begin: () => Accumulator }[];
   readonly #groups = new Map<string, OpenGroup>();
   readonly #retained: Retained = { bytes: 0 };
+  #documents = 0;
 
   /** @param mayShrink whether documents will be removed */
   constructor(definition: GroupingDefinition, mayShrink: boolean) {
@@ -86,6 +104,7 @@ export class Grouping {
     const retained = mayShrink ? this.#retained : undefined;
     this.#ranks = groupBy.map(fieldReader);
     this.#keys = groupBy.some(formAt) ? groupBy.map(valueReader) : undefined;
+    this.#several = groupBy.findIndex(isByMembers);
     this.#computations = compute.map(({ kind, path, isDecimal = false }) => ({
       read: valueReader(path),
       begin: () => accumulatorOf(kind, { isDecimal, retained }),
@@ -96,20 +115,31 @@ export class Grouping {
     return this.#groups.size;
   }
 
+  /** Each counts once, in however many groups it is. */
+  get documents(): number {
+    return this.#documents;
+  }
+
   /** An estimate of the memory that the groups take. */
   get bytes(): number {
     return this.#retained.bytes;
   }
 
-  /** The name of the document's group: equal for equal keys. */
-  nameOf(document: StoredDocument): string {
-    return textOf(valuesOf(this.#ranks, document));
+  /** The names of the document's groups: equal for equal keys. */
+  namesOf(document: StoredDocument): readonly string[] {
+    return this.#placementsOf(document).map(({ rank }) => textOf(rank));
   }
 
-  add(document: StoredDocument): void {
-    const group = this.#opened(valuesOf(this.#ranks, document));
-    this.#count(group, this.#keys && valuesOf(this.#keys, document), 1);
-    this.#eachValue(group, document, (accumulator, value) => accumulator.add(value));
+  /** @returns the number of its groups */
+  add(document: StoredDocument): number {
+    const placements = this.#placementsOf(document);
+    for (const { rank, key } of placements) {
+      const group = this.#opened(rank);
+      this.#count(group, key, 1);
+      this.#eachValue(group, document, (accumulator, value) => accumulator.add(value));
+    }
+    this.#documents += 1;
+    return placements.length;
   }
 
   /**
@@ -120,6 +150,7 @@ export class Grouping {
     const rank = this.#ranks.map((_, place) => values[place] ?? null);
     const group = this.#opened(rank);
     this.#count(group, this.#keys && rank, count);
+    this.#documents += count;
     for (const [place, accumulator] of group.accumulators.entries()) {
       const value = values[rank.length + place];
       if (value !== undefined && value !== null) accumulator.add(value);
@@ -128,14 +159,17 @@ export class Grouping {
 
   /** Takes out a document that was added. */
   remove(document: StoredDocument): void {
-    const name = this.nameOf(document);
-    const group = this.#groups.get(name);
-    if (group === undefined) return;
-    this.#count(group, this.#keys && valuesOf(this.#keys, document), -1);
-    this.#eachValue(group, document, (accumulator, value) => accumulator.remove(value));
-    if (group.count > 0) return;
-    this.#groups.delete(name);
-    this.#retained.bytes -= this.#bytesOf(name);
+    this.#documents -= 1;
+    for (const { rank, key } of this.#placementsOf(document)) {
+      const name = textOf(rank);
+      const group = this.#groups.get(name);
+      if (group === undefined) continue;
+      this.#count(group, key, -1);
+      this.#eachValue(group, document, (accumulator, value) => accumulator.remove(value));
+      if (group.count > 0) continue;
+      this.#groups.delete(name);
+      this.#retained.bytes -= this.#bytesOf(name);
+    }
   }
 
   get(name: string): Group | undefined {
@@ -156,11 +190,31 @@ export class Grouping {
   copy(): Grouping {
     const copy = new Grouping(this.#definition, this.#mayShrink);
     copy.#retained.bytes = this.#retained.bytes;
+    copy.#documents = this.#documents;
     for (const [name, group] of this.#groups) {
       const accumulators = group.accumulators.map((one) => one.copy(copy.#retained));
       copy.#groups.set(name, { ...group, spellings: new Map(group.spellings), accumulators });
     }
     return copy;
+  }
+
+  #placementsOf(document: StoredDocument): readonly Placement[] {
+    const rank = valuesOf(this.#ranks, document);
+    const key = this.#keys && valuesOf(this.#keys, document);
+    const place = this.#several;
+    if (place < 0) return [{ rank, key }];
+    const form = formAt(this.#definition.groupBy[place] ?? []);
+    const ranks = membersIn(rank[place]);
+    const members = key ? membersIn(key[place]) : ranks;
+    // A list may have one value in two spellings.
+    const byName = new Map<string, Placement>();
+    for (const [at, member] of members.entries()) {
+      const ofMember = rank.with(place, ranks[at] ?? null);
+      const name = textOf(ofMember);
+      const shown = (form && inForm(form, member)) ?? member;
+      if (!byName.has(name)) byName.set(name, { rank: ofMember, key: key?.with(place, shown) });
+    }
+    return [...byName.values()];
   }
 
   #bytesOf(name: string): number {
@@ -205,6 +259,9 @@ export class Grouping {
 
 const valuesOf = (readers: readonly FieldReader[], document: StoredDocument): readonly Value[] =>
   readers.map((read) => read(document) ?? null);
+
+const membersIn = (value: Value | undefined): readonly Value[] =>
+  Array.isArray(value) && value.length > 0 ? value : [null];
 
 /** Equal for equal keys, although a whole number may be a float or a bigint. */
 function textOf(key: readonly Value[]): string {

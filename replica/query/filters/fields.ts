@@ -4,6 +4,7 @@ import { valueAt } from '../../crdt/document.ts';
 import { type Form, forms, inForm, sortKey } from '../../values/forms.ts';
 import type { Path } from '../../values/keypath.ts';
 import { AttachmentToken, type Value } from '../../values/value.ts';
+import { isMembersPath, readAt, withoutMembers } from '../members.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { isSearchPath, relevanceReader } from '../text/search.ts';
 import { mergeTestAt } from './merge-paths.ts';
@@ -25,7 +26,9 @@ export const pathAs = (path: Path, form: Form): Path => [...path, endOf(form)];
 export const formAt = (path: Path): Form | undefined => formsByEnd.get(path.at(-1) ?? '');
 
 /** The keypath at which a document stores what is read at a path. */
-export const storedPath = (path: Path): Path => (formAt(path) === undefined ? path : path.slice(0, -1));
+export const storedPath = (path: Path): Path => withoutMembers(withoutForm(path));
+
+export const withoutForm = (path: Path): Path => (formAt(path) === undefined ? path : path.slice(0, -1));
 
 export const fieldReader = (path: Path): FieldReader => readerOf(path, sortKey);
 
@@ -37,9 +40,10 @@ function readerOf(path: Path, convert: (form: Form, value: Value) => Value): Fie
   if (isSearchPath(path)) return relevanceReader(path);
   const test = mergeTestAt(path);
   if (test !== undefined) return (document) => test(document.state);
+  if (isMembersPath(path)) return (document) => readAt(document.state, path);
   const form = formAt(path);
   if (form === undefined) return (document) => valueAt(document.state, path);
-  const read = fieldReader(storedPath(path));
+  const read = fieldReader(withoutForm(path));
   return (document) => {
     const value = read(document);
     return value === undefined ? undefined : convert(form, value);

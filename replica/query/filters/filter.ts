@@ -5,10 +5,12 @@
  * L7. `gt`, `gte`, `lt`, `lte` hold within one type only; numbers are one type, and integers of any size compare
  *      exactly.
  */
+
 import { isRemnant, rivalStates } from '../../crdt/unsettled.ts';
 import { partitionPoint } from '../../values/binary-search.ts';
 import type { Path } from '../../values/keypath.ts';
 import { compareValues, equalValues, type Value } from '../../values/value.ts';
+import { isMembersPath, memberTest } from '../members.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { fieldReader, valueType } from './fields.ts';
 
@@ -70,6 +72,11 @@ function compileWith(filter: Filter, ifMissing: IfMissing): Predicate {
       return (document) => (read(document) === undefined ? (ifMissing ?? !value) : value);
     }
     default: {
+      if (filter.kind === 'contains' && isMembersPath(filter.path)) {
+        // D22. A remnant has only some members of its sets, so one that it lacks counts as a missing field (R1).
+        const has = memberTest(filter.path, filter.value);
+        return ({ state }) => ifMissing === true || has(state);
+      }
       const read = fieldReader(filter.path);
       const test = filter.kind === 'passes' ? filter.test : compileComparison(filter);
       return (document) => {

@@ -1,8 +1,10 @@
 /** The kinds of field that an index can have, and the keys that a document has in each. */
+
 import { namedAttachments } from '../../crdt/attachments.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import type { Path } from '../../values/keypath.ts';
-import { compareValues, isValueObject, sortStrings, type Value } from '../../values/value.ts';
+import { distinct } from '../../values/sets.ts';
+import { isValueObject, sortStrings, type Value } from '../../values/value.ts';
 import { fieldReader } from '../filters/fields.ts';
 import type { Key } from '../filters/key-set.ts';
 import { mergeTestAt } from '../filters/merge-paths.ts';
@@ -62,8 +64,3 @@ const attachments: KeyReader = {
   keysOf: ({ state }) => distinct(namedAttachments(state)),
   mayDiffer: (before, after) => namedAttachments(before, after).length + namedAttachments(after, before).length > 0,
 };
-
-function distinct(keys: readonly Key[]): readonly Key[] {
-  if (keys.length < 2) return keys;
-  return keys.toSorted(compareValues).filter((key, at, all) => at === 0 || compareValues(all[at - 1], key) !== 0);
-}

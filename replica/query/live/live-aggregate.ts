@@ -118,8 +118,8 @@ export class LiveAggregate implements LiveQuery<Groups, GroupsChange> {
     const former = new Map<string, Group | undefined>();
     const move = (document: StoredDocument | undefined, how: 'add' | 'remove') => {
       if (document === undefined || !this.#isMatch(document)) return;
-      const name = this.#grouping.nameOf(document);
-      if (!former.has(name)) former.set(name, this.#grouping.get(name));
+      for (const name of this.#grouping.namesOf(document))
+        if (!former.has(name)) former.set(name, this.#grouping.get(name));
       this.#grouping[how](document);
     };
     for (const change of changes) {
@@ -158,8 +158,7 @@ export class LiveAggregate implements LiveQuery<Groups, GroupsChange> {
     new LiveAggregate(this.#definition, grouping, sorted).apply(asChanges(documents, 'before'));
     const aggregate = new LiveAggregate({ ...this.#definition, filter }, grouping, sorted);
     aggregate.apply(asChanges(documents, 'after'));
-    const matches = groupsIn(aggregate.result).reduce((sum, { count }) => sum + count, 0);
-    checkMatches(this.#definition, matches);
+    checkMatches(this.#definition, grouping.documents);
     checkSize(aggregate.result);
     return aggregate;
   }

@@ -6,12 +6,13 @@
  *      documents, and would reorder live results at every write. The fields of the words count first, then whether the
  *      last word is whole, then how often the words occur.
  */
+
 import { limits } from '../../../common/limits.ts';
 import { memoized } from '../../../common/memoized.ts';
-import { valueAt } from '../../crdt/document.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import { formatKeypath, type Path, parseKeypath } from '../../values/keypath.ts';
 import { isValueObject } from '../../values/value.ts';
+import { readAt } from '../members.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { readingsOf, wordsOf } from './words.ts';
 
@@ -71,9 +72,9 @@ function relevanceOf(found: readonly (readonly string[])[], words: readonly stri
   return relevance;
 }
 
-/** The words of a string, or of the strings in a list or a map. */
+/** The words of a string, or of the strings in a list, a set or a map. */
 export function wordsAt(state: DocumentState, path: Path): string[] {
-  const value = valueAt(state, path);
+  const value = readAt(state, path);
   if (typeof value === 'string') return wordsOf(value);
   const members: readonly unknown[] = isValueObject(value) ? Object.values(value) : Array.isArray(value) ? value : [];
   return members.flatMap((member) => (typeof member === 'string' ? wordsOf(member) : []));
