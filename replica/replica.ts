@@ -3,6 +3,7 @@
 import type { ChangesPage, ChangesRequest } from './changes-page.ts';
 import type { RecordedResult, WireOperation } from './crdt/delta.ts';
 import type { Steps, Turns } from './environment/turns.ts';
+import type { Events } from './events.ts';
 import type { Past } from './past.ts';
 import type { Predicate } from './query/filters/filter.ts';
 import type { GroupsChange, LiveAggregateDefinition } from './query/live/live-aggregate.ts';
@@ -202,6 +203,9 @@ export interface Replica {
    * without a gap.
    */
   transactions(after: string | undefined, listener: TransactionListener): Disposable;
+
+  /** The events that the site stores for its sinks. @throws {StoreUnavailableError} before it is ready */
+  readonly events: Events;
 
   /** Stops accepting writes, finishes running work, and writes the clean mark. Idempotent. */
   close(): Promise<void>;

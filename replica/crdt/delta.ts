@@ -90,4 +90,6 @@ export interface Delta {
   readonly idempotency?: Idempotency | undefined;
   /** 16 hex digits: a hash of the principal who wrote. Undefined if nobody was signed in. */
   readonly author?: string | undefined;
+  /** O2. The subject of that principal, in a site that has sinks. */
+  readonly subject?: string | undefined;
 }

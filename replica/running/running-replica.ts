@@ -4,6 +4,7 @@ import { limits } from '../../common/limits.ts';
 import type { ChangesPage, ChangesRequest } from '../changes-page.ts';
 import { HybridClock, millisecondsOf } from '../crdt/clock.ts';
 import { type Steps, type Turns, turnsBy } from '../environment/turns.ts';
+import type { Events } from '../events.ts';
 import { SeenHistories } from '../history/contexts.ts';
 import { readableFormats } from '../log/formats.ts';
 import { newOrigin } from '../log/ids.ts';
@@ -245,6 +246,10 @@ class RunningReplica implements Replica {
     return readers.feed.open(after === undefined ? undefined : decodeToken(after, 'after'), listener);
   }
 
+  get events(): Events {
+    return this.#check().events;
+  }
+
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;
@@ -319,7 +324,7 @@ class RunningReplica implements Replica {
     this.#parts = putTogether({
       ...{ options: this.#options, timing: this.#timing, clock: this.#clock, link: this.#link },
       ...{ waiters: this.#waiters, statusWatch: this.#statusWatch, tableWriter: this.#tableWriter },
-      ...{ observer: participation, prefix, seen, origin, secret },
+      ...{ observer: participation, prefix, seen, origin, secret, replica: this, signal: this.#closes.signal },
       // P51. A claimed origin takes its next numbers from the clock, which may have been set back.
       lastNumber: origin === fresh ? 0 : Math.max(this.#clock.tick(), prefix.removed.newest),
     });

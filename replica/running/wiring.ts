@@ -4,6 +4,7 @@
  */
 import type { HybridClock } from '../crdt/clock.ts';
 import type { Origin } from '../crdt/version.ts';
+import { ReplicaEvents } from '../events/replica-events.ts';
 import type { SeenHistories } from '../history/contexts.ts';
 import { readableFormats } from '../log/formats.ts';
 import type { ReplicaTiming, RunningOptions } from '../options.ts';
@@ -12,6 +13,7 @@ import { Readers } from '../readers/readers.ts';
 import { Standing } from '../readers/standing.ts';
 import type { StatusWatch } from '../readers/status-watch.ts';
 import type { Waiters } from '../readers/waiters.ts';
+import type { Replica } from '../replica.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
 import { ReplicaState } from '../state/state.ts';
 import { Applier } from '../sync/applier.ts';
@@ -35,6 +37,7 @@ export interface Parts {
   readonly transactions: Transactions;
   readonly readers: Readers;
   readonly changes: Changes;
+  readonly events: ReplicaEvents;
   /** Undefined if the log stores document states itself. */
   readonly snapshotWriter: SnapshotWriter | undefined;
   /** The histories in which unsent transactions were made. */
@@ -56,11 +59,14 @@ export interface WiringOptions {
   readonly secret: string;
   /** The highest number of this origin that may be in use. */
   readonly lastNumber: number;
+  readonly replica: Replica;
+  /** Aborted once the replica is closed. */
+  readonly signal: AbortSignal;
 }
 
 export function putTogether(given: WiringOptions): Parts {
   const { options, timing, clock, waiters, statusWatch, tableWriter, link, observer, prefix, seen } = given;
-  const { origin, secret, lastNumber } = given;
+  const { origin, secret, lastNumber, replica, signal } = given;
   const { log, snapshots, journal, logger, timers, turns, random, reads = readableFormats } = options;
   const { viewMilliseconds, retryMilliseconds, contextMilliseconds, appliedDocuments } = timing;
 
@@ -85,6 +91,8 @@ export function putTogether(given: WiringOptions): Parts {
 
   const standing = new Standing(state, link);
   const changes = new Changes(state, standing, random);
+  const events = new ReplicaEvents({ replica, state, timers, logger, signal });
+  state.watch(events);
   const { snapshotMinimumBytes: minimumBytes, leaseMilliseconds, chunkKeepMilliseconds, chunkDocuments } = timing;
   const snapshotWriter =
     snapshots &&
@@ -94,6 +102,6 @@ export function putTogether(given: WiringOptions): Parts {
     });
   return {
     ...{ state, standing, unsent, applier, follower, outbox, transactions },
-    ...{ readers, changes, snapshotWriter, seen },
+    ...{ readers, changes, events, snapshotWriter, seen },
   };
 }

@@ -4,3 +4,9 @@
 export const systemPrefix = '__';
 
 export const isSystemCollection = (name: string): boolean => name.startsWith(systemPrefix);
+
+export const sinksCollection = '__sinks';
+export const eventsCollection = '__events';
+
+/** No transaction writes these: each replica derives them from the log. They have no indexes, and no list has them. */
+export const isDerivedCollection = (name: string): boolean => name === eventsCollection || name === sinksCollection;

@@ -25,6 +25,9 @@ export function replicaOf(state: ReplicaState, live: LiveQueries): Replica {
     get counters() {
       return missing();
     },
+    get events() {
+      return missing();
+    },
     get token() {
       return state.token;
     },

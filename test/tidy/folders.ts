@@ -48,6 +48,7 @@ export const folders: readonly Folder[] = [
   { path: 'replica/gossip/', packages: nothing },
   { path: 'replica/', packages: nothing },
   { path: 'replica/history/', ...inside },
+  { path: 'replica/events/', ...inside },
   { path: 'replica/state/indexes/', ...inside },
   { path: 'replica/state/prefix/', ...inside },
   { path: 'replica/state/', ...inside },

@@ -20,6 +20,7 @@ import {
 import { type IndexedPath, KeptIndex, type SortedIndex } from '../../query/indexes/sorted-index.ts';
 import { type StoredDocument, storedDocument } from '../../query/stored-document.ts';
 import type { DocumentTable } from '../../table/table.ts';
+import { isDerivedCollection } from '../../values/collections.ts';
 import type { Path } from '../../values/keypath.ts';
 import { FieldHistories, historyShape } from './field-histories.ts';
 import type { IndexDraft } from './index-draft.ts';
@@ -79,7 +80,7 @@ export class PrefixIndexes {
       else if (historyShape(index.shape.path)) this.histories.load(index);
       else this.#load(index);
     }
-    const collections = new Set(table.collections());
+    const collections = new Set(table.collections().filter((name) => !isDerivedCollection(name)));
     for (const collection of this.#byCollection.keys()) {
       // They may lack an index that definitions ask for.
       if (collection !== everything && !collections.has(collection)) this.#end(collection);

@@ -14,6 +14,7 @@ import type { IndexOption } from '../../query/indexes/index-shape.ts';
 import { ifMatch } from '../../query/indexes/scan.ts';
 import { type StoredDocument, storedDocument } from '../../query/stored-document.ts';
 import type { DocumentTable, RecordsByDocument } from '../../table/table.ts';
+import { isDerivedCollection } from '../../values/collections.ts';
 import { compareStrings, sortStrings } from '../../values/value.ts';
 import { PrefixIndexes } from '../indexes/prefix-indexes.ts';
 import { DocumentMap } from './document-map.ts';
@@ -174,10 +175,12 @@ export class PrefixDocuments implements States {
     }
   }
 
-  /** All collections, in their order. @param records those of the table that count */
+  /** All collections but the derived ones, in their order. @param records those of the table that count */
   collections(records: RecordsByDocument<unknown> = this.table): readonly string[] {
     const collections = [records.collections(), this.#changed.collections(), this.#given.collections()];
-    return sortStrings([...new Set(collections.flatMap((names) => [...names]))]);
+    return sortStrings([...new Set(collections.flatMap((names) => [...names]))]).filter(
+      (name) => !isDerivedCollection(name),
+    );
   }
 
   /**
@@ -198,7 +201,7 @@ export class PrefixDocuments implements States {
    */
   put(collection: string, id: string, state: DocumentState | undefined): DocumentState | undefined {
     const before = this.peek(collection, id);
-    this.indexes.change({ collection, id, state }, before);
+    if (!isDerivedCollection(collection)) this.indexes.change({ collection, id, state }, before);
     this.set(collection, id, state);
     return before;
   }

@@ -7,6 +7,7 @@ import type { DocumentState } from '../../crdt/document-node.ts';
 import type { Ancestry, Head, Origin, Position, Writer } from '../../crdt/version.ts';
 import { DeltaWriter } from '../../crdt/writers.ts';
 import type { Steps } from '../../environment/turns.ts';
+import { StoredEvents } from '../../events/stored-events.ts';
 import { ancestryOf, LogHistory } from '../../history/closed-logs.ts';
 import { type AppliedHistory, KeptEntries } from '../../history/kept-entries.ts';
 import { KnownMarks } from '../../history/known-marks.ts';
@@ -101,6 +102,7 @@ export class Prefix implements Touched {
   readonly recent: RecentHistory;
   readonly removed: RemovedDocuments;
   readonly idempotencyKeys = new IdempotencyKeys();
+  readonly events: StoredEvents;
   /** Kept entries refer to it and may outlive the prefix, so it must not refer to documents. */
   readonly #applied: AppliedHistory;
   readonly #watchers = new Set<PrefixWatcher>();
@@ -119,6 +121,9 @@ export class Prefix implements Touched {
   ) {
     this.documents = documents;
     this.removed = new RemovedDocuments(documents);
+    this.events = new StoredEvents(documents, (record) => {
+      for (const watcher of this.#watchers) watcher.put(record, false);
+    });
     this.#skipped = skipped;
     this.#head = head;
     this.recent = new RecentHistory(head.position, limits.recentHistory);
@@ -295,6 +300,7 @@ export class Prefix implements Touched {
       if (!isVoid) this.recent.record(position, collection, id, before, bytes);
       for (const watcher of this.#watchers) watcher.put(record, before === undefined);
     }
+    if (!isVoid) this.events.apply(transaction);
     this.#setNumber(delta.origin, delta.number);
     return missing;
   }

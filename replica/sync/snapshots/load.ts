@@ -116,6 +116,7 @@ async function loadGeneration(
     await putAway(parts, prefix);
   }
   bursts.endAll();
+  await parts.turns.inBackground(prefix.events.loaded(labels.newest));
   await finishIndexes(parts, prefix);
   await follow(parts, prefix, name, labels, () => putAway(parts, prefix));
   // A chunk from after the log's end would show effects without their causes.

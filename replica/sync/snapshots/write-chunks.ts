@@ -71,7 +71,7 @@ export async function writeChunks(parts: ChunkParts): Promise<WrittenChunks | un
 
 /** Yields the contents of each chunk, as of the turn in which it is requested. */
 function* contentsOf(
-  { documents }: Prefix,
+  { documents, events }: Prefix,
   chunkDocuments: number,
   keys: readonly StoredKeyBlock[],
 ): Generator<Pick<Chunk, 'records' | 'removed' | 'keys' | 'end'>, void> {
@@ -91,6 +91,8 @@ function* contentsOf(
   yield { records, removed: gone, keys: keys.slice(0, keyBlocksAtOnce), end };
   for (let from = keyBlocksAtOnce; from < keys.length; from += keyBlocksAtOnce)
     yield { records: [], removed: [], keys: keys.slice(from, from + keyBlocksAtOnce), end };
+  // O3. They come last.
+  for (const records of events.chunks(chunkDocuments)) yield { records, removed: [], keys: [], end };
 }
 
 function recordsAfter(documents: PrefixDocuments, after: DocumentKey | undefined, chunkDocuments: number) {

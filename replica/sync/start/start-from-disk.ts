@@ -102,7 +102,7 @@ export async function loadKept(
     const { table, head, closedLogs, origins, skipped, documentFormat } = loaded;
     const documents = new PrefixDocuments(table, parts);
     // Without its index on `_id`, the start reads a collection to count it, and must not meet a damaged document then.
-    const isCounted = table.collections().every((name) => documents.indexes.get(name, ['_id']) !== undefined);
+    const isCounted = documents.collections().every((name) => documents.indexes.get(name, ['_id']) !== undefined);
     const didDecode = documentFormat === newestDocumentFormat && isCounted;
     if (!didDecode) await turns.inBackground(decodeDocuments(documents));
     if (!didDecode || !mayCheckLater) await turns.inBackground(documents.check());

@@ -1,0 +1,137 @@
+/**
+ * Events and the states of sinks, as documents of a prefix. So they reach the table, backups and snapshots as all
+ * documents do. docs/internals/events.md, section "Records".
+ */
+import { MalformedBytesError } from '../../common/errors.ts';
+import { invariant } from '../../common/invariant.ts';
+import { limits } from '../../common/limits.ts';
+import type { ChunkRecord } from '../codec/chunk-codec.ts';
+import type { WireOperation } from '../crdt/delta.ts';
+import { applyOperations, valueAt } from '../crdt/document.ts';
+import type { DocumentState } from '../crdt/document-node.ts';
+import { DraftWriter } from '../crdt/writers.ts';
+import type { DocumentRecord } from '../log/log.ts';
+import { eventsCollection, sinksCollection } from '../values/collections.ts';
+import type { Value } from '../values/value.ts';
+import { decodeSinkState, encodeSinkState } from './sink-codec.ts';
+import type { SinkState } from './sink-state.ts';
+
+/** The documents of a prefix, without their indexes. */
+export interface RecordDocuments {
+  peek(collection: string, id: string): DocumentState | undefined;
+  ids(collection: string): Iterable<string>;
+  set(collection: string, id: string, state: DocumentState | undefined): void;
+}
+
+export interface EventRecord {
+  /** Of the place after it. */
+  readonly chain: string;
+  /** The sink's clock when it was stored. Unlike the times of events, it never falls. */
+  readonly storedAt: number;
+  /** The encoded event. */
+  readonly text: string;
+}
+
+const path = ['record'];
+/** The records never merge, so one writer serves for all. */
+const writer = new DraftWriter('events', 1, 1);
+/** What a record takes beside its text. */
+const recordBytes = 100;
+const countDigits = 12;
+
+export const bytesOf = ({ text }: EventRecord): number => text.length + recordBytes;
+
+/** The ids of a sink's events sort as the events do. */
+const idOf = ({ birth }: SinkState, count: number): string =>
+  `${birth}${count.toString(16).padStart(countDigits, '0')}`;
+
+export class EventRecords {
+  readonly #documents: RecordDocuments;
+  readonly #changed: (record: DocumentRecord) => void;
+
+  constructor(documents: RecordDocuments, changed: (record: DocumentRecord) => void) {
+    this.#documents = documents;
+    this.#changed = changed;
+  }
+
+  /** @throws {MalformedBytesError} @throws {UnknownFormatError} */
+  sinks(): Map<string, SinkState> {
+    const sinks = new Map<string, SinkState>();
+    for (const name of this.#documents.ids(sinksCollection)) {
+      const state = this.#documents.peek(sinksCollection, name);
+      if (state) sinks.set(name, decodeSinkState(String(valueAt(state, path))));
+    }
+    return sinks;
+  }
+
+  setSink(name: string, sink: SinkState | undefined): void {
+    this.#set(sinksCollection, name, sink && sinkDocument(sink));
+  }
+
+  /** @param count that of the place after it @throws {MalformedBytesError} it is damaged or missing */
+  event(sink: SinkState, count: number): EventRecord {
+    const state = this.#documents.peek(eventsCollection, idOf(sink, count));
+    const value = state && valueAt(state, path);
+    const [chain, storedAt, text]: readonly Value[] = Array.isArray(value) ? value : [];
+    if (typeof chain === 'string' && typeof storedAt === 'number' && typeof text === 'string')
+      return { chain, storedAt, text };
+    throw new MalformedBytesError(`the event ${idOf(sink, count)} is damaged`);
+  }
+
+  setEvent(sink: SinkState, count: number, event: EventRecord | undefined): void {
+    this.#set(eventsCollection, idOf(sink, count), event && eventDocument(event));
+  }
+
+  /**
+   * O3. The records for the last chunks of a generation. Each list is made in the turn in which it is asked for. The
+   * last one has the states of the sinks; by then, all events that these have are in a list.
+   * @param sinks as they are at each moment
+   */
+  *chunks(sinks: ReadonlyMap<string, SinkState>, chunkDocuments: number): Generator<readonly ChunkRecord[]> {
+    const countsByBirth = new Map<string, number>();
+    for (let isFull = sinks.size > 0; isFull; ) {
+      const records: ChunkRecord[] = [];
+      let bytes = 0;
+      isFull = false;
+      for (const sink of sinks.values()) {
+        let count = Math.max(sink.oldest.count, countsByBirth.get(sink.birth) ?? 0);
+        while (count < sink.newest.count && !isFull) {
+          count += 1;
+          const event = this.event(sink, count);
+          records.push({ collection: eventsCollection, id: idOf(sink, count), state: eventDocument(event) });
+          bytes += bytesOf(event);
+          isFull = records.length >= chunkDocuments || bytes >= limits.chunkBytes;
+        }
+        countsByBirth.set(sink.birth, count);
+      }
+      if (!isFull)
+        for (const [id, sink] of sinks) records.push({ collection: sinksCollection, id, state: sinkDocument(sink) });
+      yield records;
+    }
+  }
+
+  /** Deletes the events that none of these sinks has. Yields after each one that it looks at. */
+  *keepOnly(sinks: readonly SinkState[]): Generator<undefined> {
+    const ranges = sinks.map((sink) => [idOf(sink, sink.oldest.count), idOf(sink, sink.newest.count)] as const);
+    for (const id of this.#documents.ids(eventsCollection)) {
+      if (!ranges.some(([after, upTo]) => id > after && id <= upTo)) this.#set(eventsCollection, id, undefined);
+      yield;
+    }
+  }
+
+  #set(collection: string, id: string, state: DocumentState | undefined): void {
+    this.#documents.set(collection, id, state);
+    this.#changed({ collection, id, state });
+  }
+}
+
+const sinkDocument = (sink: SinkState): DocumentState => documentOf(encodeSinkState(sink));
+
+const eventDocument = ({ chain, storedAt, text }: EventRecord): DocumentState => documentOf([chain, storedAt, text]);
+
+function documentOf(value: Value): DocumentState {
+  const operations: readonly WireOperation[] = [{ kind: 'assign', path, value, floors: [], isDefault: false }];
+  const state = applyOperations(undefined, operations, writer);
+  invariant(state !== undefined, 'an assignment leaves a document');
+  return state;
+}

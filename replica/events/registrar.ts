@@ -1,0 +1,101 @@
+/**
+ * Keeps the selections of this process registered, and drops what is too old.
+ * O13. A replica only adds and confirms its own selections. Others end by lapsing, so replicas with different
+ *      definitions never undo each other's.
+ */
+import { TidelineError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
+import type { Logger } from '../../common/logger.ts';
+import { Backoff, pause, type Timers } from '../environment/timers.ts';
+import type { SinkSelection } from '../events.ts';
+import type { Replica } from '../replica.ts';
+import { sendCommands } from './commands.ts';
+import { declarationOf, type SinkCommand, selectionOf } from './sink-state.ts';
+import type { StoredEvents } from './stored-events.ts';
+
+export interface RegistrarOptions {
+  readonly replica: Pick<Replica, 'begin' | 'commit' | 'status' | 'siteFormat'>;
+  readonly state: { readonly prefix: { readonly events: StoredEvents } };
+  readonly timers: Timers;
+  readonly logger: Logger;
+  /** Aborted once the replica is closed. */
+  readonly signal: AbortSignal;
+}
+
+const retryMilliseconds = [100, 2_000] as const;
+/** After an outage, the other replicas get so many rounds to confirm their selections. */
+const roundsOfGrace = 2;
+
+export class Registrar {
+  readonly #options: RegistrarOptions;
+  #own: readonly Extract<SinkCommand, { kind: 'declare' }>[] = [];
+  /** For so many rounds in a row, the replica was connected. */
+  #connectedRounds = 0;
+  #timer: Disposable | undefined;
+
+  constructor(options: RegistrarOptions) {
+    this.#options = options;
+    options.signal.addEventListener('abort', () => this.#timer?.[Symbol.dispose]());
+  }
+
+  async declare(selections: readonly SinkSelection[]): Promise<void> {
+    const { timers, logger, signal } = this.#options;
+    this.#own = selections.map((one) => ({ kind: 'declare', sink: one.name, selection: selectionOf(one) }));
+    const backoff = new Backoff(retryMilliseconds);
+    for (let told: string | undefined; !signal.aborted; await pause(timers, backoff.next())) {
+      const missing = this.#unconfirmed(Number.POSITIVE_INFINITY);
+      const problem = await this.#send(missing);
+      if (problem === undefined) break;
+      if (problem !== told)
+        logger.warn({ sinks: missing.map(({ sink }) => sink), problem }, 'waiting to register sinks');
+      told = problem;
+    }
+    // A process that is restarted all the time confirms, too.
+    void this.#round();
+  }
+
+  /** The own selections that the site lacks, or that nobody has confirmed for so long. */
+  #unconfirmed(milliseconds: number): readonly SinkCommand[] {
+    const { state, timers } = this.#options;
+    return this.#own.filter(({ sink, selection }) => {
+      const declaration = declarationOf(state.prefix.events.sinks.get(sink), selection);
+      return declaration === undefined || timers.now() - declaration.confirmedAt > milliseconds;
+    });
+  }
+
+  async #round(): Promise<void> {
+    const { replica, timers, logger, signal } = this.#options;
+    this.#connectedRounds = replica.status.connected ? this.#connectedRounds + 1 : 0;
+    try {
+      if (this.#connectedRounds > 0) while (await this.#upkeep());
+    } catch (error) {
+      logger.error({ err: error }, 'the upkeep of sinks failed');
+    }
+    this.#timer?.[Symbol.dispose]();
+    if (!signal.aborted) this.#timer = timers.after(limits.events.tidyMilliseconds, () => void this.#round());
+  }
+
+  /** @returns whether there may be more to drop */
+  async #upkeep(): Promise<boolean> {
+    const { state, timers, signal } = this.#options;
+    const { events } = state.prefix;
+    const sinks = this.#connectedRounds > roundsOfGrace ? [...events.sinks] : [];
+    const untidy = sinks.filter(([, sink]) => events.isUntidy(sink, timers.now()));
+    const tidy = untidy.map(([sink]): SinkCommand => ({ kind: 'tidy', sink }));
+    // A failure is not reported: the next round tries again.
+    await this.#send([...this.#unconfirmed(limits.events.confirmMilliseconds), ...tidy]);
+    return !signal.aborted && untidy.some(([name, { oldest }]) => events.sinks.get(name)?.oldest !== oldest);
+  }
+
+  /** @returns why the site cannot take them now; undefined if they are durable */
+  async #send(commands: readonly SinkCommand[]): Promise<string | undefined> {
+    if (commands.length === 0) return undefined;
+    try {
+      await sendCommands(this.#options.replica, commands);
+      return undefined;
+    } catch (error) {
+      if (error instanceof TidelineError) return error.message;
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,181 @@
+/**
+ * The sinks of a prefix, and their events: a transactional outbox that every replica derives from the log.
+ * O1. A sink stores from the transaction on that declares it. Without sinks, nothing is stored.
+ * O2. Each transaction that counts makes one event for each sink that selects one of its documents.
+ */
+import { isUndecodable } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
+import type { ChunkRecord } from '../codec/chunk-codec.ts';
+import { millisecondsOf } from '../crdt/clock.ts';
+import type { Delta } from '../crdt/delta.ts';
+import { documentExists } from '../crdt/document.ts';
+import type { DocumentState } from '../crdt/document-node.ts';
+import type { Position } from '../crdt/version.ts';
+import type { Steps } from '../environment/turns.ts';
+import type { DocumentRecord } from '../log/log.ts';
+import { isSystemCollection } from '../values/collections.ts';
+import { commandsIn } from './commands.ts';
+import { type AppliedChange, encodeEvent, nameOf } from './event-codec.ts';
+import { bytesOf, type EventRecord, EventRecords, type RecordDocuments } from './event-records.ts';
+import { type Place, placeAfter } from './place.ts';
+import {
+  declared,
+  greatest,
+  hasLapsed,
+  isPulled,
+  newSink,
+  type SinkCommand,
+  type SinkState,
+  selects,
+  storedCount,
+  wantsBefore,
+} from './sink-state.ts';
+
+/** A transaction of the log that counts. */
+interface Applied {
+  readonly delta: Delta;
+  readonly position: Position;
+  /** One for each document of the delta, in its order. */
+  readonly after: readonly { readonly before: DocumentState | undefined; readonly state: DocumentState | undefined }[];
+}
+
+export class StoredEvents {
+  readonly #records: EventRecords;
+  #sinks: Map<string, SinkState>;
+  /** O3. What was loaded has the effects of the log up to here. */
+  #loadedUpTo: Position = 0;
+
+  /** @param changed learns each record that is written @throws {MalformedBytesError} @throws {UnknownFormatError} */
+  constructor(documents: RecordDocuments, changed: (record: DocumentRecord) => void) {
+    this.#records = new EventRecords(documents, changed);
+    this.#sinks = this.#records.sinks();
+  }
+
+  get sinks(): ReadonlyMap<string, SinkState> {
+    return this.#sinks;
+  }
+
+  /** @param count that of the place after it @throws {MalformedBytesError} it is damaged */
+  event(sink: SinkState, count: number): EventRecord {
+    return this.#records.event(sink, count);
+  }
+
+  /** Whether a place is one of a sink's history. That is taken for granted where its events are dropped. */
+  has(sink: SinkState, { count, chain }: Place): boolean {
+    if (count <= sink.oldest.count) return count < sink.oldest.count || chain === sink.oldest.chain;
+    return count <= sink.newest.count && this.#undamaged(sink, count)?.chain === chain;
+  }
+
+  /** Whether the command `tidy` would drop something. */
+  isUntidy(sink: SinkState, now: number): boolean {
+    return sink.declarations.some((one) => hasLapsed(one, now)) || this.#isOldestOver(sink, now);
+  }
+
+  chunks(chunkDocuments: number): Iterable<readonly ChunkRecord[]> {
+    return this.#records.chunks(this.#sinks, chunkDocuments);
+  }
+
+  /** O3. The documents have all chunks of a generation. @param label that of its last chunk */
+  *loaded(label: Position): Steps<void> {
+    this.#loadedUpTo = label;
+    this.#sinks = this.#records.sinks();
+    // The earlier chunks may have events that were dropped before the last one was made.
+    yield* this.#records.keepOnly([...this.#sinks.values()]);
+  }
+
+  apply(transaction: Applied): void {
+    const { delta, position } = transaction;
+    if (position <= this.#loadedUpTo) return;
+    for (const command of commandsIn(delta)) this.#set(command.sink, this.#obeyed(command, delta), delta);
+    if (this.#sinks.size === 0) return;
+    const all = changesOf(transaction);
+    for (const [name, sink] of this.#sinks) {
+      const changes = all.filter(({ collection }) => selects(sink, collection));
+      if (changes.length > 0) this.#set(name, this.#appended(sink, delta, changes), delta);
+    }
+  }
+
+  #set(name: string, changed: SinkState | undefined, { time }: Delta): void {
+    if (changed === undefined) return;
+    const isGone = changed.declarations.length === 0 && storedCount(changed) === 0;
+    const sink = isGone ? undefined : { ...changed, clock: Math.max(changed.clock, millisecondsOf(time)) };
+    if (sink) this.#sinks.set(name, sink);
+    else this.#sinks.delete(name);
+    this.#records.setSink(name, sink);
+  }
+
+  /** @returns undefined if the command does not count */
+  #obeyed(command: SinkCommand, delta: Delta): SinkState | undefined {
+    const now = millisecondsOf(delta.time);
+    const sink = this.#sinks.get(command.sink);
+    if (command.kind === 'declare')
+      return declared(sink ?? newSink(command.sink, nameOf(delta)), command.selection, now);
+    if (sink === undefined) return undefined;
+    if (command.kind === 'tidy') return this.#tidied(sink, now);
+    // O4. Who names a place of another history has not seen the events that come before it here.
+    if (!this.has(sink, command.to)) return undefined;
+    if (command.kind === 'replay') return { ...sink, cursor: command.to, epoch: nameOf(delta) };
+    const goesOn = command.epoch === sink.epoch && command.to.count > sink.cursor.count;
+    return goesOn ? { ...sink, cursor: command.to } : undefined;
+  }
+
+  #appended(former: SinkState, delta: Delta, changes: readonly AppliedChange[]): SinkState {
+    const newest = placeAfter(former.newest, nameOf(delta));
+    const storedAt = Math.max(former.clock, millisecondsOf(delta.time));
+    const event = { chain: newest.chain, storedAt, text: encodeEvent(delta, changes, wantsBefore(former)) };
+    this.#records.setEvent(former, newest.count, event);
+    const cursor = isPulled(former) ? newest : former.cursor;
+    let sink = { ...former, newest, cursor, bytes: former.bytes + bytesOf(event) };
+    // O9. A sink never stops writes.
+    while (sink.bytes > greatest(sink, 'keptBytes') && storedCount(sink) > 1) sink = this.#withoutOldest(sink);
+    return sink;
+  }
+
+  /** O9, O13. Drops no more events than fit into a turn. */
+  #tidied(former: SinkState, now: number): SinkState {
+    let sink: SinkState = { ...former, declarations: former.declarations.filter((one) => !hasLapsed(one, now)) };
+    const isEnough = () =>
+      storedCount(former) - storedCount(sink) >= limits.events.droppedAtOnce ||
+      former.bytes - sink.bytes >= limits.events.valueBytes;
+    while (!isEnough() && this.#isOldestOver(sink, now)) sink = this.#withoutOldest(sink);
+    return sink;
+  }
+
+  #isOldestOver(sink: SinkState, now: number): boolean {
+    if (storedCount(sink) === 0) return false;
+    if (sink.declarations.length === 0) return true;
+    if (sink.cursor.count <= sink.oldest.count) return false;
+    return now - (this.#undamaged(sink, sink.oldest.count + 1)?.storedAt ?? 0) > greatest(sink, 'keptMilliseconds');
+  }
+
+  #withoutOldest(sink: SinkState): SinkState {
+    const count = sink.oldest.count + 1;
+    const event = this.#undamaged(sink, count);
+    this.#records.setEvent(sink, count, undefined);
+    const bytes = event ? bytesOf(event) : Math.floor(sink.bytes / storedCount(sink));
+    const { chain = sink.oldest.chain, storedAt = sink.droppedUpTo } = event ?? {};
+    return { ...sink, oldest: { count, chain }, bytes: Math.max(0, sink.bytes - bytes), droppedUpTo: storedAt };
+  }
+
+  /** A damaged event is an error for its readers, but must not keep the replica from applying the log. */
+  #undamaged(sink: SinkState, count: number): EventRecord | undefined {
+    try {
+      return this.event(sink, count);
+    } catch (error) {
+      if (isUndecodable(error)) return undefined;
+      throw error;
+    }
+  }
+}
+
+function changesOf({ delta, after: records }: Applied): readonly AppliedChange[] {
+  const changes: AppliedChange[] = [];
+  delta.operations.forEach(({ collection, id, operations }, index) => {
+    const [before, after] = [existing(records[index]?.before), existing(records[index]?.state)];
+    if ((before || after) && !isSystemCollection(collection))
+      changes.push({ collection, id, operations, before, after });
+  });
+  return changes;
+}
+
+const existing = (state: DocumentState | undefined) => (documentExists(state) ? state : undefined);
