@@ -2,9 +2,11 @@
 import { limits } from '../common/limits.ts';
 import { namedAttachments } from '../replica/crdt/attachments.ts';
 import { mapped, type Steps } from '../replica/environment/turns.ts';
+import { judgedAtOnce } from '../replica/past.ts';
 import { type GroupedQuery, groupMatches } from '../replica/query/aggregates/group-matches.ts';
 import { checkGroupCount, type Group, type Grouping, readPaths } from '../replica/query/aggregates/grouping.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
+import { masksOver } from '../replica/query/filters/masks.ts';
 import type { DocumentKey, DocumentReader } from '../replica/query/indexes/document-reader.ts';
 import { readPage } from '../replica/query/pages/page.ts';
 import type { Page, PageRequest } from '../replica/query/pages/page-request.ts';
@@ -13,10 +15,12 @@ import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { isSystemCollection } from '../replica/values/collections.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import { type AttachmentAccess, uploadId, uploadsCollection } from './attachments.ts';
+import { type Masked, masked } from './masked-queries.ts';
 import type { Rights } from './rights.ts';
 import { isPlain } from './rule-filter.ts';
 import { RulePlans } from './rule-plans.ts';
-import { both, checkQuery, checkRead, seen, shownPart } from './sight.ts';
+import { type PastChange, seenPastChange } from './seen-change.ts';
+import { both, checkQuery, checkRead, type Query, seen, shownPart } from './sight.ts';
 import type { Referred, Verdicts } from './verdicts.ts';
 
 export class GuardedReader {
@@ -81,14 +85,22 @@ export class GuardedReader {
 
   /** A3. The cursor of an invisible document gets no values. @throws {BadUserInputError} */
   *page(request: PageRequest): Steps<Page> {
-    checkQuery(this.rights, request);
-    const rule = this.rights.visible(request.collection);
-    const documentOf = (id: string) => this.get(request.collection, id);
+    const { collection, order } = request;
+    const query = {
+      ...request,
+      ...(yield* this.#masked(
+        request,
+        order.map(({ path }) => path),
+      )),
+    };
+    const rule = this.rights.visible(collection);
+    const documentOf = (id: string) => this.get(collection, id);
     const read = (visible: Filter | undefined) =>
-      readPage(this.#reader, { ...request, filter: both(visible, request.filter) }, documentOf);
-    const page = yield* rule === undefined || isPlain(rule) ? read(rule) : this.plans.page(request, rule, read);
-    if (this.rights.hidden(request.collection).length === 0) return page;
-    const documents = yield* mapped(page.documents, (document) => shownPart(this.rights, document));
+      readPage(this.#reader, { ...query, filter: both(visible, query.filter) }, documentOf);
+    const page = yield* rule === undefined || isPlain(rule) ? read(rule) : this.plans.page(query, rule, read);
+    if (this.rights.hidden(collection).length + this.rights.masks(collection).length === 0) return page;
+    const { referred } = this;
+    const documents = yield* mapped(page.documents, (one) => shownPart(this.rights, one, referred), judgedAtOnce);
     return { ...page, documents };
   }
 
@@ -98,27 +110,37 @@ export class GuardedReader {
    */
   *matching(collection: string, filter: Filter | undefined): Generator<readonly StoredDocument[], void, undefined> {
     const visible = yield* asEmptyBatches(this.visibleFilter(collection, filter));
-    for (const matches of matching(this.#reader, collection, visible))
-      yield matches.map((document) => shownPart(this.rights, document));
+    for (const matches of matching(this.#reader, collection, visible)) {
+      const { referred } = this;
+      yield matches.map((document) => shownPart(this.rights, document, referred));
+    }
   }
 
   /** @throws {BadUserInputError} there are too many groups, or the query names a hidden field */
   *groups({ collection, filter, grouping }: GroupedQuery): Steps<readonly Group[]> {
-    checkRead(this.rights, collection, readPaths(grouping));
-    const query = { collection, filter: yield* this.visibleFilter(collection, filter), grouping };
+    const paths = readPaths(grouping);
+    checkRead(this.rights, collection, paths);
+    const own = yield* this.#masked({ collection, filter }, paths);
+    const query = { collection, filter: yield* this.#visible(collection, own.filter), grouping, masks: own.masks };
     const options = { mayShrink: false, check: ({ size }: Grouping) => checkGroupCount(size) };
     return (yield* groupMatches(this.#reader, query, options)).grouping.groups();
   }
 
   /**
-   * The filter that finds only what the principal sees in this version.
+   * The filter over whole documents that finds what the principal's filter finds among what the principal sees, in
+   * this version.
    * @throws {BadUserInputError} it names a hidden field
    */
   *visibleFilter(collection: string, filter: Filter | undefined): Steps<Filter | undefined> {
-    const query = { collection, filter };
-    checkQuery(this.rights, query);
-    const rule = this.rights.visible(collection);
-    return both(rule === undefined || isPlain(rule) ? rule : yield* this.plans.filterFor(query, rule), filter);
+    return yield* this.#visible(collection, (yield* this.#masked({ collection, filter }, [])).filter);
+  }
+
+  /**
+   * What the principal may know of a change that was made at any time; undefined if nothing. The rules judge each
+   * value by its own fields, and by the documents behind its references as they are in this version.
+   */
+  seenChange(change: PastChange): PastChange | undefined {
+    return seenPastChange(this.rights, change, this.referred);
   }
 
   /** The names of all collections in which the principal sees a document, in arbitrary order. */
@@ -159,6 +181,19 @@ export class GuardedReader {
   /** To be called after each write: it may change what rules find behind references. @param kept still hold */
   protected forgetSearches(kept?: Verdicts): void {
     this.#plans = kept && new RulePlans(this.#reader, kept);
+  }
+
+  /** @param paths the query reads them in its matches @throws {BadUserInputError} it names a hidden field */
+  #masked(query: Query, paths: readonly Path[]): Steps<Masked> {
+    checkQuery(this.rights, query);
+    const all = this.rights.masks(query.collection);
+    return masked(query, all, masksOver(all, paths), (among, rule) => this.plans.filterFor(among, rule));
+  }
+
+  *#visible(collection: string, filter: Filter | undefined): Steps<Filter | undefined> {
+    const rule = this.rights.visible(collection);
+    const query = { collection, filter };
+    return both(rule === undefined || isPlain(rule) ? rule : yield* this.plans.filterFor(query, rule), filter);
   }
 
   *#all(): Generator<DocumentKey> {

@@ -1,28 +1,26 @@
 /** A replica as far as a principal may see it: its status, and the streams of its changes. */
-import { limits } from '../common/limits.ts';
 import type { ChangesPage, ChangesRequest, ReadRule } from '../replica/changes-page.ts';
-import { converted, type Steps } from '../replica/environment/turns.ts';
+import { atOnce, converted, done, type Steps } from '../replica/environment/turns.ts';
 import { readPaths } from '../replica/query/aggregates/grouping.ts';
-import type { Filter } from '../replica/query/filters/filter.ts';
+import { masksOver } from '../replica/query/filters/masks.ts';
 import { checkSize, type GroupsChange, type LiveAggregateDefinition } from '../replica/query/live/live-aggregate.ts';
 import type { LiveQueryDefinition, Watched } from '../replica/query/live/result-change.ts';
 import type { LiveEvent, OpenLiveQuery, Replica, TransactionListener, WriteRange } from '../replica/replica.ts';
 import type { ReplicaStatus } from '../replica/status.ts';
+import { GuardedQuery } from './guarded-query.ts';
+import { GuardedReader } from './guarded-reader.ts';
 import { JoinedLiveQuery, type JoinedOptions, preparedTogether } from './joined-live.ts';
+import { everything } from './judgement.ts';
 import type { Rights } from './rights.ts';
-import { isPlain, type RuleFilter } from './rule-filter.ts';
-import { RulePlans } from './rule-plans.ts';
+import { conditionsOf, type MaskRule } from './rule-filter.ts';
 import { fieldsReadBy, RuleTimeline } from './rule-timeline.ts';
 import { SeenTransactions } from './seen-transactions.ts';
-import { both, checkQuery, checkRead, visibleFilter } from './sight.ts';
+import { checkRead, sightRules } from './sight.ts';
 import { textOf } from './text.ts';
 import { isTokenOf, taggedFor, tokenFor, unloggedIn } from './token-tags.ts';
 import { Verdicts } from './verdicts.ts';
 import { type ReadsListener, WatchedReads } from './watched-reads.ts';
 import { presentFilter, watchRule } from './watched-rules.ts';
-
-/** Restricts a query to what the rules allow. @param visible their filter; undefined allows all documents */
-type Restrict<Query> = (rights: Rights, query: Query, visible: Filter | undefined) => Query;
 
 export class GuardedReplica {
   readonly #replica: Replica;
@@ -68,12 +66,18 @@ export class GuardedReplica {
     next: (event: LiveEvent) => void,
     ended: (error: Error) => void,
   ): OpenLiveQuery {
-    return this.#open(definition, restricted, (query, notify) => this.#replica.live(query, notify), next, ended);
+    return this.#open(
+      definition,
+      this.#masksOfList(definition),
+      (query, notify) => this.#replica.live(query, notify),
+      next,
+      ended,
+    );
   }
 
   /** @see Replica.prepareLive @throws {BadUserInputError} the query names a hidden field */
   prepareLive(definition: LiveQueryDefinition): Steps<Disposable> {
-    return this.#prepare(definition, restricted, (query) => this.#replica.prepareLive(query));
+    return this.#prepare(definition, this.#masksOfList(definition), (query) => this.#replica.prepareLive(query));
   }
 
   /** Watches reads, each with the rights with which it was made. */
@@ -96,34 +100,43 @@ export class GuardedReplica {
       next(event);
     };
     const open = this.#replica.liveAggregate.bind(this.#replica);
-    return this.#open(definition, restrictedAggregate, open, checked, ended);
+    return this.#open(definition, this.#masksOfGroups(definition), open, checked, ended);
   }
 
   /** @see Replica.prepareLiveAggregate @throws {BadUserInputError} the query names a hidden field */
   prepareLiveAggregate(definition: LiveAggregateDefinition): Steps<Disposable> {
-    return this.#prepare(definition, restrictedAggregate, (query) => this.#replica.prepareLiveAggregate(query));
+    return this.#prepare(definition, this.#masksOfGroups(definition), (query) =>
+      this.#replica.prepareLiveAggregate(query),
+    );
+  }
+
+  /** A count shows no document. */
+  #masksOfList({ collection, first }: LiveQueryDefinition): readonly MaskRule[] {
+    return first === 0 ? [] : this.#rights.masks(collection);
+  }
+
+  /** @throws {BadUserInputError} the aggregate names a hidden field */
+  #masksOfGroups({ collection, grouping }: LiveAggregateDefinition): readonly MaskRule[] {
+    const paths = readPaths(grouping);
+    checkRead(this.#rights, collection, paths);
+    return masksOver(this.#rights.masks(collection), paths);
   }
 
   #prepare<Definition extends Watched>(
     definition: Definition,
-    restrict: Restrict<Definition>,
+    wanted: readonly MaskRule[],
     prepare: (definition: Definition) => Steps<Disposable>,
   ): Steps<Disposable> {
     const [replica, rights] = [this.#replica, this.#rights];
-    const rule = rights.visible(definition.collection);
     return preparedTogether(function* (keep) {
-      checkQuery(rights, definition);
-      if (rule === undefined || isPlain(rule)) keep(yield* prepare(restrict(rights, definition, rule)));
-      else {
-        const lists = yield* watchRule(replica, definition, rule, keep);
-        keep(yield* prepare(withLists(restrict(rights, definition, undefined), lists)));
-      }
+      const query = new GuardedQuery(rights, definition, wanted);
+      keep(yield* prepare(yield* query.resolved((among, rule) => watchRule(replica, among, rule, keep))));
     });
   }
 
   #open<Definition extends Watched, Change extends { readonly before: unknown; readonly after: unknown }>(
     definition: Definition,
-    restrict: Restrict<Definition>,
+    wanted: readonly MaskRule[],
     open: (definition: Definition, notify: (event: LiveEvent<Change>) => void) => OpenLiveQuery<Change>,
     next: (event: LiveEvent<Change>) => void,
     ended: (error: Error) => void,
@@ -136,11 +149,8 @@ export class GuardedReplica {
         ended(error instanceof Error ? error : new Error(String(error)));
       }
     };
-    const rule = this.#rights.visible(definition.collection);
-    const live =
-      rule === undefined || isPlain(rule)
-        ? open(restrict(this.#rights, definition, rule), notify)
-        : this.#joined(restrict(this.#rights, definition, undefined), rule, { open, next: notify, ended });
+    const query = new GuardedQuery(this.#rights, definition, wanted);
+    const live = query.isJoined ? this.#joined(query, { open, next: notify, ended }) : open(query.plain, notify);
     return {
       first: (after) => this.#tagged(live.first(this.#known(after))),
       since: (missed) => {
@@ -153,15 +163,15 @@ export class GuardedReplica {
   }
 
   #joined<Definition extends Watched, Change extends { readonly before: unknown; readonly after: unknown }>(
-    definition: Definition,
-    rule: RuleFilter,
+    query: GuardedQuery<Definition>,
     options: Pick<JoinedOptions<Definition, Change>, 'open' | 'next' | 'ended'>,
   ): OpenLiveQuery<Change> {
     const replica = this.#replica;
+    const rule = query.rules.visible ?? everything;
     return new JoinedLiveQuery({
       ...options,
-      read: (find) => withLists(definition, presentFilter(replica, definition, rule, find)),
-      watch: (query, changed) => replica.live(query, changed),
+      read: (find) => atOnce(query.resolved((among, one) => done(presentFilter(replica, among, one, find)))),
+      watch: (source, changed) => replica.live(source, changed),
       // The lists say nothing of a document that has left the query (Q44).
       judge: () => {
         const view = replica.read();
@@ -174,15 +184,12 @@ export class GuardedReplica {
   /** @see Replica.changes @throws {BadUserInputError} `after` is not a token, or the query names a hidden field */
   *changes(request: ChangesRequest): Steps<ChangesPage> {
     const rights = this.#rights;
-    const rule = rights.visible(request.collection);
+    const { collection } = request;
     const after = this.#known(request.after);
-    const guarded =
-      rule === undefined || isPlain(rule)
-        ? restricted(rights, request, rule)
-        : {
-            ...restricted(rights, request, undefined),
-            rule: readRule(request.collection, rule, after && unloggedIn(rights, after)),
-          };
+    const query = new GuardedQuery(rights, request, rights.masks(collection));
+    const guarded = query.isJoined
+      ? { ...request, hidden: rights.hidden(collection), rule: readRule(rights, collection, after) }
+      : query.plain;
     const page = yield* this.#replica.changes({ ...guarded, after });
     // In every format: without its tag, the next page would be the first again.
     return { ...page, token: taggedFor(rights, page.token, page.unlogged) };
@@ -234,39 +241,14 @@ export class GuardedReplica {
   }
 }
 
-/** @throws {BadUserInputError} the aggregate names a hidden field */
-function restrictedAggregate(
-  rights: Rights,
-  definition: LiveAggregateDefinition,
-  visible: Filter | undefined,
-): LiveAggregateDefinition {
-  const { collection, grouping } = definition;
-  checkRead(rights, collection, readPaths(grouping));
-  return { ...definition, filter: visibleFilter(rights, definition, visible) };
-}
-
-/** L71. A definition with the filter of a rule that follows references. */
-const withLists = <Definition extends Watched>(definition: Definition, lists: Filter): Definition => ({
-  ...definition,
-  filter: both(lists, definition.filter),
-  most: limits.liveDocuments,
-});
-
-/** @param unlogged what the token of the request has */
-const readRule = (collection: string, rule: RuleFilter, unlogged: string | undefined): ReadRule => ({
-  key: textOf(rule),
-  fields: fieldsReadBy(collection, rule),
-  unlogged,
-  over: (past) => converted(RuleTimeline.over(past, rule), (timeline) => timeline.upTo(past.head)),
-  restrict: (reader, filter) =>
-    converted(new RulePlans(reader).filterFor({ collection, filter }, rule), (lists) => both(lists, filter)),
-});
-
-function restricted<Query extends LiveQueryDefinition | ChangesRequest>(
-  rights: Rights,
-  query: Query,
-  visible: Filter | undefined,
-): Query {
-  const filter = visibleFilter(rights, query, visible);
-  return { ...query, filter, visible, hidden: rights.hidden(query.collection) };
+/** @param token of the request, if these rights got it */
+function readRule(rights: Rights, collection: string, token: string | undefined): ReadRule {
+  const rules = sightRules(rights, collection);
+  return {
+    key: textOf(rules),
+    fields: fieldsReadBy(collection, conditionsOf(rules)),
+    unlogged: token && unloggedIn(rights, token),
+    over: (past) => converted(RuleTimeline.over(past, rules), (timeline) => timeline.upTo(past.head)),
+    restrict: (reader, filter) => new GuardedReader(reader, rights, undefined).visibleFilter(collection, filter),
+  };
 }

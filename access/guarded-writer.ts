@@ -30,15 +30,19 @@ import { followRemoval } from './dependents.ts';
 import { GuardedReader } from './guarded-reader.ts';
 import { withLeaves } from './judged-fields.ts';
 import { isNamedByHidden } from './named-ids.ts';
-import { type Rights, refusal } from './rights.ts';
+import { type Refusal, refusalIn, takenId } from './refusals.ts';
+import type { Rights } from './rights.ts';
 import { nobody, ServerValues } from './server-values.ts';
 import { checkFields, checkOperations, isVisible, shownPart } from './sight.ts';
 import { unusedCollection, unusedMark, useAttachment } from './unused.ts';
 import type { Referred, Written } from './verdicts.ts';
+import { leavesOf } from './writes.ts';
 
 /** Learns which documents somebody tries to write to, whether or not the rules allow it. */
 export interface Touched {
   add(collection: string, id: string): void;
+  /** Learns what the client may not: see A21. */
+  refused(refusal: Refusal): void;
 }
 
 /** What a definition adds to a write. D4. Rules judge the document with it, and only the fields that were given. */
@@ -78,7 +82,7 @@ export class GuardedWriter extends GuardedReader {
    * @throws {AttachmentNotFoundError} also if it exists, and the principal may not use it
    * @throws {BadUserInputError} a field is hidden from the principal
    * @throws {ForbiddenError} A6. also if the id belongs to a document that the principal does not see, or if such
-   * documents still name it (R3): the same error as for a document that the principal may not create
+   * documents still name it (R3): the error does not say which
    * @throws {TypeMismatchError} @throws {TransactionConflictError} this transaction has removed the document
    */
   upsert(
@@ -93,7 +97,7 @@ export class GuardedWriter extends GuardedReader {
     const { rights } = this;
     this.#touched?.add(collection, id);
     this.#checkAttachments({ collection, id }, fields);
-    checkFields(rights, collection, fields);
+    this.#noting(() => checkFields(rights, collection, fields));
     const before = this.#writer.stored(collection, id);
     const isTaken = before
       ? !isVisible(rights, before, this.referred)
@@ -103,16 +107,13 @@ export class GuardedWriter extends GuardedReader {
     const discarded = completion?.discarded ?? [];
     const effect = isAbsent || discarded.length > 0 ? 'MERGE' : strategy;
     const completed = completion?.values.fields(fields, effect, isTaken ? undefined : before) ?? fields;
-    if (isTaken) {
-      rights.checkUpsert(
-        undefined,
-        createdDocument(collection, id, completed, isCounter, defaults),
-        fields,
-        this.referred,
-      );
-      throw refusal('create', collection, id);
-    }
-    const former = before && { document: before, rules: rights.updateRulesFor(before, this.referred) };
+    if (isTaken)
+      this.#noting(() => {
+        const created = createdDocument(collection, id, completed, isCounter, defaults);
+        rights.checkUpsert(undefined, created, fields, this.referred);
+        throw takenId(collection, id, before ? 'taken' : 'named');
+      });
+    const former = before && this.#noting(() => rights.former(before, () => leavesOf(fields), this.referred));
     // R1, R2. An upsert of nothing replaces the presence entries of the root, which tell of removals and creators.
     const isIdle = before !== undefined && !this.isUnlimited && Object.keys(fields).length === 0;
     const how = isIdle ? 'INSERT_IF_ABSENT' : strategy;
@@ -142,13 +143,14 @@ export class GuardedWriter extends GuardedReader {
       const values = operations.flatMap((operation) => (operation.kind === 'set' ? [operation.value] : []));
       this.#checkAttachments({ collection, id }, values);
     }
-    checkOperations(this.rights, collection, operations);
+    this.#noting(() => checkOperations(this.rights, collection, operations));
     const before = this.#visible(collection, id);
     if (before === undefined) throw new DocumentNotFoundError(collection, id);
-    const rules = this.rights.updateRulesFor(before, this.referred);
+    const written = () => operations.map(({ path }) => path);
+    const former = this.#noting(() => this.rights.former(before, written, this.referred));
     const completed = completion?.values.operations(operations, before) ?? operations;
     const after = this.#united(before, this.#writer.update(collection, id, completed, isCounter));
-    this.#judge({ collection, id, before }, (referred) => this.rights.checkUpdate(after, operations, rules, referred));
+    this.#judge({ collection, id, before }, (referred) => this.rights.checkUpdate(former, after, operations, referred));
     completion?.written(before, after);
     return this.#shown(after);
   }
@@ -163,7 +165,7 @@ export class GuardedWriter extends GuardedReader {
     this.#touched?.add(collection, id);
     const before = this.#visible(collection, id);
     if (before === undefined) return false;
-    this.rights.checkRemove(before, this.referred);
+    this.#noting(() => this.rights.checkRemove(before, this.referred));
     const isRemoved = this.#writer.remove(collection, id);
     yield* followRemoval(this.#writer, definitions, { collection, id }, (written) => {
       this.#touched?.add(written.collection, written.id);
@@ -178,7 +180,7 @@ export class GuardedWriter extends GuardedReader {
     this.#touched?.add(collection, id);
     const before = this.#visible(collection, id);
     if (before === undefined) return false;
-    this.rights.checkRemove(before, this.referred);
+    this.#noting(() => this.rights.checkRemove(before, this.referred));
     this.forgetSearches();
     return this.#writer.evict(collection, id);
   }
@@ -211,12 +213,23 @@ export class GuardedWriter extends GuardedReader {
   /** Judges a write that has been made. */
   #judge(written: Written, check: (referred: Referred) => void): void {
     if (!this.rights.followsReferences) {
-      check(this.#writer);
+      this.#noting(() => check(this.#writer));
       return;
     }
     const { verdicts } = this.plans;
     this.forgetSearches(verdicts);
-    verdicts.afterWrite(written, () => check(verdicts));
+    verdicts.afterWrite(written, () => this.#noting(() => check(verdicts)));
+  }
+
+  /** Runs a check of the rules. Own code may catch its error, so a refusal is noted here. */
+  #noting<Result>(check: () => Result): Result {
+    try {
+      return check();
+    } catch (error) {
+      const refusal = refusalIn(error);
+      if (refusal !== undefined) this.#touched?.refused(refusal);
+      throw error;
+    }
   }
 
   /** Comes before all other checks: their answers would tell whether the attachment exists. */
@@ -242,12 +255,15 @@ export class GuardedWriter extends GuardedReader {
 
   #visible(collection: string, id: string): StoredDocument | undefined {
     const document = this.#writer.get(collection, id);
-    return document && isVisible(this.rights, document, this.referred) ? document : undefined;
+    if (document === undefined || isVisible(this.rights, document, this.referred)) return document;
+    const refusal = this.#touched && this.rights.whyHidden(document, this.referred);
+    if (refusal !== undefined) this.#touched?.refused(refusal);
+    return undefined;
   }
 
   /** The written document, also if the principal does not see it any more: this is what the principal wrote. */
   #shown(after: StoredDocument): StoredDocument {
-    return shownPart(this.rights, after);
+    return shownPart(this.rights, after, this.referred);
   }
 }
 

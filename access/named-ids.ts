@@ -9,18 +9,23 @@ import type { DocumentKey, DocumentReader } from '../replica/query/indexes/docum
 import { matching } from '../replica/query/plans/matching.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Rights } from './rights.ts';
-import { isVisible } from './sight.ts';
+import { isPlain } from './rule-filter.ts';
+import { isVisible, maskedIn } from './sight.ts';
 import { Verdicts } from './verdicts.ts';
 
-/** Whether documents that are hidden from the principal depend on this `_id`; also true if too many do to tell. */
+/** Whether documents or fields that are hidden from the principal depend on this `_id`; also true if too many do to tell. */
 export function isNamedByHidden(rights: Rights, { collection, id }: DocumentKey, reader: DocumentReader): boolean {
   for (const way of rights.waysBack(collection)) {
     const verdicts = new Verdicts(reader);
+    const isHidden = (document: StoredDocument) => {
+      const joined = rights.masks(document.collection).filter(({ filter }) => !isPlain(filter));
+      return !isVisible(rights, document, verdicts) || maskedIn(joined, document, verdicts).length > 0;
+    };
     let ids = [id];
     for (const link of way) {
       const found: StoredDocument[] = [];
       for (const documents of matching(reader, link.collection, refersToOneOf(link.path, ids))) {
-        if (link === way.at(-1) && documents.some((document) => !isVisible(rights, document, verdicts))) return true;
+        if (link === way.at(-1) && documents.some(isHidden)) return true;
         if (found.push(...documents) > limits.transactionDocuments) return true;
       }
       ids = found.map((document) => document.id);

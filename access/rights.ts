@@ -3,23 +3,15 @@
  * they use; the documents that an operation reads and writes are then held to it in one place.
  */
 
-import { ForbiddenError } from '../common/errors.ts';
 import type { Link } from '../definitions/rule-reach.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { ValueObject } from '../replica/values/value.ts';
-import type { RuleFilter } from './rule-filter.ts';
+import type { Refusal } from './refusals.ts';
+import type { MaskRule, RuleFilter } from './rule-filter.ts';
+import type { Former } from './rule-list.ts';
 import type { Referred } from './verdicts.ts';
-
-/** Some of the rules of `update` that a principal has in a collection, by their places. */
-export type UpdateRules = readonly number[];
-
-/** A document before an upsert, and what `updateRulesFor` answered then. */
-export interface Former {
-  readonly document: StoredDocument;
-  readonly rules: UpdateRules;
-}
 
 /** `referred` reads the documents behind references: before the write for `before`, and after it for `after`. */
 export interface Rights {
@@ -35,10 +27,16 @@ export interface Rights {
   visible(collection: string): RuleFilter | undefined;
   /** The fields that are hidden in every document of a collection. */
   hidden(collection: string): readonly Path[];
+  /** A15. The fields that exist only in some documents of a collection. */
+  masks(collection: string): readonly MaskRule[];
   /** R3. The references that lead back from a document of the collection to those whose read rule depends on it. */
   waysBack(collection: string): readonly (readonly Link[])[];
-  /** A13. The rules that allow updating a document as it is. Ask first: the write may change referred documents. */
-  updateRulesFor(before: StoredDocument, referred: Referred): UpdateRules;
+  /**
+   * A13. Judges a document as it is before an update. Ask first: the write may change referred documents.
+   * @param written the keypaths that the write names
+   * @throws {ForbiddenError} the document does not show one of them to the principal
+   */
+  former(before: StoredDocument, written: () => readonly Path[], referred: Referred): Former;
   /**
    * Judges a new document by the `create` rules, and an existing one by the `update` rules and the changed fields.
    * @param former undefined if the upsert creates the document
@@ -48,18 +46,14 @@ export interface Rights {
    * @throws {BadUserInputError} a field is hidden: the answer is that for an unknown field
    */
   checkUpsert(former: Former | undefined, after: StoredDocument, fields: ValueObject, referred: Referred): void;
-  /**
-   * @param rules what `updateRulesFor` answered before the write
-   * @throws {ForbiddenError} @throws {BadUserInputError} like checkUpsert
-   */
-  checkUpdate(
-    after: StoredDocument,
-    operations: readonly UpdateOperation[],
-    rules: UpdateRules,
-    referred: Referred,
-  ): void;
+  /** @throws {ForbiddenError} @throws {BadUserInputError} like checkUpsert */
+  checkUpdate(former: Former, after: StoredDocument, operations: readonly UpdateOperation[], referred: Referred): void;
   /** @throws {ForbiddenError} the rules refuse the removal */
   checkRemove(before: StoredDocument, referred: Referred): void;
+  /** For the operator: why the principal does not see a document, or a field of it. */
+  whyHidden(document: StoredDocument, referred: Referred, field?: Path): Refusal | undefined;
+  /** For the operator: why a field is one of the `hidden` ones. */
+  whyHiddenEverywhere(collection: string, field: Path): Refusal | undefined;
 }
 
 const nothing: readonly never[] = [];
@@ -74,12 +68,11 @@ export const allRights: Rights = {
   visible: () => undefined,
   hidden: () => nothing,
   waysBack: () => nothing,
-  updateRulesFor: () => nothing,
+  masks: () => nothing,
+  former: (document) => ({ document, passed: nothing }),
   checkUpsert: allowed,
   checkUpdate: allowed,
   checkRemove: allowed,
+  whyHidden: () => undefined,
+  whyHiddenEverywhere: () => undefined,
 };
-
-/** Says the same whether a document is there and not visible, or not there. */
-export const refusal = (action: 'create' | 'update' | 'remove', collection: string, id: string): ForbiddenError =>
-  new ForbiddenError(`you may not ${action} document ${JSON.stringify(id)} of ${JSON.stringify(collection)}`);

@@ -9,7 +9,7 @@ import { limits } from '../common/limits.ts';
 import { idsIn } from '../definitions/reference-paths.ts';
 import { isRemnant, rivalStates } from '../replica/crdt/unsettled.ts';
 import { fieldReader, idPath } from '../replica/query/filters/fields.ts';
-import type { Filter } from '../replica/query/filters/filter.ts';
+import type { Filter, Mask } from '../replica/query/filters/filter.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Path } from '../replica/values/keypath.ts';
 
@@ -18,7 +18,23 @@ export type RuleFilter =
   | { readonly kind: 'not'; readonly filter: RuleFilter }
   | { readonly kind: 'certain'; readonly filter: RuleFilter }
   | Join
+  | Extract<Filter, { readonly kind: 'masked' }>
   | Extract<Filter, { readonly path: Path }>;
+
+/** A mask whose filter may follow references. */
+export type MaskRule = Mask<RuleFilter>;
+
+/** What decides which documents of a collection a principal sees, and which fields of each. */
+export interface SightRules {
+  readonly visible: RuleFilter | undefined;
+  readonly masks: readonly MaskRule[];
+}
+
+/** A filter that has all their conditions and joins, for a caller that wants to know what they read. */
+export const conditionsOf = ({ visible, masks }: SightRules): RuleFilter => ({
+  kind: 'and',
+  filters: [...(visible ? [visible] : []), ...masks.map(({ filter }) => filter)],
+});
 
 /** A condition on the documents of a collection, whatever their own rules say. */
 export type Join =

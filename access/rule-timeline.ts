@@ -19,14 +19,17 @@ import {
 } from '../replica/past.ts';
 import { compileFilter, type Filter, type Predicate } from '../replica/query/filters/filter.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
-import { unsettled } from './judgement.ts';
+import type { Path } from '../replica/values/keypath.ts';
+import { everything, unsettled } from './judgement.ts';
 import {
+  conditionsOf,
   type Join,
   joinedIds,
   joinsOf,
   pathOfJoin,
   type RuleFilter,
   referredIds,
+  type SightRules,
   withoutJoins,
 } from './rule-filter.ts';
 import { shortHash, textOf } from './text.ts';
@@ -36,33 +39,46 @@ import { Verdicts } from './verdicts.ts';
 type Turns = ReadonlyMap<string, readonly Position[]>;
 
 export class RuleTimeline implements Timeline {
-  readonly #rule: RuleFilter;
+  readonly #rules: SightRules;
   readonly #turns: ReadonlyMap<Join, Turns>;
-  readonly #present: Verdicts;
+  readonly #present: Pick<Verdicts, 'holds'>;
   readonly #holds: Predicate;
-  /** That of the question which `#holds` is answering. */
+  readonly #masks: readonly { readonly paths: readonly Path[]; readonly shows: Predicate }[];
+  /** That of the question which these predicates are answering. */
   #position = now;
 
   /** @param past has the collections behind the rule's references */
-  static *over(past: Past, rule: RuleFilter, present = new Verdicts(past.shown)): Steps<RuleTimeline> {
+  static *over(past: Past, rules: SightRules, present = new Verdicts(past.shown)): Steps<RuleTimeline> {
     const turns = new Map<Join, Turns>();
-    for (const join of joinsOf(rule)) turns.set(join, yield* turnsOf(past, join, present));
-    return new RuleTimeline(rule, turns, present);
+    for (const join of joinsOf(conditionsOf(rules))) turns.set(join, yield* turnsOf(past, join, present));
+    return new RuleTimeline(rules, turns, present);
   }
 
-  private constructor(rule: RuleFilter, turns: ReadonlyMap<Join, Turns>, present: Verdicts) {
-    this.#rule = rule;
+  /** For rules that follow no reference, and so say the same at all positions. */
+  static withoutJoins(rules: SightRules): RuleTimeline {
+    return new RuleTimeline(rules, new Map(), { holds: () => false });
+  }
+
+  private constructor(rules: SightRules, turns: ReadonlyMap<Join, Turns>, present: Pick<Verdicts, 'holds'>) {
+    this.#rules = rules;
     this.#turns = turns;
     this.#present = present;
     const testOf = (join: Join): Filter => {
       return { kind: 'passes', path: pathOfJoin(join), test: (id) => typeof id === 'string' && this.#held(join, id) };
     };
-    this.#holds = compileFilter(withoutJoins(rule, testOf));
+    const compiled = (rule: RuleFilter) => compileFilter(withoutJoins(rule, testOf));
+    this.#holds = compiled(rules.visible ?? everything);
+    this.#masks = rules.masks.map(({ paths, filter }) => ({ paths, shows: compiled(filter) }));
   }
 
   holds(document: StoredDocument, position: Position): boolean {
     this.#position = position;
     return this.#holds(document);
+  }
+
+  maskedIn(document: StoredDocument, position: Position): readonly Path[] {
+    this.#position = position;
+    return this.#masks.flatMap(({ paths, shows }) => (shows(document) ? [] : paths));
   }
 
   turnsOf(document: StoredDocument): readonly Position[] {
@@ -92,7 +108,7 @@ export class RuleTimeline implements Timeline {
         if (!kept.has(id)) unlogged.push(textOf([place, id, this.#present.holds(join, id)]));
     }
     const digest = unlogged.length === 0 ? undefined : shortHash(unlogged.sort().join());
-    return Object.assign(new RuleTimeline(this.#rule, logged, this.#present), { unlogged: digest });
+    return Object.assign(new RuleTimeline(this.#rules, logged, this.#present), { unlogged: digest });
   }
 
   #held(join: Join, id: string): boolean {
@@ -114,7 +130,7 @@ interface Witnesses {
 }
 
 function* turnsOf(past: Past, join: Join, present: Verdicts): Steps<Turns> {
-  const behind = yield* RuleTimeline.over(past, join.filter, present);
+  const behind = yield* RuleTimeline.over(past, { visible: join.filter, masks: [] }, present);
   const ids = yield* dependentsOf(past, behind, join.collection, past.since + 1);
   for (const id of past.changedIds(join.collection)) ids.add(id);
   const byId = new Map<string, Witnesses>();

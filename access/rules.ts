@@ -8,7 +8,8 @@ import type { Definitions, FieldDefinition, FieldDefinitions } from '../definiti
 import { waysBack } from '../definitions/rule-reach.ts';
 import type { Principal } from './principal.ts';
 import { allRights, type Rights } from './rights.ts';
-import { type Holder, type Reach, RightsByRules } from './rights-by-rules.ts';
+import { type Reach, RightsByRules } from './rights-by-rules.ts';
+import type { Holder } from './rule-list.ts';
 import { shortHash, textOf } from './text.ts';
 import { followsReferences, usedBy } from './used.ts';
 

@@ -1,6 +1,6 @@
 /**
  * Transactions as a principal sees them. A document that comes into sight is like a new one, and one that gets out of
- * sight is like a removed one.
+ * sight is like a removed one. A field that appears or disappears is like a written one (A19).
  * Q46. This holds too if the transaction wrote only documents behind the references of the rule. Each transaction is
  *      judged by these documents as they were at its position.
  */
@@ -10,22 +10,20 @@ import type { Position } from '../replica/crdt/version.ts';
 import { allPaths, writtenPaths } from '../replica/crdt/written-paths.ts';
 import { atOnce, each, type Steps } from '../replica/environment/turns.ts';
 import { dependentsOf, judgedAtOnce, momentsOf, now, type Past, type Timeline, upToJudged } from '../replica/past.ts';
-import { compileFilter } from '../replica/query/filters/filter.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { LoggedChange, LoggedTransaction, Replica } from '../replica/replica.ts';
 import { compareStrings } from '../replica/values/value.ts';
 import type { Rights } from './rights.ts';
-import { isPlain, type RuleFilter } from './rule-filter.ts';
+import { conditionsOf, type SightRules } from './rule-filter.ts';
 import { fieldsReadBy, RuleTimeline } from './rule-timeline.ts';
-import { isWithin, shownPart } from './sight.ts';
-
-type Holds = Timeline['holds'];
+import { hidesWrite, type Side, sideOf, turnedPaths } from './seen-change.ts';
+import { isJoined, sightRules } from './sight.ts';
 
 /** A rule that follows references, from one position up to a version of the replica. */
 interface Followed extends Disposable {
   readonly token: string;
-  readonly holds: Holds;
-  /** By position: the documents that came into sight or left it, in the order of their ids. */
+  readonly timeline: Timeline;
+  /** By position: the documents that came into sight or left it, or whose fields did, in the order of their ids. */
   readonly turned: ReadonlyMap<Position, readonly LoggedChange[]>;
 }
 
@@ -44,8 +42,8 @@ export class SeenTransactions implements Disposable {
     this.#rights = rights;
     this.#shows = shows;
     for (const collection of rights.defined.filter(shows)) {
-      const rule = rights.visible(collection);
-      if (rule !== undefined && !isPlain(rule)) this.#reads.set(collection, [...fieldsReadBy(collection, rule).keys()]);
+      const rules = sightRules(rights, collection);
+      if (isJoined(rules)) this.#reads.set(collection, [...fieldsReadBy(collection, conditionsOf(rules)).keys()]);
     }
   }
 
@@ -55,20 +53,21 @@ export class SeenTransactions implements Disposable {
    */
   changesOf({ changes, position }: LoggedTransaction): readonly LoggedChange[] {
     const touched = new Set(changes.map(({ collection }) => collection));
-    const holdsIn = new Map<string, Holds>();
+    const timelines = new Map<string, Timeline>();
     const turned: (readonly LoggedChange[])[] = [];
     for (const collection of new Set([...this.#reads.keys(), ...touched])) {
-      const rule = this.#rights.visible(collection);
-      if (rule === undefined || !this.#shows(collection)) continue;
-      if (isPlain(rule)) holdsIn.set(collection, compileFilter(rule));
-      else if (this.#reads.get(collection)?.some((read) => touched.has(read))) {
-        const followed = this.#follow(collection, rule, position);
-        holdsIn.set(collection, followed.holds);
+      const rules = sightRules(this.#rights, collection);
+      if ((rules.visible === undefined && rules.masks.length === 0) || !this.#shows(collection)) continue;
+      const reads = this.#reads.get(collection);
+      if (reads === undefined) timelines.set(collection, RuleTimeline.withoutJoins(rules));
+      else if (reads.some((read) => touched.has(read))) {
+        const followed = this.#follow(collection, rules, position);
+        timelines.set(collection, followed.timeline);
         turned.push(followed.turned.get(position) ?? []);
       }
     }
     const written = changes.flatMap((change) =>
-      this.#shows(change.collection) ? (this.#seen(change, holdsIn.get(change.collection), position) ?? []) : [],
+      this.#shows(change.collection) ? (this.#seen(change, timelines.get(change.collection), position) ?? []) : [],
     );
     return [written, ...turned].flat();
   }
@@ -79,27 +78,21 @@ export class SeenTransactions implements Disposable {
     this.#followed.clear();
   }
 
-  /** Undefined if the principal sees no change. @param holds undefined allows all documents */
-  #seen(change: LoggedChange, holds: Holds | undefined, position: Position): LoggedChange | undefined {
-    const hidden = this.#rights.hidden(change.collection);
-    if (hidden.length === 0 && holds === undefined) return change;
+  /** Undefined if the principal sees no change. @param timeline undefined allows all documents, and masks nothing */
+  #seen(change: LoggedChange, timeline: Timeline | undefined, position: Position): LoggedChange | undefined {
+    if (timeline === undefined && this.#rights.hidden(change.collection).length === 0) return change;
     const { before, after } = change.around();
-    const was = this.#seenAt(before, holds, position - 1);
-    const is = this.#seenAt(after, holds, position);
-    if (was === undefined && is === undefined) return undefined;
-    const document = this.#seenAt(change.document, holds, now);
-    if (is === undefined) return { ...change, kind: 'REMOVED', paths: [], document };
-    if (was === undefined) return { ...change, kind: 'UPSERTED', paths: allPaths(is.state), document };
-    const operations = change.operations.filter(({ path }) => !hidden.some((other) => isWithin(path, other)));
-    if (operations.length === 0) return undefined;
-    return { ...change, kind: 'UPSERTED', paths: writtenPaths(operations), document };
+    const [was, is] = [this.#sideAt(before, timeline, position - 1), this.#sideAt(after, timeline, position)];
+    const seen = seenBetween(was, is, change.operations);
+    return seen && { ...change, ...seen, document: this.#sideAt(change.document, timeline, now)?.shown };
   }
 
-  #seenAt(document: StoredDocument | undefined, holds: Holds | undefined, position: Position) {
-    return document && (holds?.(document, position) ?? true) ? shownPart(this.#rights, document) : undefined;
+  #sideAt(document: StoredDocument | undefined, timeline: Timeline | undefined, position: Position): Side | undefined {
+    if (document === undefined || timeline?.holds(document, position) === false) return undefined;
+    return sideOf(this.#rights, document, timeline?.maskedIn(document, position) ?? []);
   }
 
-  #follow(collection: string, rule: RuleFilter, position: Position): Followed {
+  #follow(collection: string, rules: SightRules, position: Position): Followed {
     const { token } = this.#replica;
     const known = this.#followed.get(collection);
     if (known?.token === token) return known;
@@ -108,7 +101,7 @@ export class SeenTransactions implements Disposable {
     const past = this.#replica.past(this.#reads.get(collection) ?? [], position - 1);
     if (past === undefined) throw new HistoryUnavailableError('what changed since the token is not known any more');
     try {
-      const found = atOnce(upToJudged(() => limits.liveDocuments, this.#turnsIn(past, collection, rule)));
+      const found = atOnce(upToJudged(() => limits.liveDocuments, this.#turnsIn(past, collection, rules)));
       if (found === undefined) throw tooManyTurned(collection);
       const followed = { ...found, token, [Symbol.dispose]: () => past[Symbol.dispose]() };
       this.#followed.set(collection, followed);
@@ -119,31 +112,42 @@ export class SeenTransactions implements Disposable {
     }
   }
 
-  *#turnsIn(past: Past, collection: string, rule: RuleFilter): Steps<Pick<Followed, 'holds' | 'turned'>> {
-    const timeline = yield* RuleTimeline.over(past, rule);
-    const holds: Holds = (document, position) => timeline.holds(document, position);
+  *#turnsIn(past: Past, collection: string, rules: SightRules): Steps<Pick<Followed, 'timeline' | 'turned'>> {
+    const timeline = yield* RuleTimeline.over(past, rules);
     const turned = new Map<Position, LoggedChange[]>();
-    if (timeline.turnedFrom(past.since + 1) === undefined) return { holds, turned };
+    if (timeline.turnedFrom(past.since + 1) === undefined) return { timeline, turned };
     const ids = yield* dependentsOf(past, timeline, collection, past.since + 1);
     for (const id of past.changedIds(collection)) ids.add(id);
     const addTurns = (id: string) => {
       const written = past.formersOf(collection, id).map(({ position }) => position);
-      const document = this.#seenAt(past.shown.get(collection, id), holds, now);
-      const [first, ...later] = momentsOf(past, timeline, collection, id);
-      let before = first?.seen;
-      for (const { position, seen: after } of later) {
-        const around = { before, after };
-        before = after;
-        if (written.includes(position)) continue;
-        const paths = after ? allPaths(shownPart(this.#rights, after).state) : [];
-        const kind = after ? 'UPSERTED' : 'REMOVED';
-        const change: LoggedChange = { collection, id, kind, paths, document, operations: [], around: () => around };
+      const document = this.#sideAt(past.shown.get(collection, id), timeline, now)?.shown;
+      const moments = momentsOf(past, timeline, collection, id);
+      const sides = moments.map(({ seen, masked }) => seen && sideOf(this.#rights, seen, masked));
+      for (const [at, { position, seen: after }] of moments.entries()) {
+        const seen = at === 0 || written.includes(position) ? undefined : seenBetween(sides[at - 1], sides[at], []);
+        if (seen === undefined) continue;
+        const around = () => ({ before: moments[at - 1]?.seen, after });
+        const change: LoggedChange = { collection, id, ...seen, document, operations: [], around };
         if (!turned.get(position)?.push(change)) turned.set(position, [change]);
       }
     };
     yield* each([...ids].sort(compareStrings), addTurns, judgedAtOnce);
-    return { holds, turned };
+    return { timeline, turned };
   }
+}
+
+/** Undefined if the principal sees no change. */
+function seenBetween(
+  was: Side | undefined,
+  is: Side | undefined,
+  operations: LoggedChange['operations'],
+): Pick<LoggedChange, 'kind' | 'paths'> | undefined {
+  if (is === undefined) return was && { kind: 'REMOVED', paths: [] };
+  if (was === undefined) return { kind: 'UPSERTED', paths: allPaths(is.shown.state) };
+  const written = operations.filter(({ path }) => !hidesWrite([was, is], path));
+  const turned = turnedPaths(was, is);
+  if (written.length + turned.length === 0) return undefined;
+  return { kind: 'UPSERTED', paths: [...writtenPaths(written), ...turned] };
 }
 
 const tooManyTurned = (collection: string) =>

@@ -18,10 +18,9 @@ import type { Time } from '../replica/crdt/version.ts';
 import { DraftWriter } from '../replica/crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation, type WriteStrategy } from '../replica/crdt/writes.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
-import { formatKeypath, type Path } from '../replica/values/keypath.ts';
+import { formatKeypath, isWithin, type Path } from '../replica/values/keypath.ts';
 import { emptyObject, isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
 import type { Principal } from './principal.ts';
-import { isWithin } from './sight.ts';
 
 /** D2. The fields of an upsert without those that the server sets, unless the admin gives them. */
 export function givenFields(

@@ -1,6 +1,6 @@
 /**
- * L73. A rule that follows references shows and hides documents that do not change themselves. These are found from the
- *      changed documents behind the references, or by the filters of the reads, whichever reads fewer.
+ * L73. A rule that follows references shows and hides documents and fields that do not change themselves. These are
+ *      found from the changed documents behind the references, or by the filters of the reads, whichever reads fewer.
  */
 import { limits } from '../common/limits.ts';
 import { isUnsettled } from '../replica/crdt/unsettled.ts';
@@ -14,7 +14,7 @@ import { concerning, type Touched, type Watch, type Watcher } from '../replica/q
 import { costOfMatching, matching } from '../replica/query/plans/matching.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Replica } from '../replica/replica.ts';
-import { isPlain, type Join, joinsOf, type RuleFilter } from './rule-filter.ts';
+import { conditionsOf, isPlain, type Join, joinsOf, type SightRules } from './rule-filter.ts';
 import { RulePlans } from './rule-plans.ts';
 import { fieldsReadBy, RuleTimeline } from './rule-timeline.ts';
 import { both } from './sight.ts';
@@ -28,21 +28,21 @@ interface Link extends Watch {
 /** A few times so many documents are read for a link's filter. With more, it hears of all writes to its collection. */
 const listedForLink = 1_000;
 
-/** Watches what the rule of a collection says to one reader. */
+/** Watches what the rules of a collection and of its fields say to one reader. */
 export class WatchedSight implements Disposable {
   readonly #replica: Pick<Replica, 'read' | 'watches'>;
   readonly #collection: string;
-  readonly #rule: RuleFilter;
+  readonly #rules: SightRules;
   readonly #watcher: Watcher;
   readonly #fields: FieldsRead;
   #links: readonly Link[] = [];
 
-  constructor(replica: Pick<Replica, 'read' | 'watches'>, collection: string, rule: RuleFilter, watcher: Watcher) {
+  constructor(replica: Pick<Replica, 'read' | 'watches'>, collection: string, rules: SightRules, watcher: Watcher) {
     this.#replica = replica;
     this.#collection = collection;
-    this.#rule = rule;
+    this.#rules = rules;
     this.#watcher = watcher;
-    this.#fields = fieldsReadBy(collection, rule);
+    this.#fields = fieldsReadBy(collection, conditionsOf(rules));
     this.follow(undefined);
   }
 
@@ -79,7 +79,7 @@ export class WatchedSight implements Disposable {
       const link = { collection, filter: isPlain(rule) ? rule : atOnce(listing()), watcher: this.#watcher, isBehind };
       return [link, ...joinsOf(rule).flatMap((join) => linksOf(join, true))];
     };
-    this.#links = joinsOf(this.#rule).flatMap((join) => linksOf(join, false));
+    this.#links = joinsOf(conditionsOf(this.#rules)).flatMap((join) => linksOf(join, false));
     for (const link of this.#links) this.#replica.watches.add(link);
   }
 
@@ -98,7 +98,7 @@ export class WatchedSight implements Disposable {
     const collection = this.#collection;
     const costOf = (filter: Filter | undefined) => costOfMatching(after, collection, filter).documents;
     const costOfReads = () => [...reads].reduce((sum, { filter }) => sum + costOf(filter), 0);
-    const turns = RuleTimeline.over(pastOf(changes, before, after), this.#rule);
+    const turns = RuleTimeline.over(pastOf(changes, before, after), this.#rules);
     const timeline = atOnce(upToJudged(() => Math.min(costOfReads(), limits.liveDocuments), turns));
     const turned = timeline?.turnedFrom(1);
     if (timeline !== undefined && turned === undefined) return;

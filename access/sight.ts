@@ -9,10 +9,10 @@ import { mergeTestAt } from '../replica/query/filters/merge-paths.ts';
 import type { OrderField } from '../replica/query/filters/order.ts';
 import { withoutHidden } from '../replica/query/hidden-fields.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
-import { formatKeypath, type Path } from '../replica/values/keypath.ts';
+import { formatKeypath, overlaps, type Path } from '../replica/values/keypath.ts';
 import { isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
 import type { Rights } from './rights.ts';
-import { pathsOf, type RuleFilter } from './rule-filter.ts';
+import { conditionsOf, isPlain, type MaskRule, pathsOf, type RuleFilter, type SightRules } from './rule-filter.ts';
 import { compileRule, type Referred } from './verdicts.ts';
 
 /** Rights return the same filter for each call, so it is compiled once. */
@@ -25,28 +25,35 @@ export function isVisible(rights: Rights, document: StoredDocument, referred: Re
 
 /** The document as the principal sees it; undefined if the principal does not see it. */
 export function seen(rights: Rights, document: StoredDocument, referred: Referred): StoredDocument | undefined {
-  return isVisible(rights, document, referred) ? shownPart(rights, document) : undefined;
+  return isVisible(rights, document, referred) ? shownPart(rights, document, referred) : undefined;
 }
 
-/** The document without its hidden fields. */
-export const shownPart = (rights: Rights, document: StoredDocument): StoredDocument =>
-  withoutHidden(document, rights.hidden(document.collection));
+/** The document without the fields that the principal does not see in it. */
+export function shownPart(rights: Rights, document: StoredDocument, referred: Referred): StoredDocument {
+  const shown = withoutHidden(document, rights.hidden(document.collection));
+  return withoutHidden(shown, maskedIn(rights.masks(document.collection), document, referred));
+}
 
-interface Query {
+/** The fields that masks hide in a document. */
+export const maskedIn = (masks: readonly MaskRule[], document: StoredDocument, referred: Referred): readonly Path[] =>
+  masks.length === 0
+    ? none
+    : masks.flatMap(({ paths, filter }) => (predicateOf(filter)(document, referred) ? [] : paths));
+
+const none: readonly Path[] = [];
+
+export const sightRules = (rights: Rights, collection: string): SightRules => ({
+  visible: rights.visible(collection),
+  masks: rights.masks(collection),
+});
+
+/** Whether what the principal sees of a collection's documents depends on other documents. */
+export const isJoined = (rules: SightRules): boolean => !isPlain(conditionsOf(rules));
+
+export interface Query {
   readonly collection: string;
   readonly filter: Filter | undefined;
   readonly order?: readonly OrderField[];
-}
-
-/**
- * The filter that finds only visible documents. It is combined before the query is planned, so that the condition of a
- * rule can use an index.
- * @param visible the filter of the rules, as of the version that the query reads; undefined allows all documents
- * @throws {BadUserInputError} like checkQuery
- */
-export function visibleFilter(rights: Rights, query: Query, visible: Filter | undefined): Filter | undefined {
-  checkQuery(rights, query);
-  return both(visible, query.filter);
 }
 
 export const both = (one: Filter | undefined, other: Filter | undefined): Filter | undefined =>
@@ -57,10 +64,9 @@ export const both = (one: Filter | undefined, other: Filter | undefined): Filter
  * @throws {BadUserInputError} the query names a hidden field, or one above or below it
  */
 export function checkQuery(rights: Rights, { collection, filter, order = [] }: Query): void {
-  const hidden = rights.hidden(collection);
-  if (hidden.length === 0) return;
-  if (filter !== undefined) for (const path of pathsOf(filter)) checkPath(path, hidden, 'where');
-  for (const { path } of order) checkPath(path, hidden, 'orderBy');
+  if (rights.hidden(collection).length === 0) return;
+  if (filter !== undefined) for (const path of pathsOf(filter)) checkPath(rights, collection, path, 'where');
+  for (const { path } of order) checkPath(rights, collection, path, 'orderBy');
 }
 
 /**
@@ -68,8 +74,8 @@ export function checkQuery(rights: Rights, { collection, filter, order = [] }: Q
  * @throws {BadUserInputError}
  */
 export function checkOperations(rights: Rights, collection: string, operations: readonly UpdateOperation[]): void {
-  const hidden = rights.hidden(collection);
-  if (hidden.length > 0) for (const { kind, path } of operations) checkPath(path, hidden, `${kind}.path`);
+  if (rights.hidden(collection).length > 0)
+    for (const { kind, path } of operations) checkPath(rights, collection, path, `${kind}.path`);
 }
 
 /** Like checkOperations, for the fields of an upsert. @throws {BadUserInputError} */
@@ -77,27 +83,23 @@ export function checkFields(rights: Rights, collection: string, fields: ValueObj
   for (const path of rights.hidden(collection)) {
     let value: Value | undefined = fields;
     for (const key of path) value = isValueObject(value) ? value[key] : value;
-    if (value !== undefined) checkPath(path, [path], 'document');
+    if (value !== undefined) checkPath(rights, collection, path, 'document');
   }
 }
 
 /** A1. Like checkOperations, for keypaths that a query reads. @throws {BadUserInputError} */
 export function checkRead(rights: Rights, collection: string, paths: readonly Path[]): void {
-  const hidden = rights.hidden(collection);
-  if (hidden.length > 0) for (const path of paths) checkPath(path, hidden, 'groupBy');
+  if (rights.hidden(collection).length > 0) for (const path of paths) checkPath(rights, collection, path, 'groupBy');
 }
 
-function checkPath(path: Path, hidden: readonly Path[], argument: string): void {
+function checkPath(rights: Rights, collection: string, path: Path, argument: string): void {
   if (mergeTestAt(path) !== undefined) {
     throw new BadUserInputError(argument, 'hasConflicts tells of all fields, and you may not read some: leave it out');
   }
-  if (!hidden.some((other) => isWithin(path, other) || isWithin(other, path))) return;
+  if (!rights.hidden(collection).some((other) => overlaps(path, other))) return;
   throw new BadUserInputError(
     argument,
     `you may not read ${formatKeypath(storedPath(path))}, or not all of it: leave it out`,
+    { cause: rights.whyHiddenEverywhere(collection, path) },
   );
 }
-
-/** Whether a path is another one, or below it. */
-export const isWithin = (path: Path, other: Path): boolean =>
-  path.length >= other.length && other.every((key, depth) => key === path[depth]);

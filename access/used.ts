@@ -4,9 +4,8 @@
  */
 
 import type { Definitions } from '../definitions/definitions.ts';
-import { conditionsIn } from '../definitions/rule-reach.ts';
-import { type AccessRules, ClaimReference, type Grantee, noRules } from '../definitions/rules.ts';
-import { definedFields } from '../definitions/values.ts';
+import { conditionsIn, type Ruled } from '../definitions/rule-reach.ts';
+import { ClaimReference, type Grantee, noRules } from '../definitions/rules.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { Principal } from './principal.ts';
 
@@ -19,14 +18,10 @@ export function usedBy(definitions: Definitions): Used {
   const roles = new Set<string>();
   const claims = new Map<string, Path>();
   const { collections, otherRules } = definitions;
-  for (const rules of [...collections.map(({ access }) => access ?? noRules), otherRules]) {
-    for (const { grantee } of Object.values(rules).flat()) for (const role of rolesOf(grantee)) roles.add(role);
-    for (const { path } of claimsIn(rules)) claims.set(JSON.stringify(path), path);
-  }
-  for (const definition of collections) {
-    for (const { field } of definedFields(definition)) {
-      for (const role of [...rolesOf(field.read), ...rolesOf(field.write)]) roles.add(role);
-    }
+  for (const ruled of [...collections, { access: otherRules }]) {
+    for (const grantee of granteesIn(ruled))
+      if (grantee.to === 'roles') for (const role of grantee.roles) roles.add(role);
+    for (const { path } of claimsIn(ruled)) claims.set(JSON.stringify(path), path);
   }
   return { roles: [...roles], claims: [...claims.values()] };
 }
@@ -44,14 +39,17 @@ export function withoutUnused(definitions: Definitions): (principal: Principal) 
 
 /** Whether a rule of any collection follows a reference. */
 export const followsReferences = ({ collections }: Definitions): boolean =>
-  collections.some(({ access }) => conditionsIn(access ?? noRules).some((one) => 'collection' in one));
+  collections.some((ruled) => conditionsIn(ruled).some((one) => 'collection' in one));
 
-const rolesOf = (grantee: Grantee | undefined): readonly string[] => (grantee?.to === 'roles' ? grantee.roles : []);
+const granteesIn = ({ access = noRules, fieldRules = [] }: Ruled): readonly Grantee[] =>
+  [...Object.values(access).flat(), ...fieldRules.flatMap(({ read = [], write = [] }) => [...read, ...write])].map(
+    ({ grantee }) => grantee,
+  );
 
-function claimsIn(rules: AccessRules): readonly ClaimReference[] {
-  const compared = conditionsIn(rules).flatMap((one): unknown[] =>
+function claimsIn(ruled: Ruled): readonly ClaimReference[] {
+  const compared = conditionsIn(ruled).flatMap((one): unknown[] =>
     'collection' in one ? [] : [one.path, one.operand],
   );
-  const allowed = rules.update.flatMap(({ only }) => Object.values(only ?? {}).flat());
+  const allowed = (ruled.access ?? noRules).update.flatMap(({ only }) => Object.values(only ?? {}).flat());
   return [...compared, ...allowed].flat().filter((part) => part instanceof ClaimReference);
 }

@@ -13,10 +13,10 @@ import { concerning, type Touched, type Watch, type Watcher } from '../replica/q
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Replica } from '../replica/replica.ts';
 import type { View } from '../replica/view.ts';
+import { unmasked } from './masked-queries.ts';
 import type { Read } from './recording-reader.ts';
 import type { Rights } from './rights.ts';
-import { isPlain } from './rule-filter.ts';
-import { seen } from './sight.ts';
+import { isJoined, seen, sightRules } from './sight.ts';
 import { WatchedSight } from './sight-changes.ts';
 import { Verdicts } from './verdicts.ts';
 
@@ -42,6 +42,7 @@ interface Sight<Owner> {
 
 class WatchedRead<Owner> implements Watch {
   readonly collection: string;
+  /** Over whole documents. That of the read is over what its reader sees of them. */
   readonly filter: Filter | undefined;
   readonly owners = new Set<Owner>();
   readonly read: Read;
@@ -53,7 +54,7 @@ class WatchedRead<Owner> implements Watch {
 
   constructor(read: Read, sight: Sight<Owner>, watcher: Watcher, number: number) {
     this.collection = read.collection;
-    this.filter = read.filter;
+    this.filter = unmasked(read, read.rights.masks(read.collection)).filter;
     this.read = read;
     this.sight = sight;
     this.watcher = watcher;
@@ -62,11 +63,12 @@ class WatchedRead<Owner> implements Watch {
 
   isChangedBy(change: DocumentChange, versions: Readonly<Record<'before' | 'after', Verdicts>>): boolean {
     const { rights, found } = this.read;
-    this.#isMatch ??= compileFilter(this.filter);
+    this.#isMatch ??= compileFilter(this.read.filter);
     const isMatch = this.#isMatch;
     const shown = (side: 'before' | 'after') => {
       const document = change[side];
-      return document !== undefined && isMatch(document) ? seen(rights, document, versions[side]) : undefined;
+      const part = document && seen(rights, document, versions[side]);
+      return part !== undefined && isMatch(part) ? part : undefined;
     };
     const [was, is] = [shown('before'), shown('after')];
     const { dependsOn } = found;
@@ -169,9 +171,9 @@ export class WatchedReads<Owner> implements Watcher, Disposable {
     const name = `${rights.key} ${collection}`;
     const known = this.#sights.get(name);
     if (known !== undefined) return known;
-    const rule = rights.visible(collection);
+    const rules = sightRules(rights, collection);
     const sight = {
-      rule: rule === undefined || isPlain(rule) ? undefined : new WatchedSight(this.#replica, collection, rule, this),
+      rule: isJoined(rules) ? new WatchedSight(this.#replica, collection, rules, this) : undefined,
       reads: new Set<WatchedRead<Owner>>(),
     };
     this.#sights.set(name, sight);

@@ -3,9 +3,8 @@ import type { AllowedOperations } from '../definitions/rules.ts';
 import { conflictsOf, valueAt } from '../replica/crdt/document.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
-import type { Path } from '../replica/values/keypath.ts';
+import { isWithin, type Path } from '../replica/values/keypath.ts';
 import { AttachmentToken, equalValues, isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
-import { isWithin } from './sight.ts';
 
 export interface Write {
   readonly kind: keyof AllowedOperations;
@@ -33,7 +32,7 @@ export function differences(
   after: StoredDocument,
   fields: ValueObject,
 ): readonly Write[] {
-  return leavesOf(fields, []).flatMap((path): readonly Write[] => {
+  return leavesOf(fields).flatMap((path): readonly Write[] => {
     const value = valueAt(after.state, path);
     const isSame =
       before !== undefined &&
@@ -44,7 +43,7 @@ export function differences(
 }
 
 /** The keypaths that an upsert writes to: it merges objects, and replaces all other values. */
-const leavesOf = (fields: ValueObject, above: Path): readonly Path[] =>
+export const leavesOf = (fields: ValueObject, above: Path = []): readonly Path[] =>
   Object.entries(fields).flatMap(([key, value]) => {
     const path = [...above, key];
     return isValueObject(value) && Object.keys(value).length > 0 ? leavesOf(value, path) : [path];

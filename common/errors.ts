@@ -196,14 +196,20 @@ export class UnauthenticatedError extends TidelineError {
 /** The rules of the collection, or of a field, do not allow the request. */
 export class ForbiddenError extends TidelineError {
   readonly code = 'FORBIDDEN';
-  readonly #argument: string | undefined;
-  /** @param options `argument` says which of several documents is refused */
-  constructor(message: string, options?: ErrorOptions & { readonly argument?: string }) {
+  readonly argument: string | undefined;
+  readonly refusal: object | undefined;
+  /** @param options `argument` says which of several documents is refused, and `refusal` by which rules */
+  constructor(
+    message: string,
+    options?: ErrorOptions & { readonly argument?: string; readonly refusal?: object | undefined },
+  ) {
     super(message, options);
-    this.#argument = options?.argument;
+    this.argument = options?.argument;
+    this.refusal = options?.refusal;
   }
   override get details() {
-    return this.#argument === undefined ? {} : { argument: this.#argument };
+    const { argument, refusal } = this;
+    return { ...(argument !== undefined && { argument }), ...(refusal && { refusal }) };
   }
 }
 

@@ -119,7 +119,7 @@ function reverseConditions(scope: Scope, { name, collection, path }: ReverseRefe
       isRecord(member) && Object.keys(member).length === 0
         ? { kind: 'and', conditions: [] }
         : checkCondition(member, { ...scope, fields: scope.others.get(collection) });
-    const some: Condition = { kind: 'some', reference: path, collection, condition };
+    const some: Condition = { kind: 'some', name, reference: path, collection, condition };
     return test === 'some' ? some : { kind: 'not', condition: some };
   });
 }

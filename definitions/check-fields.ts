@@ -4,7 +4,6 @@ import { limits } from '../common/limits.ts';
 import { valueFromJson } from '../replica/values/json.ts';
 import type { Value } from '../replica/values/value.ts';
 import { asDefinition, isRecord, type Members, suggestion } from './check-conditions.ts';
-import { checkGrantee } from './check-rules.ts';
 import { serverValueOf } from './check-server-values.ts';
 import type {
   FieldDefinition,
@@ -15,7 +14,6 @@ import type {
 } from './definitions.ts';
 import { readAs } from './kinds.ts';
 import { idField, idsField } from './names.ts';
-import type { Grantee } from './rules.ts';
 import { compareNumbers } from './value-checks.ts';
 import { described, kindName } from './values.ts';
 import { checkValue } from './written-values.ts';
@@ -160,8 +158,8 @@ function fieldOf(source: unknown, place: Place): FieldDefinition | undefined {
   const options = {
     description: optionalText(source, 'description'),
     deprecated: optionalText(source, 'deprecated'),
-    read: granteeOf(source, 'read'),
-    write: granteeOf(source, 'write'),
+    read: source.read,
+    write: source.write,
     required: flagOf(source, 'required'),
   };
   switch (kind) {
@@ -253,16 +251,6 @@ function fixedValue(source: Members, name: 'default' | 'min' | 'max'): Value {
   if ([given].flat().some((one) => isRecord(one) && ('$claim' in one || '$now' in one)))
     throw new DefinitionError(`its ${name} must be a fixed value: for a claim or the time, use onCreate or onWrite`);
   return valueFromJson(given, name);
-}
-
-function granteeOf(source: Members, name: string): Grantee | undefined {
-  if (source[name] === undefined) return undefined;
-  try {
-    return checkGrantee(source[name]);
-  } catch (cause) {
-    if (!(cause instanceof DefinitionError)) throw cause;
-    throw new DefinitionError(`${name}: ${cause.message}`, { cause });
-  }
 }
 
 function enumerationOf({ name, values }: Members): { readonly name: string; readonly values: readonly string[] } {

@@ -1,7 +1,7 @@
 /** Checks the rules of a collection, and those of a field. */
 
 import { DefinitionError } from '../common/errors.ts';
-import { parseKeypath } from '../replica/values/keypath.ts';
+import { type Path, parseKeypath } from '../replica/values/keypath.ts';
 import {
   asDefinition,
   checkCondition,
@@ -13,8 +13,18 @@ import {
   suggestion,
 } from './check-conditions.ts';
 import type { FieldDefinition, FieldDefinitions } from './definitions.ts';
-import type { AccessRules, AllowedOperations, Condition, Grantee, Rule, RulePath, UpdateRule } from './rules.ts';
+import type {
+  AccessRules,
+  AllowedOperations,
+  Condition,
+  FieldRules,
+  Grantee,
+  Rule,
+  RulePath,
+  UpdateRule,
+} from './rules.ts';
 import { discardable, writtenPlace } from './set-rules.ts';
+import { definedFields } from './values.ts';
 
 const actions = ['read', 'create', 'update', 'remove'];
 const operations = ['set', 'remove', 'increment', 'setAttachment'];
@@ -29,21 +39,8 @@ export function checkAccess(source: unknown, scope: Scope, fault: (problem: stri
   for (const name of Object.keys(source)) {
     if (!actions.includes(name)) fault(`access.${name} is not an action: ${suggestion(name, actions)}`);
   }
-  const rulesOf = <Checked>(action: string, check: (rule: Members, place: string) => Checked): readonly Checked[] => {
-    const given = source[action];
-    if (given === undefined) return [];
-    const list: readonly unknown[] = Array.isArray(given) ? given : [given];
-    return list.flatMap((rule, index) => {
-      const place = Array.isArray(given) ? `access.${action}.${index}` : `access.${action}`;
-      try {
-        return [check(membersOf(rule), place)];
-      } catch (error) {
-        if (!(error instanceof DefinitionError)) throw error;
-        fault(`${place}: ${error.message}`);
-        return [];
-      }
-    });
-  };
+  const rulesOf = <Checked>(action: string, check: (rule: Members) => Checked) =>
+    checkList(source[action], `access.${action}`, check, fault) ?? [];
   const check = (rule: Members): Rule => checkRule(rule, scope);
   return {
     read: rulesOf('read', check),
@@ -51,6 +48,43 @@ export function checkAccess(source: unknown, scope: Scope, fault: (problem: stri
     update: rulesOf('update', (rule) => checkUpdateRule(rule, scope)),
     remove: rulesOf('remove', check),
   };
+}
+
+/** The options `read` and `write` of all fields. @param fault receives each fault, with the field that has it */
+export function checkFieldRules(
+  scope: Scope & { readonly fields: FieldDefinitions },
+  fault: (path: Path, problem: string) => void,
+): readonly FieldRules[] {
+  const checkWrite = (rule: Members) => {
+    if (rule.only !== undefined) throw new DefinitionError('only is for rules of update');
+    return checkUpdateRule(rule, scope);
+  };
+  return definedFields(scope).flatMap(({ path, field }) => {
+    const ofField = (problem: string) => fault(path, problem);
+    const read = checkList(field.read, 'read', (rule) => checkRule(rule, scope), ofField);
+    const write = checkList(field.write, 'write', checkWrite, ofField);
+    return read === undefined && write === undefined ? [] : { path, read, write };
+  });
+}
+
+/** One rule, or a list of them. Leaves out faulty ones. */
+function checkList<Checked>(
+  given: unknown,
+  place: string,
+  check: (rule: Members) => Checked,
+  fault: (problem: string) => void,
+): readonly Checked[] | undefined {
+  if (given === undefined) return undefined;
+  const list: readonly unknown[] = Array.isArray(given) ? given : [given];
+  return list.flatMap((rule, index) => {
+    try {
+      return [check(membersOf(rule))];
+    } catch (error) {
+      if (!(error instanceof DefinitionError)) throw error;
+      fault(`${place}${Array.isArray(given) ? `.${index}` : ''}: ${error.message}`);
+      return [];
+    }
+  });
 }
 
 const grantees = "anyone, signedIn or role('name')";
@@ -78,10 +112,10 @@ function granteeOf({ to, roles }: Members): Grantee {
   return { to, roles: texts.map(String) };
 }
 
-/** The rule of `read` or `write` of a field. @throws {DefinitionError} */
+/** Users, where there is no document for a filter to judge. @throws {DefinitionError} */
 export function checkGrantee(source: unknown): Grantee {
   const rule = membersOf(source);
-  if ('where' in rule) throw new DefinitionError(`a field takes ${grantees}, without a filter`);
+  if ('where' in rule) throw new DefinitionError(`it takes ${grantees}, without a filter`);
   return granteeOf(rule);
 }
 

@@ -4,7 +4,7 @@ import { limits } from '../common/limits.ts';
 import { isRecord, suggestion } from './check-conditions.ts';
 import { checkFieldsOf, isGraphqlName, isTypeName } from './check-fields.ts';
 import { checkNames } from './check-names.ts';
-import { checkAccess } from './check-rules.ts';
+import { checkAccess, checkFieldRules } from './check-rules.ts';
 import { checkSinks } from './check-sinks.ts';
 import { checkSequences, checkUnique } from './check-unique.ts';
 import type { CollectionDefinition, Definitions, Extension, FieldDefinition, Judge } from './definitions.ts';
@@ -45,6 +45,7 @@ export function checkDefinitions(source: unknown): Definitions {
     return {
       ...definition,
       access: checkAccess(isRecord(given) ? given.access : undefined, { fields, others }, fault),
+      fieldRules: checkFieldRules({ fields, others }, fieldFault(name, faults)),
     };
   });
   checkNames(collections, faults);
@@ -130,7 +131,7 @@ function checkCollection(name: string, source: unknown, faults: string[]): Colle
   const fields = checkFieldsOf(givenFields, {
     path: [],
     inValue: false,
-    fault: (path, problem) => faults.push(`collection ${JSON.stringify(name)}, field ${path.join('.')}: ${problem}`),
+    fault: fieldFault(name, faults),
   });
   if (fields === undefined) return fault('its fields must be an object with at least one field');
   return {
@@ -150,6 +151,9 @@ function checkCollection(name: string, source: unknown, faults: string[]): Colle
     beforeCommit,
   };
 }
+
+const fieldFault = (collection: string, faults: string[]) => (path: readonly string[], problem: string) =>
+  faults.push(`collection ${JSON.stringify(collection)}, field ${path.join('.')}: ${problem}`);
 
 const isFlag = (value: unknown): value is boolean | undefined => value === undefined || typeof value === 'boolean';
 

@@ -5,7 +5,7 @@ import type { IndexField } from '../replica/query/indexes/index-fields.ts';
 import type { IndexDefinition } from '../replica/query/indexes/index-shape.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { Value, ValueObject } from '../replica/values/value.ts';
-import type { AccessRules, Grantee } from './rules.ts';
+import type { AccessRules, FieldRules } from './rules.ts';
 import type { SinkDefinition } from './sinks.ts';
 
 interface FieldOptions {
@@ -16,10 +16,9 @@ interface FieldOptions {
   readonly renamed?: string | undefined;
   /** Whether new documents need a value other than null, which later writes may not take away. */
   readonly required?: boolean | undefined;
-  /** Those who may see the field, among the readers of the document; undefined: all of them. */
-  readonly read?: Grantee | undefined;
-  /** Those of them who may write the field, among the writers of the document; undefined: all of them. */
-  readonly write?: Grantee | undefined;
+  /** As given. A filter may name other collections, so `fieldRules` of the collection has the checked rules. */
+  readonly read?: unknown;
+  readonly write?: unknown;
 }
 
 /** What a written value has to fulfil. Stored values are shown whether or not they do. */
@@ -169,6 +168,8 @@ export interface CollectionDefinition {
   readonly strict?: boolean | undefined;
   /** False: only own code and the admin reach the collection. */
   readonly api?: boolean | undefined;
+  /** Of the fields that have `read` or `write`. */
+  readonly fieldRules?: readonly FieldRules[] | undefined;
   /** The fields of a new document about which its writer says nothing. */
   readonly defaults?: ValueObject | undefined;
   /** The keypaths of required fields. */

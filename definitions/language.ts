@@ -5,7 +5,7 @@
 import type { Value } from '../replica/values/value.ts';
 import type { FieldDefinition, FieldDefinitions, OnRemove, ScalarDefinition } from './definitions.ts';
 import type { BeforeCommit, Extend } from './extension.ts';
-import type { Access, Claim, Grant } from './rule-language.ts';
+import type { Access, Claim, Rules } from './rule-language.ts';
 import type { SinkSource } from './sink-language.ts';
 import { siteOptions } from './site-options.ts';
 
@@ -130,10 +130,10 @@ interface CommonOptions {
    * without it, the stored values are not found.
    */
   readonly was?: string | undefined;
-  /** Those who may see the field. For everybody else it does not exist. */
-  readonly read?: Grant | undefined;
-  /** Those who may write the field; by default, all who may read it. */
-  readonly write?: Grant | undefined;
+  /** Those who may see the field; with a filter, only in the documents that match. Elsewhere it does not exist. */
+  readonly read?: Rules<FieldDefinitions> | undefined;
+  /** Those who may write the field; by default, all who may read it. A filter must match before and after the write. */
+  readonly write?: Rules<FieldDefinitions> | undefined;
 }
 
 /** Of every field that clients write, and do not only increment. */

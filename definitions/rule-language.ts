@@ -230,7 +230,7 @@ export type Grant = Grantee & {
   ): RuleFor<Fields>;
 };
 
-type Rules<Fields> = RuleFor<Fields> | readonly RuleFor<Fields>[];
+export type Rules<Fields> = RuleFor<Fields> | readonly RuleFor<Fields>[];
 
 /** The rules of a collection, by action. One matching rule is enough; without a rule, only the admin may act. */
 export interface Access<Fields> {

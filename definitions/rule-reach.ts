@@ -8,7 +8,7 @@ import type { Path } from '../replica/values/keypath.ts';
 import type { CollectionDefinition } from './definitions.ts';
 import { comparedPath, sortedPath } from './field-comparison.ts';
 import { indexOfReference } from './reference-paths.ts';
-import { type AccessRules, ClaimReference, type Comparison, type Condition, hasClaims, noRules } from './rules.ts';
+import { ClaimReference, type Comparison, type Condition, hasClaims, noRules } from './rules.ts';
 import { fieldBelow, hasItems, rootOf } from './values.ts';
 
 /** A reference of the documents of a collection. */
@@ -48,22 +48,30 @@ function* reachedBy(condition: Condition | undefined, way: Way): Generator<Reach
 const reachedIn = (collection: string, conditions: readonly (Condition | undefined)[]): readonly Reached[] =>
   conditions.flatMap((whole) => [...reachedBy(whole, { collection, through: [] })]);
 
-const ofReads = ({ read }: AccessRules) => read.map(({ where }) => where);
+/** The rules of a collection, and those of its fields. */
+export type Ruled = Pick<CollectionDefinition, 'access' | 'fieldRules'>;
 
-const ofWrites = ({ create, update, remove }: AccessRules) => [
+const ofReads = ({ access = noRules }: Ruled) => access.read.map(({ where }) => where);
+
+const ofFieldReads = ({ fieldRules = [] }: Ruled) =>
+  fieldRules.flatMap(({ read = [] }) => read.map(({ where }) => where));
+
+const ofWrites = ({ access: { create, update, remove } = noRules, fieldRules = [] }: Ruled) => [
   ...[...create, ...remove].map(({ where }) => where),
-  ...update.flatMap(({ before, after }) => [before, after]),
+  ...[...update, ...fieldRules.flatMap(({ write = [] }) => write)].flatMap(({ before, after }) => [before, after]),
 ];
 
+const ofAll = (ruled: Ruled) => [...ofReads(ruled), ...ofFieldReads(ruled), ...ofWrites(ruled)];
+
 /** The conditions of single fields in all the rules. */
-export const conditionsIn = (rules: AccessRules): readonly Reached['condition'][] =>
-  reachedIn('', [...ofReads(rules), ...ofWrites(rules)]).map(({ condition }) => condition);
+export const conditionsIn = (ruled: Ruled): readonly Reached['condition'][] =>
+  reachedIn('', ofAll(ruled)).map(({ condition }) => condition);
 
 /** The references by which any rule finds documents that name the user, as memberships do. */
 export const membershipsIn = (collections: readonly CollectionDefinition[]): readonly Link[] =>
   distinct(
     collections
-      .flatMap(({ name, access = noRules }) => reachedIn(name, [...ofReads(access), ...ofWrites(access)]))
+      .flatMap((definition) => reachedIn(definition.name, ofAll(definition)))
       .flatMap(({ condition, collection, foundBy }) =>
         foundBy !== undefined && 'operand' in condition && hasClaims(condition.operand)
           ? { collection, path: foundBy }
@@ -71,11 +79,17 @@ export const membershipsIn = (collections: readonly CollectionDefinition[]): rea
       ),
   );
 
-/** All that read rules reach, and of the other rules `some` and `none`: these search, too. */
+/**
+ * All that read rules reach, and of the other rules `some` and `none`: these search, too. The `read` of a field
+ * searches only behind references.
+ */
 const searchedBy = (collections: readonly CollectionDefinition[]): readonly Reached[] =>
-  collections.flatMap(({ name, access = noRules }) => [
-    ...reachedIn(name, ofReads(access)),
-    ...reachedIn(name, ofWrites(access)).filter(({ condition }) => condition.kind === 'some'),
+  collections.flatMap(({ name, ...ruled }) => [
+    ...reachedIn(name, ofReads(ruled)),
+    ...reachedIn(name, ofFieldReads(ruled)).filter(
+      ({ condition, through, foundBy }) => 'collection' in condition || through.length > 0 || foundBy !== undefined,
+    ),
+    ...reachedIn(name, ofWrites(ruled)).filter(({ condition }) => condition.kind === 'some'),
   ]);
 
 /**

@@ -2,7 +2,7 @@
 import type { Path } from '../replica/values/keypath.ts';
 import { nameOf } from './check-conditions.ts';
 import type { Definitions } from './definitions.ts';
-import { conditionsIn, demands, membershipsIn } from './rule-reach.ts';
+import { conditionsIn, demands, membershipsIn, type Ruled } from './rule-reach.ts';
 import {
   type AccessRules,
   ClaimReference,
@@ -17,17 +17,17 @@ import {
 export function ruleWarnings({ collections, otherRules }: Definitions): readonly string[] {
   const memberships = membershipsIn(collections);
   return [
-    ...collections.flatMap(({ name, access = noRules }) =>
+    ...collections.flatMap(({ name, access = noRules, fieldRules }) =>
       [
-        ...warningsOf(access),
+        ...warningsOf({ access, fieldRules }),
         ...memberships.flatMap(({ collection, path }) => (collection === name ? openDoors(access, path) : [])),
       ].map((text) => `collection ${JSON.stringify(name)}: ${text}`),
     ),
-    ...warningsOf(otherRules).map((text) => `otherCollections: ${text}`),
+    ...warningsOf({ access: otherRules }).map((text) => `otherCollections: ${text}`),
   ];
 }
 
-function warningsOf(rules: AccessRules): readonly string[] {
+function warningsOf(rules: Ruled): readonly string[] {
   const warnings = conditionsIn(rules).flatMap((condition) =>
     condition.kind === 'exists' ? (keptMember(condition) ?? []) : [],
   );

@@ -42,8 +42,14 @@ export type Condition =
   | { readonly kind: 'not'; readonly condition: Condition }
   /** The document of another collection whose `_id` stands at the path exists, and the condition holds for it. */
   | { readonly kind: 'is'; readonly path: Path; readonly collection: string; readonly condition: Condition }
-  /** The condition holds for a document of another collection whose reference leads to this one. */
-  | { readonly kind: 'some'; readonly reference: Path; readonly collection: string; readonly condition: Condition }
+  /** The condition holds for a document of another collection whose reference leads to this one. `name` is the reverse field's. */
+  | {
+      readonly kind: 'some';
+      readonly name: string;
+      readonly reference: Path;
+      readonly collection: string;
+      readonly condition: Condition;
+    }
   | Comparison;
 
 export interface Rule {
@@ -76,6 +82,15 @@ export interface AccessRules {
   readonly create: readonly Rule[];
   readonly update: readonly UpdateRule[];
   readonly remove: readonly Rule[];
+}
+
+/** The options `read` and `write` of a field. One rule of a list is enough. */
+export interface FieldRules {
+  readonly path: Path;
+  /** Who sees the field in which documents, among their readers; undefined: all of them. */
+  readonly read: readonly Rule[] | undefined;
+  /** Who of these may write it, among the writers of the document; undefined: all of them. */
+  readonly write: readonly UpdateRule[] | undefined;
 }
 
 /** The rules of a collection that defines none: only the admin may read and write it. */

@@ -2,7 +2,7 @@
 
 import type { Steps } from './environment/turns.ts';
 import type { FieldsRead, Past, Timeline } from './past.ts';
-import type { Filter } from './query/filters/filter.ts';
+import type { Filter, Mask } from './query/filters/filter.ts';
 import type { DocumentReader } from './query/indexes/document-reader.ts';
 import type { StoredDocument } from './query/stored-document.ts';
 import type { Path } from './values/keypath.ts';
@@ -12,7 +12,12 @@ export interface ChangesRequest {
   readonly filter: Filter | undefined;
   /** The condition under which the reader sees a document at all, which `filter` contains. */
   readonly visible?: Filter | undefined;
-  /** Stands in the place of `visible` if the condition depends on other documents. `filter` does not contain it. */
+  /** The reader gets what these leave of a document. `filter` reads whole documents. */
+  readonly masks?: readonly Mask[] | undefined;
+  /**
+   * Stands in the place of `visible` and `masks` if they depend on other documents. `filter` does not contain it, and
+   * reads what its masks leave.
+   */
   readonly rule?: ReadRule | undefined;
   /** The fields that the reader does not see. */
   readonly hidden?: readonly Path[];

@@ -10,6 +10,7 @@ import { mergeTestAt } from './query/filters/merge-paths.ts';
 import type { DocumentReader } from './query/indexes/document-reader.ts';
 import { matching } from './query/plans/matching.ts';
 import type { StoredDocument } from './query/stored-document.ts';
+import type { Path } from './values/keypath.ts';
 
 /** A document as it was before the transaction at a position; undefined if it did not exist. */
 export interface Superseded {
@@ -43,7 +44,9 @@ export function fieldsOf(filter: Filter): readonly string[] {
 export interface Timeline {
   /** @param position that of the documents behind the rule's references */
   holds(document: StoredDocument, position: Position): boolean;
-  /** The positions at which the verdict on this version may turn, because of other documents. */
+  /** A19. The fields that masks hide in this version. Equal lists have the same keypaths, as objects, in the same order. */
+  maskedIn(document: StoredDocument, position: Position): readonly Path[];
+  /** The positions at which a verdict on this version may turn, because of other documents. */
   turnsOf(document: StoredDocument): readonly Position[];
   /** Matches at least the documents with a turn at or after a position; undefined if there is none. */
   turnedFrom(position: Position): Filter | undefined;
@@ -56,6 +59,8 @@ export const now: Position = Number.POSITIVE_INFINITY;
 export interface Moment {
   readonly position: Position;
   readonly seen: StoredDocument | undefined;
+  /** The fields of `seen` that masks hide. */
+  readonly masked: readonly Path[];
 }
 
 /** The first moment is at `past.since`. Each later one differs from the one before. */
@@ -67,12 +72,18 @@ export function momentsOf(past: Past, timeline: Timeline, collection: string, id
     const turns = document ? timeline.turnsOf(document).filter((turn) => turn > from && turn < end) : [];
     for (const position of [from, ...turns.sort((one, other) => one - other)]) {
       const seen = document && timeline.holds(document, position) ? document : undefined;
-      if (moments.length === 0 || moments.at(-1)?.seen !== seen) moments.push({ position, seen });
+      const masked = seen ? timeline.maskedIn(seen, position) : [];
+      const last = moments.at(-1);
+      if (last === undefined || last.seen !== seen || !isSameList(last.masked, masked))
+        moments.push({ position, seen, masked });
     }
     from = end;
   }
   return moments;
 }
+
+const isSameList = (one: readonly Path[], other: readonly Path[]): boolean =>
+  one.length === other.length && one.every((path, place) => path === other[place]);
 
 /** Documents that are judged in one step: a millisecond, if they are at rest. */
 export const judgedAtOnce = 128;

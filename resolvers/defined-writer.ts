@@ -54,9 +54,13 @@ export class DefinedWriter {
     const before = this.#before(id);
     const fields = definition ? givenFields(definition, this.#principal, given) : given;
     const defaults = defaultsFor(definition, fields);
-    const completion = this.#completion(argumentOf, before && membersLeftOut(this.#sets, before, fields, strategy));
+    const completion = this.#completion(
+      argumentOf,
+      defaults,
+      before && membersLeftOut(this.#sets, before, fields, strategy),
+    );
     const after = this.#writer.upsert(this.#collection, id, fields, strategy, this.#isCounter, defaults, completion);
-    return this.#checked(before, after, argumentOf, defaults);
+    return this.#checked(before, after, argumentOf);
   }
 
   /**
@@ -71,30 +75,28 @@ export class DefinedWriter {
     return this.#checked(before, after, argumentOf);
   }
 
-  #completion(argumentOf: ArgumentOf, discarded?: readonly Path[]): Completion | undefined {
+  #completion(argumentOf: ArgumentOf, defaults?: ValueObject, discarded?: readonly Path[]): Completion | undefined {
     const [definition, writer] = [this.#definition, this.#writer];
     if (definition === undefined) return undefined;
     const signer = { claims: this.#principal.claims, needsClaims: !writer.isUnlimited };
     return {
       values: new ServerValues(definition, signer, writer.time),
       discarded,
-      written: (before, after) => checkTargetsAtCommit(writer, definition, { before, after }, argumentOf),
+      written: (before, after) => {
+        this.#checkRequired(definition, { before, after }, argumentOf, defaults);
+        checkTargetsAtCommit(writer, definition, { before, after }, argumentOf);
+      },
     };
   }
 
   /** The document before a write, if a check needs it. */
   #before(id: string): StoredDocument | undefined {
     const definition = this.#definition;
-    const isNeeded = definition !== undefined && (definition.required !== undefined || hasLimitedFields(definition));
+    const isNeeded = definition !== undefined && hasLimitedFields(definition);
     return isNeeded || this.#sets.length > 0 ? this.#writer.get(this.#collection, id) : undefined;
   }
 
-  #checked(
-    before: StoredDocument | undefined,
-    after: StoredDocument,
-    argumentOf: ArgumentOf,
-    defaults?: ValueObject,
-  ): StoredDocument {
+  #checked(before: StoredDocument | undefined, after: StoredDocument, argumentOf: ArgumentOf): StoredDocument {
     const definition = this.#definition;
     if (definition === undefined) return after;
     const overfull = overfullField(definition, before, after);
@@ -105,11 +107,21 @@ export class DefinedWriter {
         `${formatKeypath(path)} would have ${count} ${kind}, and its index takes at most ${most} of one document: keep them as documents of another collection, or remove the index`,
       );
     }
-    if (definition.required === undefined) return after;
-    // The server gives a user's document its own fields, which may be hidden from the user.
+    return after;
+  }
+
+  /** Judges whole documents: a write may hide a field from its writer, and the field keeps its value. */
+  #checkRequired(
+    definition: CollectionDefinition,
+    { before, after }: { readonly before: StoredDocument | undefined; readonly after: StoredDocument },
+    argumentOf: ArgumentOf,
+    defaults: ValueObject | undefined,
+  ): void {
+    if (definition.required === undefined) return;
+    // The server gives a user's document its own fields.
     const required = definition.required.filter((path) => this.#writer.isUnlimited || !isServerPath(definition, path));
     const lost = fieldLost({ required, defaults }, before, after);
-    if (lost === undefined) return after;
+    if (lost === undefined) return;
     const remedy = isServerPath(definition, lost)
       ? 'write with a token that has its claim, or give it a value as the admin'
       : 'give it a value other than null';

@@ -1,5 +1,4 @@
 /** Checks the argument `search`, and adds it to a query. */
-import { isWithin } from '../access/sight.ts';
 import { BadUserInputError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
 import { idPath } from '../replica/query/filters/fields.ts';
@@ -7,6 +6,7 @@ import type { Filter } from '../replica/query/filters/filter.ts';
 import type { OrderField } from '../replica/query/filters/order.ts';
 import { searchPath } from '../replica/query/text/search.ts';
 import { wordsOf } from '../replica/query/text/words.ts';
+import { overlaps } from '../replica/values/keypath.ts';
 import type { Context } from './context.ts';
 
 export interface SearchArgument {
@@ -46,7 +46,7 @@ export function checkSearch(
   if (words.length > limits.searchWords)
     throw new BadUserInputError('search', `may have at most ${limits.searchWords} words, not ${words.length}`);
   const hidden = reader.hidden(collection);
-  const fields = defined.filter((path) => !hidden.some((other) => isWithin(path, other) || isWithin(other, path)));
+  const fields = defined.filter((path) => !hidden.some((other) => overlaps(path, other)));
   if (fields.length === 0)
     throw new BadUserInputError(
       'search',

@@ -134,7 +134,8 @@ function namingMember<Result>(member: string, write: () => Result): Result {
   try {
     return write();
   } catch (error) {
-    if (error instanceof ForbiddenError) throw new ForbiddenError(error.message, { argument: member });
+    if (error instanceof ForbiddenError)
+      throw new ForbiddenError(error.message, { argument: member, refusal: error.refusal });
     if (!(error instanceof TypeMismatchError)) throw error;
     throw new TypeMismatchError(`${member}.${error.path}`, error.message.slice(`${error.path}: `.length));
   }

@@ -3,19 +3,20 @@
 import type { AttachmentAccess } from '../../access/attachments.ts';
 import { GuardedWriter } from '../../access/guarded-writer.ts';
 import type { Principal } from '../../access/principal.ts';
+import { refusalIn } from '../../access/refusals.ts';
 import { rightsByRules } from '../../access/rules.ts';
+import { givenFields, givenOperations, ServerValues } from '../../access/server-values.ts';
 import { BadUserInputError, ForbiddenError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { defaultsFor } from '../../definitions/required.ts';
 import type { AccessRules } from '../../definitions/rules.ts';
-import { valueAt } from '../../replica/crdt/document.ts';
 import { DraftWriter } from '../../replica/crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation, type WriteStrategy } from '../../replica/crdt/writes.ts';
 import { atOnce } from '../../replica/environment/turns.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { CounterPaths, DocumentWriter } from '../../replica/transaction.ts';
-import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
+import type { Path } from '../../replica/values/keypath.ts';
 import type { ValueObject } from '../../replica/values/value.ts';
 
 export type Action =
@@ -38,24 +39,34 @@ const withoutDependents = { get: () => undefined };
 /** Why the rules refuse an action; undefined if they allow it. @throws {TypeMismatchError} the action cannot be done */
 export function refusalOf(trial: Trial, definitions: Definitions, documents: SampleDocuments): string | undefined {
   const { principal, collection, id, action } = trial;
-  const writer = new TrialWriter(documents, rightsByRules(definitions)(principal), principal.subject);
-  const isCounter = (path: Path) => definitions.isCounter(collection, path);
+  const rights = rightsByRules(definitions)(principal);
+  const document = documents.get(collection, id);
+  const field = action.kind === 'read' ? action.field : undefined;
+  const hidden = document && rights.whyHidden(document, documents, field);
+  if (hidden !== undefined) return hidden.reasons;
   try {
-    const seen = writer.get(collection, id);
-    if (action.kind === 'create') {
-      const defaults = defaultsFor(definitions.get(collection), action.fields);
-      writer.upsert(collection, id, action.fields, 'MERGE', isCounter, defaults);
-    } else if (seen === undefined) return 'no rule of read shows the document';
-    else if (action.kind === 'update') writer.update(collection, id, action.operations, isCounter);
-    else if (action.kind === 'remove') atOnce(writer.remove(collection, id, withoutDependents));
-    else if (action.field !== undefined && valueAt(seen.state, action.field) === undefined) {
-      return `${formatKeypath(action.field)} is hidden`;
-    }
+    write(trial, new TrialWriter(documents, rights, principal.subject), definitions);
     return undefined;
   } catch (error) {
-    if (error instanceof ForbiddenError || error instanceof BadUserInputError) return error.message;
+    if (error instanceof ForbiddenError || error instanceof BadUserInputError)
+      return refusalIn(error)?.reasons ?? error.message;
     throw error;
   }
+}
+
+/** The rules judge the values that the server sets, too. */
+function write({ principal, collection, id, action }: Trial, writer: GuardedWriter, definitions: Definitions): void {
+  const definition = definitions.get(collection);
+  const isCounter = (path: Path) => definitions.isCounter(collection, path);
+  const signer = { claims: principal.claims, needsClaims: true };
+  const completion = definition && { values: new ServerValues(definition, signer, writer.time), written: () => {} };
+  if (action.kind === 'create') {
+    const fields = definition ? givenFields(definition, principal, action.fields) : action.fields;
+    writer.upsert(collection, id, fields, 'MERGE', isCounter, defaultsFor(definition, fields), completion);
+  } else if (action.kind === 'update') {
+    const operations = definition ? givenOperations(definition, principal, action.operations) : action.operations;
+    writer.update(collection, id, operations, isCounter, completion);
+  } else if (action.kind === 'remove') atOnce(writer.remove(collection, id, withoutDependents));
 }
 
 /** The rules alone decide: every attachment counts as uploaded by the principal. */

@@ -1,5 +1,5 @@
 /** L54. Keeps what a page has listed and could not take, so that the next page of the copy need not search again. */
-import { spellFilter } from '../query/filters/spelling.ts';
+import { spellFilter, spellMasks } from '../query/filters/spelling.ts';
 import type { Place } from '../state/indexes/touch-indexes.ts';
 import type { Listing } from './change-listing.ts';
 import type { Copy } from './reader-changes.ts';
@@ -44,7 +44,7 @@ export class KeptListings {
 }
 
 function keyOf({ request, since, begun }: Copy, unlogged: string | undefined, { position, id }: Place): string {
-  const { collection, filter, visible, rule, hidden } = request;
-  const sight = [spellFilter(visible), rule?.key, unlogged, hidden];
+  const { collection, filter, visible, rule, hidden, masks } = request;
+  const sight = [spellFilter(visible), rule?.key, unlogged, hidden, spellMasks(masks)];
   return JSON.stringify([collection, spellFilter(filter), sight, since, begun, position, id]);
 }

@@ -11,10 +11,11 @@ import { showsSame } from '../crdt/document.ts';
 import type { Position } from '../crdt/version.ts';
 import { done } from '../environment/turns.ts';
 import { fieldsOf, type Moment, momentsOf, now, type Timeline } from '../past.ts';
-import { compileFilter, type Predicate } from '../query/filters/filter.ts';
+import { compileFilter, compileMasks, type Predicate } from '../query/filters/filter.ts';
 import { withoutHidden } from '../query/hidden-fields.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
 import type { TouchPlace } from '../state/indexes/touch-indexes.ts';
+import type { Path } from '../values/keypath.ts';
 import type { LoggedPast } from './logged-past.ts';
 
 export type VisibleChange = StoredDocument | 'REMOVED';
@@ -37,8 +38,8 @@ export interface Listed extends TouchPlace {
 }
 
 /** Whether the reader does not see everything. */
-export const isRestricted = ({ visible, rule, hidden = [] }: ChangesRequest): boolean =>
-  visible !== undefined || rule !== undefined || hidden.length > 0;
+export const isRestricted = ({ visible, rule, hidden = [], masks = [] }: ChangesRequest): boolean =>
+  visible !== undefined || rule !== undefined || hidden.length + masks.length > 0;
 
 /** The request's rule, or its `visible` as one. */
 export function ruleOf(request: ChangesRequest): ReadRule {
@@ -47,7 +48,13 @@ export function ruleOf(request: ChangesRequest): ReadRule {
   // Clients can ask for any number of collections in which they may see nothing.
   const needsHistory = isRestricted(request) && !(visible?.kind === 'or' && visible.filters.length === 0);
   const timeline = (): LoggedTimeline => {
-    return { holds: compileFilter(visible), turnsOf: () => [], turnedFrom: () => undefined, unlogged: undefined };
+    return {
+      holds: compileFilter(visible),
+      maskedIn: () => [],
+      turnsOf: () => [],
+      turnedFrom: () => undefined,
+      unlogged: undefined,
+    };
   };
   return {
     key: '',
@@ -64,6 +71,7 @@ export class ReaderChanges {
   readonly timeline: Timeline;
   readonly #collection: string;
   readonly #matches: Predicate;
+  readonly #masked: (document: StoredDocument) => StoredDocument;
 
   constructor(copy: Copy, past: LoggedPast, timeline: Timeline) {
     this.copy = copy;
@@ -71,6 +79,7 @@ export class ReaderChanges {
     this.timeline = timeline;
     this.#collection = copy.request.collection;
     this.#matches = compileFilter(copy.request.filter);
+    this.#masked = compileMasks(copy.request.masks, copy.request.hidden);
   }
 
   /** Undefined if the reader gets no change of the document as the log has it. */
@@ -85,7 +94,7 @@ export class ReaderChanges {
     const position = placeOf(touched, moments);
     // Without its former contents, any write to a document in sight may have changed what the reader has.
     const isKnown = past.isWhole(this.#collection) || touched <= past.since;
-    const earlier = moments.map(({ seen }) => (isKnown ? this.#part(seen) : seen));
+    const earlier = moments.map(({ seen, masked }) => (isKnown ? seen && this.#part(seen, masked) : seen));
     if (since !== undefined && isKnown && earlier.every((former) => isSame(former, shown))) return undefined;
     return isRemoved && (position <= begun || !earlier.some(Boolean)) ? undefined : { position, id, isRemoved };
   }
@@ -131,14 +140,14 @@ export class ReaderChanges {
   }
 
   #shown(document: StoredDocument | undefined): StoredDocument | undefined {
-    const part = this.#part(document);
+    const part = document && this.#part(document, this.timeline.maskedIn(document, now));
     return document && part && this.timeline.holds(document, now) ? part : undefined;
   }
 
-  /** What the reader has of a document in sight. */
-  #part(document: StoredDocument | undefined): StoredDocument | undefined {
-    const { hidden = [] } = this.copy.request;
-    return document !== undefined && this.#matches(document) ? withoutHidden(document, hidden) : undefined;
+  /** What the reader has of a document in sight. @param masked by the rule */
+  #part(document: StoredDocument, masked: readonly Path[]): StoredDocument | undefined {
+    const part = withoutHidden(document, masked);
+    return this.#matches(part) ? this.#masked(part) : undefined;
   }
 }
 

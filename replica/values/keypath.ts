@@ -88,3 +88,10 @@ export function formatKeypath(path: Path): string {
 
 /** Keys from the root of a document; the root itself is []. */
 export type Path = readonly string[];
+
+/** Whether a path is another one, or below it. */
+export const isWithin = (path: Path, other: Path): boolean =>
+  path.length >= other.length && other.every((key, depth) => key === path[depth]);
+
+/** Whether one of two paths is within the other. */
+export const overlaps = (one: Path, other: Path): boolean => isWithin(one, other) || isWithin(other, one);

@@ -1,3 +1,4 @@
+import type { Refusal } from '../../access/refusals.ts';
 import { limits } from '../../common/limits.ts';
 
 /** The documents to which an operation writes. Its requests may run again at the commit, and may then add others. */
@@ -6,6 +7,8 @@ export class TouchedDocuments {
   /** The number of listed documents, and how often a document was left out. */
   #listed = 0;
   #more = 0;
+  /** The last one: a refusal that throws ends the operation. */
+  #refusal: Refusal | undefined;
 
   add(collection: string, id: string): void {
     if (this.#ids.get(collection)?.has(id)) return;
@@ -19,9 +22,17 @@ export class TouchedDocuments {
     else ids.add(id);
   }
 
+  refused(refusal: Refusal): void {
+    this.#refusal = refusal;
+  }
+
   get members(): object {
     if (this.#listed === 0) return {};
     const documents = Object.fromEntries(Array.from(this.#ids, ([collection, ids]) => [collection, [...ids]]));
-    return this.#more === 0 ? { documents } : { documents, more: this.#more };
+    return {
+      documents,
+      ...(this.#more > 0 && { more: this.#more }),
+      ...(this.#refusal && { refusal: this.#refusal.members }),
+    };
   }
 }

@@ -1,10 +1,9 @@
 /** The names and kinds of the fields of a collection, by which a program far from the definitions reads a file. */
 import type { Principal } from '../../access/principal.ts';
-import { isGranted } from '../../access/rights-by-rules.ts';
+import { isGranted } from '../../access/rule-list.ts';
 import type { CollectionDefinition, FieldDefinition, FieldDefinitions } from '../../definitions/definitions.ts';
-import type { Grantee } from '../../definitions/rules.ts';
-
-type Sees = (grantee: Grantee) => boolean;
+import type { Rule } from '../../definitions/rules.ts';
+import type { Path } from '../../replica/values/keypath.ts';
 
 /**
  * Where the schema is closed, a user learns only the fields that they may read, of a collection in which a rule lets
@@ -18,25 +17,30 @@ export function fieldsAnswer(
   access: { readonly seesSchema: boolean; readonly isTrustedOnly: boolean },
 ): object {
   if (definition === undefined) return { fields: null };
-  if (access.seesSchema) return { fields: shownFields(definition.fields, () => true) };
-  const sees: Sees = (grantee) => isGranted(grantee, { isSignedIn: true, roles });
+  if (access.seesSchema) return { fields: shownFields(definition.fields, []) };
+  const applies = ({ grantee }: Pick<Rule, 'grantee'>) => isGranted(grantee, { isSignedIn: true, roles });
   const { read = [], create = [], update = [] } = definition.access ?? {};
-  const hasRule = [...read, ...create, ...update].some(({ grantee }) => sees(grantee));
+  const hasRule = [...read, ...create, ...update].some(applies);
   const isShown = subject !== undefined && !access.isTrustedOnly && hasRule;
-  return { fields: isShown ? shownFields(definition.fields, sees) : null };
+  const hidden = (definition.fieldRules ?? [])
+    .filter(({ read }) => read?.some(applies) === false)
+    .map(({ path }) => path);
+  return { fields: isShown ? shownFields(definition.fields, hidden) : null };
 }
 
-const shownFields = (fields: FieldDefinitions, sees: Sees): object =>
+/** @param hidden keypaths that begin at these fields */
+const shownFields = (fields: FieldDefinitions, hidden: readonly Path[]): object =>
   Object.fromEntries(
-    Object.entries(fields)
-      .filter(([, { read }]) => read === undefined || sees(read))
-      .map(([name, field]) => [name, shownField(field, sees)]),
+    Object.entries(fields).flatMap(([name, field]) => {
+      const below = hidden.filter(([key]) => key === name).map((path) => path.slice(1));
+      return below.some(({ length }) => length === 0) ? [] : [[name, shownField(field, below)]];
+    }),
   );
 
-const shownField = (field: FieldDefinition, sees: Sees): object => ({
+const shownField = (field: FieldDefinition, hidden: readonly Path[]): object => ({
   kind: field.kind,
   renamed: field.renamed,
   ...('values' in field && { values: field.values }),
-  ...('of' in field && { of: shownField(field.of, sees) }),
-  ...('fields' in field && { fields: shownFields(field.fields, sees) }),
+  ...('of' in field && { of: shownField(field.of, []) }),
+  ...('fields' in field && { fields: shownFields(field.fields, hidden) }),
 });

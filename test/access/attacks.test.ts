@@ -154,7 +154,11 @@ describe('an attacker', () => {
     expect(refused).toMatchObject(refusal({ code: 'FORBIDDEN' }));
     const asTaken = JSON.parse(JSON.stringify(refused).replaceAll('free', 'bobs'));
     expect(await upsert('bobs', 'bob')).toEqual(asTaken);
-    expect(await upsert('bobs', 'ann')).toEqual(asTaken);
+    const message = 'you may not create document "bobs" of "records"';
+    expect(await upsert('bobs', 'ann')).toEqual({
+      data: null,
+      errors: [{ message, extensions: { code: 'FORBIDDEN', retry: 'never' } }],
+    });
 
     const operations = [
       (id: string) => `{ document(collection: "records", id: "${id}") { _id } }`,

@@ -42,13 +42,21 @@ const conditions = [
   { or: [own, not({ owner: { in: ['ann'] } })] },
 ];
 
-const definitionsBy = (read: object): Definitions => {
+/** @param isOfText whether the condition is that of the field `text`, in documents that everybody sees */
+const definitionsBy = (condition: object, isOfText: boolean): Definitions => {
+  const rulesBy = (where: object) => (isOfText ? { read: anyone, text: anyone(where) } : { read: anyone(where) });
+  const [ofProjects, ofTasks] = [rulesBy(condition), rulesBy({ project: { is: condition } })];
   const [mine, inMine] = [anyone(own), anyone({ project: { is: own } })];
   return checkDefinitions({
     projects: collection(
       'Project',
-      { owner: string({ index: true }), isPrivate: boolean(), members: mapOf(boolean()), text: string() },
-      { search: ['text'], access: { read: anyone(read), create: mine, update: mine, remove: mine } },
+      {
+        owner: string({ index: true }),
+        isPrivate: boolean(),
+        members: mapOf(boolean()),
+        text: string({ read: ofProjects.text }),
+      },
+      { search: ['text'], access: { read: ofProjects.read, create: mine, update: mine, remove: mine } },
     ),
     seats: collection(
       'Seat',
@@ -64,10 +72,10 @@ const definitionsBy = (read: object): Definitions => {
     ),
     tasks: collection(
       'Task',
-      { project: reference('projects'), text: string() },
+      { project: reference('projects'), text: string({ read: ofTasks.text }) },
       {
         search: ['text'],
-        access: { read: anyone({ project: { is: read } }), create: inMine, update: inMine, remove: inMine },
+        access: { read: ofTasks.read, create: inMine, update: inMine, remove: inMine },
       },
     ),
   });
@@ -247,16 +255,18 @@ class World {
 }
 
 it(
-  'R1, R2, R3, Q31: a reader cannot tell apart two sites whose replicas merge writes that the reader may not see',
+  'A15, R1, R2, R3, Q31: a reader cannot tell apart two sites whose replicas merge writes that the reader may not see',
   () => {
-    const definitions = fc.constantFrom(...conditions.map(definitionsBy));
+    const definitions = fc.constantFrom(
+      ...conditions.flatMap((one) => [definitionsBy(one, false), definitionsBy(one, true)]),
+    );
     const histories = fc.array(step, { minLength: 10, maxLength: 30, size: 'max' });
     const property = fc.property(definitions, fc.constantFrom('bob', 'eve'), histories, (rules, reader, history) => {
       const [one, other] = [new World(rules, reader, 'red'), new World(rules, reader, 'green')];
       for (const next of [...beginning, ...history, { do: 'settle' } as const])
         expect(one.play(next)).toEqual(other.play(next));
     });
-    fc.assert(property, { numRuns: scaled(40) });
+    fc.assert(property, { numRuns: scaled(50) });
   },
   scaled(300_000),
 );

@@ -4,6 +4,7 @@ import { anonymous, type Principal } from '../../access/principal.ts';
 import type { Rights } from '../../access/rights.ts';
 import { rightsByRules } from '../../access/rules.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
+import type { FieldDefinitions } from '../../definitions/definitions.ts';
 import {
   and,
   anyone,
@@ -24,17 +25,15 @@ import {
   signedIn,
   string,
 } from '../../definitions/language.ts';
-import type { Grant } from '../../definitions/rule-language.ts';
+import type { Rules } from '../../definitions/rule-language.ts';
 import type { ValueObject } from '../../replica/values/value.ts';
 
-interface HiddenFrom {
-  readonly secret?: Grant | undefined;
-  readonly pin?: Grant | undefined;
-  readonly likes?: Grant | undefined;
-}
+type HiddenFrom = Readonly<Partial<Record<'secret' | 'pin' | 'likes' | 'photo', Rules<FieldDefinitions> | undefined>>>;
 
-const fieldsOf = ({ secret, pin, likes }: HiddenFrom) => ({
+const fieldsOf = ({ secret, pin, likes, photo }: HiddenFrom) => ({
   owner: string({ index: true }),
+  /** The reader never writes it, and so cannot make a masked field appear. */
+  keeper: string(),
   isPublic: boolean(),
   team: int({ index: true }),
   text: string({ index: true }),
@@ -43,7 +42,7 @@ const fieldsOf = ({ secret, pin, likes }: HiddenFrom) => ({
   profile: map({ name: string(), pin: int({ read: pin }) }),
   members: mapOf(boolean()),
   likes: counter({ read: likes }),
-  photo: attachment(),
+  photo: attachment({ read: photo }),
   friend: reference('items', { reverse: 'friends' }),
 });
 
@@ -108,10 +107,18 @@ const updates = fc.oneof(
     .map((only) => [anyone(true, { only }), signedIn(own)]),
 );
 
+const kept = { keeper: { eq: claim('sub') } };
+const masks = fc.constantFrom<Rules<FieldDefinitions>>(signedIn(kept), signedIn(shared), anyone(not(kept)), [
+  role('editor'),
+  anyone({ _id: { eq: 'a' } }),
+  signedIn(and(kept, not(shared))),
+]);
+
 const hiddenFrom = fc.record({
-  secret: fc.constantFrom(undefined, role('editor'), signedIn),
-  pin: fc.constantFrom(undefined, role('editor')),
-  likes: fc.constantFrom(undefined, undefined, role('editor')),
+  secret: fc.oneof(fc.constantFrom(undefined, role('editor'), signedIn), masks),
+  pin: fc.oneof(fc.constantFrom(undefined, role('editor')), masks),
+  likes: fc.oneof(fc.constantFrom(undefined, undefined, role('editor')), masks),
+  photo: fc.option(masks, { nil: undefined, freq: 2 }),
 });
 
 const principal = (subject: string, roles: readonly string[], claims: ValueObject): Principal => ({

@@ -35,6 +35,7 @@ const photo = fc.constantFrom(...photoIds.map(($attachment) => ({ $attachment })
 
 export const fields = fc.record({
   owner: owners,
+  keeper: owners,
   isPublic: fc.boolean(),
   team: numbers,
   text: texts,
@@ -91,6 +92,7 @@ const wild = fc.oneof(
   fc.record({ path: paths, lte: values }),
   fc.record({ path: paths, in: fc.array(values, { maxLength: 3 }) }),
   fc.record({ path: paths, exists: fc.boolean() }),
+  fc.record({ hasConflicts: fc.boolean() }),
 );
 const comparisons = fc.oneof({ weight: 3, arbitrary: fitting }, { weight: 1, arbitrary: wild });
 const filters = fc.oneof(

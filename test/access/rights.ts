@@ -1,7 +1,7 @@
 /** Rights made by hand, for tests of what enforces them. */
 import { anonymous, type Principal } from '../../access/principal.ts';
-import type { Rights, UpdateRules } from '../../access/rights.ts';
-import { allRights } from '../../access/rights.ts';
+import { allRights, type Rights } from '../../access/rights.ts';
+import type { Former } from '../../access/rule-list.ts';
 import type { Referred } from '../../access/verdicts.ts';
 import { SampleDocuments } from '../../cli/access/access-trial.ts';
 import { ForbiddenError } from '../../common/errors.ts';
@@ -27,20 +27,20 @@ export function rightsBy(key: string, rules: Readonly<Record<string, RulesByHand
   const check = (rule: Filter | undefined, document: StoredDocument) => {
     if (!compileFilter(rule)(document)) throw new ForbiddenError('the rules do not allow this');
   };
-  const checkUpdate = (after: StoredDocument, allowing: UpdateRules) =>
-    check(allowing.length > 0 ? of(after.collection).update : nobody, after);
+  const checkUpdate = (former: Former, after: StoredDocument) => {
+    for (const document of [former.document, after]) check(of(after.collection).update, document);
+  };
   return {
     ...allRights,
     key,
     isUnlimited: false,
     visible: (collection) => of(collection).read,
     hidden: (collection) => of(collection).hidden ?? [],
-    updateRulesFor: (before) => (compileFilter(of(before.collection).update)(before) ? [0] : []),
     checkUpsert(former, after) {
       if (former === undefined) check(of(after.collection).create, after);
-      else checkUpdate(after, former.rules);
+      else checkUpdate(former, after);
     },
-    checkUpdate: (after, _operations, allowing) => checkUpdate(after, allowing),
+    checkUpdate,
     checkRemove: (before) => check(of(before.collection).remove, before),
   };
 }

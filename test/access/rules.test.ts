@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { anonymous, type Principal } from '../../access/principal.ts';
 import { rightsByRules } from '../../access/rules.ts';
 import { isVisible } from '../../access/sight.ts';
+import { leavesOf } from '../../access/writes.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import {
   and,
@@ -137,19 +138,19 @@ describe('a write', () => {
   const note = (fields: object) => writtenDocument('notes', 'a', fields);
   const upsert = (who: Principal, before: object | undefined, fields: ValueObject) => () => {
     const document = before && note(before);
-    const former = document && { document, rules: rightsOf(who).updateRulesFor(document, noReferred) };
+    const former = document && rightsOf(who).former(document, () => leavesOf(fields), noReferred);
     rightsOf(who).checkUpsert(former, note({ ...before, ...fields }), fields, noReferred);
   };
   const increment = (text: string) => ({ kind: 'increment', path: parseKeypath(text, 'path'), by: 1 }) as const;
   const set = (text: string, value: string | number | boolean) =>
     ({ kind: 'set', path: parseKeypath(text, 'path'), value, as: undefined }) as const;
   const update =
-    (who: Principal, operations: Parameters<ReturnType<typeof rightsOf>['checkUpdate']>[1], after = draft) =>
+    (who: Principal, operations: Parameters<ReturnType<typeof rightsOf>['checkUpdate']>[2], after = draft) =>
     () =>
       rightsOf(who).checkUpdate(
+        rightsOf(who).former(note(draft), () => operations.map(({ path }) => path), noReferred),
         note(after),
         operations,
-        rightsOf(who).updateRulesFor(note(draft), noReferred),
         noReferred,
       );
 

@@ -3,7 +3,7 @@ import { expect } from 'vitest';
 import { GuardedReplica } from '../../access/guarded-replica.ts';
 import type { ReadFrom } from '../../access/joined-live.ts';
 import type { Rights } from '../../access/rights.ts';
-import { isVisible } from '../../access/sight.ts';
+import { seen } from '../../access/sight.ts';
 import { documentValue } from '../../replica/crdt/document.ts';
 import { atOnce } from '../../replica/environment/turns.ts';
 import { compileFilter, type Filter } from '../../replica/query/filters/filter.ts';
@@ -22,7 +22,7 @@ const textOf = ({ id, state }: StoredDocument): string => `${id} ${canonicalJson
 /** Judges each document by itself. */
 export function visibleIn(replica: Replica, rights: Rights, { collection, filter }: ReadFrom): StoredDocument[] {
   using view = replica.read();
-  return [...view.all(collection)].filter(compileFilter(filter)).filter((one) => isVisible(rights, one, view));
+  return [...view.all(collection)].flatMap((one) => seen(rights, one, view) ?? []).filter(compileFilter(filter));
 }
 
 /** How many documents some work reads, and its result. */
@@ -143,11 +143,11 @@ export class LiveCopy {
   }
 }
 
-/** Knows from the feed of transactions which documents it sees. */
+/** Knows from the feed of transactions which documents it sees, and what they show. */
 export class FeedCopy {
   readonly #rights: Rights;
   readonly #collections: readonly string[];
-  readonly #ids = new Set<string>();
+  readonly #documents = new Map<string, string | undefined>();
   #token: string;
   #open: Disposable | undefined;
   readonly told: string[][] = [];
@@ -156,7 +156,7 @@ export class FeedCopy {
     this.#rights = rights;
     this.#collections = collections;
     this.#token = replica.token;
-    for (const id of this.#truth(replica)) this.#ids.add(id);
+    for (const [id, text] of this.#truth(replica)) this.#documents.set(id, text);
   }
 
   /** Resolves when it has caught up. */
@@ -165,7 +165,9 @@ export class FeedCopy {
     return new Promise((caughtUp, ended) => {
       this.#open = new GuardedReplica(replica, this.#rights).transactions(this.#token, shows, {
         next: ({ changes, token }) => {
-          for (const { id, kind } of changes) this.#ids[kind === 'REMOVED' ? 'delete' : 'add'](id);
+          for (const { id, kind, document } of changes)
+            if (kind === 'REMOVED') this.#documents.delete(id);
+            else this.#documents.set(id, document && textOf(document));
           this.#token = token;
           this.told.push(changes.map(({ id, kind, paths }) => `${id} ${kind} ${paths}`));
         },
@@ -180,15 +182,17 @@ export class FeedCopy {
   }
 
   check(replica: Replica): void {
-    expect([...this.#ids].sort()).toEqual(this.#truth(replica).sort());
+    expect(this.#documents).toEqual(new Map(this.#truth(replica)));
   }
 
-  #truth(replica: Replica): string[] {
+  #truth(replica: Replica): (readonly [string, string])[] {
     return this.#collections.flatMap((collection) =>
-      visibleIn(replica, this.#rights, { collection, filter: undefined }).map(({ id }) => id),
+      visibleIn(replica, this.#rights, { collection, filter: undefined }).map((one) => [one.id, textOf(one)] as const),
     );
   }
 }
+
+const noBudget: Filter = { kind: 'exists', path: ['budget'], value: false };
 
 export const syncedCopies = (rights: Rights): readonly SyncedCopy[] => [
   new SyncedCopy(rights, 'issues'),
@@ -196,6 +200,9 @@ export const syncedCopies = (rights: Rights): readonly SyncedCopy[] => [
   new SyncedCopy(rights, 'comments'),
   new SyncedCopy(rights, 'comments', eq('issue', 'i1')),
   new SyncedCopy(rights, 'memberships'),
+  new SyncedCopy(rights, 'issues', eq('budget', 1)),
+  new SyncedCopy(rights, 'comments', noBudget),
+  new SyncedCopy(rights, 'workspaces'),
 ];
 
 const byRank = [{ path: ['rank'], direction: 'ASC' }] as const;
@@ -210,4 +217,9 @@ export const liveCopies = (rights: Rights): readonly LiveCopy[] =>
     { collection: 'comments', filter: eq('rank', 1) },
     { collection: 'comments', filter: eq('_id', 'c1') },
     { collection: 'memberships' },
+    { collection: 'workspaces' },
+    { collection: 'issues', order: [{ path: ['budget'], direction: 'DESC' } as const], first: 1 },
+    { collection: 'issues', filter: eq('budget', 1), order: byRank, first: 1 },
+    { collection: 'issues', filter: eq('note', 1) },
+    { collection: 'comments', filter: noBudget },
   ].map((definition) => new LiveCopy(rights, definition));

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { rightsByRules } from '../../access/rules.ts';
+import { valueAt } from '../../replica/crdt/document.ts';
 import { openEmbedded, temporaryFolder } from '../replica/replicas.ts';
 import { openApi } from '../schema/api.ts';
 import { scaled } from '../seed.ts';
@@ -37,18 +38,19 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ do: fc.constant('restart') }) },
 );
 const ruleName = fc.constantFrom(...ruleNames);
-const collections = ['memberships', 'issues', 'comments'];
+const hasMasks = fc.constantFrom(true, true, false);
+const collections = ['workspaces', 'memberships', 'issues', 'comments'];
 
 interface World {
-  /** Whether it has the writes to a document. */
-  has(id: string): boolean;
+  /** What it has in the place of a write. */
+  instead(write: Write): readonly Write[];
   /** Written with the beginning. */
   readonly others: readonly Write[];
 }
 
-/** Checks each client after each step. @returns what they were told, and the ids that the reader saw at any time */
-async function play(name: RuleName, steps: readonly Step[], world: World) {
-  const definitions = trackerWith(name);
+/** Checks each client after each step. @returns what they were told, and the ids and budgets that the reader ever saw */
+async function play(name: RuleName, hasMasks: boolean, steps: readonly Step[], world: World) {
+  const definitions = trackerWith(name, hasMasks);
   const rights = rightsIn(definitions);
   await using folder = await temporaryFolder(parentFolder);
   let opened = await openEmbedded(folder.path, 'a', definitions.indexes);
@@ -56,9 +58,10 @@ async function play(name: RuleName, steps: readonly Step[], world: World) {
   let count = 0;
   const write = async (writes: readonly Write[]) => {
     // Each transaction has its position in both worlds.
-    await commit(opened.replica, [...writes.filter(({ id }) => world.has(id)), put('noises', 'n', { at: count++ })]);
+    await commit(opened.replica, [...writes.flatMap(world.instead), put('noises', 'n', { at: count++ })]);
     for (const collection of collections)
-      for (const { id } of visibleIn(opened.replica, rights, { collection, filter: undefined })) seen.add(id);
+      for (const { id, state } of visibleIn(opened.replica, rights, { collection, filter: undefined }))
+        seen.add(id).add(`${id} ${valueAt(state, ['budget'])}`);
   };
   try {
     await write([...beginning, ...world.others]);
@@ -107,14 +110,19 @@ const anotherTenant = [
 ];
 
 describe('a reader under a rule that follows references', () => {
-  it('Q40, Q41, Q42, Q44, Q45, Q46: has right copies, never begins anew, and cannot tell apart two worlds', async () => {
+  it('A18, A19, Q40, Q41, Q42, Q44, Q45, Q46: has right copies, never begins anew, and cannot tell apart two worlds', async () => {
     const steps = fc.array(step, { minLength: 10, maxLength: 30, size: 'max' });
-    const property = fc.asyncProperty(ruleName, steps, async (name, history) => {
-      const { seen, told } = await play(name, history, { has: () => true, others: anotherTenant });
+    const property = fc.asyncProperty(ruleName, hasMasks, steps, async (name, masks, history) => {
+      const { seen, told } = await play(name, masks, history, { instead: (write) => [write], others: anotherTenant });
 
       // Workspaces and memberships decide what the reader sees.
-      const has = (id: string) => seen.has(id) || !/^[ic]\d$/.test(id);
-      expect((await play(name, history, { has, others: [] })).told).toEqual(told);
+      const instead = (write: Write): readonly Write[] => {
+        const { id, fields } = write;
+        if (!seen.has(id) && /^[ic]\d$/.test(id)) return [];
+        const isUnseen = fields !== undefined && 'budget' in fields && !seen.has(`${id} ${fields.budget}`);
+        return [isUnseen ? { ...write, fields: { ...fields, budget: 7 } } : write];
+      };
+      expect((await play(name, masks, history, { instead, others: [] })).told).toEqual(told);
     });
     await fc.assert(property, { numRuns: scaled(10) });
   });
@@ -123,10 +131,14 @@ describe('a reader under a rule that follows references', () => {
     const fields = [
       'workspaces { nodes { _id issues(first: 1) { totalCount nodes { _id comments { totalCount } } } } }',
       'pins { nodes { comment { rank issue { _id } } } }',
+      'issuesAggregate(groupBy: [budget]) { groups { key { budget } count note { sum } } }',
+      'commentsAggregate(where: { budget: { exists: false } }) { groups { count } }',
+      'workspaces { nodes { name issues(where: { not: { budget: { eq: 1 } } }, orderBy: [{ budget: ASC }], first: 1) { totalCount nodes { _id budget } } } }',
+      'issues(where: { comments: { some: { budget: { gte: 1 } } } }) { nodes { _id budget } }',
       'commentsAggregate(groupBy: [rank]) { groups { count } }',
     ];
     const property = fc.asyncProperty(ruleName, fc.array(transactions, { minLength: 12 }), async (name, history) => {
-      const definitions = trackerWith(name);
+      const definitions = trackerWith(name, true);
       const rightsOf = rightsByRules(definitions);
       const options = { rightsOf, turnMilliseconds: Number.POSITIVE_INFINITY, ...(parentFolder && { parentFolder }) };
       await using api = await openApi(definitions, options);

@@ -21,28 +21,47 @@ const conditions = {
 export type RuleName = keyof typeof conditions;
 export const ruleNames = ['member', 'editor', 'not banned', 'open'] as const satisfies readonly RuleName[];
 
-/** An issue is seen in the workspaces that meet the condition, and by its owner; a comment is seen with its issue. */
-export function trackerWith(name: RuleName) {
+/**
+ * An issue is seen in the workspaces that meet the condition, and by its owner; a comment is seen with its issue.
+ * @param hasMasks whether editors alone see budgets, owners alone notes, and each user only their own role
+ */
+export function trackerWith(name: RuleName, hasMasks = false) {
   const issue = { or: [{ workspace: { is: conditions[name] } }, { owner: me }] };
   const inWorkspace = { workspace: { is: conditions[name] } };
   const seenIssue = name === 'member' ? inWorkspace : issue;
+  const only = (where: object) => (hasMasks ? { read: signedIn(where) } : {});
+  const ofEditors = { workspace: { is: conditions.editor } };
   const all = { access: { read: signedIn } };
   return checkDefinitions({
     users: collection('User', { name: string() }),
-    workspaces: collection('Workspace', { name: string(), isOpen: boolean() }, all),
+    workspaces: collection('Workspace', { name: string(only(conditions.editor)), isOpen: boolean() }, all),
     memberships: collection(
       'Membership',
-      { workspace: reference('workspaces', { reverse: 'memberships' }), user: reference('users'), role: string() },
+      {
+        workspace: reference('workspaces', { reverse: 'memberships' }),
+        user: reference('users'),
+        role: string(only({ userId: me })),
+      },
       { access: { read: signedIn(inWorkspace) } },
     ),
     issues: collection(
       'Issue',
-      { workspace: reference('workspaces', { reverse: 'issues' }), owner: string(), rank: int() },
+      {
+        workspace: reference('workspaces', { reverse: 'issues' }),
+        owner: string(),
+        rank: int(),
+        budget: int({ index: hasMasks, ...only(ofEditors) }),
+        note: int(only({ owner: me })),
+      },
       { indexes: [['workspace', 'rank']], access: { read: signedIn(seenIssue) } },
     ),
     comments: collection(
       'Comment',
-      { issue: reference('issues', { reverse: 'comments' }), rank: int({ index: true }) },
+      {
+        issue: reference('issues', { reverse: 'comments' }),
+        rank: int({ index: true }),
+        budget: int(only({ issue: { is: ofEditors } })),
+      },
       { access: { read: signedIn({ issue: { is: seenIssue } }) } },
     ),
     pins: collection('Pin', { comment: reference('comments') }, all),
@@ -98,8 +117,17 @@ const memberships = { workspace, user, role: fc.constantFrom('editor', 'guest', 
 const write: fc.Arbitrary<Write> = fc.oneof(
   writeTo('workspaces', workspace, { name: user, isOpen: fc.boolean() }),
   { weight: 3, arbitrary: writeTo('memberships', fc.constantFrom('m1', 'm2', 'm3'), memberships) },
-  { weight: 2, arbitrary: writeTo('issues', issue, { workspace, rank, owner: fc.constantFrom('ann', 'bob', 'cy') }) },
-  { weight: 2, arbitrary: writeTo('comments', fc.constantFrom('c1', 'c2', 'c3', 'c4'), { issue, rank }) },
+  {
+    weight: 2,
+    arbitrary: writeTo('issues', issue, {
+      workspace,
+      rank,
+      budget: rank,
+      note: rank,
+      owner: fc.constantFrom('ann', 'bob', 'cy'),
+    }),
+  },
+  { weight: 2, arbitrary: writeTo('comments', fc.constantFrom('c1', 'c2', 'c3', 'c4'), { issue, rank, budget: rank }) },
 );
 
 export const transactions = fc.uniqueArray(write, { minLength: 1, maxLength: 3, selector: ({ id }) => id });
@@ -109,9 +137,9 @@ export const beginning: readonly Write[] = [
   put('workspaces', 'w1', { isOpen: true }),
   put('workspaces', 'w2', { isOpen: false }),
   put('memberships', 'm1', { workspace: 'w1', user: 'ann', role: 'editor' }),
-  put('issues', 'i1', { workspace: 'w1', rank: 0 }),
-  put('issues', 'i2', { workspace: 'w1', rank: 1 }),
-  put('issues', 'i3', { workspace: 'w2', rank: 1 }),
+  put('issues', 'i1', { workspace: 'w1', rank: 0, budget: 2 }),
+  put('issues', 'i2', { workspace: 'w1', rank: 1, budget: 1 }),
+  put('issues', 'i3', { workspace: 'w2', rank: 1, budget: 1 }),
   ...['i1', 'i1', 'i2', 'i3'].map((id, at) => put('comments', `c${at + 1}`, { issue: id, rank: at % 3 })),
   put('pins', 'p1', { comment: 'c1' }),
   put('pins', 'p4', { comment: 'c4' }),

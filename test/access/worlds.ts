@@ -9,9 +9,10 @@ import { setImmediate, setTimeout } from 'node:timers/promises';
 import { anonymous } from '../../access/principal.ts';
 import { allRights, type Rights } from '../../access/rights.ts';
 import { pathsOf } from '../../access/rule-filter.ts';
-import { isVisible, shownPart } from '../../access/sight.ts';
+import { isVisible, maskedIn } from '../../access/sight.ts';
 import { showsSame } from '../../replica/crdt/document.ts';
 import type { OrderField } from '../../replica/query/filters/order.ts';
+import { withoutHidden } from '../../replica/query/hidden-fields.ts';
 import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
 import { cursorOf } from '../../replica/query/pages/cursor.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
@@ -105,14 +106,14 @@ export class Worlds implements AsyncDisposable {
 
   /**
    * Shares an item with Ann, or with somebody who is another in each site. Nothing happens if this would show the reader
-   * an item that differs.
+   * an item that differs, or a field of it.
    */
   async share(id: string, isWithAnn: boolean): Promise<void> {
     const { rights } = this.#setting.reader;
     const [one, other] = this.#sites.map(({ api }) => {
       using view = api.replica.read();
       const document = view.get('items', id);
-      return document && shownPart(rights, document).state;
+      return document && withoutHidden(document, rights.hidden('items')).state;
     });
     if (!showsSame(one, other)) return;
     await this.#write((writer, site) => {
@@ -124,10 +125,10 @@ export class Worlds implements AsyncDisposable {
   /** Counts other amounts wherever the reader does not see them, and nothing if they are 0. */
   async count(id: string, by: number, other: number): Promise<void> {
     const { rights } = this.#setting.reader;
-    const isUnknown = unknownFields(rights).some(([key]) => key === 'likes');
     await this.#write((writer, site) => {
       const document = writer.get('items', id);
       if (document === undefined) return false;
+      const isUnknown = unknownFields(rights, document, writer).some(([key]) => key === 'likes');
       const isTold = isVisible(rights, document, writer) && !isUnknown;
       const amount = site === 0 || isTold ? by : other;
       if (amount === 0) return false;
@@ -237,7 +238,9 @@ export class Worlds implements AsyncDisposable {
       return isSeen(others) ? fields : others;
     }
     let unlike = fields;
-    for (const path of unknownFields(rights)) unlike = copied(unlike, others ?? {}, path);
+    using view = this.#sites[0]?.api.replica.read();
+    const unknown = view ? unknownFields(rights, writtenDocument('items', id, fields), view) : [];
+    for (const path of unknown) unlike = copied(unlike, others ?? {}, path);
     return unlike;
   }
 
@@ -294,11 +297,12 @@ function equal([first = '', second = '']: readonly string[], query: string, vari
   );
 }
 
-/** Hidden fields, without those of which the rule for readers tells something. */
-function unknownFields(rights: Rights): readonly Path[] {
+/** The hidden fields of a document, without those of which the rule for readers tells something. */
+function unknownFields(rights: Rights, document: StoredDocument, referred: DocumentReader): readonly Path[] {
   const rule = rights.visible('items');
   const judged = rule === undefined ? [] : [...pathsOf(rule)].map(formatKeypath);
-  return rights.hidden('items').filter((path) => !judged.includes(formatKeypath(path)));
+  const hidden = [...rights.hidden('items'), ...maskedIn(rights.masks('items'), document, referred)];
+  return hidden.filter((path) => !judged.includes(formatKeypath(path)));
 }
 
 /** Replaces each field as a whole, and forgets the likes. @returns false if nothing was to be done */

@@ -63,13 +63,13 @@ describe('a table of who may do what', () => {
       - update notes/news: { increment: { likes: 1 } }
       - remove notes/plan`;
     expect(problemsOf(refused)).toEqual([
-      '9: ann may read notes/plan (cost): cost is hidden',
-      '10: ann may create notes/idea: you may not create document "idea" of "notes"',
-      '11: ann may update notes/news: you may not update document "news" of "notes"',
-      '13: ann may remove notes/plan: you may not remove document "plan" of "notes"',
+      '9: ann may read notes/plan (cost): cost.read needs the role finance',
+      '10: ann may create notes/idea: access.create fails on owner',
+      '11: ann may update notes/news: access.update.0 fails on owner before the write; access.update.1 does not allow set of title',
+      '13: ann may remove notes/plan: no rule allows it: access.remove is for the admin',
     ]);
     expect(problemsOf('    may: [read notes/plan]', 'nobody')).toEqual([
-      '7: nobody may read notes/plan: no rule of read shows the document',
+      '7: nobody may read notes/plan: access.read.0 fails on title; access.read.1 fails on owner',
     ]);
   });
 

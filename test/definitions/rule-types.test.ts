@@ -12,7 +12,6 @@ import {
   not,
   path,
   reference,
-  role,
   signedIn,
   string,
 } from '../../definitions/language.ts';
@@ -137,11 +136,11 @@ describe('a rule that does not fit its collection is an error in the editor and 
     expect(faultsOf({ notes: collection('Note', { short }) }).join()).toContain('minLength is not an option of an int');
   });
 
-  it('for a field that is granted by a filter', () => {
+  it('for a field that is granted by a filter alone', () => {
     // @ts-expect-error
-    const filtered = float({ read: role('finance')({ title: { eq: 'a' } }) });
+    const filtered = float({ read: { title: { eq: 'a' } } });
     expect(faultsOf({ notes: collection('Note', { cost: filtered }) })).toEqual([
-      `collection "notes", field cost: read: a field takes anyone, signedIn or role('name'), without a filter`,
+      `collection "notes", field cost: read: a rule must begin with anyone, signedIn or role('name')`,
     ]);
   });
 });

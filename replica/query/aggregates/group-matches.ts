@@ -5,8 +5,9 @@
  */
 import type { Steps } from '../../environment/turns.ts';
 import { formAt, isIdPath } from '../filters/fields.ts';
-import type { Filter } from '../filters/filter.ts';
+import { compileMasks, type Filter, type Mask } from '../filters/filter.ts';
 import type { Key } from '../filters/key-set.ts';
+import { pathsUnder } from '../filters/selection.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
 import { placeOfValue } from '../plans/index-fit.ts';
 import { compileEntryKeys } from '../plans/index-order.ts';
@@ -20,6 +21,8 @@ export interface GroupedQuery {
   readonly collection: string;
   readonly filter: Filter | undefined;
   readonly grouping: GroupingDefinition;
+  /** A17. The groups read what these leave of a document. */
+  readonly masks?: readonly Mask[] | undefined;
 }
 
 export interface GroupingOptions {
@@ -34,12 +37,12 @@ const computationsAtOnce = 512;
 
 export function* groupMatches(
   reader: DocumentReader,
-  { collection, filter, grouping: definition }: GroupedQuery,
+  { collection, filter, grouping: definition, masks = [] }: GroupedQuery,
   options: GroupingOptions,
 ): Steps<{ readonly grouping: Grouping; readonly isFromKeys: boolean }> {
-  const paths = readPaths(definition);
+  const paths = pathsUnder(masks, readPaths(definition));
   const planner = yield* plannerFor(reader, collection, filter);
-  const wanted = mayUseKeys(definition, options.mayShrink) ? paths : undefined;
+  const wanted = masks.length === 0 && mayUseKeys(definition, options.mayShrink) ? paths : undefined;
   const search = planner.search(wanted);
   if (planner.isFromKeys(search, wanted)) {
     const grouping = yield* groupKeys(planner, search, definition, options);
@@ -47,10 +50,11 @@ export function* groupMatches(
   }
   const grouping = new Grouping(definition, options.mayShrink);
   const atOnce = Math.ceil(computationsAtOnce / (1 + definition.compute.length));
+  const shown = compileMasks(masks);
   let placed = 0;
   for (const documents of matchesBy(planner, search, paths)) {
     for (const document of documents) {
-      placed += grouping.add(document);
+      placed += grouping.add(shown(document));
       if (placed < atOnce) continue;
       placed = 0;
       // A batch of large sets would make millions of groups.

@@ -74,6 +74,8 @@ function analyse(filter: Filter, costOf: CostOf): Analysis {
       );
     case 'not':
       return negate(analyse(filter.filter, costOf), costOf);
+    case 'masked':
+      return unknown;
     case 'certain': {
       // It holds for no other documents than its filter, but keys do not tell for which of these.
       const analysis = analyse(filter.filter, costOf);

@@ -10,6 +10,7 @@ import { isRemnant, rivalStates } from '../../crdt/unsettled.ts';
 import { partitionPoint } from '../../values/binary-search.ts';
 import type { Path } from '../../values/keypath.ts';
 import { compareValues, equalValues, type Value } from '../../values/value.ts';
+import { withoutHidden } from '../hidden-fields.ts';
 import { isMembersPath, memberTest } from '../members.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { fieldReader, valueType } from './fields.ts';
@@ -20,6 +21,8 @@ export type Filter =
   | { readonly kind: 'not'; readonly filter: Filter }
   /** The filter holds, whatever a merge has taken from the document or put beside its values. */
   | { readonly kind: 'certain'; readonly filter: Filter }
+  /** The filter holds for what the masks leave of the document. */
+  | { readonly kind: 'masked'; readonly filter: Filter; readonly masks: readonly Mask[] }
   | {
       readonly kind: 'eq' | 'ne' | 'gt' | 'gte' | 'lt' | 'lte' | 'contains';
       readonly path: Path;
@@ -34,8 +37,17 @@ export type Filter =
    */
   | { readonly kind: 'passes'; readonly path: Path; readonly test: Test };
 
+/** A15. Fields that exist only in the documents that match a filter. The filter reads the whole document. */
+export interface Mask<Condition = Filter> {
+  readonly paths: readonly Path[];
+  readonly filter: Condition;
+}
+
 /** A comparison of the value at a path; it never holds if there is none. */
-export type Comparison = Exclude<Filter, { readonly kind: 'and' | 'or' | 'not' | 'certain' | 'exists' | 'passes' }>;
+export type Comparison = Exclude<
+  Filter,
+  { readonly kind: 'and' | 'or' | 'not' | 'certain' | 'masked' | 'exists' | 'passes' }
+>;
 
 export type Predicate = (document: StoredDocument) => boolean;
 
@@ -44,6 +56,19 @@ type Test = (found: Value) => boolean;
 
 export const compileFilter = (filter: Filter | undefined): Predicate =>
   filter === undefined ? () => true : compileWith(filter, undefined);
+
+/** Returns what a reader has of a document. @param hidden the fields that it lacks in all documents */
+export function compileMasks(
+  masks: readonly Mask[] = [],
+  hidden: readonly Path[] = [],
+): (document: StoredDocument) => StoredDocument {
+  const tests = masks.map(({ paths, filter }) => ({ paths, shows: compileFilter(filter) }));
+  return (document) => {
+    let shown = withoutHidden(document, hidden);
+    for (const { paths, shows } of tests) if (!shows(document)) shown = withoutHidden(shown, paths);
+    return shown;
+  };
+}
 
 /** The result of each condition on a missing field, which `not` turns around; undefined: as L6 says. */
 type IfMissing = boolean | undefined;
@@ -66,6 +91,10 @@ function compileWith(filter: Filter, ifMissing: IfMissing): Predicate {
     }
     case 'certain':
       return certain(filter.filter);
+    case 'masked': {
+      const [shown, predicate] = [compileMasks(filter.masks), compileWith(filter.filter, ifMissing)];
+      return (document) => predicate(shown(document));
+    }
     case 'exists': {
       const read = fieldReader(filter.path);
       const { value } = filter;
@@ -100,6 +129,13 @@ function certain(filter: Filter): Predicate {
     holdsInRemnant ??= compileWith(filter, false);
     return holdsInRemnant(document);
   };
+}
+
+/** The filters of which a filter is made; none if it tests a keypath. */
+export function partsOf(filter: Filter): readonly Filter[] {
+  if ('filters' in filter) return filter.filters;
+  if (filter.kind === 'masked') return [filter.filter, ...filter.masks.map((mask) => mask.filter)];
+  return 'filter' in filter ? [filter.filter] : [];
 }
 
 /** Matches the same settled documents and at least the same unsettled ones. A filter without `certain` stays as is. */

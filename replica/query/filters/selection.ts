@@ -6,7 +6,7 @@ import type { Path } from '../../values/keypath.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { isSearchPath, searchAt } from '../text/search.ts';
 import { isIdPath } from './fields.ts';
-import { compileFilter, type Filter, type Predicate } from './filter.ts';
+import { compileFilter, type Filter, type Mask, type Predicate, partsOf } from './filter.ts';
 import { conflictsPath } from './merge-paths.ts';
 
 export interface Selection {
@@ -48,6 +48,9 @@ export const everything: Selection = { isMatch: () => true, fields: undefined, i
 
 export function pathsOfFilter(filter: Filter | undefined): readonly Path[] {
   if (filter === undefined) return [];
-  if ('filters' in filter) return filter.filters.flatMap(pathsOfFilter);
-  return 'filter' in filter ? pathsOfFilter(filter.filter) : [filter.path];
+  return 'path' in filter ? [filter.path] : partsOf(filter).flatMap(pathsOfFilter);
 }
+
+/** What a caller reads to know the values at some keypaths under masks. */
+export const pathsUnder = (masks: readonly Mask[], paths: readonly Path[]): readonly Path[] =>
+  masks.length === 0 ? paths : [...paths, ...masks.flatMap(({ filter }) => pathsOfFilter(filter))];

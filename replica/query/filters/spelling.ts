@@ -1,12 +1,16 @@
 /** Compares filters by the way in which they are spelt. */
 import { jsonFromValue } from '../../values/json.ts';
-import type { Filter } from './filter.ts';
+import { type Filter, type Mask, partsOf } from './filter.ts';
 
 /** JSON that is equal for filters that are spelt the same. */
 export const spellFilter = (filter: Filter | undefined): unknown => spell(filter, true);
 
 /** JSON that is equal for filters that differ only in the values of `in`. */
 export const spellOutline = (filter: Filter | undefined): unknown => spell(filter, false);
+
+/** @param spelling that of their filters */
+export const spellMasks = (masks: readonly Mask[] = [], spelling = spellFilter): unknown =>
+  masks.map(({ paths, filter }) => [paths, spelling(filter)]);
 
 function spell(filter: Filter | undefined, hasLists: boolean): unknown {
   if (filter === undefined) return null;
@@ -17,6 +21,8 @@ function spell(filter: Filter | undefined, hasLists: boolean): unknown {
     case 'not':
     case 'certain':
       return [filter.kind, spell(filter.filter, hasLists)];
+    case 'masked':
+      return [filter.kind, spell(filter.filter, hasLists), spellMasks(filter.masks, (one) => spell(one, hasLists))];
     case 'in':
       return [filter.kind, filter.path, hasLists ? filter.values.map(jsonFromValue) : []];
     case 'passes':
@@ -30,8 +36,5 @@ export const sameFilter = (one: Filter | undefined, other: Filter | undefined): 
   one === other || (isSpeltOut(one) && JSON.stringify(spellFilter(one)) === JSON.stringify(spellFilter(other)));
 
 /** No spelling tells which values pass a test. */
-function isSpeltOut(filter: Filter | undefined): boolean {
-  if (filter === undefined) return true;
-  if ('filters' in filter) return filter.filters.every(isSpeltOut);
-  return 'filter' in filter ? isSpeltOut(filter.filter) : filter.kind !== 'passes';
-}
+const isSpeltOut = (filter: Filter | undefined): boolean =>
+  filter === undefined || (filter.kind !== 'passes' && partsOf(filter).every(isSpeltOut));

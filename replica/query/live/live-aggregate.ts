@@ -15,7 +15,7 @@ import {
   type Grouping,
   type GroupingDefinition,
 } from '../aggregates/grouping.ts';
-import { compileFilter, type Predicate } from '../filters/filter.ts';
+import { compileFilter, compileMasks, type Predicate } from '../filters/filter.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { CountedList, itemsBetween, type ListNode } from '../structures/counted-list.ts';
 import type { FirstVersion } from './missed-changes.ts';
@@ -80,6 +80,7 @@ export class LiveAggregate implements LiveQuery<Groups, GroupsChange> {
   readonly isServedByIndex: boolean;
   readonly #definition: Watched;
   readonly #isMatch: Predicate;
+  readonly #shown: (document: StoredDocument) => StoredDocument;
   readonly #grouping: Grouping;
   readonly #sorted: CountedList<Group>;
 
@@ -105,6 +106,7 @@ export class LiveAggregate implements LiveQuery<Groups, GroupsChange> {
     this.isServedByIndex = isServedByIndex;
     this.#definition = definition;
     this.#isMatch = compileFilter(definition.filter);
+    this.#shown = compileMasks(definition.masks);
     this.#grouping = grouping;
     this.#sorted = sorted;
   }
@@ -118,9 +120,10 @@ export class LiveAggregate implements LiveQuery<Groups, GroupsChange> {
     const former = new Map<string, Group | undefined>();
     const move = (document: StoredDocument | undefined, how: 'add' | 'remove') => {
       if (document === undefined || !this.#isMatch(document)) return;
-      for (const name of this.#grouping.namesOf(document))
+      const shown = this.#shown(document);
+      for (const name of this.#grouping.namesOf(shown))
         if (!former.has(name)) former.set(name, this.#grouping.get(name));
-      this.#grouping[how](document);
+      this.#grouping[how](shown);
     };
     for (const change of changes) {
       move(change.before, 'remove');
@@ -153,10 +156,10 @@ export class LiveAggregate implements LiveQuery<Groups, GroupsChange> {
     return groupsBetween(before, after) ?? { before, after, changed: [], removed: [] };
   }
 
-  refiltered({ filter }: Filters, documents: readonly StoredDocument[]): LiveAggregate {
+  refiltered({ filter, masks }: Filters, documents: readonly StoredDocument[]): LiveAggregate {
     const [grouping, sorted] = [this.#grouping.copy(), this.#sorted.fork()];
     new LiveAggregate(this.#definition, grouping, sorted).apply(asChanges(documents, 'before'));
-    const aggregate = new LiveAggregate({ ...this.#definition, filter }, grouping, sorted);
+    const aggregate = new LiveAggregate({ ...this.#definition, filter, masks }, grouping, sorted);
     aggregate.apply(asChanges(documents, 'after'));
     checkMatches(this.#definition, grouping.documents);
     checkSize(aggregate.result);

@@ -1,6 +1,7 @@
 /** All live queries of a replica: sorted results, aggregates, and the watches of what their selections read. */
 import type { Steps } from '../../environment/turns.ts';
 import { compileFilter } from '../filters/filter.ts';
+import { spellMasks } from '../filters/spelling.ts';
 import { textOfKey } from '../indexes/attachment-index.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
 import { changeBetween } from './change-between.ts';
@@ -80,11 +81,11 @@ export class LiveQueries {
 }
 
 function keyOfQuery(definition: LiveQueryDefinition, spell: Spell): string {
-  const { collection, filter, order, first, isCounted, visible, hidden = [], most } = definition;
+  const { collection, filter, order, first, isCounted, visible, hidden = [], masks, most } = definition;
   const fields = order.map(({ path, direction }) => [path, direction]);
-  const spelt = [filter, visible].map(spell);
+  const spelt = [spell(filter), spell(visible), spellMasks(masks, spell)];
   return JSON.stringify([collection, spelt, fields, first ?? null, isCounted ?? null, hidden, most ?? null]);
 }
 
-const keyOfAggregate = ({ collection, filter, grouping, most }: LiveAggregateDefinition, spell: Spell): string =>
-  JSON.stringify([collection, spell(filter), grouping, most ?? null]);
+const keyOfAggregate = ({ collection, filter, grouping, masks, most }: LiveAggregateDefinition, spell: Spell): string =>
+  JSON.stringify([collection, spell(filter), grouping, spellMasks(masks, spell), most ?? null]);

@@ -112,8 +112,8 @@ class SortedResult implements LiveQuery {
     return this.#matches.isIndexed;
   }
 
-  refiltered({ filter, visible }: Filters, documents: readonly StoredDocument[]): LiveQuery {
-    const definition = { ...this.#definition, filter, visible };
+  refiltered({ filter, visible, masks }: Filters, documents: readonly StoredDocument[]): LiveQuery {
+    const definition = { ...this.#definition, filter, visible, masks };
     return new SortedResult(definition, this.#matches.refiltered(definition, documents));
   }
 

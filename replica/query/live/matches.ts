@@ -6,9 +6,9 @@
  */
 import { limits } from '../../../common/limits.ts';
 import { atOnce, mapped, type Steps } from '../../environment/turns.ts';
-import { compileFilter, type Predicate } from '../filters/filter.ts';
-import { compilePrecedes, type Precedes } from '../filters/order.ts';
-import { withoutHidden } from '../hidden-fields.ts';
+import { compileFilter, compileMasks, type Predicate } from '../filters/filter.ts';
+import { masksOver } from '../filters/masks.ts';
+import { compilePrecedes, type Precedes, sortDocuments } from '../filters/order.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
 import { costOfMatching, countMatches } from '../plans/matching.ts';
 import { inOrder, orderedPlan, sortedMatches } from '../plans/ordered-plan.ts';
@@ -32,6 +32,8 @@ export class Matches {
   readonly #slack: number;
   readonly #isMatch: Predicate;
   readonly #precedes: Precedes;
+  /** The list has what this leaves of the matches, and the order reads that. */
+  readonly #shown: (document: StoredDocument) => StoredDocument;
   #list = new CountedList<StoredDocument>([]);
   /** Of a window: the list has all matches up to this document, as it was then. Undefined: the list has all matches. */
   #end: StoredDocument | undefined;
@@ -65,6 +67,7 @@ export class Matches {
     this.#slack = slack;
     this.#isMatch = compileFilter(definition.filter);
     this.#precedes = compilePrecedes(definition.order);
+    this.#shown = compileMasks(definition.masks, definition.hidden);
   }
 
   /** The present result of the query: a list that no later change alters. */
@@ -85,7 +88,7 @@ export class Matches {
     const former = this.#copy(this.#definition);
     // Without the documents that changed, there must still be `first`: others may have stood in their places.
     const isLeaving = ({ after }: DocumentChange) =>
-      after !== undefined && this.#isMatch(after) && former.#isWithin(after);
+      after !== undefined && this.#isMatch(after) && former.#isWithin(this.#shown(after));
     for (let leaving = -1; former.#end !== undefined; ) {
       const now = changes.filter(isLeaving).length;
       if (now === leaving) break;
@@ -146,12 +149,16 @@ export class Matches {
    * @returns the number of all matches, if this has shown it
    */
   *#read(reader: DocumentReader, wanted: number, most: number): Steps<number | undefined> {
-    const { collection, filter, order, hidden = [] } = this.#definition;
+    const { collection, filter, order, hidden = [], masks = [] } = this.#definition;
     const { length } = this.#list;
     if (length >= wanted) return undefined;
-    const window = wanted < Number.POSITIVE_INFINITY ? yield* this.#window(reader, wanted) : undefined;
-    const next = window?.next ?? (yield* sortedMatches(reader, collection, filter, order, most)).slice(length);
-    const shown = hidden.length === 0 ? next : yield* mapped(next, (document) => withoutHidden(document, hidden));
+    // A17. An index has the order of the stored values. Without a window, all matches are read at once.
+    const isMasked = order.some(({ path }) => masksOver(masks, [path]).length > 0);
+    const window = wanted < Number.POSITIVE_INFINITY && !isMasked ? yield* this.#window(reader, wanted) : undefined;
+    const next =
+      window?.next ?? (yield* sortedMatches(reader, collection, filter, isMasked ? [] : order, most)).slice(length);
+    const parts = hidden.length + masks.length === 0 ? next : yield* mapped(next, this.#shown);
+    const shown = isMasked ? yield* sortDocuments(parts, order) : parts;
     if (length === 0) this.#list = new CountedList(shown);
     else for (const document of shown) this.#list.insertAt(this.#list.length, document);
     const total = window === undefined ? this.#list.length : window.total;
@@ -202,12 +209,14 @@ export class Matches {
     for (const { before, after } of changes) {
       if (after !== undefined && this.#isMatch(after)) {
         this.#total += 1;
-        if (this.#isWithin(after)) arriving.push(withoutHidden(after, this.#definition.hidden ?? []));
+        const shown = this.#shown(after);
+        if (this.#isWithin(shown)) arriving.push(shown);
       }
       if (before === undefined || !this.#isMatch(before)) continue;
       this.#total -= 1;
-      if (!this.#isWithin(before)) continue;
-      const place = this.#placeOf(before);
+      const shown = this.#shown(before);
+      if (!this.#isWithin(shown)) continue;
+      const place = this.#placeOf(shown);
       this.#list.deleteAt(place);
       lowest = Math.min(lowest, place);
     }

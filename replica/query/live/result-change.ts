@@ -2,7 +2,7 @@
 
 import { PayloadTooLargeError } from '../../../common/errors.ts';
 import type { Path } from '../../values/keypath.ts';
-import type { Filter } from '../filters/filter.ts';
+import type { Filter, Mask } from '../filters/filter.ts';
 import type { OrderField } from '../filters/order.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import type { DocumentList } from './document-list.ts';
@@ -12,6 +12,8 @@ import type { RemovalReason } from './removal-reason.ts';
 export interface Watched {
   readonly collection: string;
   readonly filter: Filter | undefined;
+  /** The result is made of what these leave of the matches. The filter reads whole documents. */
+  readonly masks?: readonly Mask[] | undefined;
   /**
    * Given if the filter depends on other documents, so that the query is opened again, in one turn, when these change
    * (L71): how many documents it may count then, or find by a search.
@@ -41,7 +43,7 @@ export interface LiveQuery<Result = DocumentList, Change = ResultChange> {
   readonly isServedByIndex: boolean;
   /**
    * L71. The same query with other filters; this one stays as it is. It must not be served by an index.
-   * @param documents at least those for which one filter holds and the other does not, each once
+   * @param documents at least those for which one filter or mask holds and the other does not, each once
    * @throws {PayloadTooLargeError} more documents are counted than the definition allows, or groups
    *   take too much memory
    * @throws {BadUserInputError} there are too many groups
@@ -49,7 +51,7 @@ export interface LiveQuery<Result = DocumentList, Change = ResultChange> {
   refiltered(filters: Filters, documents: readonly StoredDocument[]): LiveQuery<Result, Change>;
 }
 
-export type Filters = Pick<LiveQueryDefinition, 'filter' | 'visible'>;
+export type Filters = Pick<LiveQueryDefinition, 'filter' | 'visible' | 'masks'>;
 
 /** The documents as changes that take them out of a result (`before`), or put them into it (`after`). */
 export const asChanges = (documents: readonly StoredDocument[], side: 'before' | 'after'): readonly DocumentChange[] =>

@@ -6,7 +6,7 @@
  */
 import { PayloadTooLargeError } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
-import type { Filter } from '../filters/filter.ts';
+import { type Filter, partsOf } from '../filters/filter.ts';
 import { unsettledPath } from '../filters/merge-paths.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
 import { costOfMatching, matching } from '../plans/matching.ts';
@@ -71,7 +71,7 @@ export class SimilarQueries<Definition extends Watched, Result, Change> {
     if (base === undefined) return undefined;
     const { collection, filter } = definition;
     const search = costOfMatching(this.#reader, collection, filter);
-    const concerned = differenceOfLists(base.definition.filter, filter);
+    const concerned = differenceOfLists(base.definition, definition);
     const documents = base.query.isServedByIndex
       ? Number.POSITIVE_INFINITY
       : costOfMatching(this.#reader, collection, concerned).documents;
@@ -91,10 +91,10 @@ export class SimilarQueries<Definition extends Watched, Result, Change> {
 
 const dependsOnOthers = ({ most }: Watched): boolean => most !== undefined;
 
-/** Holds for all documents for which two filters of one outline may differ. */
-function differenceOfLists(one: Filter | undefined, other: Filter | undefined): Filter {
-  const others = listsIn(other);
-  const filters = listsIn(one).flatMap(({ list, isCertain }, place): readonly Filter[] => {
+/** Holds for all documents for which two definitions of one outline may differ. */
+function differenceOfLists(one: Watched, other: Watched): Filter {
+  const others = listsOf(other);
+  const filters = listsOf(one).flatMap(({ list, isCertain }, place): readonly Filter[] => {
     const [before, after] = [new Set(list.values), new Set(others[place]?.list.values)];
     const values = [...before, ...after].filter((value) => before.has(value) !== after.has(value));
     // R2. One of the values may be that of another creator, under which no index has the document.
@@ -111,11 +111,13 @@ interface List {
   readonly isCertain: boolean;
 }
 
+const listsOf = ({ filter, masks = [] }: Watched): readonly List[] =>
+  [filter, ...masks.map((mask) => mask.filter)].flatMap((one) => listsIn(one));
+
 function listsIn(filter: Filter | undefined, isCertain = false): readonly List[] {
   if (filter === undefined) return [];
-  if ('filter' in filter) return listsIn(filter.filter, isCertain || filter.kind === 'certain');
-  if ('filters' in filter) return filter.filters.flatMap((member) => listsIn(member, isCertain));
-  return filter.kind === 'in' ? [{ list: filter, isCertain }] : [];
+  if (filter.kind === 'in') return [{ list: filter, isCertain }];
+  return partsOf(filter).flatMap((part) => listsIn(part, isCertain || filter.kind === 'certain'));
 }
 
 const tooManyConcerned = (collection: string) =>

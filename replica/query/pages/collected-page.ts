@@ -5,7 +5,9 @@
 import { BadUserInputError } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
 import { done, mapped, type Steps } from '../../environment/turns.ts';
+import { compileMasks, type Mask } from '../filters/filter.ts';
 import { compileKeys, compileRankedOrder, type OrderField, type Ranked } from '../filters/order.ts';
+import { pathsUnder } from '../filters/selection.ts';
 import { compileEntryKeys } from '../plans/index-order.ts';
 import { entriesAtOnce, passingEntries } from '../plans/index-ranges.ts';
 import { candidatesOf, matchesBy } from '../plans/matching.ts';
@@ -20,6 +22,7 @@ export function* collectedPage(
   planner: Planner,
   order: readonly OrderField[],
   { first, last, after, before, offset }: PageCut,
+  masks: readonly Mask[] = [],
 ): Steps<Page> {
   const compareToCursor = compileCursorOrder(order);
   const compare = compileRankedOrder(order);
@@ -32,7 +35,7 @@ export function* collectedPage(
   let passedBefore = 0;
   let passedAfter = 0;
   let between = 0;
-  for (const matches of rankedMatches(planner, order, size, whole)) {
+  for (const matches of rankedMatches(planner, order, masks, size, whole)) {
     totalCount += matches.length;
     for (const ranked of matches) {
       if (after !== undefined && (compareToCursor(ranked, after) ?? 1) <= 0) passedBefore += 1;
@@ -69,23 +72,28 @@ export function* collectedPage(
 function* rankedMatches(
   planner: Planner,
   order: readonly OrderField[],
+  masks: readonly Mask[],
   size: number,
   whole: Map<string, StoredDocument>,
 ): Generator<readonly Ranked[], void, undefined> {
-  const paths = order.map(({ path }) => path);
-  const search = planner.search(paths, order);
-  if (planner.isFromKeys(search, paths)) {
+  const paths = pathsUnder(
+    masks,
+    order.map(({ path }) => path),
+  );
+  // No index would serve an order under masks, so none is suggested.
+  const search = planner.search(paths, masks.length === 0 ? order : []);
+  if (masks.length === 0 && planner.isFromKeys(search, paths)) {
     const keysOf = compileEntryKeys(search.fit.shape, planner.conjunction, paths);
     for (const entries of passingEntries(search))
       yield entries.map((entry) => ({ document: entry, keys: keysOf(entry.key, entry.id) }));
     return;
   }
-  const keysOf = compileKeys(order);
+  const [keysOf, shown] = [compileKeys(order), compileMasks(masks)];
   const candidates = search === undefined ? planner.reader.count(planner.collection) : candidatesOf(search);
   const isWhole = candidates <= 2 * size;
   for (const matches of matchesBy(planner, search, isWhole ? undefined : paths)) {
     if (isWhole) for (const document of matches) whole.set(document.id, document);
-    yield matches.map((document) => ({ document: { id: document.id }, keys: keysOf(document) }));
+    yield matches.map((document) => ({ document: { id: document.id }, keys: keysOf(shown(document)) }));
   }
 }
 

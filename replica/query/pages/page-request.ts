@@ -1,7 +1,7 @@
 /** Page requests and pages: the arguments of a paginated query, and its result. */
 
 import type { Steps } from '../../environment/turns.ts';
-import type { Filter } from '../filters/filter.ts';
+import type { Filter, Mask } from '../filters/filter.ts';
 import type { OrderField } from '../filters/order.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import type { Cursor } from './cursor.ts';
@@ -10,6 +10,8 @@ export interface PageRequest {
   readonly collection: string;
   readonly filter: Filter | undefined;
   readonly order: readonly OrderField[];
+  /** A17. The order reads what these leave of a document. The page has the whole documents. */
+  readonly masks?: readonly Mask[] | undefined;
   readonly first?: number | undefined;
   readonly after?: string | undefined;
   readonly last?: number | undefined;

@@ -41,12 +41,13 @@ export function* readPage(
   return (first ?? last) === 0 ? emptyPage(reader, request, cut) : yield* plannedPage(reader, request, cut);
 }
 
-function* plannedPage(reader: DocumentReader, { collection, filter, order }: PageRequest, cut: PageCut): Steps<Page> {
+function* plannedPage(reader: DocumentReader, request: PageRequest, cut: PageCut): Steps<Page> {
+  const { collection, filter, order, masks = [] } = request;
   const { first, last, offset } = cut;
   const planner = yield* plannerFor(reader, collection, filter);
   const wanted = offset > limits.sortedOffset ? undefined : offset + (first ?? last ?? Number.POSITIVE_INFINITY) + 1;
-  const plan = orderedPlan(planner, order, wanted);
-  return yield* plan === undefined ? collectedPage(planner, order, cut) : orderedPage(plan, order, cut);
+  const plan = masks.length === 0 ? orderedPlan(planner, order, wanted) : undefined;
+  return yield* plan === undefined ? collectedPage(planner, order, cut, masks) : orderedPage(plan, order, cut);
 }
 
 /** Nearly always, the caller only wants the count, which needs no order. */

@@ -1,0 +1,168 @@
+/** The rights of one principal in one collection. The rules for writes are compiled when they are first asked for. */
+import { ForbiddenError } from '../common/errors.ts';
+import { limits } from '../common/limits.ts';
+import type { CollectionDefinition } from '../definitions/definitions.ts';
+import type { AccessRules } from '../definitions/rules.ts';
+import { definedFields } from '../definitions/values.ts';
+import type { StoredDocument } from '../replica/query/stored-document.ts';
+import { formatKeypath, isWithin, overlaps, type Path } from '../replica/values/keypath.ts';
+import { everything } from './judgement.ts';
+import { mayNot, Refusal, type Refused } from './refusals.ts';
+import type { MaskRule, RuleFilter } from './rule-filter.ts';
+import { type Former, filterOfRules, type Holder, isGranted, type Judged, RuleList } from './rule-list.ts';
+import { textOf } from './text.ts';
+import type { Referred } from './verdicts.ts';
+
+/** The `read` or the `write` of a field. */
+interface FieldList {
+  readonly path: Path;
+  readonly right: 'read' | 'write';
+  readonly rules: RuleList;
+}
+
+type Lists = Readonly<Record<keyof AccessRules, RuleList>> & { readonly fields: readonly FieldList[] };
+
+const noWrites = () => [];
+
+export class CollectionRights {
+  readonly visible: RuleFilter;
+  readonly hidden: readonly Path[];
+  readonly masks: readonly MaskRule[];
+  readonly #definition: CollectionDefinition | undefined;
+  readonly #rules: AccessRules;
+  readonly #holder: Holder;
+  #compiled: Lists | undefined;
+
+  constructor(definition: CollectionDefinition | undefined, rules: AccessRules, holder: Holder) {
+    this.#definition = definition;
+    this.#rules = rules;
+    this.#holder = holder;
+    this.visible = filterOfRules(rules.read, holder);
+    const hidden: Path[] = [];
+    // Fields with equal conditions share a mask, and so its verdicts and its live queries.
+    const masks = new Map<string, MaskRule>();
+    for (const { path, read } of definition?.fieldRules ?? []) {
+      const filter = read ? filterOfRules(read, holder) : everything;
+      if (filter === everything) continue;
+      const name = textOf(filter);
+      if (read?.some(({ grantee }) => isGranted(grantee, holder)))
+        masks.set(name, { filter, paths: [...(masks.get(name)?.paths ?? []), path] });
+      else hidden.push(path);
+    }
+    this.hidden = hidden;
+    this.masks = [...masks.values()];
+  }
+
+  /**
+   * A20. A write to a field that the document does not show is refused before the attempt, as by A5.
+   * @throws {ForbiddenError}
+   */
+  former(document: StoredDocument, written: () => readonly Path[], referred: Referred): Former {
+    const passed = [...this.#lists.update.passedBy(document, referred)];
+    for (const { field, path } of this.#writtenFields(written)) {
+      const allowing = field.rules.passedBy(document, referred);
+      if (field.right === 'read' && allowing.length === 0)
+        throw this.#fieldRefusal('update', field, path, { document, writes: noWrites, referred });
+      passed.push(...allowing);
+    }
+    return { document, passed };
+  }
+
+  /** @throws {ForbiddenError} */
+  checkWrite(judged: Judged): void {
+    const action = judged.former ? 'update' : 'create';
+    for (const { field, path } of this.#writtenFields(() => judged.writes().map(({ path }) => path)))
+      if (!field.rules.allows(judged)) throw this.#fieldRefusal(action, field, path, judged);
+    this.#check(action, judged);
+  }
+
+  /** @throws {ForbiddenError} */
+  checkRemove(document: StoredDocument, referred: Referred): void {
+    this.#check('remove', { document, writes: noWrites, referred });
+  }
+
+  /** For the operator. Undefined if the principal sees the document. */
+  whyHidden(document: StoredDocument, referred: Referred): Refusal | undefined {
+    const judged = { document, writes: noWrites, referred };
+    const { read } = this.#lists;
+    return read.allows(judged)
+      ? undefined
+      : this.#refusal({ collection: document.collection, action: 'read' }, read, judged);
+  }
+
+  /** For the operator. Why a field is hidden in a document or, without one, why it or a part of it is hidden in all. */
+  whyFieldHidden(collection: string, path: Path, seen?: Omit<Judged, 'writes'>): Refusal | undefined {
+    const judged = seen && { ...seen, writes: noWrites };
+    const field = this.#lists.fields.find(
+      (one) =>
+        one.right === 'read' &&
+        (judged
+          ? isWithin(path, one.path) && !one.rules.allows(judged)
+          : overlaps(path, one.path) && this.hidden.includes(one.path)),
+    );
+    return (
+      field && this.#refusal({ collection, action: 'read', field: formatKeypath(field.path) }, field.rules, judged)
+    );
+  }
+
+  #check(action: keyof AccessRules, judged: Judged): void {
+    const rules = this.#lists[action];
+    if (rules.allows(judged)) return;
+    const refused = { collection: judged.document.collection, action };
+    throw this.#forbidden(`${mayNot(refused, judged.document.id)}:`, refused, rules, judged);
+  }
+
+  /** The rules of the fields that a write concerns, each with a keypath that it writes. */
+  #writtenFields(written: () => readonly Path[]): readonly { readonly field: FieldList; readonly path: Path }[] {
+    const { fields } = this.#lists;
+    const paths = fields.length === 0 ? [] : written();
+    return fields.flatMap((field) => {
+      const path = paths.find((one) => overlaps(one, field.path));
+      // `checkOperations` and `checkFields` answer for a field that is hidden everywhere.
+      return path === undefined || (field.right === 'read' && this.hidden.includes(field.path)) ? [] : { field, path };
+    });
+  }
+
+  #fieldRefusal(action: Refused['action'], { path, rules }: FieldList, written: Path, judged: Judged): ForbiddenError {
+    const field = formatKeypath(path);
+    const remedy = isWithin(written, path) ? '' : ` write the other fields of ${formatKeypath(written)} one by one;`;
+    const refused = { collection: judged.document.collection, action, field };
+    return this.#forbidden(`you may not write ${field}:${remedy}`, refused, rules, judged);
+  }
+
+  #forbidden(opening: string, refused: Refused, rules: RuleList, judged: Judged): ForbiddenError {
+    const told = this.#refusal(refused, rules, judged, [...this.hidden, ...this.masks.flatMap(({ paths }) => paths)]);
+    const cause = this.#refusal(refused, rules, judged);
+    return new ForbiddenError(`${opening} ${told.reasons}`, { refusal: told.members, cause });
+  }
+
+  /** @param unseen see Telling */
+  #refusal(refused: Refused, rules: RuleList, judged: Judged | undefined, unseen?: readonly Path[]): Refusal {
+    return new Refusal(refused, rules.failures(judged, { unseen, fieldOf: (path) => this.#fieldOf(path) }));
+  }
+
+  /** Without the keys below the defined field: these may be values, such as the ids of members. */
+  #fieldOf(written: Path): string {
+    const defined = this.#definition && definedFields(this.#definition).findLast(({ path }) => isWithin(written, path));
+    return formatKeypath(defined?.path ?? written.slice(0, 1)).slice(0, limits.auditedNameCharacters);
+  }
+
+  get #lists(): Lists {
+    const listOf = (action: keyof AccessRules) => new RuleList(`access.${action}`, this.#rules[action], this.#holder);
+    this.#compiled ??= {
+      read: listOf('read'),
+      create: listOf('create'),
+      update: listOf('update'),
+      remove: listOf('remove'),
+      fields: (this.#definition?.fieldRules ?? []).flatMap((field) =>
+        (['read', 'write'] as const).flatMap((right) => {
+          const { path, [right]: rules } = field;
+          return rules
+            ? { path, right, rules: new RuleList(`${formatKeypath(path)}.${right}`, rules, this.#holder) }
+            : [];
+        }),
+      ),
+    };
+    return this.#compiled;
+  }
+}

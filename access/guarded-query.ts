@@ -1,0 +1,57 @@
+/**
+ * A live query, or a request for changes, with the rules that restrict it.
+ * A18. A mask that follows references gets lists of ids, as the read rule does.
+ */
+import { invariant } from '../common/invariant.ts';
+import { limits } from '../common/limits.ts';
+import { atOnce, done, type Steps } from '../replica/environment/turns.ts';
+import type { Watched } from '../replica/query/live/result-change.ts';
+import { masked, masksFor, type Resolve, unmasked } from './masked-queries.ts';
+import type { Rights } from './rights.ts';
+import { isPlain, type MaskRule, type SightRules } from './rule-filter.ts';
+import { both, checkQuery, isJoined } from './sight.ts';
+
+export class GuardedQuery<Query extends Watched> {
+  /** With only the masks that the query depends on. */
+  readonly rules: SightRules;
+  readonly isJoined: boolean;
+  readonly #rights: Rights;
+  readonly #query: Query;
+  readonly #wanted: readonly MaskRule[];
+
+  /** @param wanted the masks that apply to the matches @throws {BadUserInputError} the query names a hidden field */
+  constructor(rights: Rights, query: Query, wanted: readonly MaskRule[]) {
+    const { collection } = query;
+    checkQuery(rights, query);
+    this.rules = { visible: rights.visible(collection), masks: masksFor(query, rights.masks(collection), wanted) };
+    this.isJoined = isJoined(this.rules);
+    this.#rights = rights;
+    this.#query = query;
+    this.#wanted = wanted;
+  }
+
+  /** The query for the replica, if its rules follow no reference. */
+  get plain(): Query {
+    invariant(!this.isJoined, 'only the lists of a version stand for joins');
+    return atOnce(this.resolved(() => done(undefined)));
+  }
+
+  /** The query for the replica. The filter of the rule is combined before it is planned, so that it can use an index. */
+  *resolved(resolve: Resolve): Steps<Query> {
+    const query = this.#query;
+    const { visible: rule, masks: all } = this.rules;
+    const plain = rule !== undefined && isPlain(rule) ? rule : undefined;
+    const visible = rule && (plain ?? (yield* resolve(unmasked(query, all), rule)));
+    const inSight: Resolve = (among, mask) => resolve({ ...among, filter: both(visible, among.filter) }, mask);
+    const { filter, masks } = yield* masked(query, all, this.#wanted, inSight);
+    return {
+      ...query,
+      filter: both(visible, filter),
+      visible: plain,
+      hidden: this.#rights.hidden(query.collection),
+      masks,
+      // L71.
+      ...(this.isJoined && { most: limits.liveDocuments }),
+    };
+  }
+}

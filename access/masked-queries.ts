@@ -1,0 +1,56 @@
+/**
+ * Turns the query of a principal into one over whole documents: with the filter of the read rule, and with the masks
+ * of fields. The caller says how a rule becomes a filter: at one version, or for a live query.
+ * A17. Only the masks that a query depends on are resolved, so any other query is planned as if there were none.
+ */
+import type { Steps } from '../replica/environment/turns.ts';
+import type { Filter, Mask } from '../replica/query/filters/filter.ts';
+import { despiteMasks, masksOver, underMasks } from '../replica/query/filters/masks.ts';
+import { pathsOfFilter } from '../replica/query/filters/selection.ts';
+import type { ReadFrom } from './joined-live.ts';
+import { isPlain, type MaskRule, type RuleFilter } from './rule-filter.ts';
+
+/** Returns a filter that holds for the same matches of the query as the rule; undefined if the rule holds for all. */
+export type Resolve = (query: ReadFrom, rule: RuleFilter) => Steps<Filter | undefined>;
+
+export interface Masked {
+  /** The query's own, over whole documents. */
+  readonly filter: Filter | undefined;
+  /** For the matches. */
+  readonly masks: readonly Mask[];
+}
+
+/** The query without what depends on masks. It finds at least the same documents. */
+export const unmasked = ({ collection, filter }: ReadFrom, all: readonly MaskRule[]): ReadFrom => ({
+  collection,
+  filter: despiteMasks(filter, all),
+});
+
+/** The masks of the collection that a query needs. @param wanted those that the caller applies to the matches */
+export function masksFor(
+  { filter }: ReadFrom,
+  all: readonly MaskRule[],
+  wanted: readonly MaskRule[],
+): readonly MaskRule[] {
+  if (all.length === 0) return all;
+  const ofFilter = masksOver(all, pathsOfFilter(filter));
+  return all.filter((mask) => wanted.includes(mask) || ofFilter.includes(mask));
+}
+
+/** @see masksFor */
+export function* masked(
+  query: ReadFrom,
+  all: readonly MaskRule[],
+  wanted: readonly MaskRule[],
+  resolve: Resolve,
+): Steps<Masked> {
+  const needed: Mask[] = [];
+  const masks: Mask[] = [];
+  for (const rule of masksFor(query, all, wanted)) {
+    const filter = isPlain(rule.filter) ? rule.filter : yield* resolve(unmasked(query, all), rule.filter);
+    if (filter === undefined) continue;
+    needed.push({ ...rule, filter });
+    if (wanted.includes(rule)) masks.push({ ...rule, filter });
+  }
+  return { filter: needed.length === 0 ? query.filter : query.filter && underMasks(query.filter, needed), masks };
+}

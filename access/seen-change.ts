@@ -1,0 +1,70 @@
+/** What a principal may know of one change of a document, given its values before and after. */
+import { valueAt } from '../replica/crdt/document.ts';
+import { allPaths } from '../replica/crdt/written-paths.ts';
+import { withoutHidden } from '../replica/query/hidden-fields.ts';
+import type { StoredDocument } from '../replica/query/stored-document.ts';
+import { formatKeypath, isWithin, type Path, parseKeypath } from '../replica/values/keypath.ts';
+import type { Rights } from './rights.ts';
+import { isVisible, maskedIn } from './sight.ts';
+import type { Referred } from './verdicts.ts';
+
+/** One version of a document in sight. */
+export interface Side {
+  /** Without the hidden fields. */
+  readonly shown: StoredDocument;
+  readonly hidden: readonly Path[];
+}
+
+/** @param masked the fields that masks hide in it */
+export function sideOf(rights: Rights, document: StoredDocument, masked: readonly Path[]): Side {
+  const hidden = [...rights.hidden(document.collection), ...masked];
+  return { shown: withoutHidden(document, hidden), hidden };
+}
+
+/** Whether a write to a keypath is hidden, because the field is hidden before or after it. */
+export const hidesWrite = (sides: readonly Pick<Side, 'hidden'>[], written: Path): boolean =>
+  sides.some(({ hidden }) => hidden.some((path) => isWithin(written, path)));
+
+/** A19. The fields whose values appear or disappear. */
+export const turnedPaths = (was: Side, is: Side): readonly string[] => [...onlyIn(was, is), ...onlyIn(is, was)];
+
+const onlyIn = ({ shown }: Side, { hidden }: Side): readonly string[] =>
+  hidden.filter((path) => valueAt(shown.state, path) !== undefined).map(formatKeypath);
+
+export interface PastChange {
+  readonly collection: string;
+  readonly kind: 'created' | 'updated' | 'removed';
+  /** The written keypaths. */
+  readonly paths: readonly string[];
+  /** Undefined if there was no document, or if its value was not kept. */
+  readonly before: StoredDocument | undefined;
+  readonly after: StoredDocument | undefined;
+}
+
+/**
+ * A document that comes into sight is `created`, and one that leaves it is `removed`. A value that was not kept cannot
+ * be judged: without any, only a principal who sees all documents of the collection learns of the change.
+ * @returns undefined if the principal may know nothing of it
+ */
+export function seenPastChange(rights: Rights, change: PastChange, referred: Referred): PastChange | undefined {
+  if (rights.isUnlimited) return change;
+  const { collection, kind, before, after } = change;
+  const masks = rights.masks(collection);
+  const [was, is] = [before, after].map((document) =>
+    document && isVisible(rights, document, referred)
+      ? sideOf(rights, document, maskedIn(masks, document, referred))
+      : undefined,
+  );
+  const sides: Pick<Side, 'hidden'>[] = [was, is].filter((side) => side !== undefined);
+  if (sides.length === 0) {
+    if ((before ?? after) !== undefined || rights.visible(collection) !== undefined) return undefined;
+    sides.push({ hidden: [...rights.hidden(collection), ...masks.flatMap(({ paths }) => paths)] });
+  }
+  const seen = { collection, before: was?.shown, after: is?.shown };
+  if (after !== undefined && is === undefined) return { ...seen, kind: 'removed', paths: [] };
+  if (is !== undefined && was === undefined && (before !== undefined || kind === 'created'))
+    return { ...seen, kind: 'created', paths: allPaths(is.shown.state) };
+  const written = change.paths.filter((path) => !hidesWrite(sides, parseKeypath(path, 'paths')));
+  const paths = [...new Set([...written, ...(was && is ? turnedPaths(was, is) : [])])];
+  return kind === 'updated' && paths.length === 0 ? undefined : { ...seen, kind, paths };
+}
