@@ -63,6 +63,11 @@ export interface ReplicaOptions {
    * versions.
    */
   readonly reads?: FormatRange;
+  /**
+   * C6. The format that the site should get as soon as all its replicas read it: 3 if conditions or events will be
+   * needed. Without it, the first conditional write asks for that format, and may wait a few seconds.
+   */
+  readonly wantedFormat?: number;
   readonly timing?: Partial<ReplicaTiming>;
 }
 

@@ -145,9 +145,10 @@ export interface Replica {
    * @throws {TransactionConflictError} the requests failed in the run at commit; nothing was written
    * @param author 16 hex digits: a hash of the principal; undefined if nobody is signed in
    * @param check judges each change, as the run at commit leaves it
+   * @param subject of the principal, for events
    * @throws {PayloadTooLargeError} @throws {StoreUnavailableError} @throws {OutcomeUnknownError}
    */
-  commit(transaction: Transaction, author?: string, check?: CommitCheck): Promise<Committed>;
+  commit(transaction: Transaction, author?: string, check?: CommitCheck, subject?: string): Promise<Committed>;
   /** The names of an author's newest writes, `origin:number`, as far as they are in the range. */
   writesBy(author: string | undefined, range: WriteRange): readonly string[];
 

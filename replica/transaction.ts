@@ -20,6 +20,16 @@ export interface DocumentWriter extends DocumentReader {
   readonly time: Time;
   /** Calls `check` after the last request, if this run is the one that is committed. Whatever it throws refuses it. */
   atCommit(check: () => void): void;
+  /** Does `work` after the last request of this run, before the checks. It may write, and call `require`. */
+  atEnd(work: () => Steps<void>): void;
+  /**
+   * C1. The transaction counts only if the document, at the transaction's place in the log, is as this run finds it
+   * without its own writes: absent, or unchanged. Otherwise the requests run again over the newer state, and what they
+   * throw then reaches the caller. A replica that is cut off refuses the transaction.
+   *
+   * Call it before you read the document, with `stored`: such transactions then go to the log together (C10).
+   */
+  require(collection: string, id: string): void;
   /** The document with which an upsert merges. It is shown, or was evicted here. */
   stored(collection: string, id: string): StoredDocument | undefined;
   /**

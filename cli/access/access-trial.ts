@@ -158,6 +158,10 @@ export class SampleDocuments implements DocumentWriter {
   /** Rules do not decide about what a commit checks. */
   atCommit(): void {}
 
+  atEnd(): void {}
+
+  require(): void {}
+
   remove(): boolean {
     return true;
   }

@@ -209,7 +209,14 @@ export class ByteReader {
     return this.#at === this.#end;
   }
 
-  /** Reads optional fields up to the end. Their tags must rise; this version knows none of them. */
+  /** Passes the next byte if it is this one. */
+  skips(byte: number): boolean {
+    if (this.isAtEnd || this.#bytes[this.#at] !== byte) return false;
+    this.#at += 1;
+    return true;
+  }
+
+  /** Passes optional fields up to the end. Their tags must rise. */
   fieldsToEnd(): void {
     let last = -1;
     while (!this.isAtEnd) last = this.#field(last);

@@ -15,6 +15,7 @@ import {
 import type { Steps } from '../environment/turns.ts';
 import { ByteReader, checkFormat } from './byte-reader.ts';
 import { ByteWriter } from './byte-writer.ts';
+import { hasFields, noFields, readFields, writeFields } from './frame-fields.ts';
 import { readIdempotency, writeIdempotency } from './idempotency-codec.ts';
 import { transactionRoomBytes } from './memory-room.ts';
 import { readDocument, writeDocument } from './operation-codec.ts';
@@ -25,7 +26,9 @@ import { readOrigin } from './value-codec.ts';
 const format = 2;
 /** Like 2, but a delta may have an idempotency key and an author. */
 const keyedFormat = 3;
-export type BatchFormat = typeof format | typeof keyedFormat;
+/** Like 3, but a delta may have conditions and a subject. */
+const fieldsFormat = 4;
+export type BatchFormat = typeof format | typeof keyedFormat | typeof fieldsFormat;
 
 /** The flags of a frame: each marks a part that differs from the usual case. */
 const flags = {
@@ -38,8 +41,8 @@ const flags = {
   idempotency: 64,
   author: 128,
 } as const;
+/** Those of format 2. */
 const allFlags = 63;
-const allKeyedFlags = 255;
 const authorBytes = 8;
 
 /**
@@ -86,12 +89,24 @@ interface Base {
 }
 
 interface ReadBase extends Base {
-  /** The flags that frames may have. */
-  readonly allFlags: number;
+  readonly format: BatchFormat;
 }
 
-/** Whether a delta needs the newer format. */
-export const isKeyed = ({ idempotency, author }: Delta): boolean => idempotency !== undefined || author !== undefined;
+/** The lowest format that can hold all deltas. */
+export function formatFor(deltas: readonly Delta[], lowest: BatchFormat = format): BatchFormat {
+  if (lowest === fieldsFormat || deltas.some(hasFields)) return fieldsFormat;
+  return deltas.some(isKeyed) ? keyedFormat : lowest;
+}
+
+const isKeyed = ({ idempotency, author }: Delta): boolean => idempotency !== undefined || author !== undefined;
+
+/** @throws {MalformedBytesError} @throws {UnknownFormatError} */
+function formatOf(bytes: Uint8Array, what: string): BatchFormat {
+  const first = bytes[0];
+  if (first === keyedFormat || first === fieldsFormat) return first;
+  checkFormat(bytes, what, format);
+  return format;
+}
 
 /**
  * Each run of deltas of one origin may become an entry with its own copy of the table. If there are more runs, there is
@@ -120,14 +135,14 @@ const largeFrameBytes = 16 * 1024;
 
 /**
  * @param log the log to which the deltas are appended
- * @param batchFormat the lowest format; deltas with idempotency keys need the one that has keys
+ * @param batchFormat the lowest format; the deltas may need a later one
  */
 export function* encodeBatch(
   log: LogId,
   deltas: readonly Delta[],
   batchFormat: BatchFormat = format,
 ): Steps<EncodedBatch> {
-  const firstByte = deltas.some(isKeyed) ? keyedFormat : batchFormat;
+  const firstByte = formatFor(deltas, batchFormat);
   const [only] = deltas;
   const parts = deltas.length === 1 && only?.context.log === log ? partsOfLarge.get(only) : undefined;
   if (parts !== undefined) {
@@ -161,8 +176,7 @@ export function* encodeBatch(
  */
 export function decodeBatch(entry: EntryFacts, body: Uint8Array): readonly Delta[] {
   const reader = new ByteReader(body, 'the body of a log entry', 1, 'SECOND_USE');
-  if (body[0] !== keyedFormat) checkFormat(body, 'the body of a log entry', format);
-  const base = readShared(reader, body[0]);
+  const base = readShared(reader, formatOf(body, 'the body of a log entry'));
   const first = readFrame(reader, entry, base, entry.firstNumber, 0);
   // An array literal has no spare room.
   const deltas = [first];
@@ -186,7 +200,7 @@ export function* encodeDelta(delta: Delta): Steps<Uint8Array> {
   strings.clear();
   frames.clear();
   yield* writeFrame(frames, delta, context.log, base);
-  writeShared(output, base, isKeyed(delta) ? keyedFormat : format);
+  writeShared(output, base, formatFor([delta]));
   const sharedBytes = whole.length;
   whole.text(origin);
   whole.varint(number);
@@ -202,9 +216,8 @@ export function* encodeDelta(delta: Delta): Steps<Uint8Array> {
 
 /** @throws {MalformedBytesError} @throws {UnknownFormatError} */
 export function decodeDelta(bytes: Uint8Array): Delta {
-  if (bytes[0] !== keyedFormat) checkFormat(bytes, 'a delta', format);
   const reader = new ByteReader(bytes, 'a delta', 1, 'SECOND_USE');
-  const base = readShared(reader, bytes[0]);
+  const base = readShared(reader, formatOf(bytes, 'a delta'));
   const origin = readOrigin(reader, reader.text());
   const number = reader.varint();
   const log = sharedName(reader.text());
@@ -244,12 +257,12 @@ function writeShared({ strings, whole }: Output, { time, position }: Base, batch
   whole.varint(0);
 }
 
-function readShared(reader: ByteReader, batchFormat: number | undefined): ReadBase {
+function readShared(reader: ByteReader, batchFormat: BatchFormat): ReadBase {
   const time = reader.varint();
   const position = reader.varint();
   reader.table();
   reader.fields();
-  return { time, position, allFlags: batchFormat === keyedFormat ? allKeyedFlags : allFlags };
+  return { time, position, format: batchFormat };
 }
 
 /** Yields between documents. */
@@ -284,6 +297,7 @@ function* writeFrame(frames: ByteWriter, delta: Delta, log: LogId, base: Base): 
   }
   if (idempotency !== undefined) writeIdempotency(frames, idempotency);
   if (author !== undefined) frames.hex(author);
+  writeFields(frames, delta);
   frames.endSized(begun);
 }
 
@@ -309,7 +323,7 @@ function readFrame(
   const outer = reader.enter(reader.count(1));
   reader.allow(transactionRoomBytes);
   const has = reader.byte();
-  if (has > base.allFlags) throw reader.malformed(`a delta has the unknown flags ${has}`);
+  if (base.format === format && has > allFlags) throw reader.malformed(`a delta has the unknown flags ${has}`);
   const time = sum(reader, base.time, reader.varint());
   const gap = has & flags.gap ? reader.varint() : 1;
   const number = known ?? sum(reader, before, gap);
@@ -321,6 +335,7 @@ function readFrame(
   const operations = readDocuments(reader, has & flags.documents ? reader.count(3) : 1);
   const idempotency = has & flags.idempotency ? readIdempotency(reader) : undefined;
   const author = has & flags.author ? reader.hex(authorBytes) : undefined;
+  const { conditions, subject } = base.format === fieldsFormat ? readFields(reader) : noFields;
   reader.leave(outer);
   return {
     origin,
@@ -331,6 +346,8 @@ function readFrame(
     placed,
     idempotency,
     author,
+    subject,
+    conditions,
   };
 }
 

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { LogReplacedError } from '../../common/errors.ts';
 import type { Head } from '../crdt/version.ts';
-import { readableFormats } from '../log/formats.ts';
+import { keyedFormat } from '../log/formats.ts';
 import type { Log, LogEntry, OfferedTransaction } from '../log/log.ts';
 import { batch, shared, transaction, transactions } from './transactions.ts';
 
@@ -49,11 +49,11 @@ export function describeLog(name: string, open: () => Promise<LogUnderTest>): vo
       expect(await site.log.head()).toEqual(head);
     });
 
-    it('P83: has the first format until a replica raises it for the present log, or the last if it is embedded', async () => {
+    it('P83: has the first format until a replica raises it for the present log, or one with keys if it is embedded', async () => {
       await using site = await open();
       const head = await site.log.create('log');
       if (site.log.storage === 'EMBEDDED') {
-        expect(site.log.format).toBe(readableFormats[1]);
+        expect(site.log.format).toBeGreaterThanOrEqual(keyedFormat);
         return;
       }
       expect(site.log.format).toBe(1);

@@ -80,6 +80,19 @@ export interface Idempotency {
   readonly results: readonly RecordedResult[] | undefined;
 }
 
+/** C1. A document as a transaction read it: its last writer, and the number of its live entries. */
+export interface SeenState {
+  readonly origin: Origin;
+  readonly number: number;
+  readonly entries: number;
+}
+
+/** C1. The transaction is void unless the document is as it was seen. */
+export interface Condition extends DocumentName {
+  /** Undefined if the document did not exist. */
+  readonly seen: SeenState | undefined;
+}
+
 export interface Delta {
   readonly origin: Origin;
   readonly number: number;
@@ -92,4 +105,6 @@ export interface Delta {
   readonly author?: string | undefined;
   /** O2. The subject of that principal, in a site that has sinks. */
   readonly subject?: string | undefined;
+  /** Undefined for an ordinary transaction. */
+  readonly conditions?: readonly Condition[] | undefined;
 }

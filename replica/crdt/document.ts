@@ -185,7 +185,8 @@ export function touchPosition({ lastStamp, root }: DocumentState, log: LogId): P
   return newest;
 }
 
-function* stampsInNode({ registers, map, counter }: DocumentNode): Iterable<Stamp> {
+/** The stamps of all live entries. */
+export function* stampsInNode({ registers, map, counter }: DocumentNode): Iterable<Stamp> {
   for (const { stamp } of registers) yield stamp;
   if (map) yield* stampsInMap(map);
   if (counterIsLive(counter)) yield* stampsInCounter(counter);

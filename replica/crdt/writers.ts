@@ -52,9 +52,10 @@ export class DeltaWriter implements Writer {
     this.#ancestry = ancestry;
   }
 
-  /** Only the log in which a transaction was made tells all its readers the same about its key. */
+  /** Only the log in which a transaction was made tells all its readers the same about its key and its conditions. */
   get mayHaveBeenVoid(): boolean {
-    return this.#delta.idempotency !== undefined && this.#delta.context.log !== this.log;
+    const { idempotency, conditions, context } = this.#delta;
+    return (idempotency !== undefined || conditions !== undefined) && context.log !== this.log;
   }
 
   covers(dot: Dot): boolean {

@@ -14,6 +14,8 @@ export interface StagedTransaction extends JournaledTransaction {
   readonly delta: Delta;
 }
 
+export const isConditional = ({ delta }: Pick<StagedTransaction, 'delta'>): boolean => delta.conditions !== undefined;
+
 /** Stages a transaction that was applied here and that the new log lacks. */
 export function stagedAgain({ delta, context }: KeptTransaction): StagedTransaction {
   const { origin, number } = delta;

@@ -15,7 +15,7 @@ import type { Turns } from '../environment/turns.ts';
 import { deltasOf } from '../log/entry.ts';
 import type { DocumentTable, StoredState } from '../table/table.ts';
 import type { Value } from '../values/value.ts';
-import { type FolderKind, identityIn } from './folder.ts';
+import { type FolderKind, FolderRecord, identityIn } from './folder.ts';
 import { LmdbJournal } from './journal.ts';
 import { LmdbLog, logHeadIn } from './log.ts';
 import { Store, storeFile } from './store.ts';
@@ -89,14 +89,15 @@ function* statesIn(table: DocumentTable, collection: string): Generator<StoredSt
 /** The transactions that the table lacks, oldest first. */
 async function* deltasBeyond(folder: string, store: Store, tables: LmdbTables): AsyncGenerator<Delta> {
   const meta = store.table('meta');
-  const log = new LmdbLog(store, meta, limits.embeddedLogBytes, tables);
+  const record = new FolderRecord(store, meta, identityIn(folder, meta));
+  const log = new LmdbLog(store, meta, limits.embeddedLogBytes, tables, record);
   const head = await log.head();
   for (let { position } = tables; head !== undefined && position < head.position; ) {
     const entries = await log.read(head.log, position, limits.keysPerTurn);
     for (const entry of entries) yield* deltasOf(entry);
     position = entries.at(-1)?.last ?? head.position;
   }
-  const journal = new LmdbJournal(store, meta, new TooLateFile(folder), limits.journalBytes, '');
+  const journal = new LmdbJournal(store, meta, new TooLateFile(folder), limits.journalBytes, '', record);
   for (const { bytes } of await journal.load()) yield decodeDelta(bytes);
 }
 

@@ -8,7 +8,8 @@ import { dirname, join } from 'node:path';
 import { ConfigurationError, UnknownFormatError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { Turns } from '../environment/turns.ts';
-import type { Journal } from '../log/journal.ts';
+import { keyedFormat, orderedFormat } from '../log/formats.ts';
+import type { Journal, KeptFormat } from '../log/journal.ts';
 import type { EmbeddedSite, Log } from '../log/log.ts';
 import type { Tables } from '../table/table.ts';
 import { identityOfFile } from './file-identity.ts';
@@ -20,8 +21,11 @@ import { Store, storeFile, type Table } from './store.ts';
 import { LmdbTables } from './tables.ts';
 import { TooLateFile } from './too-late.ts';
 
-/** Those that this version reads, the last of which it writes. */
-const formats = { EMBEDDED: [1, 2], REPLICA: [1, 1] } as const;
+/** The first one that this version reads, that of a new folder, and that for a site of format 3 (C7). */
+const formats = {
+  EMBEDDED: { first: 1, usual: 2, ordered: 3 },
+  REPLICA: { first: 1, usual: 1, ordered: 2 },
+} as const;
 const identityKey = Buffer.from('folder');
 
 export type FolderKind = 'EMBEDDED' | 'REPLICA';
@@ -69,20 +73,19 @@ export async function openDataFolder(options: DataFolderOptions): Promise<DataFo
     const meta = store.table('meta');
     const hold = await holdFolder(path, store, meta, randomBytes(4).toString('hex'));
     try {
-      const { kind: found, format } = identify(path, store, meta, options);
+      const identity = identify(path, store, meta, options);
+      const { kind: found, format } = identity;
+      const record = new FolderRecord(store, meta, identity);
       const tables = new LmdbTables(store, meta, options.kind === 'REPLICA', options.turns);
       const log =
         found === 'EMBEDDED'
-          ? new LmdbLog(store, meta, options.embeddedLogBytes ?? limits.embeddedLogBytes, tables)
+          ? new LmdbLog(store, meta, options.embeddedLogBytes ?? limits.embeddedLogBytes, tables, record)
           : undefined;
-      if (log !== undefined && format === 1) {
-        const identity = identityOf('EMBEDDED', options.namespace);
-        await upgradeFormat1(store, log, tables, () => store.commit([[meta, identityKey, identity]]));
-      }
+      if (log !== undefined && format === 1) await upgradeFormat1(store, log, tables, () => record.write());
       const moves = log !== undefined && options.kind === 'REPLICA';
       const journalBytes = options.journalBytes ?? limits.journalBytes;
       const fileIdentity = await identityOfFile(join(path, storeFile));
-      const journal = new LmdbJournal(store, meta, new TooLateFile(path), journalBytes, fileIdentity);
+      const journal = new LmdbJournal(store, meta, new TooLateFile(path), journalBytes, fileIdentity, record);
       let closing: Promise<void> | undefined;
       const close = async () => {
         await store.inTurn(() => hold.release());
@@ -93,7 +96,7 @@ export async function openDataFolder(options: DataFolderOptions): Promise<DataFo
         log: moves ? undefined : log,
         journal,
         tables,
-        embedded: moves ? { log, moved: () => move(store, meta, log, options.namespace) } : undefined,
+        embedded: moves ? { log, moved: () => move(record, log) } : undefined,
         close() {
           closing ??= close();
           return closing;
@@ -205,12 +208,43 @@ function openStore(path: string): Store {
   }
 }
 
-const identityOf = (kind: FolderKind, namespace: string): Buffer =>
-  Buffer.from(JSON.stringify({ format: formats[kind][1], kind, namespace }));
+const identityOf = (kind: FolderKind, namespace: string, siteFormat = keyedFormat): Buffer =>
+  Buffer.from(
+    JSON.stringify({ format: formats[kind][siteFormat < orderedFormat ? 'usual' : 'ordered'], kind, namespace }),
+  );
+
+/** The folder's record of itself. Its format says that of the site, so an earlier version refuses the whole folder. */
+export class FolderRecord implements KeptFormat {
+  readonly #store: Store;
+  readonly #meta: Table;
+  readonly #namespace: string;
+  #kind: FolderKind;
+  siteFormat: number;
+
+  constructor(store: Store, meta: Table, { format, kind, namespace }: Identity) {
+    this.#store = store;
+    this.#meta = meta;
+    this.#namespace = namespace;
+    this.#kind = kind;
+    this.siteFormat = format === formats[kind].ordered ? orderedFormat : keyedFormat;
+  }
+
+  async keepSiteFormat(format: number): Promise<void> {
+    if (format > this.siteFormat) await this.write({ siteFormat: format });
+  }
+
+  write(change: { readonly kind?: FolderKind; readonly siteFormat?: number } = {}): Promise<void> {
+    return this.#store.inTurn(async () => {
+      const { kind = this.#kind, siteFormat = this.siteFormat } = change;
+      await this.#store.commit([[this.#meta, identityKey, identityOf(kind, this.#namespace, siteFormat)]]);
+      [this.#kind, this.siteFormat] = [kind, siteFormat];
+    });
+  }
+}
 
 /** P80. The folder's table has all of the site by now, so its log is deleted. */
-async function move(store: Store, meta: Table, log: LmdbLog, namespace: string): Promise<void> {
-  await store.inTurn(() => store.commit([[meta, identityKey, identityOf('REPLICA', namespace)]]));
+async function move(record: FolderRecord, log: LmdbLog): Promise<void> {
+  await record.write({ kind: 'REPLICA' });
   await log.clear();
 }
 
@@ -227,7 +261,7 @@ function identify(path: string, store: Store, meta: Table, { kind, namespace }: 
     if (current === undefined) meta.putSync(identityKey, identityOf(kind, namespace));
     return current;
   });
-  if (found === undefined) return { format: formats[kind][1], kind, namespace };
+  if (found === undefined) return { format: formats[kind].usual, kind, namespace };
   const identity = parseIdentity(path, found);
   if (identity.kind === 'REPLICA' && kind === 'EMBEDDED') {
     throw new ConfigurationError([
@@ -258,7 +292,7 @@ function parseIdentity(path: string, bytes: Buffer): Identity {
   if (typeof value === 'object' && value !== null && 'format' in value && typeof value.format === 'number') {
     const kind = 'kind' in value && (value.kind === 'EMBEDDED' || value.kind === 'REPLICA') ? value.kind : undefined;
     const namespace = 'namespace' in value && typeof value.namespace === 'string' ? value.namespace : undefined;
-    const [from, to] = formats[kind ?? 'REPLICA'];
+    const { first: from, ordered: to } = formats[kind ?? 'REPLICA'];
     // Another format may have other fields; only the format number is fixed.
     if (value.format < from || value.format > to) throw new UnknownFormatError(`the data folder ${path}`, value.format);
     if (kind !== undefined && namespace !== undefined) return { format: value.format, kind, namespace };

@@ -10,6 +10,7 @@ import type {
   Eviction,
   Journal,
   JournaledTransaction,
+  KeptFormat,
   KnownBase,
   KnownEntry,
   KnownHistory,
@@ -34,6 +35,7 @@ export class LmdbJournal implements Journal {
   readonly #evictions: Table;
   readonly #maximumBytes: number;
   readonly #fileIdentity: string;
+  readonly #format: KeptFormat;
   /** The size of transactions and known entries, and the next sequence number; stored with each change of them. */
   #bytes: number;
   #sequence: number;
@@ -42,7 +44,15 @@ export class LmdbJournal implements Journal {
    * @param fileIdentity of the store's file, as `identityOfFile` returns it
    * @throws {MalformedBytesError} the record of its size is damaged
    */
-  constructor(store: Store, meta: Table, tooLate: TooLateFile, maximumBytes: number, fileIdentity: string) {
+  constructor(
+    store: Store,
+    meta: Table,
+    tooLate: TooLateFile,
+    maximumBytes: number,
+    fileIdentity: string,
+    format: KeptFormat,
+  ) {
+    this.#format = format;
     this.#store = store;
     this.#tooLate = tooLate;
     this.#meta = meta;
@@ -55,6 +65,14 @@ export class LmdbJournal implements Journal {
     if (bytes === undefined || sequence === undefined) throw malformed('its size');
     this.#bytes = bytes;
     this.#sequence = sequence;
+  }
+
+  get siteFormat(): number {
+    return this.#format.siteFormat;
+  }
+
+  keepSiteFormat(format: number): Promise<void> {
+    return this.#format.keepSiteFormat(format);
   }
 
   async load(): Promise<readonly JournaledTransaction[]> {

@@ -8,8 +8,9 @@ import type { Head, LogId, Origin, Position } from '../crdt/version.ts';
 import { admit } from '../log/admission.ts';
 import { decodeEntry, encodeEntry, entriesAfter, markAtStart } from '../log/entry.ts';
 import { checkSeen, decodeFollowing, type StoredEntry } from '../log/following.ts';
-import { readableFormats } from '../log/formats.ts';
+import { keyedFormat } from '../log/formats.ts';
 import { isLogId, isMark } from '../log/ids.ts';
+import type { KeptFormat } from '../log/journal.ts';
 import type { Batch, Log, LogEntry, OriginClaim } from '../log/log.ts';
 import { parseNumber } from '../log/sealed.ts';
 import { numberKey, numberOfKey } from './keys.ts';
@@ -23,8 +24,6 @@ interface StoredHead extends Head {
 }
 
 export class LmdbLog implements Log {
-  /** The last one that this version reads, as no other process reads the folder. */
-  readonly format = readableFormats[1];
   readonly storage = 'EMBEDDED';
   /** Never set: each write reports a failing disk itself. */
   readonly problem = undefined;
@@ -34,10 +33,18 @@ export class LmdbLog implements Log {
   readonly #origins: Table;
   readonly #maximumBytes: number;
   readonly #tables: { readonly position: Position };
+  readonly #format: KeptFormat;
   #head: StoredHead | undefined;
 
   /** @param tables what they lack is in the log alone @throws {MalformedBytesError} the head is damaged */
-  constructor(store: Store, meta: Table, maximumBytes: number, tables: { readonly position: Position }) {
+  constructor(
+    store: Store,
+    meta: Table,
+    maximumBytes: number,
+    tables: { readonly position: Position },
+    format: KeptFormat,
+  ) {
+    this.#format = format;
     this.#store = store;
     this.#meta = meta;
     this.#entries = store.table('log');
@@ -48,11 +55,16 @@ export class LmdbLog implements Log {
     this.#head = head === undefined ? undefined : decodeHead(head);
   }
 
+  get format(): number {
+    return this.#format.siteFormat;
+  }
+
   async head(): Promise<Head | undefined> {
     return this.#head === undefined ? undefined : publicHead(this.#head);
   }
 
-  create(log: LogId): Promise<Head> {
+  async create(log: LogId, _keepMilliseconds?: number, format = keyedFormat): Promise<Head> {
+    if (this.#head === undefined) await refusing(this.#format.keepSiteFormat(format));
     return this.#store.inTurn(async () => {
       const head = this.#head ?? { log, position: 0, mark: markAtStart(log), logBytes: 0 };
       if (this.#head === undefined) await this.#commit([[this.#meta, headKey, encodeHead(head)]], head);
@@ -115,7 +127,9 @@ export class LmdbLog implements Log {
     });
   }
 
-  async raiseFormat(): Promise<void> {}
+  async raiseFormat(log: LogId, format: number): Promise<void> {
+    if (log === this.#head?.log) await refusing(this.#format.keepSiteFormat(format));
+  }
 
   watchConnection(changed: (connected: boolean) => void): Disposable {
     changed(true);
@@ -168,15 +182,18 @@ export class LmdbLog implements Log {
   }
 
   async #commit(writes: readonly Write[], head: StoredHead | undefined): Promise<void> {
-    try {
-      await this.#store.commit(writes);
-    } catch (error) {
-      if (!(error instanceof StoreUnavailableError)) throw error;
-      throw new LogUnavailableError(error.message, true, { cause: error });
-    }
+    await refusing(this.#store.commit(writes));
     this.#head = head;
   }
 }
+
+/** A write that the disk does not take has changed nothing. @throws {LogUnavailableError} */
+const refusing = (written: Promise<void>): Promise<void> =>
+  written.catch((error: unknown) => {
+    throw error instanceof StoreUnavailableError
+      ? new LogUnavailableError(error.message, true, { cause: error })
+      : error;
+  });
 
 /** The head of the log in a store, which another process may hold. @throws {MalformedBytesError} */
 export function logHeadIn(meta: Table): Head | undefined {

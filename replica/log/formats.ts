@@ -6,8 +6,12 @@
  * 1             2                   as docs/internals/codec.md and protocol.md say
  * 2             3                   the same, with idempotency keys in chunks, snapshots by ranges of keys, and
  *                                   checksums in the chunks of attachments
+ * 3             4                   the same, with conditions and subjects in deltas, and with verdicts and events in
+ *                                   snapshots. A site gets it only if something needs it (C6)
  */
 import { UnknownFormatError } from '../../common/errors.ts';
+import { type BatchFormat, formatFor } from '../codec/delta-codec.ts';
+import type { Delta } from '../crdt/delta.ts';
 
 /** The first and the last format, both included. */
 export type FormatRange = readonly [from: number, to: number];
@@ -18,8 +22,11 @@ export const firstFormat = 1;
 /** The first format with idempotency keys, and with ranges in snapshots. */
 export const keyedFormat = 2;
 
-/** The formats that this version reads. A site that it begins is written in the last one. */
-export const readableFormats: FormatRange = [firstFormat, keyedFormat];
+/** The first format with conditions and events. */
+export const orderedFormat = 3;
+
+/** The formats that this version reads. */
+export const readableFormats: FormatRange = [firstFormat, orderedFormat];
 
 /** @throws {UnknownFormatError} this version does not read the site's format */
 export function checkFormat(format: number, [from, to]: FormatRange): void {
@@ -27,4 +34,8 @@ export function checkFormat(format: number, [from, to]: FormatRange): void {
 }
 
 /** The format of the batches in entries. */
-export const batchFormatOf = (siteFormat: number): 2 | 3 => (siteFormat < keyedFormat ? 2 : 3);
+export const batchFormatOf = (siteFormat: number): BatchFormat =>
+  siteFormat < keyedFormat ? 2 : siteFormat < orderedFormat ? 3 : 4;
+
+/** The lowest format of a site whose log can hold these deltas. */
+export const siteFormatFor = (deltas: readonly Delta[]): number => formatFor(deltas) - 1;

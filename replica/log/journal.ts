@@ -50,11 +50,18 @@ export interface Eviction {
   readonly lastWriter: LastWriter;
 }
 
+/** C7. Remembers on the disk the highest format that the site had. */
+export interface KeptFormat {
+  readonly siteFormat: number;
+  /** Does nothing if a higher one is noted. */
+  keepSiteFormat(format: number): Promise<void>;
+}
+
 /**
  * Every method settles once its change is on disk.
  * @throws {StoreUnavailableError} the disk or the journal is full, or the disk fails
  */
-export interface Journal {
+export interface Journal extends Partial<KeptFormat> {
   /** The transactions in the journal when the process began, oldest first. */
   load(): Promise<readonly JournaledTransaction[]>;
   /** @param known the history up to the newest context, without the parts that earlier calls passed */

@@ -127,7 +127,6 @@ export interface Log {
 
   /**
    * P83. Raises the site's format. Does nothing if the site has that format or a higher one, or the log is another one.
-   * An embedded log does nothing, because only one process reads and writes it.
    * @throws {LogUnavailableError}
    */
   raiseFormat(log: LogId, format: number): Promise<void>;

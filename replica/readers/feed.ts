@@ -16,6 +16,7 @@ import type { DocumentReader } from '../query/indexes/document-reader.ts';
 import { storedDocument } from '../query/stored-document.ts';
 import type { LoggedChange, LoggedTransaction, TransactionListener } from '../replica.ts';
 import type { PreparedTransaction } from '../state/prefix/prefix.ts';
+import { wasVoid } from '../state/prefix/verdicts.ts';
 import type { ReplicaState } from '../state/state.ts';
 import { encodeToken, type Token, tokenMarkDigits } from '../token.ts';
 import { isSystemCollection } from '../values/collections.ts';
@@ -115,7 +116,7 @@ export class TransactionFeed {
     deltasOf(entry).forEach((delta, index) => {
       const position = entry.first + index;
       if (position <= after || position > upTo || !this.#readers.has(reader)) return;
-      if (delta.number <= (token.journaled.get(delta.origin) ?? 0) || this.#isVoid(delta)) return;
+      if (delta.number <= (token.journaled.get(delta.origin) ?? 0) || this.#isVoid(delta, position)) return;
       // The present state may be newer than this transaction, so the operations decide what it did.
       const changes = this.#changesOf(delta, position, (collection, id, _, operations) => ({
         kind: operations.some(removesAll) ? 'REMOVED' : 'UPSERTED',
@@ -136,9 +137,15 @@ export class TransactionFeed {
     });
   }
 
-  /** M26. False if the key is not known any more. */
-  #isVoid({ origin, number, idempotency }: Delta): boolean {
-    const counted = idempotency && this.#state.prefix.idempotencyKeys.find(idempotency.key);
+  /** M26, C5. False if the key is not known any more. @throws {TokenUnreachableError} the verdict is not */
+  #isVoid({ origin, number, idempotency, conditions }: Delta, position: Position): boolean {
+    const { prefix } = this.#state;
+    if (conditions !== undefined) {
+      const verdict = wasVoid(prefix, prefix.head.log, position);
+      if (verdict === undefined) throw new TokenUnreachableError();
+      return verdict;
+    }
+    const counted = idempotency && prefix.idempotencyKeys.find(idempotency.key);
     return counted !== undefined && (counted.origin !== origin || counted.number !== number);
   }
 

@@ -140,22 +140,7 @@ export class Participation implements PeersHost, LogObserver, RejoinHost, StartH
     parts.follower.readInBackground();
     if (this.#link.kind === 'blocked') rejoin.passBlock();
     else if (this.#link.kind === 'attached') parts.snapshotWriter?.consider();
-    this.#raiseFormat(parts);
-  }
-
-  /**
-   * P83. Raises the site's format by one once every replica that was heard during formatHeartbeats reads the next one.
-   */
-  #raiseFormat({ state }: Parts): void {
-    const { log, logger } = this.#options.options;
-    const next = log.format + 1;
-    const mayRaise = this.#link.kind === 'attached' && next <= this.#reads[1];
-    if (!mayRaise || !this.peers.hasListened || !this.peers.allRead(next)) return;
-    log.raiseFormat(state.head.log, next).then(
-      () =>
-        logger.info({ format: next }, 'all replicas that were heard read another format: the site is written in it'),
-      (error: unknown) => logger.warn({ err: error }, 'the format of the site could not be raised'),
-    );
+    parts.format.consider();
   }
 
   heard({ head, missingGeneration }: Heartbeat): void {

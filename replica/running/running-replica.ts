@@ -178,8 +178,8 @@ class RunningReplica implements Replica {
     return this.#checkWrite().transactions.beginOnce(key);
   }
 
-  commit(transaction: Transaction, author?: string, check?: CommitCheck): Promise<Committed> {
-    return this.#check('write').transactions.commit(transaction, author, check);
+  commit(transaction: Transaction, author?: string, check?: CommitCheck, subject?: string): Promise<Committed> {
+    return this.#check('write').transactions.commit(transaction, author, check, subject);
   }
 
   writesBy(author: string | undefined, range: WriteRange): readonly string[] {
@@ -324,7 +324,16 @@ class RunningReplica implements Replica {
     this.#parts = putTogether({
       ...{ options: this.#options, timing: this.#timing, clock: this.#clock, link: this.#link },
       ...{ waiters: this.#waiters, statusWatch: this.#statusWatch, tableWriter: this.#tableWriter },
-      ...{ observer: participation, prefix, seen, origin, secret, replica: this, signal: this.#closes.signal },
+      ...{
+        observer: participation,
+        peers: participation.peers,
+        prefix,
+        seen,
+        origin,
+        secret,
+        replica: this,
+        signal: this.#closes.signal,
+      },
       // P51. A claimed origin takes its next numbers from the clock, which may have been set back.
       lastNumber: origin === fresh ? 0 : Math.max(this.#clock.tick(), prefix.removed.newest),
     });

@@ -7,6 +7,7 @@ import type { Origin } from '../crdt/version.ts';
 import { ReplicaEvents } from '../events/replica-events.ts';
 import type { SeenHistories } from '../history/contexts.ts';
 import { readableFormats } from '../log/formats.ts';
+import { newOrigin } from '../log/ids.ts';
 import type { ReplicaTiming, RunningOptions } from '../options.ts';
 import { Changes } from '../readers/changes.ts';
 import { Readers } from '../readers/readers.ts';
@@ -21,10 +22,13 @@ import { Follower, type LogObserver } from '../sync/follower.ts';
 import type { Link } from '../sync/link.ts';
 import { Outbox } from '../sync/outbox/outbox.ts';
 import { Unsent } from '../sync/outbox/unsent.ts';
+import type { Peers } from '../sync/peers.ts';
+import { SiteFormat } from '../sync/site-format.ts';
 import { SnapshotWriter } from '../sync/snapshots/snapshot-writer.ts';
 import { evictionMarks } from '../sync/start/eviction-marks.ts';
 import type { TableWriter } from '../sync/table-writer.ts';
 import { IdempotentRequests } from '../transactions/idempotent-requests.ts';
+import { SiteOrder } from '../transactions/site-order.ts';
 import { Transactions } from '../transactions/transactions.ts';
 
 export interface Parts {
@@ -34,6 +38,7 @@ export interface Parts {
   readonly applier: Applier;
   readonly follower: Follower;
   readonly outbox: Outbox;
+  readonly format: SiteFormat;
   readonly transactions: Transactions;
   readonly readers: Readers;
   readonly changes: Changes;
@@ -53,6 +58,7 @@ export interface WiringOptions {
   readonly tableWriter: TableWriter;
   readonly link: Link;
   readonly observer: LogObserver;
+  readonly peers: Peers;
   readonly prefix: Prefix;
   readonly seen: SeenHistories;
   readonly origin: Origin;
@@ -66,8 +72,8 @@ export interface WiringOptions {
 
 export function putTogether(given: WiringOptions): Parts {
   const { options, timing, clock, waiters, statusWatch, tableWriter, link, observer, prefix, seen } = given;
-  const { origin, secret, lastNumber, replica, signal } = given;
-  const { log, snapshots, journal, logger, timers, turns, random, reads = readableFormats } = options;
+  const { origin, secret, lastNumber, peers, replica, signal } = given;
+  const { log, snapshots, journal, logger, timers, turns, random, wantedFormat, reads = readableFormats } = options;
   const { viewMilliseconds, retryMilliseconds, contextMilliseconds, appliedDocuments } = timing;
 
   const state = new ReplicaState({ prefix, now: () => timers.now(), viewMilliseconds });
@@ -83,9 +89,25 @@ export function putTogether(given: WiringOptions): Parts {
     ...{ link, unsent, state, follower, tableWriter, reads },
   });
   link.watch(outbox);
+  const format = new SiteFormat({ log, journal, logger, link, peers, state, reads, wantedFormat });
+  link.watch(format);
+  const order = new SiteOrder({ state, link, format, timers, newOrigin: () => newOrigin(options.name, random) });
   const idempotent = new IdempotentRequests({ state, log, waiters, hidden: unsent });
   const transactions = new Transactions({
-    ...{ state, journal, clock, random, origin, lastNumber, idempotent, turns, appliedDocuments },
+    ...{
+      state,
+      journal,
+      clock,
+      random,
+      origin,
+      lastNumber,
+      idempotent,
+      order,
+      format,
+      timers,
+      turns,
+      appliedDocuments,
+    },
     queue: outbox,
   });
 
@@ -101,7 +123,7 @@ export function putTogether(given: WiringOptions): Parts {
       ...{ minimumBytes, leaseMilliseconds, chunkKeepMilliseconds, chunkDocuments },
     });
   return {
-    ...{ state, standing, unsent, applier, follower, outbox, transactions },
+    ...{ state, standing, unsent, applier, follower, outbox, format, transactions },
     ...{ readers, changes, events, snapshotWriter, seen },
   };
 }

@@ -8,7 +8,7 @@ import type { Delta } from '../crdt/delta.ts';
 import { documentExists, showsSame } from '../crdt/document.ts';
 import type { Head, Mark, Origin, Position } from '../crdt/version.ts';
 import { atOnce, type Steps } from '../environment/turns.ts';
-import type { StagedTransaction } from '../history/staged.ts';
+import { isConditional, type StagedTransaction } from '../history/staged.ts';
 import type { Eviction, KnownHistory } from '../log/journal.ts';
 import type { DocumentKey } from '../log/log.ts';
 import { readObserver } from '../query/indexes/read-observer.ts';
@@ -27,6 +27,7 @@ import type { LogPlace, NextState, Shown, StateWatcher } from './roles.ts';
 import { ShownIndexes } from './shown-indexes.ts';
 import { keysOf, touchedBy } from './staged-keys.ts';
 import { Staging } from './staging.ts';
+import { Undecided } from './undecided.ts';
 import { CurrentReader, type Hides, Views } from './views.ts';
 
 export interface StateOptions {
@@ -39,6 +40,7 @@ export class ReplicaState implements LogPlace, Shown {
   readonly durable: CurrentReader;
   readonly durableViews: Views;
   readonly staging: Staging;
+  readonly undecided = new Undecided();
   #prefix: Prefix;
   readonly #journaled: Overlay;
   readonly writes = new RecentWrites();
@@ -58,9 +60,11 @@ export class ReplicaState implements LogPlace, Shown {
     this.#prefix = prefix;
     this.#shownAt = prefix.head;
     const { ancestry } = prefix;
+    // C2. A conditional transaction is over the prefix only if a lost log had it. The next log decides anew.
     const isVoid = (delta: Delta) =>
-      delta.idempotency !== undefined &&
-      (this.prefix.idempotencyKeys.has(delta.idempotency) || !this.staging.keys.isFirst(delta));
+      delta.conditions !== undefined ||
+      (delta.idempotency !== undefined &&
+        (this.prefix.idempotencyKeys.has(delta.idempotency) || !this.staging.keys.isFirst(delta)));
     const journaled = new Overlay(prefix.documents, ancestry, isVoid);
     this.#journaled = journaled;
     this.#evictions = new Evictions(() => [this.#prefix, journaled, this.staging.pending], this.#journaledNumbers);
@@ -164,13 +168,13 @@ export class ReplicaState implements LogPlace, Shown {
   }
 
   unstage(transaction: StagedTransaction): void {
-    this.staging.remove(transaction);
+    if (!this.undecided.delete(transaction)) this.staging.remove(transaction);
   }
 
   /** Removes a transaction that came too late for the log, whether it is durable or pending. */
   drop(transaction: StagedTransaction): void {
     if (!this.holdsJournaled(transaction.origin, transaction.number)) {
-      this.staging.remove(transaction);
+      this.unstage(transaction);
       return;
     }
     const { operations } = transaction.delta;
@@ -193,14 +197,15 @@ export class ReplicaState implements LogPlace, Shown {
 
   /**
    * Applies a transaction of the log.
-   * @param own the same transaction, if it was pending or journaled here
+   * @param sent the same transaction, if it was undecided, pending or journaled here
    * @returns the numbers that the log skipped, as Prefix.put does
    */
-  apply(transaction: PreparedTransaction, at: Head, own: StagedTransaction | undefined): Missing {
+  apply(transaction: PreparedTransaction, at: Head, sent: StagedTransaction | undefined): Missing {
+    const own = sent && isConditional(sent) && this.undecided.delete(sent) ? undefined : sent;
     const twins = this.staging.keys.besides(transaction.delta);
     const wasJournaled = own !== undefined && this.holdsJournaled(own.origin, own.number);
     if (!wasJournaled) this.writes.add(transaction.delta);
-    const isAsStaged = own !== undefined && !transaction.isVoid && twins.length === 0;
+    const isAsStaged = own !== undefined && !transaction.isVoid && twins.length === 0 && !isConditional(own);
     const touched = isAsStaged ? transaction.after : touchedBy(transaction, own, twins);
     if (!isAsStaged) this.staging.willChange(touched);
     let missing: Missing;
@@ -298,7 +303,8 @@ export class ReplicaState implements LogPlace, Shown {
   #rebase(next: NextState): void {
     const { prefix, journaled } = next;
     this.#prefix = prefix;
-    this.staging.rebase(next);
+    this.undecided.keepOnly(next.pending);
+    this.staging.rebase({ ...next, pending: next.pending.filter((one) => !isConditional(one)) });
     this.#journaled.rebase(prefix.documents, prefix.ancestry, journaled);
     this.#journaledNumbers.clear();
     for (const transaction of journaled) this.#journaledNumbers.add(transaction.origin, transaction.number);

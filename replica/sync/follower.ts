@@ -106,7 +106,7 @@ export class Follower {
   /** P93. Whether deltas write to more documents than one turn should deal with. */
   isLarge(deltas: readonly Delta[]): boolean {
     let documents = 0;
-    for (const { operations } of deltas) documents += operations.length;
+    for (const { operations, conditions } of deltas) documents += Math.max(operations.length, conditions?.length ?? 0);
     return documents > this.#options.appliedDocuments;
   }
 

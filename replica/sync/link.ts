@@ -110,7 +110,7 @@ export interface LinkWatcher {
 export class Link {
   readonly #status: StatusChanges;
   #state: LinkState = { kind: 'starting', problem: 'starting' };
-  #watcher: LinkWatcher | undefined;
+  readonly #watchers: LinkWatcher[] = [];
 
   constructor(status: StatusChanges) {
     this.#status = status;
@@ -148,7 +148,7 @@ export class Link {
   }
 
   watch(watcher: LinkWatcher): void {
-    this.#watcher = watcher;
+    this.#watchers.push(watcher);
   }
 
   /** @returns whether the state or its problem changed */
@@ -156,7 +156,7 @@ export class Link {
     const [before, problem] = [this.kind, this.problem];
     this.#state = nextLinkState(this.#state, event);
     const { kind } = this;
-    if (kind !== before) this.#watcher?.linkChanged(before, kind);
+    if (kind !== before) for (const watcher of this.#watchers) watcher.linkChanged(before, kind);
     const isChanged = kind !== before || this.problem !== problem;
     if (isChanged) this.#status.now();
     return isChanged;

@@ -102,9 +102,9 @@ export class Peers {
       .map(({ heartbeat }) => candidateOf(heartbeat));
   }
 
-  /** P83. Whether this replica has listened long enough to have heard all others. */
-  get hasListened(): boolean {
-    return this.#returned > limits.formatHeartbeats;
+  /** P83. Whether this replica has listened to the others for so many heartbeats. */
+  hasListened(heartbeats: number): boolean {
+    return this.#returned > heartbeats;
   }
 
   /** P83. Whether all replicas that were heard within limits.formatHeartbeats and did not leave read a format. */

@@ -10,7 +10,7 @@ import {
 } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { KeyedTransaction } from '../codec/idempotency-codec.ts';
-import type { StagedTransaction } from '../history/staged.ts';
+import { isConditional, type StagedTransaction } from '../history/staged.ts';
 import { keyedFormat } from '../log/formats.ts';
 import type { Log } from '../log/log.ts';
 import type { IdempotencyKey } from '../replica.ts';
@@ -92,12 +92,17 @@ export class IdempotentRequests implements StateWatcher {
    */
   countedFor({ delta: { origin, number, idempotency } }: StagedTransaction): KeyedTransaction | undefined {
     if (idempotency === undefined) return undefined;
+    const counted = this.counted(idempotency);
+    return counted?.origin === origin && counted.number === number ? undefined : counted;
+  }
+
+  /** The transaction of the log that counts for a key. @throws {IdempotencyMismatchError} it is of another request */
+  counted(asked: IdempotencyKey): KeyedTransaction | undefined {
     const { idempotencyKeys } = this.#options.state.prefix;
-    const { key } = idempotency;
+    const { key } = asked;
     const counted =
-      this.#running.get(key)?.counted ?? (idempotencyKeys.has(idempotency) ? idempotencyKeys.find(key) : undefined);
-    if (counted === undefined || (counted.origin === origin && counted.number === number)) return undefined;
-    return checked(counted, idempotency);
+      this.#running.get(key)?.counted ?? (idempotencyKeys.has(asked) ? idempotencyKeys.find(key) : undefined);
+    return counted && checked(counted, asked);
   }
 
   applied({ delta: { origin, number, idempotency }, isVoid }: PreparedTransaction): void {
@@ -123,14 +128,15 @@ export class IdempotentRequests implements StateWatcher {
     if (counted) return counted;
     const [first] = state.staging.keys.get(key);
     const { idempotency } = first?.delta ?? {};
-    if (first === undefined || idempotency === undefined) return undefined;
+    if (first === undefined || idempotency === undefined || isConditional(first)) return undefined;
     const { origin, number } = first;
     return state.holdsJournaled(origin, number) ? { ...idempotency, origin, number } : undefined;
   }
 
   /** Whether a transaction with the key may still enter the log, although its client has no answer. */
   #isOpen(key: string): boolean {
-    return this.#options.state.staging.keys.get(key).length > 0 || this.#options.hidden.hidesKey(key);
+    const { state, hidden } = this.#options;
+    return state.staging.keys.get(key).length + state.undecided.keys.get(key).length > 0 || hidden.hidesKey(key);
   }
 
   async #outcome(key: string): Promise<void> {

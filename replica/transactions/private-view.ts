@@ -1,7 +1,9 @@
 /** One run of a transaction's requests. Holds drafts of the documents that they write, over a view of staging. */
 import { DocumentNotFoundError, TransactionConflictError } from '../../common/errors.ts';
-import type { DocumentOperations } from '../crdt/delta.ts';
-import type { Time, Writer } from '../crdt/version.ts';
+import { seenState } from '../crdt/conditions.ts';
+import type { Condition, DocumentOperations } from '../crdt/delta.ts';
+import type { DocumentState } from '../crdt/document-node.ts';
+import type { Origin, Time, Writer } from '../crdt/version.ts';
 import { DraftWriter } from '../crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation, type WriteStrategy } from '../crdt/writes.ts';
 import { each, type Steps } from '../environment/turns.ts';
@@ -14,6 +16,7 @@ import { allIn, ifMatch, matchesAmong } from '../query/indexes/scan.ts';
 import type { SortedIndex } from '../query/indexes/sorted-index.ts';
 import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
 import { DocumentMap } from '../state/prefix/document-map.ts';
+import type { Undecided } from '../state/undecided.ts';
 import { type FormerState, type OpenView, shown } from '../state/views.ts';
 import {
   type CommitCheck,
@@ -22,6 +25,7 @@ import {
   type DocumentChange,
   type DocumentWriter,
 } from '../transaction.ts';
+import { isSystemCollection } from '../values/collections.ts';
 import type { Path } from '../values/keypath.ts';
 import type { ValueObject } from '../values/value.ts';
 import { SizeCheck } from './size-check.ts';
@@ -32,6 +36,12 @@ interface Draft {
   removed: boolean;
 }
 
+/** C10. The undecided transactions beside staging, and whether documents that are required show their writes. */
+export interface Beside {
+  readonly undecided: Undecided;
+  readonly mayBuildOn: boolean;
+}
+
 export class PrivateView implements DocumentWriter {
   readonly #base: OpenView;
   readonly #writer: Writer;
@@ -39,14 +49,29 @@ export class PrivateView implements DocumentWriter {
   readonly #indexes: OverlaidIndexes;
   #evictions: DocumentMap<Eviction> | undefined;
   #checks: (() => void)[] | undefined;
+  #ends: (() => Steps<void>)[] | undefined;
+  /** The documents of its conditions, as it found them. */
+  #required: DocumentMap<FormerState> | undefined;
+  /** Undefined if nothing was undecided when it was opened. */
+  readonly #beside: Beside | undefined;
+  /** Whether it has read or written something that an undecided transaction writes, without seeing that write. */
+  hasMissed = false;
+  /** Whether it has seen an undecided write. */
+  hasBuiltOn = false;
   #documentCount = 0;
+  #systemDocumentCount = 0;
   /** The document that was last read from the base: requests read the one that they write several times. */
   #lastCollection: string | undefined;
   #lastId: string | undefined;
   #lastFormer: FormerState = { state: undefined, hidden: false };
 
   /** @param name the origin, number and time that the transaction gets, unless another one is committed first */
-  constructor(base: OpenView, name: { readonly origin: string; readonly number: number; readonly time: Time }) {
+  constructor(
+    base: OpenView,
+    name: { readonly origin: string; readonly number: number; readonly time: Time },
+    beside?: Beside,
+  ) {
+    this.#beside = beside;
     this.#base = base;
     this.#indexes = new OverlaidIndexes(base, this, (collection) => this.#drafts.idsOf(collection));
     this.#writer = new DraftWriter(name.origin, name.number, name.time);
@@ -54,6 +79,10 @@ export class PrivateView implements DocumentWriter {
 
   get time(): Time {
     return this.#writer.time;
+  }
+
+  get origin(): Origin {
+    return this.#writer.origin;
   }
 
   get number(): number {
@@ -81,6 +110,49 @@ export class PrivateView implements DocumentWriter {
         touched.push({ collection, id, operations: draft.operations });
       }
     return touched;
+  }
+
+  /** Whether its operations or evictions hold only for its origin. */
+  get isBoundToOrigin(): boolean {
+    const counts = ({ draft }: Draft) => draft.operations.some(({ kind }) => kind === 'increment');
+    return this.#evictions !== undefined || this.#drafts.values().some(counts);
+  }
+
+  require(collection: string, id: string): void {
+    this.#required ??= new DocumentMap();
+    if (this.#required.has(collection, id)) return;
+    const { undecided, mayBuildOn } = this.#beside ?? {};
+    const buildsOn = mayBuildOn && undecided?.writes(collection, id);
+    const former = buildsOn
+      ? { state: undecided?.outcome(collection, id), hidden: false }
+      : this.#former(collection, id);
+    if (buildsOn) this.hasBuiltOn = true;
+    this.#required.set(collection, id, former);
+  }
+
+  get isConditional(): boolean {
+    return this.#required !== undefined;
+  }
+
+  /** Undefined for an ordinary transaction. */
+  conditions(): readonly Condition[] | undefined {
+    if (this.#required === undefined) return undefined;
+    return Array.from(this.#required, ([collection, id, { state }]) => ({ collection, id, seen: seenState(state) }));
+  }
+
+  /** The state over which it writes a document. */
+  formerOf(collection: string, id: string): DocumentState | undefined {
+    return this.#drafts.get(collection, id)?.draft.former;
+  }
+
+  atEnd(work: () => Steps<void>): void {
+    this.#ends ??= [];
+    this.#ends.push(work);
+  }
+
+  /** Does the work that its requests have left. Call it once. */
+  *end(): Steps<void> {
+    for (const work of this.#ends ?? []) yield* work();
   }
 
   atCommit(check: () => void): void {
@@ -128,8 +200,10 @@ export class PrivateView implements DocumentWriter {
   }
 
   select(collection: string, id: string, selection: Selection): StoredDocument | undefined {
-    if (!this.#drafts.has(collection, id)) return this.#base.select(collection, id, selection);
-    return ifMatch(this.get(collection, id), selection);
+    if (this.#drafts.has(collection, id) || this.#required?.has(collection, id))
+      return ifMatch(this.get(collection, id), selection);
+    this.#noteRead(collection, id);
+    return this.#base.select(collection, id, selection);
   }
 
   all(collection: string): Iterable<StoredDocument> {
@@ -137,6 +211,7 @@ export class PrivateView implements DocumentWriter {
   }
 
   *scan(collection: string, selection: Selection): Iterable<readonly StoredDocument[]> {
+    this.#noteQuery(collection);
     for (const matches of this.#base.scan(collection, selection))
       yield matches.filter(({ id }) => !this.#drafts.has(collection, id));
     const drafts = Array.from(this.#drafts.idsOf(collection), (id) => this.get(collection, id));
@@ -152,6 +227,7 @@ export class PrivateView implements DocumentWriter {
   }
 
   count(collection: string): number {
+    this.#noteQuery(collection);
     return this.#indexes.count(collection);
   }
 
@@ -160,6 +236,7 @@ export class PrivateView implements DocumentWriter {
   }
 
   index(collection: string, path: Path): SortedIndex | undefined {
+    this.#noteQuery(collection);
     return this.#indexes.index(collection, path);
   }
 
@@ -171,8 +248,19 @@ export class PrivateView implements DocumentWriter {
     this.#base.noteQuery(how, note);
   }
 
+  #noteRead(collection: string, id: string): void {
+    if (this.#beside?.undecided.writes(collection, id)) this.hasMissed = true;
+  }
+
+  #noteQuery(collection: string): void {
+    if (this.#beside?.undecided.writesIn(collection)) this.hasMissed = true;
+  }
+
   #former(collection: string, id: string): FormerState {
+    const required = this.#required?.get(collection, id);
+    if (required) return required;
     if (id !== this.#lastId || collection !== this.#lastCollection) {
+      this.#noteRead(collection, id);
       this.#lastFormer = this.#base.former(collection, id);
       this.#lastCollection = collection;
       this.#lastId = id;
@@ -185,7 +273,7 @@ export class PrivateView implements DocumentWriter {
     this.#indexes.markStale(collection, id);
     const existing = this.#drafts.get(collection, id);
     if (existing) return existing;
-    this.#countDocument();
+    this.#countDocument(collection);
     const { state } = this.#former(collection, id);
     const made: Draft = { draft: new DocumentDraft(state, this.#writer), upserted: false, removed: false };
     this.#drafts.set(collection, id, made);
@@ -234,15 +322,16 @@ export class PrivateView implements DocumentWriter {
     const document = this.get(collection, id);
     if (!document) return false;
     this.#evictions ??= new DocumentMap();
-    if (!this.#evictions.has(collection, id)) this.#countDocument();
+    if (!this.#evictions.has(collection, id)) this.#countDocument(collection);
     this.#evictions.set(collection, id, { collection, id, lastWriter: document.state.lastWriter });
     return true;
   }
 
   /** @throws {PayloadTooLargeError} */
-  #countDocument(): void {
+  #countDocument(collection: string): void {
     this.#documentCount += 1;
-    checkDocumentCount(this.#documentCount);
+    if (isSystemCollection(collection)) this.#systemDocumentCount += 1;
+    checkDocumentCount(this.#documentCount - this.#systemDocumentCount);
   }
 
   #written(collection: string, id: string): StoredDocument {

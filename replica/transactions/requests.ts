@@ -3,6 +3,8 @@
  * L66. The documents that a filter selects are found in steps. The run at commit looks only at these, and at what
  * changed since.
  */
+import { StoreUnavailableError, TidelineError, TransactionConflictError } from '../../common/errors.ts';
+import { invariant } from '../../common/invariant.ts';
 import { showsSame } from '../crdt/document.ts';
 import { atOnce, done, each, type Steps } from '../environment/turns.ts';
 import { compileFilter, type Filter } from '../query/filters/filter.ts';
@@ -10,6 +12,8 @@ import { sameFilter } from '../query/filters/spelling.ts';
 import type { DocumentReader } from '../query/indexes/document-reader.ts';
 import { matching } from '../query/plans/matching.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
+import { RecordedTransaction } from '../recorded-transaction.ts';
+import type { OpenView } from '../state/views.ts';
 import {
   checkDocumentCount,
   type DocumentWriter,
@@ -130,6 +134,39 @@ export class RequestTransaction implements Transaction {
     ids.push(id);
     return id;
   }
+}
+
+export interface Run {
+  readonly results: readonly RequestResult[];
+  /** Undefined if the results are those of the first run. */
+  readonly again: Transaction | undefined;
+}
+
+export const firstRunOf = ({ results }: RequestTransaction): Run => ({ results, again: undefined });
+
+/** @param base the view of staging beneath `view` @throws {TransactionConflictError} */
+export function* runAgain(transaction: RequestTransaction, view: PrivateView, base: OpenView): Steps<Run> {
+  try {
+    const { results, same } = yield* transaction.runAgain(view);
+    return { results, again: same ? undefined : new RecordedTransaction(view, inOrder(results), () => base.close()) };
+  } catch (error) {
+    if (!(error instanceof TidelineError) || error instanceof StoreUnavailableError) throw error;
+    // C2. The run that sees the newer state is the one that tells a conditional write why it fails.
+    if (view.isConditional || transaction.view.isConditional) throw error;
+    throw new TransactionConflictError(
+      `what this operation read has changed meanwhile (${error.message}): send it again`,
+      { cause: error },
+    );
+  }
+}
+
+function inOrder(results: readonly RequestResult[]): () => RequestResult {
+  let given = 0;
+  return () => {
+    const result = results[given++];
+    invariant(result !== undefined, 'an operation that is executed again makes the same requests');
+    return result;
+  };
 }
 
 /** The ids are sorted, so that each run does the same. @throws {PayloadTooLargeError} */

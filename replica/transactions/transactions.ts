@@ -2,54 +2,59 @@
  * Begins and commits transactions. If staging has changed since the beginning, commit runs the requests once more. It
  * makes the delta of that version, and then awaits the answer. A large transaction takes several turns for that (P97).
  */
-import {
-  OutcomeUnknownError,
-  PayloadTooLargeError,
-  StoreUnavailableError,
-  TidelineError,
-  TransactionConflictError,
-} from '../../common/errors.ts';
-import { invariant } from '../../common/invariant.ts';
+import { OutcomeUnknownError, PayloadTooLargeError, TransactionConflictError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import { encodeDelta } from '../codec/delta-codec.ts';
 import type { KeyedTransaction } from '../codec/idempotency-codec.ts';
 import type { HybridClock } from '../crdt/clock.ts';
-import type { Delta } from '../crdt/delta.ts';
-import { type Context, noOthers, type Origin } from '../crdt/version.ts';
+import type { Condition, Delta } from '../crdt/delta.ts';
+import { type Context, type Head, noOthers, type Origin } from '../crdt/version.ts';
 import type { Random } from '../environment/random.ts';
+import type { Timers } from '../environment/timers.ts';
 import { atOnce, done, type Steps, type Turns } from '../environment/turns.ts';
 import type { StagedTransaction } from '../history/staged.ts';
 import { newDocumentId, repeatableDocumentId } from '../log/ids.ts';
 import type { Eviction, Journal } from '../log/journal.ts';
-import { RecordedTransaction } from '../recorded-transaction.ts';
 import type { Committed, IdempotencyKey } from '../replica.ts';
 import type { ReplicaState } from '../state/state.ts';
 import type { OpenView } from '../state/views.ts';
-import type { CommitCheck, RequestResult, Transaction } from '../transaction.ts';
+import type { CommitCheck, Transaction } from '../transaction.ts';
 import { CommitLine } from './commit-line.ts';
 import type { Claim, IdempotentRequests } from './idempotent-requests.ts';
 import { PrivateView } from './private-view.ts';
 import { recorded } from './recorded-results.ts';
-import { RequestTransaction } from './requests.ts';
+import { firstRunOf, RequestTransaction, type Run, runAgain } from './requests.ts';
+import type { SiteOrder } from './site-order.ts';
 
-interface Run {
+/** A run that has ended, and where it stands in the log. */
+interface Ran extends Pick<Run, 'results'> {
   readonly view: PrivateView;
-  readonly results: readonly RequestResult[];
-  /** Undefined if the results are those of the first run. */
-  readonly again: Transaction | undefined;
+  readonly origin: Origin;
+  readonly context: Context;
+  readonly head: Head;
 }
 
 /** A transaction that is ready to be staged. */
-interface Prepared extends Omit<Run, 'results'> {
+interface Prepared extends Pick<Run, 'again'> {
+  readonly view: PrivateView;
   /** Undefined if it has no effect. */
   readonly staged: StagedTransaction | undefined;
 }
 
-/** The arguments of a commit. */
+/** A promise: try again once it has settled. Undefined: try again now. */
+type Attempt = Prepared | Promise<void> | undefined;
+
+/** The arguments of a commit, and what its attempts have found. */
 interface Commit {
   readonly transaction: RequestTransaction;
   readonly principal: string | undefined;
   readonly check: CommitCheck | undefined;
+  readonly subject: string | undefined;
+  /** Those of the last run. */
+  conditions: readonly Condition[] | undefined;
+  hasRun: boolean;
+  /** When it first had to wait. */
+  since: number | undefined;
 }
 
 /** Takes committed transactions. The outbox implements it. */
@@ -76,6 +81,9 @@ export interface TransactionsOptions {
   /** The highest number of this origin that may be in use. */
   readonly lastNumber: number;
   readonly idempotent: IdempotentRequests;
+  readonly order: SiteOrder;
+  readonly format: { readonly isOrdered: boolean };
+  readonly timers: Timers;
   readonly turns: Turns;
   /** The most documents that a commit checks and encodes without a pause. */
   readonly appliedDocuments: number;
@@ -94,13 +102,12 @@ export class Transactions {
 
   /** @param claim of a request with an idempotency key */
   begin(claim?: Claim): Transaction {
-    const { state, clock, origin, random } = this.#options;
+    const { state, origin, random } = this.#options;
     let ids = 0;
     const base = state.staging.views.open(state.token);
-    const view = new PrivateView(base, { origin, number: this.#nextNumber(), time: clock.tick() });
     return new RequestTransaction(
-      view,
-      state.staging.version,
+      this.#viewOf(base, origin, false),
+      this.#version,
       () => (claim ? repeatableDocumentId(claim.key, claim.fingerprint, ids++) : newDocumentId(random)),
       () => base.close(),
       claim,
@@ -119,37 +126,81 @@ export class Transactions {
    * @returns rejects with a TransactionConflictError, PayloadTooLargeError, StoreUnavailableError or
    * OutcomeUnknownError
    */
-  commit(transaction: Transaction, principal?: string, check?: CommitCheck): Promise<Committed> {
+  commit(transaction: Transaction, principal?: string, check?: CommitCheck, subject?: string): Promise<Committed> {
     if (!(transaction instanceof RequestTransaction)) {
       transaction.close();
       return Promise.reject(new Error('only a transaction that was begun is committed'));
     }
     const { claim } = transaction;
     transaction.seal();
-    const committed = this.#line.run(this.#commit({ transaction, principal, check }));
+    const commit = { transaction, principal, check, subject, conditions: undefined, hasRun: false, since: undefined };
+    const committed = this.#line.run(this.#commit(commit));
     return claim ? committed.finally(() => claim.release()) : committed;
   }
 
   *#commit(commit: Commit): Steps<Promise<Committed>> {
-    let prepared: Prepared | undefined;
+    const { transaction } = commit;
+    let attempt: Attempt;
     try {
-      while (prepared === undefined) prepared = yield* this.#tryToPrepare(commit);
+      while (attempt === undefined) attempt = yield* this.#tryToPrepare(commit);
+    } catch (error) {
+      transaction.close();
+      // The same request may have counted at another replica meanwhile, and be the reason why this run failed.
+      const counted = transaction.claim && this.#options.idempotent.counted(transaction.claim);
+      if (!counted) throw error;
+      return Promise.resolve(this.#replay(counted));
+    }
+    if (attempt instanceof Promise) return this.#commitAfter(attempt, commit);
+    if (attempt.staged?.delta.conditions) return this.#decide(attempt, attempt.staged, commit);
+    // Close the view before the transaction is staged: an open view keeps former document states in memory.
+    transaction.close();
+    const { queue, state } = this.#options;
+    const { staged } = attempt;
+    if (staged) state.staging.add(staged);
+    return this.#answer(attempt, staged ? queue.push(staged) : queue.settled());
+  }
+
+  /** Begins the commit again. @throws {TransactionConflictError} it has tried for too long */
+  async #commitAfter(waited: Promise<void> | undefined, commit: Commit): Promise<Committed> {
+    const { timers } = this.#options;
+    commit.since ??= timers.now();
+    await waited;
+    if (timers.now() - commit.since <= limits.contentionMilliseconds) return this.#line.run(this.#commit(commit));
+    commit.transaction.close();
+    throw new TransactionConflictError('too many other writes compete for the same documents: send it again');
+  }
+
+  /** C2. Sends a conditional transaction to the log, and runs it again if it is void there. */
+  async #decide(prepared: Prepared, staged: StagedTransaction, commit: Commit): Promise<Committed> {
+    const { queue, state, order, idempotent } = this.#options;
+    const { view, again } = prepared;
+    try {
+      state.undecided.add(staged, (collection, id) => view.formerOf(collection, id));
+      const token = await order.decision(staged.number, queue.push(staged));
+      if (token !== undefined || idempotent.countedFor(staged)) return this.#answer(prepared, Promise.resolve(token));
+      again?.close();
+      // Those that were built on it are void, too, and must be gone first.
+      return await this.#commitAfter(order.waitForDecisions(), commit);
+    } catch (error) {
+      again?.close();
+      throw error;
     } finally {
-      // Close the view before the transaction is staged: an open view keeps former document states in memory.
       commit.transaction.close();
     }
-    return this.#handOn(prepared);
   }
 
   /**
    * P97. What the log brings meanwhile is concurrent with the transaction, as if it had come just after the commit.
-   * @returns undefined if something that the transaction saw was taken back meanwhile
+   * @returns undefined if something that the transaction saw was taken back or decided meanwhile
    */
-  *#tryToPrepare(commit: Commit): Steps<Prepared | undefined> {
-    const { state, queue } = this.#options;
+  *#tryToPrepare(commit: Commit): Steps<Attempt> {
+    const { state, queue, order } = this.#options;
     queue.checkOpen();
+    const waited = commit.conditions && order.waitToStage(commit.conditions);
+    if (waited) return waited;
     const [{ prefix }, { withdrawnCount }, number] = [state, queue, this.#nextNumber()];
-    const steps: Steps<Prepared | undefined> = this.#prepare(commit);
+    const { version } = state.undecided;
+    const steps: Steps<Attempt> = this.#prepare(commit);
     try {
       for (let step = steps.next(); ; step = steps.next()) {
         if (step.done) return step.value;
@@ -157,6 +208,7 @@ export class Transactions {
         queue.checkOpen();
         if (state.prefix !== prefix || queue.withdrawnCount !== withdrawnCount || this.#nextNumber() !== number)
           return undefined;
+        if (state.undecided.version !== version) return undefined;
       }
     } finally {
       steps.return(undefined);
@@ -164,49 +216,94 @@ export class Transactions {
   }
 
   /** Makes the delta over staging as it is in the first step. */
-  *#prepare({ transaction, principal, check }: Commit): Steps<Prepared> {
-    const { state, queue, origin, idempotent } = this.#options;
-    const { head, origins } = state.prefix;
-    const numberBefore = queue.numbers.get(origin) ?? origins.get(origin) ?? 0;
-    const context = { log: head.log, position: head.position, numberBefore, others: othersOf(origin, queue.numbers) };
-    const base = transaction.stagingVersion === state.staging.version ? undefined : state.staging.views.open('');
+  *#prepare(commit: Commit): Steps<Attempt> {
+    const { state, order } = this.#options;
+    const { transaction } = commit;
+    const { head } = state.prefix;
+    const first = transaction.view;
+    const isCurrent = !commit.hasRun && !first.hasMissed && transaction.stagingVersion === this.#version;
+    const isConditional = commit.hasRun ? commit.conditions !== undefined : first.isConditional;
+    commit.hasRun = true;
+    const base = isCurrent ? undefined : state.staging.views.open('');
+    const view = base ? this.#viewOf(base, this.#originFor(isConditional), true) : first;
+    let context = this.#contextOf(view.origin);
     let prepared: Prepared | undefined;
     try {
-      const { view, results, again } = base ? yield* this.#runAgain(transaction, base) : firstRunOf(transaction);
-      yield* this.#paced(view, view.judged(check));
-      const operations = yield* this.#paced(view, view.checkedOperations());
-      const { claim } = transaction;
-      const idempotency = claim && { key: claim.key, fingerprint: claim.fingerprint, results: recorded(results) };
-      const author = idempotent.hasKeys ? principal : undefined;
-      const { number, time } = view;
-      const delta: Delta = { origin, number, context, time, operations, idempotency, author };
-      // A key is recorded even if nothing was written: a later repetition must not write either.
-      const hasEffect = operations.length > 0 || idempotency !== undefined;
-      const bytes = hasEffect ? yield* this.#paced(view, encodeDelta(delta)) : undefined;
-      if (bytes && bytes.length > limits.transactionBytes)
-        throw new PayloadTooLargeError('what this operation writes', bytes.length, limits.transactionBytes);
-      prepared = { view, again, staged: bytes && { origin, number, numberBefore, bytes, context: head, delta } };
+      const { results, again } = base ? yield* runAgain(transaction, view, base) : firstRunOf(transaction);
+      yield* view.end();
+      commit.conditions = view.conditions();
+      const origin = this.#originFor(view.isConditional);
+      if (origin !== view.origin) {
+        if (view.isBoundToOrigin || state.prefix.head !== head) return undefined;
+        context = this.#contextOf(origin);
+      }
+      yield* this.#paced(view, view.judged(commit.check));
+      const staged = yield* this.#staged(commit, { view, results, origin, context, head });
+      // C10. Only the log can tell whether what was built on holds.
+      const isInDoubt = view.hasMissed || (view.hasBuiltOn && staged === undefined);
+      const waited =
+        (commit.conditions && order.waitToStage(commit.conditions)) ??
+        (isInDoubt ? order.waitForDecisions() : undefined);
+      if (waited) return waited;
+      prepared = { view, again, staged };
       return prepared;
+    } catch (error) {
+      const waited = view.hasMissed || view.hasBuiltOn ? order.waitForDecisions() : undefined;
+      if (waited) return waited;
+      if (view.hasBuiltOn) order.checkAttached();
+      throw error;
     } finally {
       if (prepared?.again === undefined) base?.close();
     }
   }
 
-  /** @param base a view of staging @throws {TransactionConflictError} */
-  *#runAgain(transaction: RequestTransaction, base: OpenView): Steps<Run> {
-    const { origin, clock } = this.#options;
-    const view = new PrivateView(base, { origin, number: this.#nextNumber(), time: clock.tick() });
-    try {
-      const { results, same } = yield* transaction.runAgain(view);
-      const again = same ? undefined : new RecordedTransaction(view, inOrder(results), () => base.close());
-      return { view, results, again };
-    } catch (error) {
-      if (!(error instanceof TidelineError) || error instanceof StoreUnavailableError) throw error;
-      throw new TransactionConflictError(
-        `what this operation read has changed meanwhile (${error.message}): send it again`,
-        { cause: error },
-      );
-    }
+  /** @returns undefined if the transaction has no effect @throws {PayloadTooLargeError} */
+  *#staged(commit: Commit, { view, results, origin, context, head }: Ran): Steps<StagedTransaction | undefined> {
+    const { idempotent, format } = this.#options;
+    const { transaction, principal, conditions } = commit;
+    const operations = yield* this.#paced(view, view.checkedOperations());
+    const { claim } = transaction;
+    const idempotency = claim && { key: claim.key, fingerprint: claim.fingerprint, results: recorded(results) };
+    // A key is recorded even if nothing was written: a later repetition must not write either.
+    if (operations.length === 0 && idempotency === undefined) return undefined;
+    const author = idempotent.hasKeys ? principal : undefined;
+    const subject = commit.subject !== undefined && format.isOrdered ? commit.subject : undefined;
+    const { number, time } = view;
+    const delta: Delta = { origin, number, context, time, operations, idempotency, author, subject, conditions };
+    const bytes = yield* this.#paced(view, encodeDelta(delta));
+    if (bytes.length > limits.transactionBytes)
+      throw new PayloadTooLargeError('what this operation writes', bytes.length, limits.transactionBytes);
+    return { origin, number, numberBefore: context.numberBefore, bytes, context: head, delta };
+  }
+
+  /** Rises whenever a run may find something else. */
+  get #version(): number {
+    const { staging, undecided } = this.#options.state;
+    return staging.version + undecided.version;
+  }
+
+  #originFor(isConditional: boolean): Origin {
+    return isConditional ? this.#options.order.origin : this.#options.origin;
+  }
+
+  /** @param mayBuildOn false for a first run: the caller would see what it throws, before anything is decided */
+  #viewOf(base: OpenView, origin: Origin, mayBuildOn: boolean): PrivateView {
+    const { state, clock } = this.#options;
+    const { undecided } = state;
+    const beside = undecided.isEmpty ? undefined : { undecided, mayBuildOn };
+    return new PrivateView(base, { origin, number: this.#nextNumber(), time: clock.tick() }, beside);
+  }
+
+  #contextOf(origin: Origin): Context {
+    const { state, queue, order } = this.#options;
+    const { head, origins } = state.prefix;
+    const { numbers } = queue;
+    const numberBefore = numbers.get(origin) ?? origins.get(origin) ?? 0;
+    let others: Map<Origin, number> | undefined;
+    // Almost always, no other origin has transactions in the queue.
+    if (numbers.size > (numbers.has(origin) ? 1 : 0))
+      others = new Map([...numbers].filter(([other]) => other !== origin && !order.isOrigin(other)));
+    return { log: head.log, position: head.position, numberBefore, others: others ?? noOthers };
   }
 
   /** A small transaction never pauses, however busy the replica is: all other commits would wait for it. */
@@ -214,12 +311,10 @@ export class Transactions {
     return view.documentCount > this.#options.appliedDocuments ? steps : done(atOnce(steps));
   }
 
-  /** Stages a transaction, and awaits its answer. */
-  #handOn({ view, again, staged }: Prepared): Promise<Committed> {
-    const { queue, state, idempotent } = this.#options;
+  /** @param answered settles once the transaction is durable, with its token */
+  #answer({ view, again, staged }: Prepared, answered: Promise<string | undefined>): Promise<Committed> {
+    const { state, idempotent } = this.#options;
     const evictions = view.evictions();
-    if (staged) state.staging.add(staged);
-    const answered = staged ? queue.push(staged) : queue.settled();
     const write = staged && staged.delta.operations.length > 0 ? nameOf(staged) : undefined;
     const committed = (token = state.token): Committed => {
       this.committed += 1;
@@ -257,22 +352,5 @@ export class Transactions {
   }
 }
 
-const firstRunOf = ({ view, results }: RequestTransaction): Run => ({ view, results, again: undefined });
-
-function inOrder(results: readonly RequestResult[]): () => RequestResult {
-  let given = 0;
-  return () => {
-    const result = results[given++];
-    invariant(result !== undefined, 'an operation that is executed again makes the same requests');
-    return result;
-  };
-}
-
 const nameOf = ({ origin, number }: { readonly origin: Origin; readonly number: number }): string =>
   `${origin}:${number}`;
-
-/** Almost always, no other origin has transactions in the queue. */
-function othersOf(origin: Origin, numbers: ReadonlyMap<Origin, number>): Context['others'] {
-  const isAlone = numbers.size === 0 || (numbers.size === 1 && numbers.has(origin));
-  return isAlone ? noOthers : new Map([...numbers].filter(([other]) => other !== origin));
-}

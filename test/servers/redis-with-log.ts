@@ -1,5 +1,5 @@
 import { limits } from '../../common/limits.ts';
-import { readableFormats } from '../../replica/log/formats.ts';
+import { keyedFormat } from '../../replica/log/formats.ts';
 import { newLogId } from '../../replica/log/ids.ts';
 import { openRedisSite } from '../../replica/redis/site.ts';
 import { random } from '../../replica/store/machine.ts';
@@ -14,7 +14,7 @@ export async function startRedisWithLog(options?: RedisServerOptions): Promise<R
   const redis = await startRedis(options);
   const site = openRedisSite({ url: redis.url, namespace: 'tideline', logger: quiet });
   await connected(site.log);
-  await site.log.create(newLogId(random), limits.newLogKeepMilliseconds, readableFormats[1]);
+  await site.log.create(newLogId(random), limits.newLogKeepMilliseconds, keyedFormat);
   await site.close();
   return redis;
 }

@@ -1,7 +1,8 @@
 /** The state of a log up to a position. It is the same at every replica that has read the log up to there. */
 
 import { limits } from '../../../common/limits.ts';
-import type { Delta, DocumentOperations } from '../../crdt/delta.ts';
+import { holds } from '../../crdt/conditions.ts';
+import type { Condition, Delta, WireOperation } from '../../crdt/delta.ts';
 import { applyOperations, applyVoid, documentExists, touchPosition } from '../../crdt/document.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import type { Ancestry, Head, Origin, Position, Writer } from '../../crdt/version.ts';
@@ -24,14 +25,15 @@ import type { PrefixDocuments } from './prefix-documents.ts';
 import { RecentHistory } from './recent-history.ts';
 import { RemovedDocuments } from './removed-documents.ts';
 import { retainedBytes } from './retained-bytes.ts';
+import { verdictKey, wasVoid, withVoid } from './verdicts.ts';
 
 /** The effect of one transaction of an entry on the prefix, computed but not yet applied. */
 export interface PreparedTransaction {
   readonly delta: Delta;
   readonly position: number;
-  /** One record for each document; of a void transaction, only for those that it changed. */
+  /** One record for each document; of a void transaction, only for those that it changed, and its verdict. */
   readonly after: readonly ChangedRecord[];
-  /** M26. Whether another transaction with its key came first. */
+  /** M26, C1. Whether another transaction with its key came first, or a condition of it fails. */
   readonly isVoid: boolean;
   /** Undefined if that is worked out when it is applied. */
   readonly ahead: ChangesAhead | undefined;
@@ -232,11 +234,16 @@ export class Prefix implements Touched {
     for (const delta of deltas) {
       const changes: DocumentChange[] = [];
       const draft = options?.isAhead ? indexes.store.draft(transactions.at(-1)?.ahead?.indexes) : undefined;
-      const transaction = this.#begin(entry, delta, transactions.length, earlier, draft && { indexes: draft, changes });
+      const position = entry.first + transactions.length;
+      const writer = new DeltaWriter(delta, this.ancestry, delta.placed ?? { log: entry.log, position });
+      const fails = delta.conditions && (yield* this.#fails(delta.conditions, writer, position, earlier, options));
+      const isVoid = fails || this.#isKeyTaken(delta, earlier.keys);
+      const transaction = { delta, position, after: [], isVoid, ahead: draft && { indexes: draft, changes }, writer };
       transactions.push(transaction);
-      for (const touched of delta.operations) {
+      const verdict = isVoid && delta.conditions && { ...verdictKey(position), operations: undefined };
+      for (const touched of verdict ? [...delta.operations, verdict] : delta.operations) {
         if (touched !== deltas[0]?.operations[0]) yield;
-        if (options?.contained?.covers(touched.collection, touched.id, transaction.position)) continue;
+        if (touched !== verdict && options?.contained?.covers(touched.collection, touched.id, position)) continue;
         const former = draft && earlier.states.get(touched.collection, touched.id);
         const record = this.#prepareDocument(transaction, touched, earlier);
         if (!draft || !record) continue;
@@ -248,29 +255,22 @@ export class Prefix implements Touched {
     return { entry, transactions };
   }
 
-  #begin(
-    entry: LogEntry,
-    delta: Delta,
-    index: number,
-    { keys }: EarlierInEntry,
-    ahead: ChangesAhead | undefined,
-  ): BegunTransaction {
-    const position = entry.first + index;
-    const writer = new DeltaWriter(delta, this.ancestry, delta.placed ?? { log: entry.log, position });
-    return { delta, position, after: [], isVoid: this.#isVoid(delta, keys), ahead, writer };
-  }
-
-  /** @returns undefined if a void transaction leaves the document as it is */
+  /**
+   * @param touched has no operations if it is the document for the transaction's verdict
+   * @returns undefined if a void transaction leaves the document as it is
+   */
   #prepareDocument(
     transaction: BegunTransaction,
-    touched: DocumentOperations,
+    touched: DocumentKey & { readonly operations: readonly WireOperation[] | undefined },
     { states }: EarlierInEntry,
   ): ChangedRecord | undefined {
-    const { isVoid, writer, after } = transaction;
+    const { isVoid, writer, after, position } = transaction;
     const { collection, id, operations } = touched;
     const earlier = states.get(collection, id);
     const before = earlier ? earlier.state : this.state(collection, id);
-    const state = (isVoid ? applyVoid : applyOperations)(before, operations, writer);
+    const state = operations
+      ? (isVoid ? applyVoid : applyOperations)(before, operations, writer)
+      : withVoid(before, this.#head.log, position, writer);
     if (isVoid && state === before) return undefined;
     const removedAt = documentExists(state) ? undefined : this.#removedAt(transaction, touched, before, earlier);
     const record = { collection, id, before, state, removedAt, bytes: retainedBytes(before, state) };
@@ -317,8 +317,26 @@ export class Prefix implements Touched {
     return isVoid || former === undefined ? former : position;
   }
 
+  /** C1. Whether a condition fails. C5. If a document is ahead of the position, the verdict is in the snapshot. */
+  *#fails(
+    conditions: readonly Condition[],
+    writer: Writer,
+    position: Position,
+    { states }: EarlierInEntry,
+    { contained }: PrepareOptions = {},
+  ): Steps<boolean> {
+    for (const condition of conditions) {
+      const { collection, id } = condition;
+      if (condition !== conditions[0]) yield;
+      if (contained?.covers(collection, id, position)) return wasVoid(this, this.#head.log, position) === true;
+      const earlier = states.get(collection, id);
+      if (!holds(condition, earlier ? earlier.state : this.state(collection, id), writer)) return true;
+    }
+    return false;
+  }
+
   /** M26. @param earlier the keys in the entry before the transaction; takes its key */
-  #isVoid({ idempotency }: Delta, earlier: Set<string>): boolean {
+  #isKeyTaken({ idempotency }: Delta, earlier: Set<string>): boolean {
     if (idempotency === undefined) return false;
     if (earlier.has(idempotency.key) || this.idempotencyKeys.has(idempotency)) return true;
     earlier.add(idempotency.key);

@@ -8,13 +8,12 @@
 import { LogReplacedError, LogUnavailableError, StoreUnavailableError } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
 import type { Logger } from '../../../common/logger.ts';
-import { isKeyed } from '../../codec/delta-codec.ts';
 import type { Head, Origin } from '../../crdt/version.ts';
 import { Backoff, type Timers } from '../../environment/timers.ts';
 import { atOnce, type Turns } from '../../environment/turns.ts';
-import type { StagedTransaction } from '../../history/staged.ts';
+import { isConditional, type StagedTransaction } from '../../history/staged.ts';
 import { batchOf, offeredIn } from '../../log/batch.ts';
-import { type FormatRange, keyedFormat } from '../../log/formats.ts';
+import { type FormatRange, siteFormatFor } from '../../log/formats.ts';
 import type { Journal } from '../../log/journal.ts';
 import type { Batch, Log } from '../../log/log.ts';
 import type { LogPlace, Shown } from '../../state/roles.ts';
@@ -104,7 +103,7 @@ export class Outbox implements LinkWatcher {
   push(transaction: StagedTransaction): Promise<string> {
     this.lastNumber = transaction.number;
     const answered = new Promise<string>((resolve, reject) => this.#unsent.addPending(transaction, resolve, reject));
-    this.#lastAnswer = answered;
+    if (!isConditional(transaction)) this.#lastAnswer = answered;
     this.work();
     return answered;
   }
@@ -216,12 +215,13 @@ export class Outbox implements LinkWatcher {
     const { log, state, secret, follower, turns } = this.#options;
     const offers = batch.map(({ transaction: { delta }, context }) => ({ delta, isOverdue: context === 'overdue' }));
     const seen = state.head;
-    const isLarge = follower.isLarge(offers.map(({ delta }) => delta));
+    const deltas = offers.map(({ delta }) => delta);
+    const isLarge = follower.isLarge(deltas);
     this.appends += 1;
     const { format } = log;
-    // P89. The site was in the format of keys when the replica accepted them, but Redis may have been lost since.
-    if (format < keyedFormat && offers.some(({ delta }) => isKeyed(delta)))
-      await log.raiseFormat(seen.log, keyedFormat);
+    // P89, C6. The site had their format when the replica accepted them, but Redis may have been lost since.
+    const needed = siteFormatFor(deltas);
+    if (format < needed) await log.raiseFormat(seen.log, needed);
     const append = (encoded: Batch) => log.append(encoded, seen, secret);
     const send = () => {
       const encoding = batchOf(seen.log, offers, log.format);
@@ -234,7 +234,7 @@ export class Outbox implements LinkWatcher {
       if (!isReadable || !(error instanceof LogUnavailableError && error.refused)) throw error;
       return send();
     });
-    for (const [entry, deltas] of offeredIn(entries, offers)) follower.offer(entry, deltas);
+    for (const [entry, offered] of offeredIn(entries, offers)) follower.offer(entry, offered);
   }
 
   /**
@@ -262,11 +262,13 @@ export class Outbox implements LinkWatcher {
     this.#link.dispatch({ kind: 'appendFailed' });
   }
 
-  /** Journals pending transactions, or refuses them if there is no journal. */
+  /** Journals pending transactions. Refuses the conditional ones, and all if there is no journal. */
   async #keep(): Promise<void> {
     const { journal, state, tableWriter, log } = this.#options;
+    // C2
+    this.#unsent.refuse(this.#unavailable(), state, isConditional);
     if (this.#unsent.pendingCount > 0) await tableWriter.flush();
-    const pending = [...this.#unsent.pending()];
+    const pending = [...this.#unsent.pending()].filter(({ transaction }) => !isConditional(transaction));
     if (!journal || !this.#usesJournal) {
       this.#unsent.refuse(this.#unavailable(), state);
       if (log.storage === 'EMBEDDED') this.#link.dispatch({ kind: 'retriedByWrite' });

@@ -5,7 +5,7 @@
 import { OutcomeUnknownError, StoreUnavailableError } from '../../../common/errors.ts';
 import type { Logger } from '../../../common/logger.ts';
 import type { Origin } from '../../crdt/version.ts';
-import type { StagedTransaction } from '../../history/staged.ts';
+import { isConditional, type StagedTransaction } from '../../history/staged.ts';
 import type { Journal } from '../../log/journal.ts';
 import type { OwnWrites, Shown } from '../../state/roles.ts';
 import { Pending } from './pending.ts';
@@ -17,8 +17,10 @@ const ignore = () => {};
 export class Unsent implements OwnWrites {
   readonly #returned: Returned;
   readonly #journaled = new Map<string, Waiting>();
-  /** This process made all of them, under one origin. */
+  /** This process made all of them. C8. Its two origins share one sequence of numbers. */
   readonly #pending = new Pending();
+  /** Those among the pending ones that have conditions. */
+  #undecidedCount = 0;
   /** The last number by origin of the visible journaled transactions; below, of all visible ones. */
   readonly #journaledNumbers = new Map<Origin, number>();
   readonly #numbers = new Map<Origin, number>();
@@ -48,8 +50,9 @@ export class Unsent implements OwnWrites {
     return this.#journaled.size;
   }
 
+  /** The number of pending transactions that staging shows. */
   get pendingCount(): number {
-    return this.#pending.size;
+    return this.#pending.size - this.#undecidedCount;
   }
 
   /** The last number by origin of the visible transactions here. */
@@ -152,6 +155,7 @@ export class Unsent implements OwnWrites {
   addPending(transaction: StagedTransaction, resolve: (token: string) => void, reject: (error: Error) => void): void {
     const { origin, number } = transaction;
     this.#numbers.set(origin, number);
+    if (isConditional(transaction)) this.#undecidedCount += 1;
     this.#pending.add({ transaction, stage: 'unsent', context: 'assumed', resolve, reject });
   }
 
@@ -211,16 +215,18 @@ export class Unsent implements OwnWrites {
   }
 
   /** Refuses the pending transactions that cannot be in the log. The outcome of the others is unknown. */
-  refuse(error: StoreUnavailableError, shown: Shown): void {
+  refuse(error: StoreUnavailableError, shown: Shown, isMeant = (_: StagedTransaction) => true): void {
     this.#numbers.clear();
     for (const [origin, number] of this.#journaledNumbers) this.#numbers.set(origin, number);
     this.#pending.filter((waiting) => {
+      if (!isMeant(waiting.transaction)) return true;
       const wasAnswered = isAnswered(waiting);
       if (move(waiting, 'refused') !== 'gone') {
         if (!wasAnswered) waiting.reject(new OutcomeUnknownError());
         return true;
       }
       shown.unstage(waiting.transaction);
+      if (isConditional(waiting.transaction)) this.#undecidedCount -= 1;
       this.refusedCount += 1;
       waiting.reject(error);
       return false;
@@ -238,6 +244,7 @@ export class Unsent implements OwnWrites {
     const waiting = pending ?? this.#journaledOf(origin, number);
     if (!waiting) return undefined;
     if (this.#numbers.get(origin) === number) this.#numbers.delete(origin);
+    if (pending && isConditional(pending.transaction)) this.#undecidedCount -= 1;
     if (pending) this.#pending.delete(number);
     else {
       this.#journaled.delete(nameOf(origin, number));

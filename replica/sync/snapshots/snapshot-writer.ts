@@ -10,11 +10,12 @@ import type { StoredKeyBlock } from '../../codec/idempotency-codec.ts';
 import type { Random } from '../../environment/random.ts';
 import type { Timers } from '../../environment/timers.ts';
 import type { Turns } from '../../environment/turns.ts';
-import { firstFormat } from '../../log/formats.ts';
+import { firstFormat, orderedFormat } from '../../log/formats.ts';
 import { newSecret, noGeneration } from '../../log/ids.ts';
 import type { Log } from '../../log/log.ts';
 import type { Generation, GenerationName, ListedGeneration, Manifest, Snapshots } from '../../log/snapshots.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
+import { verdictReach } from '../../state/prefix/verdicts.ts';
 import { readManifest, trimmedUpTo } from './load.ts';
 import { type WrittenChunks, writeChunks } from './write-chunks.ts';
 
@@ -134,7 +135,7 @@ export class SnapshotWriter {
   }
 
   async #write(token: string): Promise<void> {
-    const { snapshots, logger } = this.#options;
+    const { log, snapshots, logger } = this.#options;
     const manifest = await readManifest(this.#options);
     this.learn(manifest);
     const prefix = this.#options.state.prefix;
@@ -150,6 +151,8 @@ export class SnapshotWriter {
     const origins = new Map(prefix.origins);
     const keys = prefix.idempotencyKeys.blocksFrom(0);
     const { chunks, bytes, listedBefore } = await this.#putChunks(prefix, name, keys, token);
+    if (log.format >= orderedFormat && prefix.head.position - begin.position > verdictReach)
+      throw new GivenUp('the log has grown by more transactions than there are verdicts');
     if (!(await snapshots.makePermanent({ name, chunks }))) throw new GivenUp('a chunk of it is gone');
     const next: Manifest = {
       generation: { name, begin, chunks, bytes, origins, skipped },

@@ -5,13 +5,14 @@
 import { limits } from '../../../common/limits.ts';
 import type { ChunkRecord } from '../../codec/chunk-codec.ts';
 import type { StoredKeyBlock } from '../../codec/idempotency-codec.ts';
-import type { Head } from '../../crdt/version.ts';
+import type { Head, Position } from '../../crdt/version.ts';
 import { type Chunk, type ChunkEnd, encodeStoredChunk } from '../../log/chunk.ts';
 import type { DocumentKey, RemovedDocument } from '../../log/log.ts';
 import type { GenerationName, ListedGeneration, Snapshots } from '../../log/snapshots.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import type { PrefixDocuments } from '../../state/prefix/prefix-documents.ts';
 import { retainedBytes } from '../../state/prefix/retained-bytes.ts';
+import { verdictsBetween } from '../../state/prefix/verdicts.ts';
 import { keyBlocksAtOnce } from '../table-writer.ts';
 
 export interface ChunkParts {
@@ -45,7 +46,7 @@ export interface WrittenChunks {
 /** @returns undefined if the lease has expired */
 export async function writeChunks(parts: ChunkParts): Promise<WrittenChunks | undefined> {
   const { snapshots, prefix, generation, lease, label, chunkKeepMilliseconds, chunkDocuments, renew } = parts;
-  const contents = contentsOf(prefix, chunkDocuments, parts.keys);
+  const contents = contentsOf(prefix, prefix.head.position, chunkDocuments, parts.keys);
   let listedBefore: readonly ListedGeneration[] = [];
   let bytes = 0;
   for (let index = 0; ; index += 1) {
@@ -71,10 +72,12 @@ export async function writeChunks(parts: ChunkParts): Promise<WrittenChunks | un
 
 /** Yields the contents of each chunk, as of the turn in which it is requested. */
 function* contentsOf(
-  { documents, events }: Prefix,
+  prefix: Prefix,
+  begin: Position,
   chunkDocuments: number,
   keys: readonly StoredKeyBlock[],
 ): Generator<Pick<Chunk, 'records' | 'removed' | 'keys' | 'end'>, void> {
+  const { documents, events } = prefix;
   let { records, end } = recordsAfter(documents, undefined, chunkDocuments);
   while (typeof end === 'object') {
     yield { records, removed: [], keys: [], end };
@@ -91,6 +94,9 @@ function* contentsOf(
   yield { records, removed: gone, keys: keys.slice(0, keyBlocksAtOnce), end };
   for (let from = keyBlocksAtOnce; from < keys.length; from += keyBlocksAtOnce)
     yield { records: [], removed: [], keys: keys.slice(from, from + keyBlocksAtOnce), end };
+  // C5. They are as of a position after all documents that a condition can name.
+  const verdicts = verdictsBetween(prefix, begin, prefix.head.position);
+  if (verdicts.length > 0) yield { records: verdicts, removed: [], keys: [], end };
   // O3. They come last.
   for (const records of events.chunks(chunkDocuments)) yield { records, removed: [], keys: [], end };
 }

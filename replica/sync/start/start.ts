@@ -9,7 +9,7 @@ import type { Random } from '../../environment/random.ts';
 import { Backoff, pause } from '../../environment/timers.ts';
 import type { SeenHistories } from '../../history/contexts.ts';
 import { recut, type StagedTransaction } from '../../history/staged.ts';
-import { checkFormat, firstFormat } from '../../log/formats.ts';
+import { checkFormat, firstFormat, keyedFormat } from '../../log/formats.ts';
 import { newLogId, newSecret } from '../../log/ids.ts';
 import type { Journal, JournaledTransaction } from '../../log/journal.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
@@ -23,6 +23,7 @@ export interface StartOptions extends Omit<DiskStartParts, 'journaled'> {
   readonly random: Random;
   readonly heartbeatMilliseconds: number;
   readonly newLogKeepMilliseconds: number;
+  readonly wantedFormat?: number;
   readonly peers: Pick<Peers, 'anyKnowsLog' | 'allRead'>;
   readonly host: StartHost;
 }
@@ -68,8 +69,8 @@ async function findLog(options: StartOptions, journalHoldsAny: boolean): Promise
     if (head) return head;
     const known = options.peers.anyKnowsLog;
     if (waited >= heartbeats && !known) {
-      const [, newest] = options.reads;
-      const format = options.peers.allRead(newest) ? newest : firstFormat;
+      const wanted = [options.wantedFormat ?? keyedFormat, keyedFormat].map((one) => Math.min(one, options.reads[1]));
+      const format = wanted.find((one) => options.peers.allRead(one)) ?? firstFormat;
       return retried(options, () => log.create(newLogId(random), options.newLogKeepMilliseconds, format));
     }
     options.host.waitsFor(

@@ -4,16 +4,18 @@ import { LogReplacedError, LogUnavailableError, MalformedBytesError } from '../.
 import { batch, transaction, transactions } from '../../../replica/contracts/transactions.ts';
 import type { Head } from '../../../replica/crdt/version.ts';
 import { markAtStart } from '../../../replica/log/entry.ts';
-import { readableFormats } from '../../../replica/log/formats.ts';
 import type { Log } from '../../../replica/log/log.ts';
 import { damage, newPath, openEmbedded } from './folders.ts';
 
 const start: Head = { log: 'log', position: 0, mark: markAtStart('log') };
 
 describe('the embedded log', () => {
-  it('P83: has the last format, so its replica never raises it', async () => {
+  it('C6: has format 2 until its replica raises it', async () => {
     const { log } = await openEmbedded(await newPath());
-    expect(log.format).toBe(readableFormats[1]);
+    const head = await log.create('log');
+    expect(log.format).toBe(2);
+    await log.raiseFormat(head.log, 3);
+    expect(log.format).toBe(3);
   });
 
   it('P14: keeps the newest entries that fit, and all that the table lacks', async () => {

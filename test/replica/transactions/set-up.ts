@@ -3,6 +3,7 @@ import { HybridClock } from '../../../replica/crdt/clock.ts';
 import type { StagedTransaction } from '../../../replica/history/staged.ts';
 import type { Eviction } from '../../../replica/log/journal.ts';
 import { IdempotentRequests } from '../../../replica/transactions/idempotent-requests.ts';
+import { SiteOrder } from '../../../replica/transactions/site-order.ts';
 import { type CommitQueue, Transactions } from '../../../replica/transactions/transactions.ts';
 import { objectFromJson } from '../../../replica/values/json.ts';
 import { Inside, TestJournal, TestSite, write } from '../sync/inside.ts';
@@ -58,8 +59,12 @@ export function setUp({ lastNumber = 0, appliedDocuments = 1_000 } = {}, stepsPe
     waiters,
     hidden: inside.unsent,
   });
+  const format = { isOrdered: true, askForOrder: () => undefined };
   const transactions = new Transactions({
     ...{ state, queue, journal, clock, random, lastNumber, idempotent, appliedDocuments },
+    order: new SiteOrder({ state, link: inside.link, format, timers: site.timers, newOrigin: () => 'a.cccccccc' }),
+    format,
+    timers: site.timers,
     origin: me,
     turns: site.turns,
   });

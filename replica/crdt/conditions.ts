@@ -1,0 +1,32 @@
+/**
+ * Conditions: a transaction counts only if certain documents are as its writer read them.
+ * docs/internals/data-model.md, C1.
+ *
+ * Why the last writer is not enough: it may be the writer's own earlier transaction, and a peer's may have entered the
+ * log just before that one. Then the document has an entry that the writer did not see, or lacks one that it saw.
+ */
+import type { Condition, SeenState } from './delta.ts';
+import { documentExists, stampsInNode } from './document.ts';
+import type { DocumentState } from './document-node.ts';
+import type { Writer } from './version.ts';
+
+/** @returns undefined if the document does not exist */
+export function seenState(state: DocumentState | undefined): SeenState | undefined {
+  if (!documentExists(state)) return undefined;
+  let entries = 0;
+  for (const _ of stampsInNode(state.root)) entries += 1;
+  const { origin, number } = state.lastWriter;
+  return { origin, number, entries };
+}
+
+/** C1. @param state the document just before the transaction */
+export function holds({ seen }: Condition, state: DocumentState | undefined, writer: Writer): boolean {
+  if (!documentExists(state)) return seen === undefined;
+  if (seen?.number !== state.lastWriter.number || seen.origin !== state.lastWriter.origin) return false;
+  let entries = 0;
+  for (const stamp of stampsInNode(state.root)) {
+    if (!writer.covers(stamp)) return false;
+    entries += 1;
+  }
+  return entries === seen.entries;
+}

@@ -1,0 +1,73 @@
+/**
+ * C5. The positions of conditional transactions that were void. The log cannot say it, and a condition can only be
+ * tested at its position. So the prefix keeps the verdicts as documents, which tables and snapshots store like others.
+ *
+ * A document has one bit for each position of a range. The ranges go round a fixed number of ids, so the newest verdicts
+ * replace the oldest.
+ */
+import { limits } from '../../../common/limits.ts';
+import type { WireOperation } from '../../crdt/delta.ts';
+import { applyOperations, valueAt } from '../../crdt/document.ts';
+import type { DocumentState } from '../../crdt/document-node.ts';
+import type { LogId, Position, Writer } from '../../crdt/version.ts';
+import type { DocumentKey } from '../../log/log.ts';
+import type { States } from './states.ts';
+
+const collection = '__void';
+
+const { positions, documents } = limits.verdicts;
+
+/** A verdict is known for at least so many positions after its own. */
+export const verdictReach = positions * (documents - 1);
+
+const rangeOf = (position: Position): number => Math.floor(position / positions);
+const bitOf = (position: Position): bigint => 1n << BigInt(position % positions);
+
+/** The document that has the verdict of a position. */
+export const verdictKey = (position: Position): DocumentKey => ({
+  collection,
+  id: String(rangeOf(position) % documents),
+});
+
+/** @returns undefined if a later range has taken the document */
+function bitsIn(state: DocumentState | undefined, log: LogId, position: Position): bigint | undefined {
+  if (state === undefined || valueAt(state, ['log']) !== log) return 0n;
+  const range = Number(valueAt(state, ['range']));
+  if (range !== rangeOf(position)) return range < rangeOf(position) ? 0n : undefined;
+  return BigInt(`0x${valueAt(state, ['bits'])}`);
+}
+
+/**
+ * Whether the conditional transaction at a position was void; undefined if that is not known any more.
+ * @param states of a prefix of that log
+ */
+export function wasVoid(states: Pick<States, 'state'>, log: LogId, position: Position): boolean | undefined {
+  const bits = bitsIn(states.state(collection, verdictKey(position).id), log, position);
+  return bits === undefined ? undefined : (bits & bitOf(position)) !== 0n;
+}
+
+/**
+ * Notes a void transaction.
+ * @param state of the position's document
+ * @returns the same state if it has the verdict, as during a load
+ */
+export function withVoid(state: DocumentState | undefined, log: LogId, position: Position, writer: Writer) {
+  const bits = bitsIn(state, log, position);
+  if (bits === undefined || (bits & bitOf(position)) !== 0n) return state;
+  const fields = { log, range: rangeOf(position), bits: (bits | bitOf(position)).toString(16) };
+  const operations: WireOperation[] = [{ kind: 'makeMap', path: [], isDefault: false }];
+  for (const [key, value] of Object.entries(fields))
+    operations.push({ kind: 'assign', path: [key], value, floors: [], isDefault: false });
+  return applyOperations(undefined, operations, writer);
+}
+
+/** The documents with the verdicts after one position, and up to another. */
+export function verdictsBetween(states: Pick<States, 'state'>, after: Position, upTo: Position) {
+  const records: (DocumentKey & { readonly state: DocumentState })[] = [];
+  for (let first = after + 1; first <= upTo; first = (rangeOf(first) + 1) * positions) {
+    const { id } = verdictKey(first);
+    const state = states.state(collection, id);
+    if (state !== undefined) records.push({ collection, id, state });
+  }
+  return records;
+}

@@ -1,0 +1,90 @@
+/**
+ * C2. The conditional transactions of this replica that wait for the log. They lie beside staging, not in it: nothing
+ * may build on a transaction that may turn out void, except by a condition that then fails, too.
+ */
+import type { Delta, WireOperation } from '../crdt/delta.ts';
+import { applyOperations } from '../crdt/document.ts';
+import type { DocumentState } from '../crdt/document-node.ts';
+import { DraftWriter } from '../crdt/writers.ts';
+import type { StagedTransaction } from '../history/staged.ts';
+import { DocumentMap } from './prefix/document-map.ts';
+import { StagedKeys } from './staged-keys.ts';
+
+/** What one of them does to a document. */
+interface Write {
+  readonly delta: Delta;
+  readonly operations: readonly WireOperation[];
+  readonly former: DocumentState | undefined;
+}
+
+export class Undecided {
+  readonly keys = new StagedKeys();
+  /** By number: they have one origin. */
+  readonly #all = new Map<number, StagedTransaction>();
+  /** Oldest first. */
+  readonly #written = new DocumentMap<Write[]>();
+  #emptied: (() => void) | undefined;
+  /** Rises with each change. */
+  version = 0;
+
+  get isEmpty(): boolean {
+    return this.#all.size === 0;
+  }
+
+  /** @param emptied is called whenever the last one leaves */
+  watch(emptied: () => void): void {
+    this.#emptied = emptied;
+  }
+
+  writes(collection: string, id: string): boolean {
+    return this.#written.has(collection, id);
+  }
+
+  writesIn(collection: string): boolean {
+    for (const _ of this.#written.idsOf(collection)) return true;
+    return false;
+  }
+
+  /** The state of a document that they write, if all of them count. */
+  outcome(collection: string, id: string): DocumentState | undefined {
+    const last = this.#written.get(collection, id)?.at(-1);
+    if (last === undefined) return undefined;
+    const { origin, number, time } = last.delta;
+    return applyOperations(last.former, last.operations, new DraftWriter(origin, number, time));
+  }
+
+  /** @param formerOf the state of a document over which the transaction was made */
+  add(transaction: StagedTransaction, formerOf: (collection: string, id: string) => DocumentState | undefined): void {
+    const { number, delta } = transaction;
+    this.version += 1;
+    this.#all.set(number, transaction);
+    this.keys.add(transaction);
+    for (const { collection, id, operations } of delta.operations) {
+      const writes = this.#written.get(collection, id) ?? [];
+      writes.push({ delta, operations, former: formerOf(collection, id) });
+      this.#written.set(collection, id, writes);
+    }
+  }
+
+  /** @returns whether it was undecided */
+  delete({ origin, number }: Pick<Delta, 'origin' | 'number'>): boolean {
+    const transaction = this.#all.get(number);
+    if (transaction?.origin !== origin) return false;
+    this.version += 1;
+    this.#all.delete(number);
+    this.keys.delete(transaction);
+    for (const { collection, id } of transaction.delta.operations) {
+      const writes = this.#written.get(collection, id) ?? [];
+      const at = writes.findIndex(({ delta }) => delta.number === number);
+      writes.splice(at, 1);
+      if (writes.length === 0) this.#written.delete(collection, id);
+    }
+    if (this.isEmpty) this.#emptied?.();
+    return true;
+  }
+
+  keepOnly(transactions: readonly StagedTransaction[]): void {
+    const kept = new Set(transactions.map(({ number }) => number));
+    for (const transaction of this.#all.values()) if (!kept.has(transaction.number)) this.delete(transaction);
+  }
+}

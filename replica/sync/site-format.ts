@@ -1,0 +1,122 @@
+/** Raises the format of the site, and remembers the highest one that it had. docs/internals/protocol.md, P83 and C6. */
+import { StoreUnavailableError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
+import type { Logger } from '../../common/logger.ts';
+import type { Head } from '../crdt/version.ts';
+import { type FormatRange, keyedFormat, orderedFormat } from '../log/formats.ts';
+import type { Journal } from '../log/journal.ts';
+import type { Log } from '../log/log.ts';
+import type { Link, LinkWatcher } from './link.ts';
+import type { Peers } from './peers.ts';
+
+export interface SiteFormatOptions {
+  readonly log: Pick<Log, 'format' | 'storage' | 'raiseFormat' | 'head'>;
+  readonly journal: Pick<Journal, 'siteFormat' | 'keepSiteFormat'> | undefined;
+  readonly logger: Logger;
+  readonly link: Pick<Link, 'kind'>;
+  readonly peers: Pick<Peers, 'hasListened' | 'allRead'>;
+  readonly state: { readonly head: Head };
+  readonly reads: FormatRange;
+  readonly wantedFormat: number | undefined;
+}
+
+export class SiteFormat implements LinkWatcher {
+  readonly #options: SiteFormatOptions;
+  #wanted: number;
+  #highest: number;
+  #kept: number;
+  #isRaising = false;
+  /** Writes that wait for the next look at the format. */
+  readonly #waiting: (() => void)[] = [];
+
+  constructor(options: SiteFormatOptions) {
+    this.#options = options;
+    this.#wanted = options.wantedFormat ?? keyedFormat;
+    this.#kept = options.journal?.siteFormat ?? keyedFormat;
+    this.#highest = this.#kept;
+  }
+
+  /** Whether this replica has ever seen its site in the format of conditions and subjects. */
+  get isOrdered(): boolean {
+    this.#highest = Math.max(this.#highest, this.#options.log.format);
+    return this.#highest >= orderedFormat;
+  }
+
+  /**
+   * Asks for the format of conditions.
+   * @returns undefined if the site has it; otherwise settles when it is worth asking again
+   * @throws {StoreUnavailableError} a running replica does not read it
+   */
+  askForOrder(): Promise<void> | undefined {
+    if (this.isOrdered) return undefined;
+    this.#wanted = orderedFormat;
+    if (this.#options.reads[1] < orderedFormat || !this.#options.peers.allRead(orderedFormat))
+      throw new StoreUnavailableError(
+        `this write needs site format ${orderedFormat} (unique, sequence, ifUnchangedSince), and a replica of the site does not read it: upgrade all replicas`,
+      );
+    const looked = new Promise<void>((resolve) => this.#waiting.push(resolve));
+    this.#raise();
+    return looked;
+  }
+
+  /** Call it at each heartbeat. */
+  consider(): void {
+    this.#keep();
+    this.#raise();
+    if (!this.#isRaising) this.#wake();
+  }
+
+  linkChanged(): void {
+    this.consider();
+    this.#wake();
+  }
+
+  /** Lets the waiting writes ask again. */
+  #wake(): void {
+    for (const resolve of this.#waiting.splice(0)) resolve();
+  }
+
+  /** The format that the site may get now. */
+  #next(): number {
+    const { log, peers, reads } = this.#options;
+    // The site lost its format together with its head, but its documents and snapshots still need it.
+    if (this.isOrdered && reads[1] >= orderedFormat) return orderedFormat;
+    const hasListened = log.storage === 'EMBEDDED' || peers.hasListened(limits.wantedFormatHeartbeats);
+    const wanted = Math.min(this.#wanted, reads[1]);
+    if (wanted > keyedFormat && hasListened && peers.allRead(wanted)) return wanted;
+    const isUsual = reads[1] >= keyedFormat && peers.hasListened(limits.formatHeartbeats);
+    return isUsual && peers.allRead(keyedFormat) ? keyedFormat : log.format;
+  }
+
+  #raise(): void {
+    const { log, link, state, logger } = this.#options;
+    const format = this.#next();
+    if (this.#isRaising || link.kind !== 'attached' || format <= log.format) return;
+    this.#isRaising = true;
+    const raised = async () => {
+      await log.raiseFormat(state.head.log, format);
+      await log.head();
+      // Otherwise the writes that wait would ask again without a pause.
+      if (log.format < format) return;
+      logger.info({ format }, 'all replicas that were heard read another format: the site is written in it');
+      this.#keep();
+      this.#wake();
+    };
+    raised()
+      .catch((error: unknown) => logger.warn({ err: error }, 'the format of the site could not be raised'))
+      .finally(() => {
+        this.#isRaising = false;
+      });
+  }
+
+  /** C7. The data folder notes the format, so that a version that does not read it refuses the folder. */
+  #keep(): void {
+    const { journal, logger } = this.#options;
+    if (!this.isOrdered || this.#kept >= orderedFormat) return;
+    this.#kept = orderedFormat;
+    journal?.keepSiteFormat?.(orderedFormat).catch((error: unknown) => {
+      this.#kept = keyedFormat;
+      logger.warn({ err: error }, 'the format of the site could not be noted in the data folder');
+    });
+  }
+}

@@ -1,0 +1,117 @@
+/**
+ * Tells a commit whether it must wait for the order of the site, and what became of its conditions.
+ * docs/internals/protocol.md, C2 and C8 to C10.
+ */
+import { OutcomeUnknownError, StoreUnavailableError } from '../../common/errors.ts';
+import type { Condition } from '../crdt/delta.ts';
+import type { Origin } from '../crdt/version.ts';
+import type { Timers } from '../environment/timers.ts';
+import type { PreparedTransaction } from '../state/prefix/prefix.ts';
+import type { StateWatcher } from '../state/roles.ts';
+import type { ReplicaState } from '../state/state.ts';
+import type { Link, LinkWatcher } from '../sync/link.ts';
+import type { SiteFormat } from '../sync/site-format.ts';
+import { DocumentTurns } from './document-turns.ts';
+
+export interface SiteOrderOptions {
+  readonly state: ReplicaState;
+  readonly link: Pick<Link, 'kind' | 'problem' | 'watch'>;
+  readonly format: Pick<SiteFormat, 'askForOrder'>;
+  readonly timers: Timers;
+  readonly newOrigin: () => Origin;
+}
+
+export class SiteOrder implements StateWatcher, LinkWatcher {
+  readonly #options: SiteOrderOptions;
+  readonly #turns: DocumentTurns;
+  #origin: Origin | undefined;
+  /** The commits that wait until nothing is undecided. They go on in the order in which they came. */
+  #held: { readonly released: Promise<void>; readonly release: () => void } | undefined;
+  /** By number, of the transactions whose clients wait: whether they were void. */
+  readonly #verdicts = new Map<number, boolean | undefined>();
+
+  constructor(options: SiteOrderOptions) {
+    this.#options = options;
+    this.#turns = new DocumentTurns(options.timers);
+    options.state.watch(this);
+    options.state.undecided.watch(() => this.#release());
+    options.link.watch(this);
+  }
+
+  /**
+   * C8. Conditional transactions have an origin of their own. So no ordinary one has them as its number before, or
+   * counts on from their increments, and it can be journaled while their outcome is unknown.
+   */
+  get origin(): Origin {
+    this.#origin ??= this.#options.newOrigin();
+    return this.#origin;
+  }
+
+  isOrigin(origin: Origin): boolean {
+    return origin === this.#origin;
+  }
+
+  /**
+   * @returns undefined if a transaction with these conditions may be staged now; otherwise settles when to try again
+   * @throws {StoreUnavailableError} the replica is cut off, or the site cannot get the format
+   */
+  waitToStage(conditions: readonly Condition[]): Promise<void> | undefined {
+    this.checkAttached();
+    // Behind the commits that are held: they would wait for ever if something were always undecided.
+    return this.#options.format.askForOrder() ?? this.#held?.released ?? this.#turns.wait(conditions, this.origin);
+  }
+
+  /** @throws {StoreUnavailableError} */
+  checkAttached(): void {
+    const { kind, problem = 'the site cannot be reached' } = this.#options.link;
+    if (kind === 'attached') return;
+    throw new StoreUnavailableError(
+      `only the site can decide this write (unique, sequence, ifUnchangedSince), but ${problem}`,
+    );
+  }
+
+  /** Settles once nothing is undecided; undefined if that is so now, or the replica is cut off. */
+  waitForDecisions(): Promise<void> | undefined {
+    const { state, link } = this.#options;
+    if (state.undecided.isEmpty || link.kind !== 'attached') return undefined;
+    if (this.#held) return this.#held.released;
+    let release = () => {};
+    const released = new Promise<void>((resolve) => {
+      release = resolve;
+    });
+    this.#held = { released, release };
+    return released;
+  }
+
+  /**
+   * @param answered settles with a token once the transaction is in the log
+   * @returns the token; undefined if the transaction is void
+   * @throws {OutcomeUnknownError} it came with a state that was loaded
+   */
+  async decision(number: number, answered: Promise<string>): Promise<string | undefined> {
+    this.#verdicts.set(number, undefined);
+    try {
+      const token = await answered;
+      const isVoid = this.#verdicts.get(number);
+      if (isVoid === undefined) throw new OutcomeUnknownError();
+      return isVoid ? undefined : token;
+    } finally {
+      this.#verdicts.delete(number);
+    }
+  }
+
+  applied({ delta, isVoid }: PreparedTransaction): void {
+    if (delta.conditions === undefined) return;
+    if (delta.origin === this.#origin && this.#verdicts.has(delta.number)) this.#verdicts.set(delta.number, isVoid);
+    this.#turns.applied(delta, isVoid);
+  }
+
+  linkChanged(): void {
+    this.#release();
+  }
+
+  #release(): void {
+    this.#held?.release();
+    this.#held = undefined;
+  }
+}
