@@ -140,18 +140,22 @@ describe('a sink', () => {
     const { a, b, world, pass, settle } = await siteWith(mail, { seed: 8 });
     world.split((machine) => machine === b.machine);
     await pass(3_000);
-    const consumers = [a, b].map(({ replica }) => replica.events.consumer('mail'));
-    await insert(a, 'a1', 'a2', 'a3', 'a4');
-    await insert(b, 'b1', 'b2');
-    await deliver(world, there(consumers[1]));
-    const ofLostLog = there(b.replica.events.status('mail')).cursor;
+    const branches = [];
+    for (const [at, ids] of [[a, ['a1', 'a2']] as const, [b, ['b1', 'b2']] as const]) {
+      const consumer = at.replica.events.consumer('mail');
+      await insert(at, ...ids);
+      await deliver(world, consumer);
+      branches.push({ ids, consumer, cursor: there(at.replica.events.status('mail')).cursor });
+    }
 
     world.unite(world.server);
     await pass(10_000);
     await settle();
 
-    expect(await deliver(world, there(consumers[1]))).toEqual(['a1', 'a2', 'a3', 'a4', 'b1', 'b2']);
-    expect(() => a.replica.events.read('mail', ofLostLog, everything)).toThrow(
+    const appended = there(branches.find(({ ids }) => ids[0] !== idsOf(storedAt(a))[0]));
+    // Its acknowledgement was of two events, and those are others in the healed log.
+    expect(await deliver(world, appended.consumer)).toEqual(appended.ids);
+    expect(() => a.replica.events.read('mail', appended.cursor, everything)).toThrow(
       expect.objectContaining({ code: 'HISTORY_UNAVAILABLE' }),
     );
   });
