@@ -49,8 +49,14 @@ export class BadUserInputError extends TidelineError {
 
 export class DocumentNotFoundError extends TidelineError {
   readonly code = 'DOCUMENT_NOT_FOUND';
-  constructor(collection: string, id: string, remedy = 'upsert it first') {
+  readonly #argument: string | undefined;
+  /** @param argument the reference that names the document */
+  constructor(collection: string, id: string, remedy = 'upsert it first', argument?: string) {
     super(`no document ${JSON.stringify(id)} in collection ${JSON.stringify(collection)}: ${remedy}`);
+    this.#argument = argument;
+  }
+  override get details() {
+    return this.#argument === undefined ? {} : { argument: this.#argument };
   }
 }
 

@@ -185,7 +185,12 @@ export interface CollectionDefinition {
 }
 
 /** A custom check. Its documents have the fields of their definition as properties; undefined: there is no document. */
-export type Judge = (change: { readonly before: object | undefined; readonly after: object | undefined }) => unknown;
+export type Judge = (change: {
+  readonly before: object | undefined;
+  readonly after: object | undefined;
+  readonly principal: object;
+  get(collection: string, id: string | null | undefined): object | undefined;
+}) => unknown;
 
 /** The function of a definitions file that adds custom resolvers to the schema. */
 export type Extension = (builder: object, tools: object) => void;

@@ -12,10 +12,11 @@ import { type GroupsChange, groupsIn, type LiveAggregateDefinition } from '../re
 import type { LiveEvent } from '../replica/replica.ts';
 import { type Json, jsonFromValue } from '../replica/values/json.ts';
 import { formatKeypath, type Path } from '../replica/values/keypath.ts';
-import { checkCollection, checkPageSize, type Resuming } from './arguments.ts';
+import { checkPageSize, type Resuming } from './arguments.ts';
 import type { Context } from './context.ts';
 import { checkComparedPath, checkFilter, type FilterInput, type Scope, scopeOf } from './filters.ts';
 import { OpenLiveSource, preparedWith, waitForAfter } from './live.ts';
+import { openCollection } from './open-collections.ts';
 import { checkSearch, type SearchArgument } from './search.ts';
 import { Source } from './streams.ts';
 
@@ -52,7 +53,7 @@ export interface AggregateQuery {
 }
 
 function checkQuery(args: AggregateArguments, context: Context): AggregateQuery {
-  const collection = checkCollection(args.collection);
+  const collection = openCollection(context, args.collection);
   const scope = scopeOf(collection, context);
   const filter = checkFilter(args.where, 'where', scope);
   context.warnings?.query({ collection, filter });

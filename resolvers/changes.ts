@@ -2,10 +2,11 @@
 import { limits } from '../common/limits.ts';
 import type { ChangesPage } from '../replica/changes-page.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
-import { checkCollection, checkPageSize } from './arguments.ts';
+import { checkPageSize } from './arguments.ts';
 import type { Context } from './context.ts';
 import { checkFilter, type FilterInput, scopeOf } from './filters.ts';
 import { waitForAfter } from './live.ts';
+import { openCollection } from './open-collections.ts';
 
 export interface ChangesArguments {
   readonly collection: string;
@@ -22,7 +23,7 @@ export type RemovedDocumentShape = Pick<StoredDocument, 'collection' | 'id'>;
 
 /** @throws {BadUserInputError} @throws {ReplicaBehindError} */
 export async function since(_: unknown, args: ChangesArguments, context: Context): Promise<ChangesShape> {
-  const collection = checkCollection(args.collection);
+  const collection = openCollection(context, args.collection);
   const filter = checkFilter(args.where, 'where', scopeOf(collection, context));
   const first = checkPageSize(args.first, 'first') ?? limits.pageSize;
   context.warnings?.query({ collection, filter });

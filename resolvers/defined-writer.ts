@@ -13,6 +13,7 @@ import { defaultsFor, fieldLost } from '../definitions/required.ts';
 import { isServerPath } from '../definitions/server-fields.ts';
 import { membersLeftOut, withListsAsSets } from '../definitions/sets.ts';
 import { setPaths } from '../definitions/values.ts';
+import { checkDefinedOperations, checkDefinedValue } from '../definitions/strict.ts';
 import type { UpdateOperation, WriteStrategy } from '../replica/crdt/writes.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, type Path } from '../replica/values/keypath.ts';
@@ -46,7 +47,7 @@ export class DefinedWriter {
   }
 
   /**
-   * @throws {BadUserInputError} a required field has no value, or an index too many entries
+   * @throws {BadUserInputError} a required field has no value, a field no definition, or an index too many entries
    * @see GuardedWriter.upsert
    */
   upsert(id: string, given: ValueObject, strategy: WriteStrategy, argumentOf: ArgumentOf): StoredDocument {
@@ -60,11 +61,12 @@ export class DefinedWriter {
       before && membersLeftOut(this.#sets, before, fields, strategy),
     );
     const after = this.#writer.upsert(this.#collection, id, fields, strategy, this.#isCounter, defaults, completion);
+    if (definition?.strict) checkDefinedValue(definition, [], fields, argumentOf);
     return this.#checked(before, after, argumentOf);
   }
 
   /**
-   * @throws {BadUserInputError} a required field would lose its value, or an index get too many entries
+   * @throws {BadUserInputError} like `upsert`
    * @see GuardedWriter.update
    */
   update(id: string, given: readonly UpdateOperation[], argumentOf: ArgumentOf): StoredDocument {
@@ -72,6 +74,7 @@ export class DefinedWriter {
     const allowed = this.#definition ? givenOperations(this.#definition, this.#principal, given) : given;
     const operations = before ? withListsAsSets(this.#sets, before, allowed) : allowed;
     const after = this.#writer.update(this.#collection, id, operations, this.#isCounter, this.#completion(argumentOf));
+    if (this.#definition?.strict) checkDefinedOperations(this.#definition, operations, argumentOf);
     return this.#checked(before, after, argumentOf);
   }
 

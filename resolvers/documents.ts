@@ -1,16 +1,16 @@
 /** Resolvers that read documents: one document, pages of many, and the list of collections. */
 
 import type { GraphQLResolveInfo } from 'graphql';
-import type { GuardedReader } from '../access/guarded-reader.ts';
 import type { MaybePromise, Steps } from '../replica/environment/turns.ts';
 import type { OrderField } from '../replica/query/filters/order.ts';
 import { cursorOf } from '../replica/query/pages/cursor.ts';
 import type { Page, PageRequest } from '../replica/query/pages/page-request.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
-import { checkCollection, checkPage, type PageArguments } from './arguments.ts';
+import { checkPage, type PageArguments } from './arguments.ts';
 import type { Context } from './context.ts';
 import { checkName, namedId } from './document-names.ts';
 import { checkFilter, checkOrder, type FilterInput, type OrderInput, scopeOf } from './filters.ts';
+import { isOpenTo, openCollection } from './open-collections.ts';
 import { checkSearch, type SearchArgument } from './search.ts';
 import { selectedFields } from './selection.ts';
 
@@ -20,7 +20,7 @@ export interface DocumentArguments {
 }
 
 export function one(_: unknown, args: DocumentArguments, context: Context): StoredDocument | undefined {
-  const collection = checkCollection(args.collection);
+  const collection = openCollection(context, args.collection);
   const name = checkName(context, collection, args.id);
   context.warnings?.query({ collection });
   return context.reader.get(collection, namedId(context.reader, name));
@@ -46,7 +46,7 @@ export function page(
   context: Context,
   info: GraphQLResolveInfo,
 ): MaybePromise<Connection> {
-  const collection = checkCollection(args.collection);
+  const collection = openCollection(context, args.collection);
   const scope = scopeOf(collection, context);
   const request = {
     collection,
@@ -101,17 +101,14 @@ export interface CollectionShape {
 }
 
 /** All non-empty collections, sorted by name. */
-export function collections(
-  _: unknown,
-  __: unknown,
-  { reader, turns }: Context,
-): MaybePromise<readonly CollectionShape[]> {
-  return turns.run(countedCollections(reader));
+export function collections(_: unknown, __: unknown, context: Context): MaybePromise<readonly CollectionShape[]> {
+  return context.turns.run(countedCollections(context));
 }
 
-function* countedCollections(reader: GuardedReader): Steps<readonly CollectionShape[]> {
+export function* countedCollections(context: Context): Steps<readonly CollectionShape[]> {
+  const { reader } = context;
   const counted: CollectionShape[] = [];
   for (const name of [...(yield* reader.collections())].sort())
-    counted.push({ name, documentCount: yield* reader.count(name) });
+    if (isOpenTo(context, name)) counted.push({ name, documentCount: yield* reader.count(name) });
   return counted;
 }

@@ -10,13 +10,14 @@ import type { LiveQueryDefinition, ResultChange } from '../replica/query/live/re
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { LiveEvent, OpenLiveQuery } from '../replica/replica.ts';
 import { decodeToken } from '../replica/token.ts';
-import { checkCollection, checkPageSize, type Resuming } from './arguments.ts';
+import { checkPageSize, type Resuming } from './arguments.ts';
 import type { Context } from './context.ts';
 import { checkName, liveQueryOf } from './document-names.ts';
 import type { DocumentArguments, DocumentsArguments } from './documents.ts';
 import { checkFilter, checkOrder, scopeOf } from './filters.ts';
 import { type DocumentView, encodeGlobalId } from './global-ids.ts';
 import { type OpenLive, withSelection } from './live-selection.ts';
+import { openCollection } from './open-collections.ts';
 import { checkSearch } from './search.ts';
 import { listSelection, selectedFields, selectsOthers } from './selection.ts';
 import { type Merging, type OpenSource, Source } from './streams.ts';
@@ -176,7 +177,7 @@ export function documents(
   context: Context,
   info: GraphQLResolveInfo,
 ): Promise<Source<LiveResult>> {
-  const collection = checkCollection(args.collection);
+  const collection = openCollection(context, args.collection);
   const scope = scopeOf(collection, context);
   const query = {
     collection,
@@ -197,7 +198,7 @@ export function document(
   context: Context,
   info: GraphQLResolveInfo,
 ): Promise<Source<LiveResult>> {
-  const definition = liveQueryOf(checkName(context, checkCollection(args.collection), args.id));
+  const definition = liveQueryOf(checkName(context, openCollection(context, args.collection), args.id));
   context.warnings?.query(definition);
   return openLiveDocument(context, definition, args.after, info);
 }

@@ -6,6 +6,7 @@ import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { type Attachment, findAttachment, isAttachmentId } from '../uploads/records/attachments.ts';
 import type { Context } from './context.ts';
 import { decodeGlobalId } from './global-ids.ts';
+import { isOpenTo } from './open-collections.ts';
 
 export type Node = StoredDocument | TypedDocument | Attachment;
 
@@ -13,11 +14,12 @@ export type Node = StoredDocument | TypedDocument | Attachment;
 export function one(_: unknown, { id }: { readonly id: string }, context: Context): Node | undefined {
   if (isAttachmentId(id)) return findAttachment(context.reader, id);
   const named = decodeGlobalId(id);
-  if (named === undefined) return undefined;
+  if (named === undefined || !isOpenTo(context, named.collection)) return undefined;
   const document = context.reader.get(named.collection, named.id);
   if (document === undefined || named.view === 'document') return document;
   const definition = context.definitions.get(named.collection);
-  return definition && { definition, document };
+  // The schema may not have the type of a collection with `api: false`.
+  return definition === undefined || definition.api === false ? undefined : { definition, document };
 }
 
 export const many = (_: unknown, { ids }: { readonly ids: readonly string[] }, context: Context) =>

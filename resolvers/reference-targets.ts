@@ -1,7 +1,7 @@
 /** D6. `mustExist`: a reference that a write changes must lead to a document that the writer sees at the commit. */
 
 import type { GuardedWriter } from '../access/guarded-writer.ts';
-import { BadUserInputError } from '../common/errors.ts';
+import { DocumentNotFoundError } from '../common/errors.ts';
 import { memoized } from '../common/memoized.ts';
 import type { CollectionDefinition } from '../definitions/definitions.ts';
 import { queriedPath } from '../definitions/field-comparison.ts';
@@ -43,9 +43,12 @@ export function checkTargetsAtCommit(
       const kept = targetsOf(document, queried);
       const missing = added.find((id) => kept.has(id) && writer.get(to, id) === undefined);
       if (missing === undefined) return;
-      throw new BadUserInputError(
+      // Not BAD_USER_INPUT: an adapter would give up a write that has only overtaken the creation of its target (W7).
+      throw new DocumentNotFoundError(
+        to,
+        missing,
+        `${formatKeypath(path)} must name one that exists and that you may see, so create it first, or name another`,
         argumentOf(path),
-        `${formatKeypath(path)} must name a document of ${JSON.stringify(to)} that exists and that you may see, and ${JSON.stringify(missing)} does not: name another, or create it first`,
       );
     });
   }

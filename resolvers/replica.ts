@@ -1,21 +1,17 @@
 /** Resolvers of the replica's status, as a query and as a subscription. */
-import type { GuardedReader } from '../access/guarded-reader.ts';
-import type { MaybePromise, Steps } from '../replica/environment/turns.ts';
+import { converted, type MaybePromise } from '../replica/environment/turns.ts';
 import type { ReplicaStatus } from '../replica/status.ts';
 import type { Context } from './context.ts';
+import { countedCollections } from './documents.ts';
 import { newestOnly, Source } from './streams.ts';
 
 export const status = (_: unknown, __: unknown, { replica }: Context): ReplicaStatus => replica.status;
 
 /** The number of documents that the principal sees. */
-export const documentCount = (_: unknown, __: unknown, { reader, turns }: Context): MaybePromise<number> =>
-  turns.run(countAll(reader));
-
-function* countAll(reader: GuardedReader): Steps<number> {
-  let count = 0;
-  for (const name of yield* reader.collections()) count += yield* reader.count(name);
-  return count;
-}
+export const documentCount = (_: unknown, __: unknown, context: Context): MaybePromise<number> =>
+  context.turns.run(
+    converted(countedCollections(context), (all) => all.reduce((sum, { documentCount }) => sum + documentCount, 0)),
+  );
 
 /** Null under rules: the number includes documents that the principal may not see. */
 export const unindexedCount = (status: ReplicaStatus, _: unknown, { reader }: Context): number | null =>

@@ -4,8 +4,8 @@ import { limits } from '../common/limits.ts';
 import type { LoggedTransaction } from '../replica/replica.ts';
 import { decodeToken } from '../replica/token.ts';
 import { isSystemCollection } from '../replica/values/collections.ts';
-import { checkCollection } from './arguments.ts';
 import type { Context } from './context.ts';
+import { isOpenTo, openCollection } from './open-collections.ts';
 import { Source } from './streams.ts';
 
 export interface TransactionsArguments {
@@ -17,9 +17,10 @@ export interface TransactionsArguments {
 export async function transactions(
   _: unknown,
   args: TransactionsArguments,
-  { replica }: Context,
+  { replica, definitions, principal }: Context,
 ): Promise<Source<LoggedTransaction>> {
-  const named = args.collections?.map((name, index) => checkCollection(name, `collections.${index}`)) ?? [];
+  const asker = { definitions, principal };
+  const named = args.collections?.map((name, index) => openCollection(asker, name, `collections.${index}`)) ?? [];
   const { after } = args;
   if (after !== undefined && after !== null) {
     decodeToken(after, 'after');
@@ -29,7 +30,8 @@ export async function transactions(
     });
   }
   const wanted = new Set(named);
-  const shows = (collection: string) => (wanted.size > 0 ? wanted.has(collection) : !isSystemCollection(collection));
+  const shows = (collection: string) =>
+    wanted.size > 0 ? wanted.has(collection) : !isSystemCollection(collection) && isOpenTo(asker, collection);
   return new Source(after, ({ next, ended }) => {
     const stream = replica.transactions(undefined, shows, { next, ended });
     return {

@@ -79,7 +79,9 @@ export class Warnings {
     if (this.#isNew(collection)) {
       const stored = atOnce(this.#reader.collections());
       const defined = this.#definitions.collections.map(({ name }) => name);
-      const known = [...new Set([...stored, ...defined])].sort();
+      const known = [...new Set([...stored, ...defined])]
+        .filter((name) => this.#definitions.get(name)?.api !== false)
+        .sort();
       this.#warn(`there is no collection ${collection}${known.length === 0 ? '' : `: there are ${list(known)}`}`);
     }
     return false;

@@ -15,13 +15,14 @@ import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { FilterOfMany } from '../replica/transaction.ts';
 import { checkDocumentCount } from '../replica/transaction.ts';
 import { formatKeypath } from '../replica/values/keypath.ts';
-import { type CheckedDocument, checkCollection, checkDocument } from './arguments.ts';
+import { type CheckedDocument, checkDocument } from './arguments.ts';
 import type { Context } from './context.ts';
 import { type ArgumentOf, DefinedWriter } from './defined-writer.ts';
 import { checkName, hasIn, membersWithNamedIds, namedId, writableId } from './document-names.ts';
 import type { DocumentArguments } from './documents.ts';
 import { checkFilter, checkSelection, type FilterInput, scopeOf } from './filters.ts';
 import { type DocumentName, type DocumentView, encodeGlobalId } from './global-ids.ts';
+import { openCollection } from './open-collections.ts';
 import { checkAttachments, checkOperations, namedAttachments, type UpdateOperationInput } from './update-operations.ts';
 
 export interface DocumentPayload {
@@ -71,7 +72,7 @@ export interface UpsertArguments {
 }
 
 export function upsert(_: unknown, args: UpsertArguments, context: Context): DocumentPayload {
-  const collection = checkCollection(args.collection);
+  const collection = openCollection(context, args.collection);
   const request = upsertOf(context, collection, args.document, 'document', args.strategy);
   return { document: transactionOf(context).request(request) };
 }
@@ -124,7 +125,7 @@ export function* upsertAll<Input>(
 
 export function upsertMany(_: unknown, args: UpsertManyArguments, context: Context): MaybePromise<DocumentsPayload> {
   const { documents: given, strategy } = args;
-  const collection = checkCollection(args.collection);
+  const collection = openCollection(context, args.collection);
   const upserted = upsertAll(given, context, (json, name) => upsertOf(context, collection, json, name, strategy));
   return context.turns.run(converted(upserted, (documents) => ({ documents })));
 }
@@ -146,7 +147,7 @@ export interface UpdateArguments extends DocumentArguments {
 }
 
 export function update(_: unknown, args: UpdateArguments, context: Context): DocumentPayload {
-  const collection = checkCollection(args.collection);
+  const collection = openCollection(context, args.collection);
   const name = checkName(context, collection, args.id);
   const updater = checkUpdate(collection, args.operations, context);
   const document = transactionOf(context).request((writer) => updater(writer)(writableId(writer, name)));
@@ -200,7 +201,7 @@ export interface Selection {
 }
 
 function checkMany(args: ManyArguments, context: Context): Selection {
-  const collection = checkCollection(args.collection);
+  const collection = openCollection(context, args.collection);
   const filter = checkSelection(checkFilter(args.where, 'where', scopeOf(collection, context)), args.all);
   context.warnings?.query({ collection, filter });
   return { collection, filterIn: () => done(filter) };
@@ -244,7 +245,7 @@ export const evictMany = (_: unknown, args: ManyArguments, context: Context): Ma
   takeAwayMany('evict', checkMany(args, context), 'document', context);
 
 const nameIn = (args: DocumentArguments, context: Context): DocumentName =>
-  checkName(context, checkCollection(args.collection), args.id);
+  checkName(context, openCollection(context, args.collection), args.id);
 
 /** @param view the API through which the client knows the document */
 export function takeAway(

@@ -3,6 +3,7 @@ import {
   defaultFieldResolver,
   type GraphQLField,
   type GraphQLFieldResolver,
+  type GraphQLInputField,
   type GraphQLResolveInfo,
   type GraphQLSchema,
   type GraphQLUnionType,
@@ -56,7 +57,8 @@ function prepareUnion(type: GraphQLUnionType): void {
     isTypedDocument(value, context) ? value.definition.type : resolveType?.(value, context, info, union);
 }
 
-export const isCustomField = (field: GraphQLField<unknown, unknown>): boolean => field.extensions[customMark] === true;
+export const isCustomField = ({ extensions }: GraphQLField<unknown, unknown> | GraphQLInputField): boolean =>
+  extensions[customMark] === true;
 
 /** What a custom resolver gets for a document, or for an event of a live query. */
 function own(source: unknown, context: Context, info: GraphQLResolveInfo): unknown {

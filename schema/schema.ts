@@ -7,10 +7,12 @@ import type { IssueToken } from '../definitions/extension.ts';
 import { extensionTools } from '../resolvers/typed/extension-tools.ts';
 import { type Builder, createBuilder } from './builder/builder.ts';
 import { builtInView, collectionsView, runExtension } from './builder/views.ts';
+import { addClientMutationIds } from './client-mutation-ids.ts';
 import { addCollection } from './collections/collection.ts';
 import { SharedTypes } from './collections/shared-types.ts';
 import { prepareCustomFields } from './extension.ts';
 import { paceLists } from './paced-lists.ts';
+import { withoutPrivateCollections } from './private-collections.ts';
 import { profileFields } from './profiled-fields.ts';
 import { addAggregates } from './types/aggregate.ts';
 import { addAttachment } from './types/attachment.ts';
@@ -36,15 +38,18 @@ const withoutServer: IssueToken = () => Promise.reject(new Error('issueToken nee
 
 /** @throws {DefinitionError} a custom resolver does not fit the schema */
 export function buildSchema(definitions: Definitions, issueToken = withoutServer): GraphQLSchema {
-  const { collections, extend } = definitions;
-  const schema =
-    extend === undefined
-      ? generatedSchema(definitions, new ApiNames(collections, []))
-      : extendedBy(extend, definitions, issueToken);
+  const { extend } = definitions;
+  const schema = extend === undefined ? withoutExtension(definitions) : extendedBy(extend, definitions, issueToken);
   schema.description = description;
+  addClientMutationIds(schema);
   profileFields(schema);
   paceLists(schema);
   return schema;
+}
+
+function withoutExtension(definitions: Definitions): GraphQLSchema {
+  const names = new ApiNames(definitions.collections, []);
+  return withoutPrivateCollections(generatedSchema(definitions, names), definitions.collections, names);
 }
 
 function extendedBy(extend: Extension, definitions: Definitions, issueToken: IssueToken): GraphQLSchema {
@@ -56,7 +61,7 @@ function extendedBy(extend: Extension, definitions: Definitions, issueToken: Iss
     own.addRootFields();
     const schema = schemaOf(builder, names);
     prepareCustomFields(schema, generatedSchema(definitions, names));
-    return schema;
+    return withoutPrivateCollections(schema, definitions.collections, names);
   } catch (cause) {
     throw new DefinitionError(`extend: ${cause instanceof Error ? cause.message : String(cause)}`, { cause });
   }

@@ -86,7 +86,16 @@ export function createApi(parts: ApiParts): Router {
       logger,
       uploaded: (request, principal, outcome) => audit?.upload({ principal, address: addressOf(request) }, outcome),
     }),
-    restHandler: restHandler({ execution, definitions, isSchemaPublic, isTrustedOnly, logger, budget, costs }),
+    restHandler: restHandler({
+      execution,
+      definitions,
+      isSchemaPublic,
+      isTrustedOnly,
+      isOpen: identity.isOpen,
+      logger,
+      budget,
+      costs,
+    }),
     beginUploads,
     isReady: () => attachments.isReady,
   });

@@ -81,7 +81,11 @@ async function watch(collection: string, { where, order = '_id', descending, fir
     },
   });
   const orderBy = [{ path: order, direction: descending ? 'DESC' : 'ASC' }];
-  const events = client.iterate<LiveEvent>({ query: liveQuery, variables: { collection, where, orderBy, first } });
+  const events = client.iterate<LiveEvent>({
+    query: liveQuery,
+    variables: { collection, where, orderBy, first },
+    extensions: { asAdmin: true },
+  });
   stopped.addEventListener('abort', () => void events.return?.());
   for await (const { data, errors } of events) {
     if (errors !== undefined) throw new Error(errors.map(({ message }) => message).join('\n'));

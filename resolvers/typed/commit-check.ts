@@ -25,8 +25,7 @@ export function commitCheck(definitions: Definitions, principal: Principal): Com
       const document = typeof id === 'string' ? reader.get(name, id) : undefined;
       return document && resolverDocument({ definition: other, document });
     };
-    const change = { before: own(before), after: own(after), principal, get };
-    const refusal = definition.beforeCommit(change);
+    const refusal = definition.beforeCommit({ before: own(before), after: own(after), principal, get });
     if (refusal !== undefined) throw errorFor(refusal, definition);
   };
 }

@@ -9,7 +9,7 @@ import { addListChanges, addLiveDocument, addLiveList } from '../types/live-even
 import { addConnection } from '../types/page.ts';
 import { addTypedAggregates } from './aggregates.ts';
 import { addFieldEnum, addTypedDocument } from './document.ts';
-import { addFilter, addOrder } from './inputs.ts';
+import { addFilter, addOrder, documentInput } from './inputs.ts';
 import { addMutations } from './mutations.ts';
 import { queryArguments } from './references.ts';
 import type { SharedTypes } from './shared-types.ts';
@@ -29,6 +29,10 @@ export function addCollection(
   addFilter(builder, definition, types);
   addOrder(builder, definition, types);
   addConnection(builder, own.shown, `${type}Edge`, own.connection);
+  if (definition.api === false) {
+    documentInput(builder, definition, types);
+    return;
+  }
 
   builder.queryFields((t) => ({
     [singular]: t.field({

@@ -9,6 +9,7 @@ import type { CollectionDefinition, FieldDefinition } from '../../definitions/de
 import { idField, nestedType, shownNames } from '../../definitions/names.ts';
 import { hasItems } from '../../definitions/values.ts';
 import { type MemberChange, takesChange } from '../../resolvers/member-operations.ts';
+import { isServerSet } from '../../definitions/server-fields.ts';
 import { filterDescriptions } from '../builder/arguments.ts';
 import type { Builder, InputFields } from '../builder/builder.ts';
 import { fieldDescription } from './field-descriptions.ts';
@@ -86,6 +87,7 @@ function valueType(
   nested: string,
   types: SharedTypes,
 ): InputField['type'] | undefined {
+  if (isServerSet(field)) return undefined;
   switch (field.kind) {
     case 'enumeration':
       return () => types.enumeration(field);

@@ -18,7 +18,7 @@ import { Warnings } from '../../resolvers/warnings.ts';
 import type { Attachments } from '../../uploads/records/attachments.ts';
 import { publicError } from '../operation/graphql-errors.ts';
 import type { Operation } from '../operation/operation-cache.ts';
-import type { OperationRequest } from '../operation/request.ts';
+import { actsAsAdmin, type OperationRequest } from '../operation/request.ts';
 import type { Result } from '../operation/result.ts';
 import type { Spending } from './spending.ts';
 
@@ -41,7 +41,7 @@ export interface RunnerOptions {
 /** The parts of a request that an execution needs: an open subscription keeps only these. */
 type RunRequest = Pick<
   OperationRequest,
-  'operationName' | 'principal' | 'variables' | 'client' | 'touched' | 'profile'
+  'operationName' | 'principal' | 'extensions' | 'variables' | 'client' | 'touched' | 'profile'
 >;
 
 /** An operation that selects only the schema needs no more of a context. */
@@ -67,9 +67,10 @@ export class Runner {
   }
 
   contextOf(request: RunRequest, reader: DocumentReader, transaction?: Requests): Context {
-    const { principal, touched } = request;
+    const { touched } = request;
     const { replica, definitions, attachments, rightsOf, warns } = this.#options;
-    const rights = rightsOf(principal);
+    const rights = rightsOf(request.principal);
+    const principal = actsAsAdmin(request, rights) ? { ...request.principal, isAdmin: true } : request.principal;
     const shown = new (transaction ? TransactionReader : GuardedReader)(reader, rights, principal.subject);
     return {
       principal,

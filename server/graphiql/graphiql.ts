@@ -25,7 +25,9 @@ const brotliQuality = 5;
 /** The tabs of a first visit. The first one has no variables, as GraphiQL opens it without them. */
 export function examplesFor(schema: GraphQLSchema, { collections }: Definitions): readonly Example[] {
   const isValid = ({ query }: Example): boolean => validate(schema, parse(query)).length === 0;
-  const first = sampleExamples.every(isValid) ? sampleExamples : ownExamples(collections);
+  const first = sampleExamples.every(isValid)
+    ? sampleExamples
+    : ownExamples(collections.filter(({ api }) => api !== false));
   // A user's name may have taken the place of a built-in one.
   return [...first, ...commonExamples].filter(isValid);
 }

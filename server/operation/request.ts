@@ -1,5 +1,6 @@
 /** A GraphQL operation as requested, and as prepared for execution. */
 import type { Principal } from '../../access/principal.ts';
+import type { Rights } from '../../access/rights.ts';
 import type { Profile } from '../../resolvers/profile.ts';
 import type { Operation } from './operation-cache.ts';
 import type { TouchedDocuments } from './touched-documents.ts';
@@ -28,6 +29,13 @@ export interface OperationRequest {
   /** Set while the operation runs. */
   readonly profile?: Profile | undefined;
 }
+
+/**
+ * An open server knows no admin, yet its commands must import the fields that the server sets, and reach collections
+ * with `api: false`. They ask for that with `extensions.asAdmin`, which gives nothing to those whom rules limit.
+ */
+export const actsAsAdmin = ({ extensions }: Pick<OperationRequest, 'extensions'>, rights: Rights): boolean =>
+  rights.isUnlimited && extensions?.asAdmin === true;
 
 /** An idempotency key that may be for several operations: those of a batch. */
 export interface KeyInHeader {

@@ -1,8 +1,10 @@
 /** The table of the endpoints of the API without GraphQL. */
 import { z } from 'zod';
+import type { Principal } from '../../access/principal.ts';
 import { BadUserInputError, ForbiddenError } from '../../common/errors.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { keepDigits } from '../../replica/values/json-text.ts';
+import { checkOpenTo } from '../../resolvers/open-collections.ts';
 import type { Endpoints, GetEndpoint, PostEndpoint } from './endpoint.ts';
 import { fieldsAnswer } from './fields.ts';
 import { errorOfCommand, findQuery, mutationOf } from './operations.ts';
@@ -54,13 +56,19 @@ export interface EndpointOptions {
   readonly isSchemaPublic: boolean;
   /** Whether only the admin may send operations other than trusted documents. */
   readonly isTrustedOnly: boolean;
+  /** Whether nobody has to sign in, so that commands have no secret to send. */
+  readonly isOpen: boolean;
 }
 
-export function endpointsOf({ definitions, isSchemaPublic, isTrustedOnly }: EndpointOptions): Endpoints {
+export function endpointsOf({ definitions, isSchemaPublic, isTrustedOnly, isOpen }: EndpointOptions): Endpoints {
+  const checkShown = (collection: string, principal: Principal) => {
+    if (!isOpen) checkOpenTo({ definitions, principal }, collection, 'collection');
+  };
   const fields: GetEndpoint = {
     summary: 'The names and kinds of the fields of a collection.',
     mediaType: 'application/json',
     read(collection, principal) {
+      checkShown(collection, principal);
       const access = { seesSchema: isSchemaPublic || principal.isAdmin, isTrustedOnly };
       return { json: fieldsAnswer(definitions.get(collection), principal, access) };
     },
@@ -68,8 +76,9 @@ export function endpointsOf({ definitions, isSchemaPublic, isTrustedOnly }: Endp
   const schema: GetEndpoint = {
     summary: 'The JSON schema of a collection for RxDB.',
     mediaType: 'application/json',
-    read(collection, { isAdmin }) {
-      if (isSchemaPublic || isAdmin) return { json: rxdbSchema(collection, definitions.get(collection)) };
+    read(collection, principal) {
+      checkShown(collection, principal);
+      if (isSchemaPublic || principal.isAdmin) return { json: rxdbSchema(collection, definitions.get(collection)) };
       throw new ForbiddenError('schemas are for the admin only: send ADMIN_SECRET, or set INTROSPECTION=everyone');
     },
   };

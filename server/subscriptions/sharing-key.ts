@@ -12,7 +12,7 @@ import { canonicalJson } from '../../replica/values/canonical-json.ts';
 import { isTokenAsked } from '../operation/causality.ts';
 import { fragmentsOf } from '../operation/fragments.ts';
 import type { Operation } from '../operation/operation-cache.ts';
-import type { OperationRequest } from '../operation/request.ts';
+import { actsAsAdmin, type OperationRequest } from '../operation/request.ts';
 
 /**
  * Matches queries that may ask for the URL of an attachment, which is signed for one principal. If the word has another
@@ -32,7 +32,14 @@ export function sharingKey(operation: Operation, request: OperationRequest, righ
   const shared: Record<string, unknown> = { ...variables };
   const token = tokenVariableOf(operation).name;
   if (token !== undefined) delete shared[token];
-  return canonicalJson([readers, isTokenAsked(request), operationName ?? null, shared, query]);
+  return canonicalJson([
+    readers,
+    actsAsAdmin(request, rights),
+    isTokenAsked(request),
+    operationName ?? null,
+    shared,
+    query,
+  ]);
 }
 
 /** The variable that is used only as the root field's `after`. */

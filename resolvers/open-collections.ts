@@ -1,0 +1,28 @@
+/** D8. The generic API reaches a collection with `api: false` only for the admin. */
+import type { Principal } from '../access/principal.ts';
+import { ForbiddenError } from '../common/errors.ts';
+import type { Definitions } from '../definitions/definitions.ts';
+import { checkCollection } from './arguments.ts';
+
+export interface Asker {
+  readonly definitions: Definitions;
+  readonly principal: Principal;
+}
+
+export const isOpenTo = ({ definitions, principal }: Asker, collection: string): boolean =>
+  principal.isAdmin || definitions.get(collection)?.api !== false;
+
+/** @throws {ForbiddenError} */
+export function checkOpenTo(asker: Asker, collection: string, argument: string): void {
+  if (isOpenTo(asker, collection)) return;
+  throw new ForbiddenError(
+    `${JSON.stringify(collection)} has api: false, so only the admin and custom resolvers reach it: use one of these`,
+    { argument },
+  );
+}
+
+/** Checks the argument that names a collection. @throws {BadUserInputError} @throws {ForbiddenError} */
+export function openCollection(asker: Asker, name: string, argument = 'collection'): string {
+  checkOpenTo(asker, name, argument);
+  return checkCollection(name, argument);
+}

@@ -1,0 +1,52 @@
+/** Gives each generated mutation with a payload the argument `clientMutationId`, which the payload repeats. */
+import {
+  type GraphQLField,
+  type GraphQLObjectType,
+  type GraphQLSchema,
+  GraphQLString,
+  getNullableType,
+  isObjectType,
+} from 'graphql';
+import { isCustomField } from './extension.ts';
+
+const name = 'clientMutationId';
+
+/** Each call of a resolver makes a payload of its own. */
+const idsByPayload = new WeakMap<object, string>();
+
+const common = { name, type: GraphQLString, deprecationReason: undefined, extensions: {}, astNode: undefined };
+
+/** A collection or a custom resolver that has taken the name keeps it. */
+export function addClientMutationIds(schema: GraphQLSchema): void {
+  for (const field of Object.values(schema.getMutationType()?.getFields() ?? {})) {
+    const payload = getNullableType(field.type);
+    if (isCustomField(field) || !isObjectType(payload) || !payload.name.endsWith('Payload')) continue;
+    if (field.args.some((argument) => argument.name === name)) continue;
+    addArgument(field);
+    addField(payload);
+  }
+}
+
+function addArgument(field: GraphQLField<unknown, unknown>): void {
+  const { args, resolve } = field;
+  field.args = [...args, { ...common, description: 'Any text, which the payload repeats.', defaultValue: undefined }];
+  field.resolve = (source, given, context, info) => {
+    const payload: unknown = resolve?.(source, given, context, info);
+    const id: unknown = given[name];
+    if (typeof id !== 'string') return payload;
+    const noted = (made: unknown) => {
+      idsByPayload.set(Object(made), id);
+      return made;
+    };
+    return payload instanceof Promise ? payload.then(noted) : noted(payload);
+  };
+}
+
+function addField(payload: GraphQLObjectType): void {
+  payload.getFields()[name] ??= {
+    ...common,
+    description: 'The `clientMutationId` that the mutation was given.',
+    args: [],
+    resolve: (parent: object) => idsByPayload.get(parent) ?? null,
+  };
+}
