@@ -51,6 +51,16 @@ interface Change<Fields> {
   readonly before: Unnamed<Fields> | undefined;
   /** Undefined if the mutation removes the document. */
   readonly after: Unnamed<Fields> | undefined;
+  /** Who sent the mutation, also for what its resolvers write with `asAdmin`. */
+  readonly principal: OperationContext['principal'];
+  /**
+   * Reads any document as the mutation leaves it, whatever the rules say. Undefined if there is none. For the types of
+   * its fields, name the collection's definition: `get<typeof projects>('projects', after.project)`.
+   */
+  readonly get: <Source extends Sources[string] = { readonly type: string; readonly fields: Record<string, unknown> }>(
+    collection: string,
+    id: string | null | undefined,
+  ) => Unnamed<Source['fields']> | undefined;
 }
 
 /** Why a change is refused, as clients get it. */

@@ -12,8 +12,8 @@ import { hasLimitedFields, overfullField } from '../definitions/index-entries.ts
 import { defaultsFor, fieldLost } from '../definitions/required.ts';
 import { isServerPath } from '../definitions/server-fields.ts';
 import { membersLeftOut, withListsAsSets } from '../definitions/sets.ts';
-import { setPaths } from '../definitions/values.ts';
 import { checkDefinedOperations, checkDefinedValue } from '../definitions/strict.ts';
+import { setPaths } from '../definitions/values.ts';
 import type { UpdateOperation, WriteStrategy } from '../replica/crdt/writes.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, type Path } from '../replica/values/keypath.ts';
@@ -120,9 +120,8 @@ export class DefinedWriter {
     argumentOf: ArgumentOf,
     defaults: ValueObject | undefined,
   ): void {
-    if (definition.required === undefined) return;
-    // The server gives a user's document its own fields.
-    const required = definition.required.filter((path) => this.#writer.isUnlimited || !isServerPath(definition, path));
+    const { required } = definition;
+    if (required === undefined) return;
     const lost = fieldLost({ required, defaults }, before, after);
     if (lost === undefined) return;
     const remedy = isServerPath(definition, lost)
