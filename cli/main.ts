@@ -16,6 +16,7 @@ const commands: Readonly<Record<string, readonly [summary: string, load: () => P
   import: ['upsert the documents of a file', () => import('./commands/import.ts')],
   export: ['write collections to files', () => import('./commands/export.ts')],
   update: ['update or remove any number of documents', () => import('./commands/update.ts')],
+  sinks: ['show and steer the delivery of events', () => import('./commands/sinks.ts')],
   backup: ['copy a site with its attachments while it runs', () => import('./commands/backup.ts')],
   restore: ['restore a backup', () => import('./commands/restore.ts')],
   check: ['compare new definitions with a running server', () => import('./commands/check.ts')],

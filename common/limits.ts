@@ -630,16 +630,14 @@ export const limits = {
     /** What is read of a receiver's answer, and what is kept of it or of an error's message. */
     answerBytes: 64 * kibibyte,
     problemCharacters: 500,
-    /** Of one sink. More than these are an outage, not bad events, so the sink waits. */
+    /** O8. Of one sink. More than these are an outage, not bad events, so the sink waits. */
     deadLetters: 1_000,
-    /** Writes of handlers, each caused by the one before. A longer chain is a loop. */
+    /** O32. Writes of handlers, each caused by the one before. A longer chain is a loop. */
     chain: 8,
     /** The events of one page of a feed, and the open streams of one replica and of one client there. */
     feedEvents: 1_000,
     feedStreams: 1_000,
     feedStreamsOfClient: 16,
-    /** How long a start waits for the registration of new sinks. Former versions may keep the site from taking it. */
-    declareMilliseconds: 5_000,
   },
 
   // Commands that are clients of a server

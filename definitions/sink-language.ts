@@ -84,7 +84,8 @@ interface Endpoint {
 export interface SinkSource<Collections extends Sources = Sources> {
   readonly kind: 'sink' | 'webhook' | 'feed';
   readonly options: unknown;
-  readonly [collectionsOf]?: Collections;
+  /** A method, so that a sink that was made without these types fits, too. */
+  [collectionsOf]?(collections: Collections): void;
 }
 
 /** Calls a function of yours with each event, at one replica. */

@@ -17,6 +17,9 @@ import { Router } from './http/router.ts';
 import type { AuditLog } from './operation/audit-log.ts';
 import type { PersistedDocuments } from './operation/persisted-documents.ts';
 import { restHandler } from './rest/rest.ts';
+import { commandsHandler } from './sinks/commands.ts';
+import { Feed } from './sinks/feed.ts';
+import type { Sinks } from './sinks/sinks.ts';
 import { createMetrics } from './telemetry/metrics.ts';
 import { ByteBudget } from './traffic/byte-budget.ts';
 import { clientOf } from './traffic/clients.ts';
@@ -27,16 +30,23 @@ export interface ApiParts extends AttachmentParts {
   readonly audit: AuditLog | undefined;
   readonly attachments: AttachmentService;
   readonly collector: Collector;
+  readonly sinks: Sinks;
   readonly rightsOf: (principal: Principal) => Rights;
 }
 
 export function createApi(parts: ApiParts): Router {
-  const { configuration, definitions, system, schema, documents, identity, audit, attachments, rightsOf } = parts;
+  const { configuration, definitions, system, schema, documents, identity, audit, attachments, rightsOf, sinks } =
+    parts;
   const { replica, usage } = parts.store;
-  const { elapsed, processorTime, logger } = system;
+  const { elapsed, processorTime, logger, timers } = system;
   const { isSchemaPublic, maximumUploadBytes, trustedDocumentsOnly: isTrustedOnly } = configuration;
   const policy = policyOf(configuration);
-  const metrics = createMetrics(replica, () => attachments.counters, parts.collector.counters);
+  const metrics = createMetrics(
+    replica,
+    () => attachments.counters,
+    parts.collector.counters,
+    () => sinks.statuses(),
+  );
   const { costs, time, uploads } = clientBudgets(configuration, usage, system, metrics.limited);
   const budget = system.budget ?? new ByteBudget(limits.inFlightBytes);
   const addressOf = (request: IncomingMessage) => clientAddress(request, policy);
@@ -52,6 +62,7 @@ export function createApi(parts: ApiParts): Router {
     attachments,
     logger,
     observer: metrics,
+    checkWritable: () => sinks.checkRegistered(),
     audit,
     spending: new Spending({ budget: costs, time, elapsed, processorTime }),
     isSchemaPublic,
@@ -96,6 +107,8 @@ export function createApi(parts: ApiParts): Router {
       budget,
       costs,
     }),
+    feed: new Feed({ sinks, replica, definitions, identity, rightsOf, costs, timers, logger }),
+    sinksHandler: commandsHandler(sinks, replica.turns, logger),
     beginUploads,
     isReady: () => attachments.isReady,
   });

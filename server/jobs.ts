@@ -2,8 +2,10 @@
 import type { ApiParts } from './api.ts';
 import { Jobs } from './jobs/jobs.ts';
 import { JobAccess } from './jobs/tools.ts';
+import { type Endpoints, Sinks } from './sinks/sinks.ts';
 
-export function openJobs({ store, system, schema, definitions, attachments, rightsOf }: ApiParts) {
+export function openJobs(parts: Omit<ApiParts, 'sinks'>, endpoints: Endpoints) {
+  const { store, system, schema, definitions, attachments, rightsOf } = parts;
   const { replica, leases } = store;
   const { timers, logger, random } = system;
   const isAble = () => {
@@ -11,13 +13,16 @@ export function openJobs({ store, system, schema, definitions, attachments, righ
     return connected && problem === undefined;
   };
   const jobs = new Jobs({ leases, token: Buffer.from(random(16)).toString('hex'), isAble, timers, logger });
+  const base = { replica, definitions, logger, rightsOf };
   const { turns } = replica;
-  const base = { schema, replica, definitions, attachments, logger, rightsOf, turns };
-  const access = new JobAccess({ ...base, isSchemaPublic: false, warns: false });
+  const access = new JobAccess({ ...base, schema, attachments, turns, isSchemaPublic: false, warns: false });
+  const sinks = new Sinks({ ...base, timers, random, jobs, access, endpoints });
   return {
-    access,
+    sinks,
     /** Call it once the replica is ready. */
-    start(): void {},
+    async start(): Promise<void> {
+      await sinks.start();
+    },
     close: () => jobs.close(),
   };
 }

@@ -7,6 +7,7 @@ import type { Turns } from '../replica/environment/turns.ts';
 import type { FormatRange } from '../replica/log/formats.ts';
 import type { ReplicaTiming } from '../replica/options.ts';
 import { random, timers } from '../replica/store/machine.ts';
+import type { Environment } from './config/kinds.ts';
 import { readableLine } from './telemetry/log-lines.ts';
 import type { ByteBudget } from './traffic/byte-budget.ts';
 import type { Pace } from './traffic/least-rate.ts';
@@ -21,6 +22,8 @@ export interface System {
   /** V8's limit of the heap, in bytes: `--max-old-space-size`, or what Node derives from the machine's memory. */
   readonly heapBytes: number;
   readonly logger: Logger;
+  /** The variables that definitions name, such as the URLs of webhooks. */
+  readonly environment?: Environment;
   /** Overrides the scheduler of the process; tests hold work back. */
   readonly turns?: Turns;
   /** Overrides the replica's time-outs; tests shorten a day to seconds. */
@@ -65,6 +68,7 @@ export function openSystem(logLevel: LevelWithSilent): System & { readonly logge
     elapsed: () => performance.now(),
     processorTime,
     heapBytes,
+    environment: process.env,
     logger: pino({ level: logLevel, base: null, serializers }, openLog()),
   };
 }

@@ -4,6 +4,7 @@ import { everyRight, rightsByRules } from '../access/rules.ts';
 import { StoreUnavailableError } from '../common/errors.ts';
 import type { Definitions } from '../definitions/definitions.ts';
 import { ruleWarnings } from '../definitions/rule-warnings.ts';
+import { orderedFormat } from '../replica/log/formats.ts';
 import type { Replica } from '../replica/replica.ts';
 import { type Closers, openParts } from '../replica/store/closers.ts';
 import { recentDocumentBytesIn } from '../replica/store/machine.ts';
@@ -21,6 +22,7 @@ import { tokenIssuer } from './identity/issue-token.ts';
 import { openJobs } from './jobs.ts';
 import { AuditLog } from './operation/audit-log.ts';
 import { PersistedDocuments } from './operation/persisted-documents.ts';
+import { readEndpoints } from './sinks/sinks.ts';
 import { reportMisfits } from './stored-values.ts';
 import type { System } from './system.ts';
 import { openAuditFile } from './telemetry/audit-file.ts';
@@ -43,6 +45,7 @@ export const openTideline = (
 
 async function open(configuration: Configuration, definitions: Definitions, system: System, closers: Closers) {
   const { timers, elapsed, logger } = system;
+  const endpoints = readEndpoints(definitions, system.environment ?? {});
   const schema = buildSchema(definitions, tokenIssuer(configuration.identity, timers.now));
   for (const warning of ruleWarnings(definitions)) logger.warn({}, warning);
   const trusted = await readTrustedDocuments(configuration.trustedDocumentFiles, schema);
@@ -55,10 +58,10 @@ async function open(configuration: Configuration, definitions: Definitions, syst
   const openRights = everyRight(definitions);
   const rightsOf = identity.isOpen ? () => openRights : rightsByRules(definitions);
   const parts = { ...base, schema, documents, audit, rightsOf, ...(await openAttachments(base, closers)) };
-  const jobs = openJobs(parts);
+  const jobs = openJobs(parts, endpoints);
   closers.push(() => jobs.close());
   const ready = startOnceReady(parts, jobs.start, closers);
-  const http = createApi(parts);
+  const http = createApi({ ...parts, sinks: jobs.sinks });
   closers.push(() => http.close());
   const handler: Tideline['handler'] = (request, response) => http.answer(request, response);
   const upgrade: Tideline['upgrade'] = (request, socket, head) => http.upgrade(request, socket, head);
@@ -75,7 +78,7 @@ function openAuditLog(path: string | undefined, { logger, timers }: System, clos
 /** Opens a store that refuses writes while the heap is nearly full. */
 async function openWatchedStore(
   { dataFolder, redisUrl, namespace, replicaName }: Configuration,
-  { indexes }: Definitions,
+  { indexes, sinks = [] }: Definitions,
   { timers, random, heapBytes, logger, turns, timing, reads }: System,
   closers: Closers,
 ): Promise<Store> {
@@ -95,13 +98,18 @@ async function openWatchedStore(
     turns,
     timing,
     reads,
+    ...(sinks.length > 0 && { wantedFormat: orderedFormat }),
   });
   closers.push(store.close);
   return store;
 }
 
 /** Starts the parts that read the replica. Rejects if the server will never be ready. */
-function startOnceReady(parts: ApiParts, startJobs: () => void, closers: Closers): Promise<void> {
+function startOnceReady(
+  parts: Omit<ApiParts, 'sinks'>,
+  startJobs: () => Promise<void>,
+  closers: Closers,
+): Promise<void> {
   const { definitions, identity, attachments, collector } = parts;
   const { replica } = parts.store;
   const { logger } = parts.system;
@@ -113,9 +121,10 @@ function startOnceReady(parts: ApiParts, startJobs: () => void, closers: Closers
     // A replica that is closed during its start never becomes ready, and does not report it in any other way.
     if (isClosing) throw new StoreUnavailableError('this replica is stopping');
     if (!identity.isOpen) watchEndedSessions(replica, identity);
+    await startJobs();
+    if (isClosing) throw new StoreUnavailableError('this replica is stopping');
     await attachments.start();
     collector.start();
-    startJobs();
     reportMisfits(replica, definitions, logger, () => isClosing).catch((err: unknown) => {
       logger.error({ err }, 'stored documents could not be checked against their definitions');
     });

@@ -24,7 +24,10 @@ it('docs/guide/command-line.md lists exactly the commands of tideline', () => {
 });
 
 it('docs/guide/monitoring.md lists exactly the metrics of the server', () => {
-  const measured = allMatches(read('server/telemetry/metrics.ts'), /'(tideline_\w+)'/g);
+  const measured = allMatches(
+    read('server/telemetry/metrics.ts') + read('server/telemetry/sink-metrics.ts'),
+    /'(tideline_\w+)'/g,
+  );
   expect(measured).toContain('tideline_ready');
   expect(allMatches(read('docs/guide/monitoring.md'), /`(tideline_\w+)`/g)).toEqual(measured);
 });

@@ -82,12 +82,17 @@ export class Server {
    * @throws {UnusableServerError}
    */
   get(path: string): Promise<Response> {
+    return this.request(path, 'GET');
+  }
+
+  /** Like `get`. The request may be sent more than once. */
+  request(path: string, method: 'GET' | 'POST'): Promise<Response> {
     const { url } = this.#options;
     return this.#patiently(async () => {
       const late = new AbortController();
       const onLate = () => late.abort(new DOMException('no answer', 'TimeoutError'));
       const timer = setTimeout(onLate, limits.clientRequestMilliseconds);
-      const response = await fetch(new URL(path, url), { headers: this.#authorization, signal: late.signal })
+      const response = await fetch(new URL(path, url), { method, headers: this.#authorization, signal: late.signal })
         .catch((error: unknown) => Promise.reject(awayOrUnusable(url, error)))
         .finally(() => clearTimeout(timer));
       if (!temporaryStatuses.has(response.status)) return response;
@@ -206,7 +211,7 @@ function awayOrUnusable(url: string, error: unknown): Error {
   return new UnreachableError(`it cannot be reached (${String(cause.code)})`);
 }
 
-function firstRefusal(errors: unknown): RefusedError | undefined {
+export function firstRefusal(errors: unknown): RefusedError | undefined {
   if (!Array.isArray(errors) || errors.length === 0) return undefined;
   const error: unknown = errors[0];
   const { message, extensions } = isRecord(error) ? error : {};

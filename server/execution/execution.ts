@@ -37,6 +37,8 @@ export interface ExecutionOptions extends RunnerOptions, ExplainerOptions {
   readonly documents: PersistedDocuments;
   readonly observer: ExecutionObserver;
   readonly audit?: AuditLog | undefined;
+  /** Throws while the server takes no mutations, although its replica does. */
+  readonly checkWritable?: () => void;
 }
 
 export class Execution {
@@ -169,6 +171,7 @@ export class Execution {
     if (isMutation && !request.mayWrite) {
       throw requestError('a mutation must be sent by POST, not by GET', 'METHOD_NOT_ALLOWED');
     }
+    if (isMutation) this.#options.checkWritable?.();
     this.#options.spending?.admit(operation, request);
     const work = () => (isMutation ? this.#mutations.run(operation, request) : this.#query(operation, request));
     const tokens = operation.isIntrospection ? [] : tokensOf(request);

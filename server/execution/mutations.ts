@@ -76,10 +76,13 @@ export class Mutations {
     warnings: Warnings | undefined,
   ): Promise<Result> {
     const { replica, definitions } = this.#options;
-    return replica.commit(transaction, authorOf(request.principal), commitCheck(definitions, request.principal)).then(
-      (committed) => this.#answer(committed, first, operation, request, warnings),
-      (error: unknown) => this.#undone(error),
-    );
+    const { principal } = request;
+    return replica
+      .commit(transaction, authorOf(principal), commitCheck(definitions, principal), principal.subject)
+      .then(
+        (committed) => this.#answer(committed, first, operation, request, warnings),
+        (error: unknown) => this.#undone(error),
+      );
   }
 
   #answer(

@@ -16,7 +16,7 @@ import { Subscription } from '../subscriptions/subscription.ts';
 import type { SocketBuffer, SocketBuffers } from '../traffic/socket-buffers.ts';
 import { takenBytes } from '../traffic/taken-bytes.ts';
 
-const ping = ':\n\n';
+export const ping = ':\n\n';
 const complete = 'event: complete\ndata:\n\n';
 
 class EventStreamOutlet implements Outlet {
@@ -45,7 +45,7 @@ class EventStreamOutlet implements Outlet {
 
   write(_id: string, payload: Payload): void {
     if (!isOpen(this.#response)) return;
-    if (!this.#response.headersSent) begin(this.#response);
+    if (!this.#response.headersSent) beginEventStream(this.#response);
     const { bytes, shared } = payload.serverSentEvent;
     this.#response.write(bytes, shared && this.#buffer.share(shared));
     this.#buffer.written();
@@ -54,7 +54,7 @@ class EventStreamOutlet implements Outlet {
   end(id: string, error: GraphQLError | undefined): void {
     if (error !== undefined) this.write(id, new Payload({ errors: [error] }));
     if (!isOpen(this.#response)) return;
-    if (!this.#response.headersSent) begin(this.#response);
+    if (!this.#response.headersSent) beginEventStream(this.#response);
     this.#response.end(complete);
   }
 
@@ -65,7 +65,7 @@ class EventStreamOutlet implements Outlet {
 
 const isOpen = ({ destroyed, writableEnded }: ServerResponse): boolean => !destroyed && !writableEnded;
 
-function begin(response: ServerResponse): void {
+export function beginEventStream(response: ServerResponse): void {
   // X-Accel-Buffering stops proxies from buffering events.
   response.writeHead(200, { 'Content-Type': 'text/event-stream', Connection: 'keep-alive', 'X-Accel-Buffering': 'no' });
   response.flushHeaders();
@@ -94,7 +94,7 @@ export async function streamEvents(
   response.once('close', () => subscription.leave());
   response.on('drain', () => connection.drained());
   if (!isOpen(response)) return undefined;
-  if (!response.headersSent) begin(response);
+  if (!response.headersSent) beginEventStream(response);
   response.write(ping);
   const pings = setInterval(() => {
     if (response.writableLength === 0) response.write(ping);

@@ -26,7 +26,8 @@ export const isDevelopment = ({ loopback, publicUrl }: Pick<AccessPolicy, 'loopb
   loopback && publicUrl === undefined;
 
 const safeMethods: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD', 'OPTIONS']);
-const exposedHeaders = 'Causality-Token, Content-Disposition, Content-Range, ETag, Retry-After, WWW-Authenticate';
+const exposedHeaders =
+  'Causality-Token, Content-Disposition, Content-Range, ETag, Event-Cursor, Retry-After, WWW-Authenticate';
 const preflightSeconds = 7_200;
 
 /** 127.0.0.0/8 mapped to IPv6, as URL formats it. */

@@ -39,7 +39,7 @@ import { type Handlers, hasPath, type IdentifiedRoute, matches, notFound, type R
 
 export interface RouterOptions
   extends Omit<GraphQLHandlerOptions, 'socketBuffers'>,
-    Pick<Handlers, 'attachmentsHandler' | 'restHandler' | 'metrics' | 'maximumUploadBytes'> {
+    Pick<Handlers, 'attachmentsHandler' | 'restHandler' | 'feed' | 'sinksHandler' | 'metrics' | 'maximumUploadBytes'> {
   readonly policy: AccessPolicy;
   readonly schema: GraphQLSchema;
   readonly definitions: Definitions;
@@ -82,6 +82,7 @@ export class Router {
       graphql: this.#graphql,
       graphiql: (request, response) => this.#showPage(request, response),
       webSockets: this.#webSockets,
+      socketBuffers,
       health: () => healthOf(options.replica.status, options.isReady() && !this.#isClosing, this.#isClosing),
     });
     this.#notFound = notFound(this.#routes);
@@ -94,6 +95,7 @@ export class Router {
     this.#isClosing = true;
     await this.#webSockets.close();
     this.#graphql.cutStreams();
+    this.#options.feed.cutStreams();
     const rest = settleMilliseconds - (this.#options.elapsed() - begun);
     await this.#leastRate.close(Math.max(rest, goodbyeMilliseconds));
   }

@@ -8,6 +8,7 @@ import { attachmentsPath, resumablePath } from '../../uploads/records/attachment
 import { asksForPage } from '../graphiql/graphiql.ts';
 import type { Metrics } from '../telemetry/metrics.ts';
 import type { Sender } from '../traffic/clients.ts';
+import type { SocketBuffers } from '../traffic/socket-buffers.ts';
 import type { WebSockets } from '../websocket/websocket.ts';
 import type { GraphQLHandler } from './graphql-http.ts';
 import type { HeaderList } from './origin-policy.ts';
@@ -57,6 +58,12 @@ export type RestHandler = (
   graphql: GraphQLHandler,
 ) => Promise<void>;
 
+/** Serves the events of sinks. */
+export interface FeedHandler {
+  answer(request: IncomingMessage, response: ServerResponse, sender: Sender, buffers: SocketBuffers): Promise<void>;
+  cutStreams(): void;
+}
+
 export interface Handlers {
   readonly graphql: GraphQLHandler;
   readonly graphiql: OpenRoute['answer'];
@@ -64,6 +71,10 @@ export interface Handlers {
   readonly attachmentsHandler: AttachmentsHandler;
   /** The API without GraphQL. */
   readonly restHandler: RestHandler;
+  readonly feed: FeedHandler;
+  /** The commands of operators. */
+  readonly sinksHandler: OpenRoute['answer'];
+  readonly socketBuffers: SocketBuffers;
   readonly metrics: Metrics;
   readonly maximumUploadBytes: number;
   health(): { readonly ready: boolean };
@@ -104,6 +115,21 @@ export function routesOf(handlers: Handlers): readonly Route[] {
       listedAs: openApiPath,
       identity: 'client',
       answer: (request, response, sender) => restHandler(request, response, sender, graphql),
+    },
+    {
+      paths: ['/events/*'],
+      methods: ['GET'],
+      label: '/events',
+      identity: 'client',
+      refusesCrossSite: true,
+      answer: (request, response, sender) => handlers.feed.answer(request, response, sender, handlers.socketBuffers),
+    },
+    {
+      paths: ['/sinks', '/sinks/*'],
+      label: '/sinks',
+      identity: 'admin',
+      refusal: 'sinks are steered by the admin: send `Authorization: Bearer` and ADMIN_SECRET',
+      answer: handlers.sinksHandler,
     },
     { ...at('/health/live'), identity: 'probe', answer: (_, response) => answerJson(response, 200, { live: true }) },
     {

@@ -7,7 +7,7 @@ import type { IdempotencyKey } from '../../replica/replica.ts';
 import type { Transaction } from '../../replica/transaction.ts';
 import type { Context } from '../../resolvers/context.ts';
 import { commitCheck } from '../../resolvers/typed/commit-check.ts';
-import { extensionTools, type ResolverQuery, writerOf } from '../../resolvers/typed/extension-tools.ts';
+import { extensionTools, writerOf } from '../../resolvers/typed/extension-tools.ts';
 import { Runner, type RunnerOptions } from '../execution/runner.ts';
 
 /** In whose name a job reads and writes. */
@@ -38,6 +38,12 @@ const keyOf = (parts: readonly unknown[]): IdempotencyKey => ({
 });
 
 type Writer = ReturnType<typeof writerOf>;
+
+/** definitions/job-tools.ts has their types for own code. */
+export interface Tools extends ReturnType<typeof extensionTools.reader> {
+  readonly signal: AbortSignal;
+  transaction(run: (writer: Writer) => unknown, name?: string): Promise<unknown>;
+}
 
 export class JobAccess {
   readonly #options: RunnerOptions;
@@ -74,7 +80,8 @@ export class JobAccess {
     try {
       const requested = request(this.#runner.contextOf(requestOf(principal), begun.reader, begun), begun);
       if (requested instanceof Promise) await requested;
-      const { again, replay } = await replica.commit(begun, author, commitCheck(this.#options.definitions, principal));
+      const check = commitCheck(this.#options.definitions, principal);
+      const { again, replay } = await replica.commit(begun, author, check, principal.subject);
       again?.close();
       replay?.view.close();
       return replay === undefined;
@@ -84,38 +91,59 @@ export class JobAccess {
   }
 
   /**
-   * The tools for one attempt at one piece of work.
-   * The key of a transaction is made of the work's key, and of the transaction's name or else its number in the
-   * attempt. So the transactions of a later attempt meet those of an earlier one.
+   * Makes one attempt at a piece of own code. It ends once the code has, and the transactions that it has not awaited.
+   * O7. The key of a transaction is made of the work's key, and of the transaction's name or else its number in the
+   *     attempt. So the transactions of a later attempt meet those of an earlier one.
    * @param key the same for each attempt at the work, at any replica
+   * @throws what the code throws, or a transaction that it has not awaited
    */
-  toolsOf(actor: Actor, key: readonly unknown[], signal: AbortSignal) {
+  async attempt(actor: Actor, key: readonly unknown[], signal: AbortSignal, work: (tools: Tools) => unknown) {
+    const forgotten = new Set<Promise<unknown>>();
     let unnamed = 0;
-    return {
+    await work({
       signal,
-      get: (collection: string, id: string) => {
+      get: (collection, id) => {
         using view = this.#options.replica.read();
         return extensionTools.reader(this.#runner.contextOf(requestOf(actor.principal), view)).get(collection, id);
       },
-      find: (collection: string, query?: ResolverQuery) =>
+      find: (collection, query) =>
         this.read(actor, (context) => extensionTools.reader(context).find(collection, query)),
-      transaction: async (run: (writer: Writer) => unknown, name?: string): Promise<unknown> => {
+      transaction: (run, name) => {
         signal.throwIfAborted();
         if (name !== undefined && typeof name !== 'string') throw new Error("a transaction's name must be a string");
-        let result: unknown;
-        const hasCounted = await this.write(actor, [...key, name ?? unnamed++], (context) => {
-          invariant(context.transaction !== undefined, 'the context of a transaction has it');
-          context.transaction.request((writer, newId) => {
-            result = run(writerOf({ ...context, reader: writer }, writer, newId));
-            if (!(result instanceof Promise)) return [];
-            result.catch(() => undefined);
-            throw new Error('the function of a transaction must not be async: await what it needs before');
-          });
-        });
-        return hasCounted ? result : undefined;
+        const outcome = this.#transaction(actor, [...key, name ?? unnamed++], run);
+        forgotten.add(watched(outcome, () => forgotten.delete(outcome)));
+        return outcome;
       },
-    };
+    });
+    for (const outcome of forgotten) await outcome;
   }
+
+  async #transaction(actor: Actor, key: readonly unknown[], run: (writer: Writer) => unknown): Promise<unknown> {
+    let result: unknown;
+    const hasCounted = await this.write(actor, key, (context) => {
+      invariant(context.transaction !== undefined, 'the context of a transaction has it');
+      context.transaction.request((writer, newId) => {
+        result = run(writerOf({ ...context, reader: writer }, writer, newId));
+        if (!(result instanceof Promise)) return [];
+        result.catch(() => undefined);
+        throw new Error('the function of a transaction must not be async: await what it needs before');
+      });
+    });
+    return hasCounted ? result : undefined;
+  }
+}
+
+/** Notes whether own code uses a promise. A refusal that it forgets must neither be lost nor end the process. */
+function watched(promise: Promise<unknown>, used: () => void): Promise<unknown> {
+  promise.catch(() => undefined);
+  // `await`, `then`, `catch` and `Promise.all` all read this property.
+  return Object.defineProperty(promise, 'constructor', {
+    get() {
+      used();
+      return Promise;
+    },
+  });
 }
 
 const requestOf = (principal: Principal) => ({

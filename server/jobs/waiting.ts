@@ -24,3 +24,33 @@ export function untilAborted<Value>(work: Promise<Value>, signal: AbortSignal): 
     work.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort));
   });
 }
+
+/** Lets work sleep until there is more to do. A ring while it is awake ends its next wait at once. */
+export class Alarm {
+  readonly #timers: Timers;
+  readonly #signal: AbortSignal;
+  #hasRung = false;
+  #wake: (() => void) | undefined;
+
+  /** @param signal ends all waiting */
+  constructor(timers: Timers, signal: AbortSignal) {
+    this.#timers = timers;
+    this.#signal = signal;
+    signal.addEventListener('abort', () => this.ring(), { once: true });
+  }
+
+  ring(): void {
+    this.#hasRung = true;
+    this.#wake?.();
+  }
+
+  async wait(milliseconds: number): Promise<void> {
+    if (!this.#hasRung && !this.#signal.aborted) {
+      using _ = this.#timers.after(milliseconds, () => this.ring());
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve;
+      });
+    }
+    this.#hasRung = false;
+  }
+}

@@ -13,6 +13,7 @@ import type { ReplicaCounters } from '../../replica/status.ts';
 import type { CollectorCounters } from '../../uploads/collector.ts';
 import type { TransferCounters } from '../../uploads/transfer/ports.ts';
 import type { ExecutionObserver } from '../execution/execution.ts';
+import { addSinkMetrics, type SinkFigures } from './sink-metrics.ts';
 
 export interface Metrics extends ExecutionObserver {
   /** @param route one of a fixed few, so that clients cannot create time series */
@@ -94,11 +95,13 @@ export function createMetrics(
   replica: Replica,
   transfers: TransferSource,
   collected: Readonly<CollectorCounters>,
+  sinks: () => readonly SinkFigures[],
 ): Metrics {
   const registry = Registry.merge([metricsOfProcess()]);
   const registers = [registry];
 
   addReplicaMetrics(registers, replica, transfers, collected);
+  addSinkMetrics(registers, sinks);
 
   const requests = observedTogether({
     name: 'tideline_http_request_seconds',

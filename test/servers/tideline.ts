@@ -58,7 +58,7 @@ export async function openServer(environment: Environment = {}, system: Partial<
   await using opening = new AsyncDisposables();
   const dataFolder = environment.DATA_DIR ?? (await opening.folder());
   const configuration = readConfiguration({ ...defaults, ...environment, DATA_DIR: dataFolder }, 'test', root);
-  const tideline = await serve(configuration, { ...openSystem(configuration.logLevel), ...system });
+  const tideline = await serve(configuration, { ...openSystem(configuration.logLevel), environment, ...system });
   opening.add(() => tideline.close());
   await tideline.ready;
   return { ...clientOf(tideline.url), dataFolder, tideline, [Symbol.asyncDispose]: opening.release() };

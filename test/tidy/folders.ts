@@ -94,6 +94,7 @@ export const folders: readonly Folder[] = [
   { path: 'server/http/' },
   { path: 'server/rest/' },
   { path: 'server/config/' },
+  { path: 'server/sinks/' },
   { path: 'server/' },
   { path: 'server/process/' },
   // Deployments start `dist/server/main.js`, so it stays outside server/process/.

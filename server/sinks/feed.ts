@@ -1,0 +1,232 @@
+/**
+ * O10. `GET /events/<sink>?after=` serves a sink's events at any replica, under the caller's rights: a page as NDJSON,
+ * or all that come as server-sent events. The reader keeps the cursor. One that is too old gets HISTORY_UNAVAILABLE.
+ */
+import { once } from 'node:events';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Principal } from '../../access/principal.ts';
+import type { Rights } from '../../access/rights.ts';
+import { isGranted } from '../../access/rule-list.ts';
+import {
+  BadUserInputError,
+  HistoryUnavailableError,
+  RateLimitedError,
+  ReplicaBehindError,
+  StoreUnavailableError,
+  UnauthenticatedError,
+} from '../../common/errors.ts';
+import { answerError, answerJson, answerThrown, errorAnswer } from '../../common/http/answers.ts';
+import { limits } from '../../common/limits.ts';
+import type { Logger } from '../../common/logger.ts';
+import type { Definitions } from '../../definitions/definitions.ts';
+import type { Timers } from '../../replica/environment/timers.ts';
+import type { EventCursor, SinkEvent } from '../../replica/events.ts';
+import type { Replica } from '../../replica/replica.ts';
+import { isOpenTo } from '../../resolvers/open-collections.ts';
+import { acceptedTypes, eventStream } from '../http/accept.ts';
+import { beginEventStream, ping } from '../http/event-stream.ts';
+import { pathOf, searchOf } from '../http/request-target.ts';
+import type { FeedHandler } from '../http/routes.ts';
+import type { Identity } from '../identity/identity.ts';
+import { Alarm } from '../jobs/waiting.ts';
+import type { ClientBudget } from '../traffic/client-budget.ts';
+import type { Sender } from '../traffic/clients.ts';
+import type { SocketBuffers } from '../traffic/socket-buffers.ts';
+import { jsonOfEvent } from './event-json.ts';
+import { filteredEvent } from './shown-events.ts';
+import type { Sink } from './sink.ts';
+import type { Sinks } from './sinks.ts';
+
+export interface FeedOptions {
+  readonly sinks: Sinks;
+  readonly replica: Replica;
+  readonly definitions: Definitions;
+  readonly identity: Identity;
+  readonly rightsOf: (principal: Principal) => Rights;
+  readonly costs: ClientBudget;
+  readonly timers: Timers;
+  readonly logger: Logger;
+}
+
+/** One request for events. */
+interface Reading {
+  readonly sink: Sink;
+  readonly sender: Sender;
+  readonly limit: number;
+  readonly response: ServerResponse;
+  /** Rings when the sink has got events. */
+  readonly alarm: Alarm;
+  /** Aborts when the response closes. */
+  readonly signal: AbortSignal;
+  /** Must be called after each write. */
+  readonly written: () => void;
+}
+
+interface Page {
+  readonly lines: readonly { readonly cursor: EventCursor; readonly json: string }[];
+  /** The place after the page, which is also after the events that the reader does not see. */
+  readonly cursor: EventCursor;
+}
+
+export class Feed implements FeedHandler {
+  readonly #options: FeedOptions;
+  /** With their clients. */
+  readonly #streams = new Map<ServerResponse, string | undefined>();
+
+  constructor(options: FeedOptions) {
+    this.#options = options;
+  }
+
+  async answer(request: IncomingMessage, response: ServerResponse, sender: Sender, buffers: SocketBuffers) {
+    response.setHeader('Cache-Control', 'no-store');
+    try {
+      await this.#answer(request, response, sender, buffers);
+    } catch (error) {
+      if (response.closed) return;
+      if (!(error instanceof HistoryUnavailableError)) return answerThrown(response, error, this.#options.logger);
+      const { body } = errorAnswer(error.code, 'the events after this cursor are not stored: begin again without it');
+      if (response.headersSent) response.end(`event: error\ndata: ${JSON.stringify(body)}\n\n`);
+      else answerJson(response, 410, body);
+    }
+  }
+
+  /** Their clients connect again, to another replica. */
+  cutStreams(): void {
+    for (const response of this.#streams.keys()) response.destroy();
+  }
+
+  async #answer(request: IncomingMessage, response: ServerResponse, sender: Sender, buffers: SocketBuffers) {
+    const { sinks, replica, timers } = this.#options;
+    const sink = sinks.get(pathOf(request).slice('/events/'.length));
+    // Nobody learns the names of sinks that are not for them.
+    if (sink === undefined || !this.#mayRead(sink, sender.principal)) {
+      if (sender.principal.subject === undefined && !this.#options.rightsOf(sender.principal).isUnlimited)
+        throw new UnauthenticatedError('no sink of this name is open to everybody: send a token, or ADMIN_SECRET');
+      return answerError(response, 'NOT_FOUND', 'there is no such sink, or its option `read` does not name you');
+    }
+    if (!replica.status.ready) throw new StoreUnavailableError('this replica is not ready');
+    const parameters = searchOf(request);
+    const limit = limitIn(parameters.get('limit'));
+    const resumed = request.headers['last-event-id'];
+    const given = (typeof resumed === 'string' && resumed) || parameters.get('after');
+    const { oldest, newest } = sink.stored;
+    const after = given === 'now' ? newest : given || oldest;
+    const closed = new AbortController();
+    const buffer = buffers.open(
+      {
+        get bufferedBytes() {
+          return response.writableLength;
+        },
+      },
+      () => response.destroy(),
+    );
+    const close = () => {
+      buffer.close();
+      closed.abort();
+    };
+    if (response.closed) return close();
+    response.once('close', close).on('drain', () => buffer.written());
+    const alarm = new Alarm(timers, closed.signal);
+    using _ = replica.events.watch(sink.definition.name, () => alarm.ring());
+    const reading = { sink, sender, limit, response, alarm, signal: closed.signal, written: () => buffer.written() };
+    const isStream = acceptedTypes(request.headers.accept)[0] === eventStream;
+    await (isStream ? this.#stream(reading, after) : this.#sendPage(reading, after));
+  }
+
+  #mayRead({ definition: { read } }: Sink, principal: Principal): boolean {
+    if (this.#options.rightsOf(principal).isUnlimited) return true;
+    return (
+      read !== undefined && isGranted(read, { isSignedIn: principal.subject !== undefined, roles: principal.roles })
+    );
+  }
+
+  async #sendPage(reading: Reading, after: EventCursor): Promise<void> {
+    const { lines, cursor } = await this.#page(reading, after);
+    reading.response.writeHead(200, { 'Content-Type': 'application/x-ndjson', 'Event-Cursor': cursor });
+    reading.response.end(lines.map(({ json }) => `${json}\n`).join(''));
+    reading.written();
+  }
+
+  async #stream(reading: Reading, after: EventCursor): Promise<void> {
+    const { identity, timers, replica } = this.#options;
+    const { response, sender, alarm, signal } = reading;
+    this.#admit(response, sender.client);
+    // Clients reconnect after a stream that breaks off, and then send a new token.
+    using _ = identity.hold({ principal: sender.principal, refused: () => response.destroy() });
+    let [cursor, sentAt] = [after, Number.NEGATIVE_INFINITY];
+    while (!signal.aborted) {
+      const page = await this.#page(reading, cursor);
+      if (!response.headersSent) beginEventStream(response);
+      const text = page.lines.map((line) => `id: ${line.cursor}\ndata: ${line.json}\n\n`).join('');
+      // A sign of life moves the reader past hidden events, without telling when they came.
+      const isDue = timers.now() - sentAt >= limits.signOfLifeMilliseconds;
+      if (text !== '' || isDue) {
+        sentAt = timers.now();
+        const isTaken = response.write(text || `id: ${page.cursor}\n${ping}`);
+        reading.written();
+        if (!isTaken) await once(response, 'drain', { signal });
+      }
+      const isAtEnd = page.cursor === cursor;
+      cursor = page.cursor;
+      await (isAtEnd ? alarm.wait(limits.signOfLifeMilliseconds) : replica.turns.pause('requests'));
+    }
+  }
+
+  /** @throws {RateLimitedError} @throws {StoreUnavailableError} */
+  #admit(response: ServerResponse, client: string | undefined): void {
+    const { feedStreams, feedStreamsOfClient } = limits.sinks;
+    const own = client === undefined ? 0 : [...this.#streams.values()].filter((other) => other === client).length;
+    if (own >= feedStreamsOfClient)
+      throw new RateLimitedError(`you have ${own} streams of events open, which is the limit`, 1);
+    if (this.#streams.size >= feedStreams)
+      throw new StoreUnavailableError(`${feedStreams} streams of events are open here`);
+    this.#streams.set(response, client);
+    response.once('close', () => this.#streams.delete(response));
+  }
+
+  /** @throws {HistoryUnavailableError} @throws {RateLimitedError} */
+  async #page(reading: Reading, after: EventCursor): Promise<Page> {
+    const { replica, definitions, rightsOf, costs } = this.#options;
+    const { sink, sender } = reading;
+    costs.spend(sender.client, 1);
+    const events = await this.#read(reading, after);
+    const asker = { definitions, principal: sender.principal };
+    const open = events.map((event) => {
+      if (event.kind === 'gap') throw new HistoryUnavailableError('events are missing');
+      return { ...event, changes: event.changes.filter(({ collection }) => isOpenTo(asker, collection)) };
+    });
+    const rights = rightsOf(sender.principal);
+    const shown = await replica.turns.run(sink.show(open, rights.isUnlimited ? undefined : rights));
+    costs.charge(sender.client, events.length + shown.reduce((sum, { changes }) => sum + changes.length, 0));
+    const lines = events.flatMap(({ cursor }, index) => {
+      const event = shown[index] && filteredEvent(shown[index], sink.definition);
+      if (event === undefined) return [];
+      // No rule says who may know the author of a write, so only the author does.
+      const subject = rights.isUnlimited || event.subject === sender.principal.subject ? event.subject : null;
+      return { cursor, json: JSON.stringify({ ...jsonOfEvent(event, definitions), subject, cursor }) };
+    });
+    return { lines, cursor: events.at(-1)?.cursor ?? after };
+  }
+
+  /** Waits a little if another replica, which gave the cursor, is ahead. @throws {ReplicaBehindError} */
+  async #read({ sink, limit, alarm, signal }: Reading, after: EventCursor): Promise<readonly SinkEvent[]> {
+    const { replica, timers } = this.#options;
+    const until = timers.now() + limits.tokenWaitMilliseconds;
+    for (;;) {
+      const events = replica.events.read(sink.definition.name, after, {
+        events: limit,
+        bytes: limits.sinks.batchBytes,
+      });
+      if (events !== undefined) return events;
+      if (timers.now() >= until || signal.aborted) throw new ReplicaBehindError(1, limits.tokenWaitMilliseconds);
+      await alarm.wait(until - timers.now());
+    }
+  }
+}
+
+function limitIn(text: string | null): number {
+  const most = limits.sinks.feedEvents;
+  const limit = text === null ? most : Number(text);
+  if (Number.isInteger(limit) && limit >= 1 && limit <= most) return limit;
+  throw new BadUserInputError('limit', `must be a whole number from 1 to ${most}`);
+}

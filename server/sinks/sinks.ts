@@ -1,0 +1,80 @@
+/** The sinks of the definitions at this replica. */
+import { ConfigurationError, StoreUnavailableError } from '../../common/errors.ts';
+import { invariant } from '../../common/invariant.ts';
+import type { Definitions } from '../../definitions/definitions.ts';
+import type { Environment } from '../config/kinds.ts';
+import type { Jobs } from '../jobs/jobs.ts';
+import type { JobAccess } from '../jobs/tools.ts';
+import { causesByAuthor, handlerReceiver } from './handler.ts';
+import { Sink, type SinkOptions } from './sink.ts';
+import { type Endpoint, readEndpoint, webhookReceiver } from './webhook.ts';
+
+/** By the name of their webhook. */
+export type Endpoints = ReadonlyMap<string, Endpoint>;
+
+/** @throws {ConfigurationError} lists each variable that is missing or wrong */
+export function readEndpoints({ sinks = [] }: Definitions, environment: Environment): Endpoints {
+  const faults: string[] = [];
+  const endpoints = new Map<string, Endpoint>();
+  for (const { name, target } of sinks) {
+    const endpoint = target?.kind === 'webhook' ? readEndpoint(name, target, environment, faults) : undefined;
+    if (endpoint !== undefined) endpoints.set(name, endpoint);
+  }
+  if (faults.length > 0) throw new ConfigurationError(faults);
+  return endpoints;
+}
+
+export interface SinksOptions extends Omit<SinkOptions, 'causes'> {
+  readonly jobs: Jobs;
+  readonly access: JobAccess;
+  readonly endpoints: Endpoints;
+}
+
+export class Sinks {
+  readonly #options: SinksOptions;
+  readonly #all: readonly Sink[];
+  #isRegistered = false;
+
+  constructor(options: SinksOptions) {
+    const { sinks = [] } = options.definitions;
+    const causes = causesByAuthor(sinks);
+    this.#options = options;
+    this.#all = sinks.map((definition) => new Sink(definition, { ...options, causes }));
+  }
+
+  get(name: string): Sink | undefined {
+    return this.#all.find(({ definition }) => definition.name === name);
+  }
+
+  /** Empty until the replica is ready. */
+  statuses() {
+    return this.#options.replica.status.ready ? this.#all.map((sink) => sink.status()) : [];
+  }
+
+  /** Call it once the replica is ready. Resolves once its writes make events. */
+  async start(): Promise<void> {
+    await this.#options.replica.events.declare(this.#all.map(({ selection }) => selection));
+    this.#isRegistered = true;
+    for (const sink of this.#all) this.#run(sink);
+  }
+
+  /** @throws {StoreUnavailableError} a write would be missed by a sink */
+  checkRegistered(): void {
+    if (this.#isRegistered || this.#all.length === 0 || !this.#options.replica.status.ready) return;
+    throw new StoreUnavailableError('new sinks are being registered, for which all replicas must run this version');
+  }
+
+  #run(sink: Sink): void {
+    const { jobs, access, endpoints } = this.#options;
+    const { name, target } = sink.definition;
+    if (target === undefined) return;
+    const receiverOf = () => {
+      if (target.kind === 'sink') return handlerReceiver(sink.definition, target, access);
+      const endpoint = endpoints.get(name);
+      invariant(endpoint !== undefined, 'a server does not start without the endpoints of its webhooks');
+      return webhookReceiver(endpoint, target, this.#options);
+    };
+    const receiver = receiverOf();
+    jobs.run(`sink:${name}`, (signal) => sink.deliver(target, receiver, signal));
+  }
+}
