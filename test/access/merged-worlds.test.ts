@@ -4,6 +4,7 @@
  * replica, after each step. The histories leave out the limits that docs/internals/access.md states in the
  * section "Rules after a merge".
  */
+
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { GuardedReader } from '../../access/guarded-reader.ts';
@@ -13,13 +14,25 @@ import type { Rights } from '../../access/rights.ts';
 import { rightsByRules } from '../../access/rules.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
-import { anyone, boolean, claim, collection, mapOf, not, path, reference, string } from '../../definitions/language.ts';
+import {
+  anyone,
+  boolean,
+  claim,
+  collection,
+  mapOf,
+  not,
+  path,
+  reference,
+  setOf,
+  string,
+} from '../../definitions/language.ts';
 import { conflictsOf, documentValue } from '../../replica/crdt/document.ts';
 import { atOnce } from '../../replica/environment/turns.ts';
 import type { OrderField } from '../../replica/query/filters/order.ts';
 import { LiveQueries } from '../../replica/query/live/live-queries.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { searchPath } from '../../replica/query/text/search.ts';
+import { storedSet } from '../../replica/values/sets.ts';
 import type { Value, ValueObject } from '../../replica/values/value.ts';
 import { Site, SiteReplica, settleAll } from '../replica/query/site.ts';
 import { replicaOf } from '../resolvers/state-replica.ts';
@@ -36,6 +49,8 @@ const conditions = [
   { or: [own, { seats: { none: { user: { eq: 'ann' } } }, isPrivate: { eq: false } }] },
   own,
   member,
+  { crew: { contains: claim('sub') } },
+  { or: [own, not({ crew: { contains: 'ann' } })] },
   { or: [own, not({ isPrivate: { eq: true } })] },
   { or: [member, { isPrivate: { eq: false } }] },
   { or: [own, { isPrivate: { exists: false } }] },
@@ -54,6 +69,7 @@ const definitionsBy = (condition: object, isOfText: boolean): Definitions => {
         owner: string({ index: true }),
         isPrivate: boolean(),
         members: mapOf(boolean()),
+        crew: setOf(string()),
         text: string({ read: ofProjects.text }),
       },
       { search: ['text'], access: { read: ofProjects.read, create: mine, update: mine, remove: mine } },
@@ -212,7 +228,7 @@ class World {
     if ('user' in one) this.#as(one.user, one.at, (writer) => this.#write(writer, one));
     else settleAll(this.#site, 'at' in one ? replicas.slice(one.at, one.at + 1) : replicas);
     if (one.do !== "take Ann's id") return this.#told();
-    const fields = { owner: 'bob', isPrivate: false, members: { bob: true } };
+    const fields = { owner: 'bob', isPrivate: false, members: { bob: true }, crew: storedSet(['bob']) };
     this.#as('bob', 0, (writer) => {
       writer.upsert('projects', 'ann', fields, 'MERGE', noCounters);
       seat(writer, 'ann', 'bob');
@@ -235,6 +251,7 @@ class World {
     const id = isShared ? 'both' : user;
     const text = user === 'ann' ? `of ${this.#secret}` : 'of Bob';
     const members = { [user]: true, [user === 'ann' ? 'cy' : 'eve']: true };
+    const crew = storedSet(Object.keys(members));
     const set = (key: string, value: Value) =>
       writer.update(collection, id, [{ kind: 'set', path: [key], value, as: undefined }], noCounters);
     const upsert = (fields: ValueObject) => writer.upsert(collection, id, fields, 'MERGE', noCounters);
@@ -244,10 +261,18 @@ class World {
     if (action === 'remove' && !isShared) atOnce(writer.remove(collection, id, this.#definitions));
     else if (action === 'create' && collection === 'tasks') upsert({ project: isInShared ? 'both' : user, text });
     else if (action === 'create' && isSaved)
-      upsert({ owner: user, isPrivate: isPrivate || user === 'ann', members: { [user]: true }, text });
-    else if (action === 'invite' && user === 'bob') upsert({ members });
-    else if (action === 'replace members' && user === 'bob') set('members', members);
-    else if (action === 'dismiss') atOnce(writer.remove('seats', `eve in ${id}`, this.#definitions));
+      upsert({
+        owner: user,
+        isPrivate: isPrivate || user === 'ann',
+        members: { [user]: true },
+        crew: storedSet([user]),
+        text,
+      });
+    else if (action === 'invite' && user === 'bob') upsert({ members, crew });
+    else if (action === 'replace members' && user === 'bob') {
+      set('members', members);
+      set('crew', crew);
+    } else if (action === 'dismiss') atOnce(writer.remove('seats', `eve in ${id}`, this.#definitions));
     else set('text', text);
     if (action === 'create' && collection === 'projects') seat(writer, id, user);
     if (action === 'invite' && collection === 'projects' && user === 'bob') seat(writer, id, 'eve');

@@ -16,7 +16,9 @@ const definitions = `
     teams: collection('Team', { members: setOf(reference('users', { reverse: 'teams' })) }, {
       access: { read: signedIn(isMember), create: signedIn(isMember), update: signedIn(isMember) } }),
     issues: collection('Issue', { team: reference('teams'), labels: setOf(string()), watchers: setOf(reference('users')),
-        audited: setOf(id(), { write: role('auditor') }) }, {
+        audited: setOf(id(), { write: role('auditor') }), owner: id(),
+        notes: setOf(string(), { index: true, read: signedIn({ owner: { eq: me } }) }) }, {
+      search: ['notes'],
       access: { read: inMyTeam, create: inMyTeam, update: inMyTeam } }),
     posts: collection('Post', { likes: setOf(id()), tags: setOf(string()), blocked: setOf(id()) }, {
       access: { read: signedIn(not({ blocked: { contains: me } })), update: signedIn(true, { only: { set: [path('likes', me), 'tags'] } }) } }),
@@ -97,6 +99,23 @@ it('D26: a set of references shows only the documents that the reader sees', asy
   await write(a, 'upsertIssue(issue: { _id: "w", team: "t", watchers: ["cy", "bob"] }) { issue { _id } }', ann);
   expect(await read(a, '{ issue(id: "w") { watchersIds watchers { _id } } }', ann)).toEqual({
     issue: { watchersIds: ['bob', 'cy'], watchers: [{ _id: 'bob' }] },
+  });
+});
+
+it('a set that a filter hides is absent for filters, searches and groups', async () => {
+  const issues = ['ann', 'bob'].map(
+    (owner) => `{ _id: "${owner}", team: "t", owner: "${owner}", notes: ["secret", "${owner}"] }`,
+  );
+  await write(a, `upsertIssues(documents: [${issues}]) { issues { _id } }`);
+  const query = `{ issue(id: "bob") { notes }
+    filtered: issues(where: { notes: { contains: "secret" } }) { nodes { _id } }
+    searched: issues(search: "secret") { nodes { _id } }
+    issuesAggregate(where: { owner: { exists: true } }, groupBy: [notes]) { groups { key { notes } count } } }`;
+  expect(await read(a, query, ann)).toEqual({
+    issue: { notes: [] },
+    filtered: { nodes: [{ _id: 'ann' }] },
+    searched: { nodes: [{ _id: 'ann' }] },
+    issuesAggregate: { groups: [null, 'ann', 'secret'].map((notes) => ({ key: { notes }, count: 1 })) },
   });
 });
 

@@ -70,7 +70,7 @@ describe('the option indexes', () => {
     [[['shop', '_id']], 'every index ends with _id by itself'],
     [[['title', 'shop', 'name']], 'it has name twice'],
     [[['address.floor']], 'the collection has this index already'],
-    [[['prices', 'notes']], 'only one list or mapOf: give prices and notes an index each'],
+    [[['prices', 'notes']], 'only one list, set or mapOf: give prices and notes an index each'],
     [[[]], 'it needs at least one field'],
     [['shop', 'title'], 'must be a list of lists of fields'],
     [[Array(limits.indexFields + 1).fill('shop')], `at most ${limits.indexFields} fields`],
