@@ -41,8 +41,8 @@ export class GuardedQuery<Query extends Watched> {
     const query = this.#query;
     const { visible: rule, masks: all } = this.rules;
     const plain = rule !== undefined && isPlain(rule) ? rule : undefined;
-    const visible = rule && (plain ?? (yield* resolve(unmasked(query, all), rule)));
-    const inSight: Resolve = (among, mask) => resolve({ ...among, filter: both(visible, among.filter) }, mask);
+    const visible = rule && (plain ?? (yield* resolve(unmasked(query, all), rule, false)));
+    const inSight: Resolve = (among, mask) => resolve({ ...among, filter: both(visible, among.filter) }, mask, true);
     const { filter, masks } = yield* masked(query, all, this.#wanted, inSight);
     return {
       ...query,

@@ -1,6 +1,6 @@
 /** A replica as far as a principal may see it: its status, and the streams of its changes. */
 import type { ChangesPage, ChangesRequest, ReadRule } from '../replica/changes-page.ts';
-import { atOnce, converted, done, type Steps } from '../replica/environment/turns.ts';
+import { atOnce, converted, type Steps } from '../replica/environment/turns.ts';
 import { readPaths } from '../replica/query/aggregates/grouping.ts';
 import { masksOver } from '../replica/query/filters/masks.ts';
 import { checkSize, type GroupsChange, type LiveAggregateDefinition } from '../replica/query/live/live-aggregate.ts';
@@ -20,7 +20,7 @@ import { textOf } from './text.ts';
 import { isTokenOf, taggedFor, tokenFor, unloggedIn } from './token-tags.ts';
 import { Verdicts } from './verdicts.ts';
 import { type ReadsListener, WatchedReads } from './watched-reads.ts';
-import { presentFilter, watchRule } from './watched-rules.ts';
+import { presentLists, watchingLists } from './watched-rules.ts';
 
 export class GuardedReplica {
   readonly #replica: Replica;
@@ -130,7 +130,7 @@ export class GuardedReplica {
     const [replica, rights] = [this.#replica, this.#rights];
     return preparedTogether(function* (keep) {
       const query = new GuardedQuery(rights, definition, wanted);
-      keep(yield* prepare(yield* query.resolved((among, rule) => watchRule(replica, among, rule, keep))));
+      keep(yield* prepare(yield* query.resolved(watchingLists(replica, keep))));
     });
   }
 
@@ -170,7 +170,7 @@ export class GuardedReplica {
     const rule = query.rules.visible ?? everything;
     return new JoinedLiveQuery({
       ...options,
-      read: (find) => atOnce(query.resolved((among, one) => done(presentFilter(replica, among, one, find)))),
+      read: (find) => atOnce(query.resolved(presentLists(replica, find))),
       watch: (source, changed) => replica.live(source, changed),
       // The lists say nothing of a document that has left the query (Q44).
       judge: () => {

@@ -11,7 +11,7 @@ import type { ReadFrom } from './joined-live.ts';
 import { isPlain, type MaskRule, type RuleFilter } from './rule-filter.ts';
 
 /** Returns a filter that holds for the same matches of the query as the rule; undefined if the rule holds for all. */
-export type Resolve = (query: ReadFrom, rule: RuleFilter) => Steps<Filter | undefined>;
+export type Resolve = (query: ReadFrom, rule: RuleFilter, isMask: boolean) => Steps<Filter | undefined>;
 
 export interface Masked {
   /** The query's own, over whole documents. */
@@ -47,7 +47,7 @@ export function* masked(
   const needed: Mask[] = [];
   const masks: Mask[] = [];
   for (const rule of masksFor(query, all, wanted)) {
-    const filter = isPlain(rule.filter) ? rule.filter : yield* resolve(unmasked(query, all), rule.filter);
+    const filter = isPlain(rule.filter) ? rule.filter : yield* resolve(unmasked(query, all), rule.filter, true);
     if (filter === undefined) continue;
     needed.push({ ...rule, filter });
     if (wanted.includes(rule)) masks.push({ ...rule, filter });

@@ -14,6 +14,8 @@ export type Failure = { readonly rule: string } & (
   /** The conditions on at least one of the fields fail. `before` and `after` are the sides of an update. */
   | { readonly failed: 'filter' | 'before' | 'after'; readonly fields: readonly string[] }
   | { readonly failed: 'only'; readonly operation: string; readonly fields: readonly string[] }
+  /** The token lacks the claim of `onCreate` or `onWrite`, or has one that does not fit. */
+  | { readonly failed: 'claim' }
   /** No rule refuses, but a hidden document has the `_id` (A6), or refers to it (R3). */
   | { readonly failed: 'taken' | 'named' }
 );
@@ -49,6 +51,8 @@ function problemOf(failure: Failure): string {
       return `does not allow ${failure.operation} of ${failure.fields.join()}`;
     case 'filter':
       return `fails on ${failure.fields.join(' or ')}`;
+    case 'claim':
+      return 'needs a token with a fitting claim';
     case 'taken':
       return 'does not show the document that has this _id';
     case 'named':

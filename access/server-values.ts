@@ -21,6 +21,7 @@ import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, isWithin, type Path } from '../replica/values/keypath.ts';
 import { emptyObject, isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
 import type { Principal } from './principal.ts';
+import { Refusal } from './refusals.ts';
 
 /** D2. The fields of an upsert without those that the server sets, unless the admin gives them. */
 export function givenFields(
@@ -96,7 +97,7 @@ export class ServerValues {
     if (before !== undefined && !isWrite(fields, strategy, before)) return fields;
     for (const field of this.#fields) {
       if ((before !== undefined && field.on === 'create') || memberAt(given, field.path) !== undefined) continue;
-      const value = this.#valueOf(field);
+      const value = this.#valueOf(field, before ? 'update' : 'create');
       if (value !== undefined) fields = withMember(fields, field.path, value, [], before);
     }
     return fields;
@@ -119,13 +120,13 @@ export class ServerValues {
   #stamps(given: readonly UpdateOperation[]): readonly UpdateOperation[] {
     return this.#fields.flatMap((field) => {
       if (field.on === 'create' || given.some((operation) => names(operation, field.path))) return [];
-      const value = this.#valueOf(field);
+      const value = this.#valueOf(field, 'update');
       return value === undefined ? [] : [set(field.path, value)];
     });
   }
 
   /** Undefined for a sequence, whose number is taken beneath this writer. */
-  #valueOf({ path, field, source }: ServerField): Value | undefined {
+  #valueOf({ path, field, source, on }: ServerField, action: 'create' | 'update'): Value | undefined {
     if (source.kind !== 'claim') return source.kind === 'now' ? timeAs(field, millisecondsOf(this.#time)) : undefined;
     const claim = claimAt(this.#signer.claims, source.path);
     if (claim === undefined && !this.#signer.needsClaims) return undefined;
@@ -133,8 +134,12 @@ export class ServerValues {
     const read = value === undefined ? undefined : readAs(field, value, failureOf);
     if (read !== undefined && 'value' in read) return read.value;
     const problem = claim === undefined ? 'is missing' : (read?.problem ?? `is not ${kindName(field)}`);
+    const name = formatKeypath(path);
+    const rule = `${name}.${on === 'create' ? 'onCreate' : 'onWrite'}`;
+    const cause = new Refusal({ collection: this.#collection, action, field: name }, [{ rule, failed: 'claim' }]);
     throw new ForbiddenError(
-      `${formatKeypath(path)} of ${JSON.stringify(this.#collection)} takes the claim ${formatKeypath(source.path)}, which ${problem}: sign in with a token that has a fitting one`,
+      `${name} of ${JSON.stringify(this.#collection)} takes the claim ${formatKeypath(source.path)}, which ${problem}: sign in with a token that has a fitting one`,
+      { refusal: cause.members, cause },
     );
   }
 

@@ -8,7 +8,7 @@
 
 import { PayloadTooLargeError } from '../common/errors.ts';
 import { refersToOneOf } from '../definitions/reference-paths.ts';
-import { atOnce, done, type Steps } from '../replica/environment/turns.ts';
+import { done, type Steps } from '../replica/environment/turns.ts';
 import { idPath, isIdPath } from '../replica/query/filters/fields.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import { isMembersPath } from '../replica/query/members.ts';
@@ -19,6 +19,7 @@ import type { Path } from '../replica/values/keypath.ts';
 import { sortStrings } from '../replica/values/value.ts';
 import { type Find, type Keep, type ReadFrom, watching } from './joined-live.ts';
 import { unsettled } from './judgement.ts';
+import type { Resolve } from './masked-queries.ts';
 import { namedIds } from './narrowed-rule.ts';
 import {
   type Join,
@@ -33,11 +34,10 @@ import {
 import { both } from './sight.ts';
 
 /**
- * Opens the live queries that `presentFilter` reads.
- * @returns the filter as of their first results
+ * Opens the live queries that `presentLists` reads. A filter is as of their first results.
  * @throws {PayloadTooLargeError} too many documents match behind a reference
  */
-export function watchRule(replica: Replica, query: ReadFrom, rule: RuleFilter, keep: Keep): Steps<Filter> {
+export function watchingLists(replica: Replica, keep: Keep): Resolve {
   const lists = new RuleLists(replica, function* (source) {
     try {
       keep(yield* replica.prepareLive(watching(source)));
@@ -47,12 +47,14 @@ export function watchRule(replica: Replica, query: ReadFrom, rule: RuleFilter, k
     using live = replica.live(watching(source), () => {});
     return [...live.first().change.after];
   });
-  return lists.filterOf(query, rule);
+  return (query, rule, isMask) => lists.filterOf(query, rule, isMask);
 }
 
-/** The filter of a rule, in this turn. It holds for the same matches of the query as the rule does. */
-export const presentFilter = (replica: Replica, query: ReadFrom, rule: RuleFilter, find: Find): Filter =>
-  atOnce(new RuleLists(replica, (...source) => done(find(...source))).filterOf(query, rule));
+/** Gives the filter of a rule without a pause. */
+export function presentLists(replica: Replica, find: Find): Resolve {
+  const lists = new RuleLists(replica, (...source) => done(find(...source)));
+  return (query, rule, isMask) => lists.filterOf(query, rule, isMask);
+}
 
 type FindInSteps = (...source: Parameters<Find>) => Steps<readonly StoredDocument[]>;
 
@@ -68,21 +70,22 @@ class RuleLists {
     this.#find = find;
   }
 
-  *filterOf(query: ReadFrom, rule: RuleFilter): Steps<Filter> {
+  *filterOf(query: ReadFrom, rule: RuleFilter, isMask = false): Steps<Filter> {
     const lists = new Map<Join, readonly string[]>();
-    for (const join of joinsOf(rule)) lists.set(join, yield* this.#listOf(query, join));
+    for (const join of joinsOf(rule)) lists.set(join, yield* this.#listOf(query, join, isMask));
     return withoutJoins(rule, (join) => ({ kind: 'in', path: pathOfJoin(join), values: lists.get(join) ?? [] }));
   }
 
-  *#listOf(query: ReadFrom, join: Join): Steps<readonly string[]> {
+  *#listOf(query: ReadFrom, join: Join, isMask: boolean): Steps<readonly string[]> {
     const named = yield* this.#named(query, pathOfJoin(join));
     if (named !== undefined) return yield* this.#among(named, join);
     const { collection } = join;
     const all = { collection, filter: yield* this.filterOf({ collection, filter: undefined }, join.filter) };
     const isDeep = join.kind === 'is' && joinsOf(join.filter).some(({ kind }) => kind === 'is');
-    if (!isDeep || this.#costOf(all) <= this.#costOf(query))
+    // A18. A mask need not name the reader, so the documents that it finds may be those of all tenants.
+    if (!(isDeep || isMask) || this.#costOf(all) <= this.#costOf(query))
       return yield* this.#ids(all, (one) => joinedIds(join, one));
-    return yield* this.#among(yield* this.#referred(query, join.path), join);
+    return yield* this.#among(yield* this.#referred(query, pathOfJoin(join)), join);
   }
 
   /** The ids at a path of all matches, if the filter names these ids or the matches themselves. */

@@ -6,11 +6,13 @@ import { anonymous, type Principal } from '../../access/principal.ts';
 import { DefinitionError, TidelineError } from '../../common/errors.ts';
 import { suggestion } from '../../definitions/check-conditions.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
+import { fieldBelow, rootOf } from '../../definitions/values.ts';
 import { valueAt } from '../../replica/crdt/document.ts';
 import type { UpdateOperation } from '../../replica/crdt/writes.ts';
 import { objectFromJson, valueFromJson } from '../../replica/values/json.ts';
 import { formatKeypath, parseKeypath } from '../../replica/values/keypath.ts';
 import { maximumUint64, minimumInt64, type Value, type ValueObject } from '../../replica/values/value.ts';
+import { memberOperations, takesChange } from '../../resolvers/member-operations.ts';
 import { shownEncoding } from '../formats/decoding.ts';
 import { type Action, allowingRule, refusalOf, SampleDocuments, type Trial } from './access-trial.ts';
 
@@ -41,6 +43,8 @@ const actionType = z.discriminatedUnion(
         set: object.default({}),
         increment: z.record(z.string(), z.number()).default({}),
         remove: z.array(z.string()).default([]),
+        add: object.default({}),
+        discard: object.default({}),
       }),
     }),
     z.object({ kind: z.literal('remove'), ...documentName, details: z.undefined('remove takes no details') }),
@@ -214,9 +218,9 @@ function actionsOf(line: Line, definitions: Definitions, documents: SampleDocume
   });
 }
 
-/** `{ set: { color: red }, increment: { visits: 1 }, remove: [photo] }` */
+/** `{ set: { color: red }, increment: { visits: 1 }, remove: [photo], add: { tags: [old] } }` */
 function operationsOf(
-  { set, increment, remove }: Extract<Line, { readonly kind: 'update' }>['details'],
+  { set, increment, remove, ...members }: Extract<Line, { readonly kind: 'update' }>['details'],
   collection: string,
   definitions: Definitions,
 ): readonly UpdateOperation[] {
@@ -233,10 +237,22 @@ function operationsOf(
     ...Object.entries(increment).map(([name, by]) => ({ kind: 'increment', path: pathOf(name), by }) as const),
     ...remove.map((name) => ({ kind: 'remove', path: pathOf(name) }) as const),
   ];
-  if (operations.length === 0) throw new DefinitionError('update needs set, increment or remove');
-  return operations.map((operation) =>
+  const ofMembers = (['add', 'discard'] as const).flatMap((change) =>
+    Object.entries(members[change]).flatMap(([name, given]) => {
+      const path = pathOf(name);
+      const field = fieldBelow(rootOf(definitions.get(collection)), path);
+      // A table names documents by their `_id` alone.
+      if (takesChange(change, field))
+        return memberOperations(change, { path, field }, given, `${change} ${name}`, () => true);
+      throw new DefinitionError(`${name} has no members to ${change}: use set`);
+    }),
+  );
+  if (operations.length + ofMembers.length === 0)
+    throw new DefinitionError('update needs set, increment, remove, add or discard');
+  const checked = operations.map((operation) =>
     definitions.checkUpdate(collection, operation, `${operation.kind} ${formatKeypath(operation.path)}`),
   );
+  return [...checked, ...ofMembers];
 }
 
 /** @throws {DefinitionError} the rules contradict the table */

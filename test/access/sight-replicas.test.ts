@@ -9,7 +9,7 @@ import { eventually } from '../servers/wait.ts';
 import { liveCopies, syncedCopies } from './sight-clients.ts';
 import { beginning, commit, rightsIn, ruleNames, trackerWith, transactions } from './sight-tracker.ts';
 
-const allRights = ruleNames.map((name) => rightsIn(trackerWith(name)));
+const allRights = ruleNames.map((name) => rightsIn(trackerWith(name, true)));
 const step = fc.record({ writes: transactions, isAtA: fc.boolean(), first: fc.nat(3), readsAtA: fc.boolean() });
 const steps = fc.array(step, { minLength: 8, maxLength: 12 });
 

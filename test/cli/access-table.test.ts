@@ -69,7 +69,7 @@ describe('a table of who may do what', () => {
       '13: ann may remove notes/plan: no rule allows it: access.remove is for the admin',
     ]);
     expect(problemsOf('    may: [read notes/plan]', 'nobody')).toEqual([
-      '7: nobody may read notes/plan: access.read.0 fails on title; access.read.1 fails on owner',
+      '7: nobody may read notes/plan: access.read.0 fails on title; access.read.1 needs a signed-in user',
     ]);
   });
 
@@ -98,7 +98,8 @@ describe('a table of who may do what', () => {
     ['may: [read notes/news: [cost]]', 'notes/news has no cost in this table: add one'],
     ['may: [update notes/plan: { set: { ownr: ann } }]', 'ownr is not a field of notes'],
     ['may: [update notes/plan: { sett: { owner: ann } }]', 'Unrecognized key: "sett"'],
-    ['may: [update notes/plan: {}]', 'update needs set, increment or remove'],
+    ['may: [update notes/plan: {}]', 'update needs set, increment, remove, add or discard'],
+    ['may: [update notes/plan: { add: { title: [a] } }]', 'title has no members to add: use set'],
     ['may not: [update notes/plan: { set: { likes: many } }]', 'set likes.value: is defined as a counter'],
     ['may_not: [read notes/plan]', 'Unrecognized key: "may_not"'],
     ['may: [', 'Flow sequence'],
@@ -128,7 +129,9 @@ describe('the text of a table', () => {
   ])('may have %s', (_, bytes) => {
     expect(checkTable(tableText(bytes), definitions)).toEqual({
       expectations: 1,
-      faults: [{ line: 7, problem: 'bob may read notes/plan: no rule of read shows the document' }],
+      faults: [
+        { line: 7, problem: 'bob may read notes/plan: access.read.0 fails on title; access.read.1 fails on owner' },
+      ],
     });
   });
 

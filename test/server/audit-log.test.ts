@@ -75,6 +75,7 @@ it('records what a principal without the rights tried to write', async () => {
   const mutation = 'mutation { remove(collection: "notes", id: "a") { __typename } }';
   const lines = await linesOf(() => server.ask(mutation, {}, ada));
   expect(lines).toMatchObject([{ subject: 'ada', outcome: 'FORBIDDEN', documents: { notes: ['a'] } }]);
+  expect(lines).toMatchObject([{ refusal: { collection: 'notes', action: 'remove', rules: [] } }]);
 });
 
 it('prevents the start if its file cannot be written', async () => {
