@@ -75,18 +75,20 @@ export class Remote {
     return this.#around.lane.push(id, { rows, counters }, { ...this.#requestOptions, idempotencyKey });
   }
 
-  /** The fields of a document; null if this copy may not have it. */
-  async find(id: string): Promise<Fields | null> {
+  /** The fields of each document; null if this copy may not have it. */
+  async find(ids: readonly string[]): Promise<ReadonlyMap<string, Fields | null>> {
     const { name: collection, where } = this.#options;
-    const isIt = { path: '_id', eq: id };
+    const isIt = { path: '_id', in: ids };
     const request = { collection, where: where === undefined ? isIt : { and: [isIt, where] } };
-    const { data } = await this.#post<{ readonly documents: readonly Fields[] }>('api/v1/store/find', request, {
-      member: 'documents',
-    });
-    const [document] = data.documents;
-    if (document === undefined) return null;
-    const { _id, ...fields } = document;
-    return fields;
+    const { data } = await this.#post<{ readonly documents: readonly (Fields & { readonly _id: string })[] }>(
+      'api/v1/store/find',
+      request,
+      {
+        member: 'documents',
+      },
+    );
+    const found = new Map(data.documents.map(({ _id, ...fields }) => [_id, fields]));
+    return new Map(ids.map((id) => [id, found.get(id) ?? null]));
   }
 
   /**

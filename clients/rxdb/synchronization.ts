@@ -27,6 +27,8 @@ export interface Progress {
   readonly push: Push | null;
   /** Documents that go unless a pull brings them: new ones that were pushed, and edited ones the server took away. */
   readonly created: readonly string[];
+  /** Pushed edits that no pull has brought back yet. Missing in earlier formats. */
+  readonly edited?: readonly string[];
   /** A document whose edits the server refused, until it is as the server has it. */
   readonly refused: string | null;
   /** The name of the last load of the whole collection. Documents of an earlier one are gone once it is complete. */
@@ -195,14 +197,17 @@ export class Synchronization {
       }
       this.#options.refused(refusal, row);
     }
-    const { load, created } = this.#progress;
+    const { load, created, edited = [] } = this.#progress;
     const sent = new Map(push.rows.map(({ newDocumentState: state }) => [state._id, stateOf(state)]));
     const ids = [...sent.keys()];
     // A refused state counts as known, too, until the one of the server replaces it: so each edit is undone once.
     await this.#options.copy.change(ids, (id, { fields }) => ({ fields, known: known(sent.get(id), load) }));
     if (refusal === undefined) {
       const isNew = push.rows.flatMap((row) => (row.assumedMasterState ? [] : [row.newDocumentState._id]));
-      await this.#save({ push: null, created: [...created, ...isNew] });
+      const isChanged = push.rows.flatMap((row) =>
+        row.assumedMasterState && !row.newDocumentState._deleted ? [row.newDocumentState._id] : [],
+      );
+      await this.#save({ push: null, created: [...created, ...isNew], edited: [...edited, ...isChanged] });
     } else {
       await this.#save({ push: null, refused: ids[0] ?? null });
       await this.#undo();
@@ -230,7 +235,7 @@ export class Synchronization {
   async #undo(): Promise<void> {
     const { refused } = this.#progress;
     if (refused === null) return;
-    await this.#store(new Map([[refused, await this.#options.remote.find(refused)]]));
+    await this.#store(await this.#options.remote.find([refused]));
     await this.#save({ refused: null });
   }
 
@@ -242,9 +247,11 @@ export class Synchronization {
       const newest = new Map(page.documents.map((state) => [state._id, stateOf(state)]));
       const kept = await this.#store(newest);
       const created = [...this.#progress.created.filter((id) => !newest.has(id)), ...kept];
-      await this.#save({ checkpoint: page.checkpoint, created, written: undefined });
+      const edited = this.#progress.edited?.filter((id) => !newest.has(id)) ?? [];
+      await this.#save({ checkpoint: page.checkpoint, created, edited, written: undefined });
       ({ hasMore } = page);
     }
+    await this.#readUnwritten();
     const { created, isLoading, load } = this.#progress;
     // What was pushed and did not come back is not for this copy: it does not match, or may not be seen.
     const kept = await this.#remove(created);
@@ -256,6 +263,14 @@ export class Synchronization {
       });
     }
     if (isLoading || created.length > 0) await this.#save({ created: [...kept], isLoading: false });
+  }
+
+  /** An edit of nothing but fields that the server sets writes nothing, so no pull corrects the copy. */
+  async #readUnwritten(): Promise<void> {
+    for (let ids = this.#progress.edited ?? []; ids.length > 0; ids = ids.slice(rowsAtOnce)) {
+      const kept = await this.#store(await this.#options.remote.find(ids.slice(0, rowsAtOnce)));
+      await this.#save({ edited: ids.slice(rowsAtOnce), created: [...this.#progress.created, ...kept] });
+    }
   }
 
   /** Asks for fewer documents if they are too large, or cost too much, to come at once. */

@@ -25,6 +25,12 @@ export interface App extends AsyncDisposable {
 
 let apps = 0;
 
+/** TanStack DB adds fields such as `$synced` to each row. */
+const withoutVirtualFields = (row: { readonly _id: string }) => ({
+  ...Object.fromEntries(Object.entries(row).filter(([name]) => !name.startsWith('$'))),
+  _id: row._id,
+});
+
 async function openTanStack(server: Pick<TestServer, 'url'>, account: Account): Promise<App> {
   apps += 1;
   const offline = `app ${apps}`;
@@ -43,7 +49,7 @@ async function openTanStack(server: Pick<TestServer, 'url'>, account: Account): 
     );
   let page = open();
   return {
-    shown: async () => page.rows,
+    shown: async () => page.collection.toArray.map(withoutVirtualFields).sort((a, b) => (a._id < b._id ? -1 : 1)),
     insert: async (note) => void page.collection.insert(note),
     change: async (id, fields) => void page.collection.update(id, (draft) => void Object.assign(draft, fields)),
     remove: async (id) => void page.collection.delete(id),

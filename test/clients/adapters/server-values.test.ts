@@ -1,0 +1,77 @@
+/** Both offline adapters end up with the values that the server sets, and with its verdict on what it checks. */
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
+import { root } from '../../tidy/source-files.ts';
+import { type App, adapters } from './apps.ts';
+import { addMember, closedSite, type Member, notesOf, upsert } from './members.ts';
+import { announceOnline } from './network.ts';
+import { connectBrowsers } from './rxdb-browser.ts';
+
+let server: EmbeddedServer;
+beforeAll(async () => {
+  connectBrowsers();
+  server = await openServer({ ...closedSite, COLLECTIONS: join(root, 'test/clients/adapters/signed-notes.ts') });
+});
+afterAll(() => server?.[Symbol.asyncDispose]());
+
+const soon = <Value>(read: () => Value | Promise<Value>) =>
+  expect.poll(() => {
+    announceOnline();
+    return read();
+  });
+
+/** Waits until the server has the text, and the app shows the server's note. @returns this note */
+async function agreed(app: App, member: Member, text: string) {
+  await soon(() => notesOf(server, member)).toMatchObject([{ text }]);
+  const notes = await notesOf(server, member);
+  await soon(() => app.shown()).toEqual(notes);
+  return notes[0];
+}
+
+describe.each(adapters)('%s', (_, open) => {
+  it('shows the values of the server instead of its placeholders, also after writes without a network', async () => {
+    const ann = await addMember(server, 'ann');
+    await using app = await open(server, ann);
+    const _id = `note of ${ann.name}`;
+    await app.insert({ _id, project: ann.name, text: 'a', author: 'eve', createdAt: '', updatedAt: 'soon' });
+    const first = await agreed(app, ann, 'a');
+    expect(first).toMatchObject({ author: ann.name, createdAt: expect.stringMatching(/^2.*Z$/) });
+    expect(first?.updatedAt).toBe(first?.createdAt);
+
+    app.setOnline(false);
+    await app.change(_id, { text: 'b', author: 'eve', updatedAt: '1999-01-01T00:00:00.000Z' });
+    await app.change(_id, { text: 'c', createdAt: undefined });
+    app.setOnline(true);
+    const second = await agreed(app, ann, 'c');
+    expect(second).toEqual({ ...first, text: 'c', updatedAt: expect.stringMatching(/^2/) });
+    expect(app.reports()).toEqual([]);
+  });
+
+  it('takes back an edit of nothing but such fields, which writes nothing', async () => {
+    const ann = await addMember(server, 'ann');
+    const _id = `note of ${ann.name}`;
+    await upsert(server, 'notes', { _id, project: ann.name, text: 'a', author: ann.name });
+    await using app = await open(server, ann);
+    const note = await agreed(app, ann, 'a');
+
+    await app.change(_id, { author: 'eve' });
+    await soon(() => app.shown()).toEqual([note]);
+    expect(await notesOf(server, ann)).toEqual([note]);
+    expect(app.reports()).toEqual([]);
+  });
+
+  it('hands back a write that mustExist or strict refuses, and sends the next', async () => {
+    const ann = await addMember(server, 'ann');
+    await using app = await open(server, ann);
+    await app.insert({ _id: `${ann.name} 1`, project: ann.name, parent: 'nowhere' });
+    await app.insert({ _id: `${ann.name} 2`, project: ann.name, txet: 'a' });
+    await app.insert({ _id: `${ann.name} 3`, project: ann.name, text: 'a' });
+
+    await agreed(app, ann, 'a');
+    await soon(app.reports).toMatchObject([
+      { code: 'DOCUMENT_NOT_FOUND', message: expect.stringContaining('parent must name one that exists') },
+      { code: 'BAD_USER_INPUT', message: expect.stringContaining('txet is not defined') },
+    ]);
+  });
+});
