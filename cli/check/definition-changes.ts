@@ -17,7 +17,12 @@ export interface Change {
   readonly isRemoved?: true;
 }
 
-export function definitionChanges(before: GraphQLSchema, after: GraphQLSchema): readonly Change[] {
+/** @param closed the plural names of the new collections with `api: false`, which no schema shows */
+export function definitionChanges(
+  before: GraphQLSchema,
+  after: GraphQLSchema,
+  closed: readonly string[] = [],
+): readonly Change[] {
   const [old, young] = [collectionsIn(before), collectionsIn(after)];
   const successors = new Map(
     young.map((is) => [is, old.find(({ plural }) => plural === is.plural) ?? old.find(({ type }) => type === is.type)]),
@@ -25,7 +30,10 @@ export function definitionChanges(before: GraphQLSchema, after: GraphQLSchema): 
   const removed = old.filter((was) => ![...successors.values()].includes(was));
   return [
     ...removed.map(
-      ({ plural }): Change => ({ effect: 'breaking', plural, what: 'is not defined any more', isRemoved: true }),
+      ({ plural }): Change =>
+        closed.includes(plural)
+          ? { effect: 'breaking', plural, what: 'has api: false, and leaves the API' }
+          : { effect: 'breaking', plural, what: 'is not defined any more', isRemoved: true },
     ),
     ...[...successors].flatMap(([is, was]) => (was === undefined ? [added(is)] : changesOf(was, is))),
   ];
@@ -96,10 +104,24 @@ const becomesSet: Difference = {
   ],
 };
 
+const becomesServerSet: Difference = {
+  effect: 'twoSteps',
+  what: 'leaves the typed inputs, as the server sets it',
+  steps: [
+    '1. Let no client send it in a typed input. The generic API and the adapters may go on: the server replaces their value.',
+    '2. Give the field its option.',
+  ],
+};
+
 function difference(was: ShownField, is: ShownField): Difference | undefined {
   const lost = was.values.filter((value) => !is.values.includes(value));
   // A field may also get what it did not have, such as a filter.
-  if ([...was.types].some(([ending, type]) => is.types.get(ending) !== type)) {
+  const changed = [...was.types].flatMap(([ending, type]) => (is.types.get(ending) === type ? [] : [ending]));
+  const isCounter = is.types.has('Increment') && is.types.get('') !== 'map';
+  // A map leaves the inputs with the last of its fields, which says so itself.
+  if (changed.join() === 'Input' && !is.types.has('Input') && !isCounter)
+    return is.types.get('') === 'map' ? undefined : becomesServerSet;
+  if (changed.length > 0) {
     return {
       effect: 'twoSteps',
       what: `was ${kindOf(was)}, and is ${kindOf(is)}`,

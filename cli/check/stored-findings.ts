@@ -5,6 +5,8 @@
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { fitsWhole } from '../../definitions/misfits.ts';
 import { memberAt } from '../../definitions/required.ts';
+import { serverFieldsOf } from '../../definitions/server-fields.ts';
+import { undefinedFields } from '../../definitions/strict.ts';
 import { definedFields, setPaths } from '../../definitions/values.ts';
 import { objectFromJson } from '../../replica/values/json.ts';
 import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
@@ -26,6 +28,7 @@ export interface Finding {
 }
 
 interface Question {
+  /** Without keys if it is about whole documents. */
   readonly path: Path;
   readonly what: string;
   readonly holds: (document: ValueObject) => boolean;
@@ -59,11 +62,11 @@ export async function findingsIn(
     }
   }
   return counted.flatMap(({ path, what, documents }) =>
-    documents === 0 ? [] : [{ plural, field: formatKeypath(path), documents, what }],
+    documents === 0 ? [] : [{ plural, field: path.length === 0 ? undefined : formatKeypath(path), documents, what }],
   );
 }
 
-const questionsAbout = (definition: Pick<CollectionDefinition, 'fields' | 'required'>): readonly Question[] => [
+const questionsAbout = (definition: CollectionDefinition): readonly Question[] => [
   ...definedFields(definition).map(
     ({ path, field }): Question => ({
       path,
@@ -89,7 +92,23 @@ const questionsAbout = (definition: Pick<CollectionDefinition, 'fields' | 'requi
         isValueObject(memberAt(document, path.slice(0, -1))) && (memberAt(document, path) ?? null) === null,
     }),
   ),
+  ...serverFieldsOf(definition).flatMap(({ path, field, on }) =>
+    on === 'create' && !field.required ? [isUnset(path)] : [],
+  ),
+  ...(definition.strict ? [hasUndefinedFields(definition)] : []),
 ];
+
+const isUnset = (path: Path): Question => ({
+  path,
+  what: 'without a value, which the server gives to new documents only',
+  holds: (document) => (memberAt(document, path) ?? null) === null,
+});
+
+const hasUndefinedFields = ({ fields }: CollectionDefinition): Question => ({
+  path: [],
+  what: 'with fields that are not defined, which strict lets clients remove but not write',
+  holds: ({ _id, ...stored }) => !undefinedFields({ kind: 'map', fields }, stored).next().done,
+});
 
 const isStored = (path: Path): Question => ({
   path,

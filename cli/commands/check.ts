@@ -27,7 +27,8 @@ export const command = new Command('check')
     try {
       const definitions = await serverDefinitions();
       for (const warning of ruleWarnings(definitions)) console.log(`Warning: ${warning}.\n`);
-      const changes = definitionChanges(await deployedSchema(server, url), buildSchema(definitions));
+      const closed = definitions.collections.flatMap(({ api, plural }) => (api === false ? [plural] : []));
+      const changes = definitionChanges(await deployedSchema(server, url), buildSchema(definitions), closed);
       const findings = await allFindings(server, definitions, changes, stopped);
       console.log(reportOf(changes, findings));
       process.exitCode = changes.every(({ effect }) => effect === 'additive') ? 0 : 1;

@@ -97,3 +97,21 @@ it('says that nothing changes, and what is wrong with the definitions or the ser
   const refused = await check("notes: t.collection('Note', { a: t.int() })", '');
   expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining('ADMIN_SECRET') });
 });
+
+it('tells what the options that close a field or a collection mean for clients and documents', async () => {
+  const fields = `text: t.string({ onCreate: t.claim('name') }), ${unchanged}, old: t.int(), day: t.date({ onCreate: t.now })`;
+  const { code, stdout } = await check(`notes: t.collection('Note', { ${fields} }, { strict: true })`);
+  expect(stdout).toContain('notes.text leaves the typed inputs, as the server sets it.\n    1. Let no client send it');
+  expect(stdout).toContain(
+    'notes.day is new; documents without a value, which the server gives to new documents only: 2.',
+  );
+  expect(stdout).toContain(
+    'notes: documents with fields that are not defined, which strict lets clients remove but not write: 1.',
+  );
+  expect(code).toBe(1);
+
+  const closed = await check(`notes: t.collection('Note', { text: t.string() }, { api: false })`);
+  expect(closed.stdout).toBe(`Breaking: clients fail until they are changed, too
+  notes has api: false, and leaves the API.
+`);
+});
