@@ -12,7 +12,7 @@ tests:
 
   - as: ann
     may:
-      - create notes/tea: { text: Make tea, author: ann }
+      - create notes/tea: { text: Make tea }
       - update notes/milk: { set: { isDone: true } }
       - remove notes/milk
 

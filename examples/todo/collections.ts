@@ -1,5 +1,5 @@
 /** The data of the example. `npm run example` starts a Tideline server with this file. */
-import { attachment, boolean, collection, defineCollections, float, string } from 'tideline';
+import { attachment, boolean, collection, dateTime, defineCollections, now, string } from 'tideline';
 
 export default defineCollections({
   todos: collection(
@@ -7,7 +7,7 @@ export default defineCollections({
     {
       text: string('What is to be done.'),
       done: boolean(),
-      createdAt: float({ description: 'Milliseconds since 1970, by the clock of the browser.', index: true }),
+      createdAt: dateTime({ onCreate: now, index: true }),
       picture: attachment(),
     },
     'A thing to do.',

@@ -16,8 +16,7 @@ export function App({ connection }: { readonly connection: Connection }) {
     event.preventDefault();
     const form = event.currentTarget;
     const text = String(new FormData(form).get('text'));
-    // The rule of `create` in collections.ts wants the user as the author.
-    add.mutate({ text, author: subject, createdAt: new Date().toISOString() }, { onSuccess: () => form.reset() });
+    add.mutate({ text }, { onSuccess: () => form.reset() });
   }
 
   return (
@@ -31,7 +30,7 @@ export function App({ connection }: { readonly connection: Connection }) {
       </ul>
       <form onSubmit={submit}>
         <input name="text" aria-label="New note" placeholder="A new note" required />
-        <button type="submit" disabled={viewer.isPending || add.isPending}>
+        <button type="submit" disabled={add.isPending}>
           Add
         </button>
       </form>

@@ -18,9 +18,9 @@ export const liveNotes: TypedDocument<{ readonly notes: { readonly nodes: readon
   }
 `);
 
-export const addNote: TypedDocument<unknown, Pick<Note, 'text' | 'author'> & { readonly createdAt: string }> = parse(`
-  mutation Add($text: String!, $author: String, $createdAt: DateTime!) {
-    upsertNote(note: { text: $text, author: $author, createdAt: $createdAt }) { note { _id } }
+export const addNote: TypedDocument<unknown, Pick<Note, 'text'>> = parse(`
+  mutation Add($text: String!) {
+    upsertNote(note: { text: $text }) { note { _id } }
   }
 `);
 

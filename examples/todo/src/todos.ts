@@ -10,7 +10,7 @@ export interface Todo {
   readonly _id: string;
   readonly text: string | null;
   readonly done: boolean | null;
-  readonly createdAt: number | null;
+  readonly createdAt: string | null;
   readonly picture: { readonly __typename: 'Attachment'; readonly id: string; readonly url: string } | null;
 }
 
@@ -56,7 +56,7 @@ const liveQuery: TypedDocumentNode<{ readonly todos: { readonly nodes: readonly 
 
 const addMutation: TypedDocumentNode<
   { readonly upsertTodo: { readonly __typename: 'TodoPayload'; readonly todo: Todo } },
-  { readonly todo: { readonly _id: string; readonly text: string; readonly done: boolean; readonly createdAt: number } }
+  { readonly todo: { readonly _id: string; readonly text: string; readonly done: boolean } }
 > = gql`
   mutation AddTodo($todo: TodoInput!) {
     upsertTodo(todo: $todo) {
@@ -118,8 +118,8 @@ export function useAdd(): (text: string) => void {
   const [add] = useMutation(addMutation);
   return (text) => {
     // The browser generates the id, so a write that is sent twice adds one document.
-    const todo = { _id: crypto.randomUUID(), text, done: false, createdAt: Date.now() };
-    const shown: Todo = { ...todo, __typename: 'Todo', id: todo._id, picture: null };
+    const todo = { _id: crypto.randomUUID(), text, done: false };
+    const shown: Todo = { ...todo, __typename: 'Todo', id: todo._id, createdAt: null, picture: null };
     void add({
       variables: { todo },
       optimisticResponse: { upsertTodo: { __typename: 'TodoPayload', todo: shown } },
