@@ -22,7 +22,12 @@ import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
 import { type Artefacts, compileRelay } from './relay-artefacts.ts';
 import { isData, networkTo } from './relay-network.ts';
 
-const operations = taggedIn(blockOf('docs/clients/relay.md', 'ts', 'relay'));
+const operations = [
+  ...taggedIn(blockOf('docs/clients/relay.md', 'ts', 'relay')),
+  `mutation PeopleRenameMutation($id: ID!, $name: String, $key: String) {
+    updatePerson(id: $id, set: { name: $name }, clientMutationId: $key) { clientMutationId person { id name } }
+  }`,
+];
 
 let server: EmbeddedServer;
 let artefacts: Artefacts;
@@ -122,4 +127,19 @@ it('the ids of a live query do the same for documents that others removed, and @
   await upsert('Dan');
   await expect.poll(() => names()).toEqual(['Bob', 'Cid', 'Dan']);
   watching.dispose();
+});
+
+it('a mutation gets its clientMutationId back, and the store its document', async () => {
+  const { environment, idOf, names } = await openEnvironment();
+  const response = await new Promise((onCompleted, onError) => {
+    const variables = { id: idOf('Cid'), name: 'Cy', key: 'first' };
+    commitMutation(environment, {
+      mutation: artefacts.request('PeopleRenameMutation'),
+      variables,
+      onCompleted,
+      onError,
+    });
+  });
+  expect(response).toMatchObject({ updatePerson: { clientMutationId: 'first' } });
+  expect(names()).toContain('Cy');
 });
