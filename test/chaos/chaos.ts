@@ -7,6 +7,7 @@ import { formerReads } from '../replica/former-version.ts';
 import { Random } from '../simulation/random.ts';
 import { Bank, isBankThere, openBank, type Write } from './bank.ts';
 import { audit, differences, dumpOf, type Loss } from './checks.ts';
+import { Desks, type DesksReport, sharedBadges } from './desks.ts';
 import { type Fault, faults } from './faults.ts';
 import { Rollout } from './rollout.ts';
 import { Site } from './site.ts';
@@ -32,6 +33,8 @@ export interface Report {
   /** How often each fault occurred. */
   readonly faults: ReadonlyMap<string, number>;
   readonly outcomes: Readonly<Record<NonNullable<Write['outcome']>, number>>;
+  /** Undefined with `formats`. */
+  readonly desks: DesksReport | undefined;
   readonly events: number;
   readonly resumed: number;
   /** The number of different logs after the faults. `generations` counts snapshots likewise. */
@@ -65,6 +68,7 @@ export async function runChaos({ seed, minutes, print, only, formats = false }: 
   await check(site, problems, 'the first write');
   const subscribers = site.replicas.flatMap((replica) => watched.map((what) => new Subscriber(replica, what)));
   const bank = new Bank(site.replicas, seed, now);
+  const desks = formats ? undefined : new Desks(site.replicas, seed, now);
   const rollout = formats ? new Rollout(site, random, report) : undefined;
   let bag: Fault[] = [];
   const draw = (fits: (fault: Fault) => boolean): Fault | undefined => {
@@ -91,11 +95,12 @@ export async function runChaos({ seed, minutes, print, only, formats = false }: 
     }
     await check(site, problems, names);
     if (problems.length === 0 && !(await isBankThere(first))) problems.push(`all is gone after ${names}`);
+    if (problems.length === 0) problems.push(...(await sharedBadges(site.replicas)));
     const { log, generation } = await site.stored();
     logs.add(log);
     generations.add(generation);
   }
-  await bank.close();
+  await Promise.all([bank.close(), desks?.close()]);
   report(`${bank.writes.length} writes; all faults are over`);
   if (rollout !== undefined) problems.push(...(await rollout.end()));
   await check(site, problems, 'the end');
@@ -114,6 +119,7 @@ export async function runChaos({ seed, minutes, print, only, formats = false }: 
   const [dump] = dumps;
   const account = dump === undefined ? undefined : audit(dump, bank.writes, losses);
   problems.push(...(account?.problems ?? []));
+  const tickets = await desks?.audit([fresh, ...site.replicas], losses, problems);
   await Promise.all(subscribers.map((subscriber) => subscriber.close()));
   await fresh.kill();
   await fresh.proxy[Symbol.asyncDispose]();
@@ -124,6 +130,7 @@ export async function runChaos({ seed, minutes, print, only, formats = false }: 
     lost: account?.lost ?? new Map(),
     faults: counts,
     outcomes,
+    desks: tickets,
     logs: logs.size,
     generations: generations.size,
     entries: (await site.stored()).entries,

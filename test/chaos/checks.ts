@@ -42,7 +42,7 @@ export async function dumpOf(replica: ReplicaProcess): Promise<Dump> {
   return { replica: replica.name, collections };
 }
 
-async function readAll(replica: ReplicaProcess, collection: string): Promise<Documents> {
+export async function readAll(replica: ReplicaProcess, collection: string): Promise<Documents> {
   const documents = new Map<string, Record<string, unknown>>();
   let after: string | null = null;
   do {

@@ -30,6 +30,10 @@ const report = await runChaos({
 for (const [name, count] of report.faults) console.log(`${String(count).padStart(5)} × ${name}`);
 const { answered, refused, unknown } = report.outcomes;
 console.log(`${answered} writes answered, ${refused} refused, ${unknown} unknown`);
+if (report.desks !== undefined) {
+  const { tickets, undone, duplicates } = report.desks;
+  console.log(`${tickets} tickets are numbered, ${undone} were undone by a lost log; ${duplicates} duplicates refused`);
+}
 console.log(`${report.events} events of live queries; ${report.resumed} times a reader came back to what had changed`);
 console.log(
   `${report.logs} logs and ${report.generations} snapshots were seen; ${report.entries} entries are in the log`,

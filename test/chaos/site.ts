@@ -96,6 +96,8 @@ export class ReplicaProcess {
         LOG_LEVEL: 'info',
         TIMING: JSON.stringify(timing),
         READS: JSON.stringify(this.reads),
+        // The definitions need the newest format.
+        ...(this.reads === readableFormats && { COLLECTIONS: join(import.meta.dirname, 'collections.ts') }),
       },
     });
     this.#child = child;

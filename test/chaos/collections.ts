@@ -1,0 +1,7 @@
+/** The definitions of a chaos run. The bank's collections have none. */
+import { collection, defineCollections, sequence, string } from 'tideline';
+
+export default defineCollections({
+  tickets: collection('Ticket', { desk: string(), number: sequence({ per: 'desk' }) }),
+  clerks: collection('Clerk', { badge: string({ unique: true }), note: string() }),
+});
