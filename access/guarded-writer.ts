@@ -14,6 +14,7 @@ import { DocumentDraft, type UpdateOperation, type WriteStrategy } from '../repl
 import { atOnce, done, type Steps } from '../replica/environment/turns.ts';
 import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
+import type { Token } from '../replica/token.ts';
 import type {
   CounterPaths,
   DocumentWriter,
@@ -79,6 +80,15 @@ export class GuardedWriter extends GuardedReader {
   }
 
   /**
+   * Does nothing if the principal does not see the document: the write that follows tells so, as for a missing one.
+   * @see DocumentWriter.requireUnchanged
+   */
+  requireUnchanged(collection: string, id: string, token: Token): void {
+    this.#touched?.add(collection, id);
+    if (this.#visible(collection, id) !== undefined) this.#writer.requireUnchanged(collection, id, token);
+  }
+
+  /**
    * @throws {AttachmentNotFoundError} also if it exists, and the principal may not use it
    * @throws {BadUserInputError} a field is hidden from the principal
    * @throws {ForbiddenError} A6. also if the id belongs to a document that the principal does not see, or if such
@@ -106,7 +116,8 @@ export class GuardedWriter extends GuardedReader {
     const isAbsent = strategy !== 'MERGE' && this.#writer.get(collection, id) === undefined;
     const discarded = completion?.discarded ?? [];
     const effect = isAbsent || discarded.length > 0 ? 'MERGE' : strategy;
-    const completed = completion?.values.fields(fields, effect, isTaken ? undefined : before) ?? fields;
+    const completed =
+      this.#noting(() => completion?.values.fields(fields, effect, isTaken ? undefined : before)) ?? fields;
     if (isTaken)
       this.#noting(() => {
         const created = createdDocument(collection, id, completed, isCounter, defaults);
@@ -148,7 +159,7 @@ export class GuardedWriter extends GuardedReader {
     if (before === undefined) throw new DocumentNotFoundError(collection, id);
     const written = () => operations.map(({ path }) => path);
     const former = this.#noting(() => this.rights.former(before, written, this.referred));
-    const completed = completion?.values.operations(operations, before) ?? operations;
+    const completed = this.#noting(() => completion?.values.operations(operations, before)) ?? operations;
     const after = this.#united(before, this.#writer.update(collection, id, completed, isCounter));
     this.#judge({ collection, id, before }, (referred) => this.rights.checkUpdate(former, after, operations, referred));
     completion?.written(before, after);

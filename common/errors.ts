@@ -93,6 +93,31 @@ export class TransactionConflictError extends TidelineError {
   }
 }
 
+/** Says nothing of the other document: the writer may not see it. */
+export class NotUniqueError extends TidelineError {
+  readonly code = 'NOT_UNIQUE';
+  readonly #details: Readonly<Record<string, unknown>>;
+  /** @param id of the document that was to be written @param fields those of the unique key */
+  constructor(collection: string, id: string, fields: readonly string[]) {
+    const names = fields.join(' and ');
+    const remedy = fields.length === 1 ? 'choose another value' : 'change one of them';
+    super(`${names}: another document of ${JSON.stringify(collection)} has the same ${names}: ${remedy}`);
+    this.#details = { collection, id, fields };
+  }
+  override get details() {
+    return this.#details;
+  }
+}
+
+export class PreconditionFailedError extends TidelineError {
+  readonly code = 'PRECONDITION_FAILED';
+  constructor(collection: string, id: string) {
+    super(
+      `document ${JSON.stringify(id)} of ${JSON.stringify(collection)} has changed since the token in ifUnchangedSince: read it again`,
+    );
+  }
+}
+
 export class AttachmentNotFoundError extends TidelineError {
   readonly code = 'ATTACHMENT_NOT_FOUND';
   constructor(id: string) {
@@ -162,12 +187,21 @@ export class TooManySubscriptionsError extends TidelineError {
 
 export class StoreUnavailableError extends TidelineError {
   readonly code = 'STORE_UNAVAILABLE';
-  /** @param asked the kind of the failed request */
-  constructor(problem: string, options?: ErrorOptions, asked: 'read' | 'write' = 'write') {
+  readonly #retry: 'same' | undefined;
+  /** @param options `retry` in place of `elsewhere` @param asked the kind of the failed request */
+  constructor(
+    problem: string,
+    options?: ErrorOptions & { readonly retry?: 'same' },
+    asked: 'read' | 'write' = 'write',
+  ) {
     super(
       `${problem}: ${asked === 'write' ? 'nothing was written' : 'nothing can be read yet'}; try again later`,
       options,
     );
+    this.#retry = options?.retry;
+  }
+  override get details() {
+    return this.#retry === undefined ? {} : { retry: this.#retry };
   }
 }
 
@@ -354,7 +388,9 @@ export const statusByCode: Readonly<Record<string, number>> = {
   ATTACHMENT_NOT_FOUND: 404,
   ATTACHMENT_UNAVAILABLE: 409,
   TRANSACTION_CONFLICT: 409,
+  NOT_UNIQUE: 409,
   TOKEN_UNREACHABLE: 409,
+  PRECONDITION_FAILED: 412,
   PAYLOAD_TOO_LARGE: 413,
   IDEMPOTENCY_MISMATCH: 422,
   RATE_LIMITED: 429,
@@ -369,7 +405,6 @@ export const statusByCode: Readonly<Record<string, number>> = {
   METHOD_NOT_ALLOWED: 405,
   NOT_ACCEPTABLE: 406,
   REQUEST_TOO_SLOW: 408,
-  PRECONDITION_FAILED: 412,
   UNSUPPORTED_MEDIA_TYPE: 415,
   INTERNAL_SERVER_ERROR: 500,
 };

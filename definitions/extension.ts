@@ -183,6 +183,11 @@ export interface Reader<Collections extends Sources> {
   ): Promise<readonly DocumentOf<Collections[Name]>[]>;
 }
 
+interface Precondition {
+  /** A causality token: the operation fails with `PRECONDITION_FAILED` if the document has changed since. */
+  readonly ifUnchangedSince?: string | null | undefined;
+}
+
 /** Reads and writes within a transaction. Refused writes throw, and undo the whole operation. */
 export interface Writer<Collections extends Sources> extends Pick<Reader<Collections>, 'get'> {
   /** Creates or merges. Without `_id`, one is generated. */
@@ -193,10 +198,10 @@ export interface Writer<Collections extends Sources> extends Pick<Reader<Collect
   update<Name extends keyof Collections>(
     collection: Name,
     id: string,
-    changes: Changes<Collections[Name]['fields']>,
+    changes: Changes<Collections[Name]['fields']> & Precondition,
   ): DocumentOf<Collections[Name]>;
   /** False if there is no such document, or the caller may not see it. */
-  remove<Name extends keyof Collections>(collection: Name, id: string): boolean;
+  remove<Name extends keyof Collections>(collection: Name, id: string, options?: Precondition): boolean;
 }
 
 /** The context of resolvers. */

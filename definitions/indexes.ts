@@ -1,4 +1,4 @@
-/** The indexes that definitions declare, and those that references and rules need. */
+/** The indexes that definitions declare, and those that unique keys, references and rules need. */
 
 import { DefinitionError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
@@ -10,6 +10,7 @@ import { comparedPath, sortedPath } from './field-comparison.ts';
 import { referenceShownBy, storedKey } from './names.ts';
 import { indexOfReference } from './reference-paths.ts';
 import { withIndexesOfRules } from './rule-reach.ts';
+import { indexFieldsOf, uniqueKeysOf } from './unique-keys.ts';
 import { type DefinedField, definedFields, fieldAt, hasItems } from './values.ts';
 
 type Index = readonly IndexField[];
@@ -101,20 +102,23 @@ export function indexField({ path, field }: DefinedField): IndexField {
   return field.kind === 'mapOf' ? { kind: 'keys', path } : { kind: 'value', path: sortedPath(path, field.kind) };
 }
 
-/** Q12. The declared indexes, and those that reverse fields, `onRemove` and rules need and no declared one serves. */
+/** Q12. The declared indexes, and those that unique keys, references and rules need and no declared one serves. */
 export function indexesOf(collections: readonly CollectionDefinition[]): readonly IndexDefinition[] {
   const declared = collections.flatMap(({ name, indexes }) => indexes.map((fields) => ({ collection: name, fields })));
+  const ofKeys = collections
+    .flatMap(uniqueKeysOf)
+    .map((key) => ({ collection: key.collection, fields: indexFieldsOf(key) }));
   const ofReferences = collections
     .flatMap(({ referencedBy = [], dependents = [] }) => [...referencedBy, ...dependents])
     .map(({ collection, path }): IndexDefinition => ({ collection, fields: [indexOfReference(path)] }));
   const indexes: IndexDefinition[] = [...declared];
-  for (const needed of withIndexesOfRules(collections, [...declared, ...ofReferences]))
+  for (const needed of withIndexesOfRules(collections, [...declared, ...ofKeys, ...ofReferences]))
     if (!indexes.some((index) => serves(index, needed))) indexes.push(needed);
   return indexes;
 }
 
 /** An index lacks the documents with an empty list or map, so it serves only those who ask for that field. */
-const serves = ({ collection, fields }: IndexDefinition, needed: IndexDefinition): boolean =>
+export const serves = ({ collection, fields }: IndexDefinition, needed: IndexDefinition): boolean =>
   collection === needed.collection &&
   textOf(fields.slice(0, needed.fields.length)) === textOf(needed.fields) &&
   fields.slice(needed.fields.length).every(({ kind }) => kind === 'value');

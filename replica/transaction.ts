@@ -7,7 +7,9 @@ import type { UpdateOperation, WriteStrategy } from './crdt/writes.ts';
 import type { Steps } from './environment/turns.ts';
 import type { Filter } from './query/filters/filter.ts';
 import type { DocumentReader } from './query/indexes/document-reader.ts';
+import type { SortedIndex } from './query/indexes/sorted-index.ts';
 import type { StoredDocument } from './query/stored-document.ts';
+import type { Token } from './token.ts';
 import type { Path } from './values/keypath.ts';
 import type { ValueObject } from './values/value.ts';
 
@@ -30,6 +32,13 @@ export interface DocumentWriter extends DocumentReader {
    * Call it before you read the document, with `stored`: such transactions then go to the log together (C10).
    */
   require(collection: string, id: string): void;
+  /**
+   * Like `require`, and the document must be as a token shows it, apart from this run's own writes.
+   * @throws {PreconditionFailedError} @throws {TokenUnreachableError}
+   */
+  requireUnchanged(collection: string, id: string, token: Token): void;
+  /** Like `index`, as the log has it now: with evicted documents, and without writes that are not in the log. */
+  loggedIndex(collection: string, path: Path): SortedIndex | undefined;
   /** The document with which an upsert merges. It is shown, or was evicted here. */
   stored(collection: string, id: string): StoredDocument | undefined;
   /**

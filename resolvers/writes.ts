@@ -23,6 +23,7 @@ import type { DocumentArguments } from './documents.ts';
 import { checkFilter, checkSelection, type FilterInput, scopeOf } from './filters.ts';
 import { type DocumentName, type DocumentView, encodeGlobalId } from './global-ids.ts';
 import { openCollection } from './open-collections.ts';
+import { checkPrecondition, type PreconditionArguments } from './preconditions.ts';
 import { checkAttachments, checkOperations, namedAttachments, type UpdateOperationInput } from './update-operations.ts';
 
 export interface DocumentPayload {
@@ -142,7 +143,7 @@ function namingMember<Result>(member: string, write: () => Result): Result {
   }
 }
 
-export interface UpdateArguments extends DocumentArguments {
+export interface UpdateArguments extends DocumentArguments, PreconditionArguments {
   readonly operations: readonly UpdateOperationInput[];
 }
 
@@ -150,8 +151,17 @@ export function update(_: unknown, args: UpdateArguments, context: Context): Doc
   const collection = openCollection(context, args.collection);
   const name = checkName(context, collection, args.id);
   const updater = checkUpdate(collection, args.operations, context);
-  const document = transactionOf(context).request((writer) => updater(writer)(writableId(writer, name)));
-  return { document };
+  return { document: updateNamed(context, name, updater, args) };
+}
+
+export function updateNamed(
+  context: Context,
+  name: DocumentName,
+  updater: Updater,
+  args: PreconditionArguments,
+): StoredDocument {
+  const unchanged = checkPrecondition(name.collection, args);
+  return transactionOf(context).request((writer) => updater(writer)(unchanged(writer, writableId(writer, name))));
 }
 
 export interface ManyArguments {
@@ -232,8 +242,11 @@ const waysOut = (collection: string, { definitions }: Context): Readonly<Record<
   evict: (writer, id) => done(writer.evict(collection, id)),
 });
 
-export const remove = (_: unknown, args: DocumentArguments, context: Context): MaybePromise<IdsPayload> =>
-  takeAway('remove', nameIn(args, context), 'document', context);
+export const remove = (
+  _: unknown,
+  args: DocumentArguments & PreconditionArguments,
+  context: Context,
+): MaybePromise<IdsPayload> => takeAway('remove', nameIn(args, context), 'document', context, args);
 
 export const removeMany = (_: unknown, args: ManyArguments, context: Context): MaybePromise<IdsPayload> =>
   takeAwayMany('remove', checkMany(args, context), 'document', context);
@@ -253,11 +266,13 @@ export function takeAway(
   name: DocumentName,
   view: DocumentView,
   context: Context,
+  args: PreconditionArguments = {},
 ): MaybePromise<IdsPayload> {
   const { collection } = name;
+  const unchanged = checkPrecondition(collection, args);
   const takeOne = waysOut(collection, context)[how];
   const taken = transactionOf(context).requestInSteps((writer) => {
-    const id = namedId(writer, name);
+    const id = unchanged(writer, namedId(writer, name));
     return converted(takeOne(writer, id), (wasThere): readonly string[] => (wasThere ? [id] : []));
   });
   return context.turns.run(converted(taken, (ids) => ({ view, collection, ids })));

@@ -4,6 +4,7 @@ import { everyRight, rightsByRules } from '../access/rules.ts';
 import { StoreUnavailableError } from '../common/errors.ts';
 import type { Definitions } from '../definitions/definitions.ts';
 import { ruleWarnings } from '../definitions/rule-warnings.ts';
+import { haveUniqueKeys } from '../definitions/unique-keys.ts';
 import { orderedFormat } from '../replica/log/formats.ts';
 import type { Replica } from '../replica/replica.ts';
 import { type Closers, openParts } from '../replica/store/closers.ts';
@@ -15,6 +16,7 @@ import { type ApiParts, createApi } from './api.ts';
 import { openAttachments } from './attachments.ts';
 import type { Configuration } from './config/configuration.ts';
 import { readTrustedDocuments } from './config/trusted-documents.ts';
+import { reportDuplicates } from './duplicates.ts';
 import type { RequestHandler } from './http/listener.ts';
 import { watchEndedSessions } from './identity/ended-sessions.ts';
 import { openIdentity } from './identity/identity.ts';
@@ -78,7 +80,7 @@ function openAuditLog(path: string | undefined, { logger, timers }: System, clos
 /** Opens a store that refuses writes while the heap is nearly full. */
 async function openWatchedStore(
   { dataFolder, redisUrl, namespace, replicaName }: Configuration,
-  { indexes, sinks = [] }: Definitions,
+  { collections, indexes, sinks = [] }: Definitions,
   { timers, random, heapBytes, logger, turns, timing, reads }: System,
   closers: Closers,
 ): Promise<Store> {
@@ -98,7 +100,7 @@ async function openWatchedStore(
     turns,
     timing,
     reads,
-    ...(sinks.length > 0 && { wantedFormat: orderedFormat }),
+    ...((sinks.length > 0 || haveUniqueKeys(collections)) && { wantedFormat: orderedFormat }),
   });
   closers.push(store.close);
   return store;
@@ -112,7 +114,7 @@ function startOnceReady(
 ): Promise<void> {
   const { definitions, identity, attachments, collector } = parts;
   const { replica } = parts.store;
-  const { logger } = parts.system;
+  const { logger, timers } = parts.system;
   let isClosing = false;
   closers.push(async () => {
     isClosing = true;
@@ -127,6 +129,9 @@ function startOnceReady(
     collector.start();
     reportMisfits(replica, definitions, logger, () => isClosing).catch((err: unknown) => {
       logger.error({ err }, 'stored documents could not be checked against their definitions');
+    });
+    reportDuplicates({ replica, definitions, logger, timers, isOver: () => isClosing }).catch((err: unknown) => {
+      if (!isClosing) logger.error({ err }, 'stored documents could not be checked for duplicates');
     });
   });
   ready.catch((err: unknown) => {

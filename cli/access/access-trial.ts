@@ -132,6 +132,8 @@ export class SampleDocuments implements DocumentWriter {
 
   index(): undefined {}
 
+  loggedIndex(): undefined {}
+
   documentsWith(): Iterable<never> {
     return [];
   }
@@ -161,6 +163,8 @@ export class SampleDocuments implements DocumentWriter {
   atEnd(): void {}
 
   require(): void {}
+
+  requireUnchanged(): void {}
 
   remove(): boolean {
     return true;

@@ -39,6 +39,7 @@ const refusalsOfDocuments = new Set([
   'ID_IMMUTABLE',
   'PAYLOAD_TOO_LARGE',
   'FORBIDDEN',
+  'NOT_UNIQUE',
 ]);
 
 const upsertMany = /* GraphQL */ `

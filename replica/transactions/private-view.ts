@@ -1,5 +1,5 @@
 /** One run of a transaction's requests. Holds drafts of the documents that they write, over a view of staging. */
-import { DocumentNotFoundError, TransactionConflictError } from '../../common/errors.ts';
+import { DocumentNotFoundError, PreconditionFailedError, TransactionConflictError } from '../../common/errors.ts';
 import { seenState } from '../crdt/conditions.ts';
 import type { Condition, DocumentOperations } from '../crdt/delta.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
@@ -18,6 +18,7 @@ import { type StoredDocument, storedDocument } from '../query/stored-document.ts
 import { DocumentMap } from '../state/prefix/document-map.ts';
 import type { Undecided } from '../state/undecided.ts';
 import { type FormerState, type OpenView, shown } from '../state/views.ts';
+import type { Token } from '../token.ts';
 import {
   type CommitCheck,
   type CounterPaths,
@@ -28,6 +29,7 @@ import {
 import { isSystemCollection } from '../values/collections.ts';
 import type { Path } from '../values/keypath.ts';
 import type { ValueObject } from '../values/value.ts';
+import type { LoggedState } from './logged-state.ts';
 import { SizeCheck } from './size-check.ts';
 
 interface Draft {
@@ -54,6 +56,7 @@ export class PrivateView implements DocumentWriter {
   #required: DocumentMap<FormerState> | undefined;
   /** Undefined if nothing was undecided when it was opened. */
   readonly #beside: Beside | undefined;
+  readonly #logged: LoggedState | undefined;
   /** Whether it has read or written something that an undecided transaction writes, without seeing that write. */
   hasMissed = false;
   /** Whether it has seen an undecided write. */
@@ -70,7 +73,9 @@ export class PrivateView implements DocumentWriter {
     base: OpenView,
     name: { readonly origin: string; readonly number: number; readonly time: Time },
     beside?: Beside,
+    logged?: LoggedState,
   ) {
+    this.#logged = logged;
     this.#beside = beside;
     this.#base = base;
     this.#indexes = new OverlaidIndexes(base, this, (collection) => this.#drafts.idsOf(collection));
@@ -128,6 +133,13 @@ export class PrivateView implements DocumentWriter {
       : this.#former(collection, id);
     if (buildsOn) this.hasBuiltOn = true;
     this.#required.set(collection, id, former);
+  }
+
+  requireUnchanged(collection: string, id: string, token: Token): void {
+    this.require(collection, id);
+    const { state } = this.#former(collection, id);
+    const isUnchanged = state !== undefined && this.#logged?.isLastUpTo({ collection, id }, state.lastWriter, token);
+    if (!isUnchanged) throw new PreconditionFailedError(collection, id);
   }
 
   get isConditional(): boolean {
@@ -238,6 +250,10 @@ export class PrivateView implements DocumentWriter {
   index(collection: string, path: Path): SortedIndex | undefined {
     this.#noteQuery(collection);
     return this.#indexes.index(collection, path);
+  }
+
+  loggedIndex(collection: string, path: Path): SortedIndex | undefined {
+    return this.#logged?.index(collection, path);
   }
 
   documentsWith(attachment: string): Iterable<DocumentKey> | undefined {

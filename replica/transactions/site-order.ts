@@ -67,6 +67,8 @@ export class SiteOrder implements StateWatcher, LinkWatcher {
     if (kind === 'attached') return;
     throw new StoreUnavailableError(
       `only the site can decide this write (unique, sequence, ifUnchangedSince), but ${problem}`,
+      // The other replicas are most likely cut off too.
+      { retry: 'same' },
     );
   }
 

@@ -21,6 +21,7 @@ import type { OpenView } from '../state/views.ts';
 import type { CommitCheck, Transaction } from '../transaction.ts';
 import { CommitLine } from './commit-line.ts';
 import type { Claim, IdempotentRequests } from './idempotent-requests.ts';
+import { LoggedState } from './logged-state.ts';
 import { PrivateView } from './private-view.ts';
 import { recorded } from './recorded-results.ts';
 import { firstRunOf, RequestTransaction, type Run, runAgain } from './requests.ts';
@@ -92,12 +93,14 @@ export interface TransactionsOptions {
 export class Transactions {
   readonly #options: TransactionsOptions;
   readonly #line: CommitLine;
+  readonly #logged: LoggedState;
   /** Transactions that are durable. */
   committed = 0;
 
   constructor(options: TransactionsOptions) {
     this.#options = options;
     this.#line = new CommitLine(options.turns);
+    this.#logged = new LoggedState(options.state);
   }
 
   /** @param claim of a request with an idempotency key */
@@ -291,7 +294,7 @@ export class Transactions {
     const { state, clock } = this.#options;
     const { undecided } = state;
     const beside = undecided.isEmpty ? undefined : { undecided, mayBuildOn };
-    return new PrivateView(base, { origin, number: this.#nextNumber(), time: clock.tick() }, beside);
+    return new PrivateView(base, { origin, number: this.#nextNumber(), time: clock.tick() }, beside, this.#logged);
   }
 
   #contextOf(origin: Origin): Context {

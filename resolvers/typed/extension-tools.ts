@@ -11,6 +11,7 @@ import type { Context } from '../context.ts';
 import { checkName, namedId, writableId } from '../document-names.ts';
 import { type LiveResult, openLiveBy } from '../live.ts';
 import { withSelection } from '../live-selection.ts';
+import { checkPrecondition, type PreconditionArguments } from '../preconditions.ts';
 import type { Source } from '../streams.ts';
 import { liveBy, type TypedLiveArguments, type TypedQueryArguments, typedReads } from './documents.ts';
 import type { TypedInput } from './filters.ts';
@@ -61,14 +62,17 @@ export const writerOf = (context: Context, writer: GuardedWriter, newId: () => s
     return shown(upsert(writer, newId), context);
   },
 
-  update(collection: string, id: string, changes: TypedChanges): ResolverDocument {
+  update(collection: string, id: string, changes: TypedChanges & PreconditionArguments): ResolverDocument {
     const update = checkChanges(definitionOf(context, collection), changes, context)(writer);
-    return shown(update(writableId(writer, checkName(context, collection, id))), context);
+    const named = writableId(writer, checkName(context, collection, id));
+    return shown(update(checkPrecondition(collection, changes)(writer, named)), context);
   },
 
-  remove(collection: string, id: string): boolean {
+  remove(collection: string, id: string, options: PreconditionArguments = {}): boolean {
     const named = namedId(writer, checkName(context, collection, id));
-    return atOnce(writer.remove(collection, named, context.definitions));
+    return atOnce(
+      writer.remove(collection, checkPrecondition(collection, options)(writer, named), context.definitions),
+    );
   },
 });
 

@@ -11,8 +11,9 @@ import { converted } from '../../replica/environment/turns.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
 import type { Context } from '../context.ts';
-import { checkName, hasIn, writableId } from '../document-names.ts';
+import { checkName, hasIn } from '../document-names.ts';
 import type { TypedDocument } from '../nodes.ts';
+import type { PreconditionArguments } from '../preconditions.ts';
 import {
   checkDefined,
   type IdsPayload,
@@ -22,6 +23,7 @@ import {
   transactionOf,
   type Updater,
   type Upsert,
+  updateNamed,
   updaterOf,
   updateSelected,
   upsertAll,
@@ -44,9 +46,11 @@ export interface TypedUpsertManyArguments {
   readonly strategy: WriteStrategy;
 }
 
-export interface TypedUpdateArguments extends TypedChanges {
+export interface TypedRemoveArguments extends PreconditionArguments {
   readonly id: string;
 }
+
+export interface TypedUpdateArguments extends TypedRemoveArguments, TypedChanges {}
 
 export interface TypedUpdateManyArguments extends TypedSelection, TypedChanges {}
 
@@ -77,7 +81,7 @@ export function typedWrites(definition: CollectionDefinition) {
     update(_: unknown, args: TypedUpdateArguments, context: Context): TypedDocument {
       const name = checkName(context, collection, args.id);
       const updater = checkChanges(definition, args, context);
-      return typed(transactionOf(context).request((writer) => updater(writer)(writableId(writer, name))));
+      return typed(updateNamed(context, name, updater, args));
     },
 
     updateMany(_: unknown, args: TypedUpdateManyArguments, context: Context): MaybePromise<readonly TypedDocument[]> {
@@ -86,8 +90,8 @@ export function typedWrites(definition: CollectionDefinition) {
       return updateSelected(context, selection, updater, (documents) => documents.map(typed));
     },
 
-    remove: (_: unknown, { id }: { readonly id: string }, context: Context): MaybePromise<IdsPayload> =>
-      takeAway('remove', checkName(context, collection, id), 'typed', context),
+    remove: (_: unknown, args: TypedRemoveArguments, context: Context): MaybePromise<IdsPayload> =>
+      takeAway('remove', checkName(context, collection, args.id), 'typed', context, args),
 
     removeMany: (_: unknown, args: TypedSelection, context: Context): MaybePromise<IdsPayload> =>
       takeAwayMany('remove', selectionIn(args, context), 'typed', context),

@@ -37,6 +37,12 @@ export const searchArgument = (arg: Arguments) =>
 export const documentIdArgument = (arg: Arguments) =>
   arg.id({ required: true, description: argumentDescriptions.documentName });
 
+export const ifUnchangedSinceArgument = (arg: Arguments) =>
+  arg({
+    type: 'CausalToken',
+    description: 'The token of a response: PRECONDITION_FAILED if the document has changed since.',
+  });
+
 export const strategyArgument = (arg: Arguments) =>
   arg({
     type: 'WriteStrategy',

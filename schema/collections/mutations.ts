@@ -3,7 +3,13 @@ import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { singularField } from '../../definitions/names.ts';
 import type { TypedDocument } from '../../resolvers/nodes.ts';
 import { typedWrites } from '../../resolvers/typed/writes.ts';
-import { allArgument, argumentDescriptions, documentIdArgument, strategyArgument } from '../builder/arguments.ts';
+import {
+  allArgument,
+  argumentDescriptions,
+  documentIdArgument,
+  ifUnchangedSinceArgument,
+  strategyArgument,
+} from '../builder/arguments.ts';
 import type { Builder } from '../builder/builder.ts';
 import type { FieldEnum } from './document.ts';
 import { documentIncrement, documentInput, documentMembers } from './inputs.ts';
@@ -37,6 +43,7 @@ export function addMutations(
       ...(add && { add: t.arg({ type: add, description: 'Members to add to sets.' }) }),
       ...(discard && { discard: t.arg({ type: discard, description: 'Members or keys to take out.' }) }),
     };
+    const ifUnchangedSince = ifUnchangedSinceArgument(t.arg);
     const selection = {
       where: t.arg({ type: filter, required: true, description: argumentDescriptions.whereOfMany }),
       all: allArgument(t.arg),
@@ -51,13 +58,13 @@ export function addMutations(
       [`update${type}`]: t.field({
         type: payload,
         description: '`set` replaces the fields it names, `remove` removes them, `increment` adds; all in one step.',
-        args: { id: documentIdArgument(t.arg), ...changes },
+        args: { id: documentIdArgument(t.arg), ...changes, ifUnchangedSince },
         resolve: writes.update,
       }),
       [`remove${type}`]: t.field({
         type: 'IdsPayload',
         description: 'Removes the document. If it does not exist, `ids` is empty.',
-        args: { id: documentIdArgument(t.arg) },
+        args: { id: documentIdArgument(t.arg), ifUnchangedSince },
         resolve: writes.remove,
       }),
       [names.upsertMany]: t.field({

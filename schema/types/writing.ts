@@ -5,6 +5,7 @@ import {
   argumentDescriptions,
   collectionArgument,
   documentIdArgument,
+  ifUnchangedSinceArgument,
   strategyArgument,
 } from '../builder/arguments.ts';
 import type { Builder } from '../builder/builder.ts';
@@ -121,6 +122,7 @@ export function addWriting(builder: Builder): void {
       description: 'The operations, in order; each sees the effects of those before it.',
     });
     const strategy = strategyArgument(t.arg);
+    const ifUnchangedSince = ifUnchangedSinceArgument(t.arg);
     return {
       upsert: t.field({
         type: 'DocumentPayload',
@@ -145,7 +147,7 @@ export function addWriting(builder: Builder): void {
       update: t.field({
         type: 'DocumentPayload',
         description: 'Runs operations on a document, in order.',
-        args: { collection, id, operations },
+        args: { collection, id, operations, ifUnchangedSince },
         resolve: writes.update,
       }),
       updateMany: t.field({
@@ -157,7 +159,7 @@ export function addWriting(builder: Builder): void {
       remove: t.field({
         type: 'IdsPayload',
         description: 'An id that is not there is left out of `ids`.',
-        args: { collection, id },
+        args: { collection, id, ifUnchangedSince },
         resolve: writes.remove,
       }),
       removeMany: t.field({

@@ -11,6 +11,7 @@ import { type MaybePromise, mapped, type Turns } from '../../replica/environment
 import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Requests } from '../../replica/transaction.ts';
+import { constraining } from '../../resolvers/constraints/constrained-writer.ts';
 import type { Context } from '../../resolvers/context.ts';
 import { OperationTurns } from '../../resolvers/operation-turns.ts';
 import { RequestMemory } from '../../resolvers/request-memory.ts';
@@ -52,9 +53,11 @@ const errorsAtOnce = 64;
 
 export class Runner {
   readonly #options: RunnerOptions;
+  readonly #constrained: (requests: Requests) => Requests;
 
   constructor(options: RunnerOptions) {
     this.#options = options;
+    this.#constrained = constraining(options.definitions);
   }
 
   /** Charges the client for the time of work in this turn. Its context charges for the later turns. */
@@ -80,7 +83,8 @@ export class Runner {
       reader: shown,
       turns: this.turnsOf(request),
       memory: new RequestMemory(),
-      transaction: transaction && new GuardedTransaction(transaction, rights, principal.subject, touched),
+      transaction:
+        transaction && new GuardedTransaction(this.#constrained(transaction), rights, principal.subject, touched),
       warnings: warns ? new Warnings(shown, definitions) : undefined,
       asAdmin: () => this.contextOf({ ...request, principal: { ...principal, isAdmin: true } }, reader, transaction),
     };

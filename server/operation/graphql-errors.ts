@@ -13,10 +13,11 @@ const shorten = (message: string) =>
 
 /**
  * Creates an error that the client may see. Its code decides whether the client may send the request again, unless
- * it says `never`.
+ * it says `never`, or `same` in place of `elsewhere`.
  */
 export function clientError(message: string, { extensions, ...options }: GraphQLErrorOptions): GraphQLError {
-  const retry = extensions?.retry === 'never' ? 'never' : retryOf(extensions?.code);
+  const [given, usual] = [extensions?.retry, retryOf(extensions?.code)];
+  const retry = given === 'never' || (given === 'same' && usual === 'elsewhere') ? given : usual;
   return withoutStack(() => new GraphQLError(message, { ...options, extensions: { ...extensions, retry } }));
 }
 

@@ -51,12 +51,19 @@ function fieldOf(command: Command, index: number): MutationField {
     }
     case 'update': {
       const operations = ['[UpdateOperation!]!', command.value.map(updateOperation)] as const;
-      return { field: 'update', arguments: { collection, id, operations }, selection: 'document{_id}' };
+      return {
+        field: 'update',
+        arguments: { collection, id, operations, ...preconditionOf(command) },
+        selection: 'document{_id}',
+      };
     }
     case 'remove':
-      return { field: 'remove', arguments: { collection, id }, selection: 'ids' };
+      return { field: 'remove', arguments: { collection, id, ...preconditionOf(command) }, selection: 'ids' };
   }
 }
+
+const preconditionOf = ({ ifUnchangedSince }: Exclude<Command, { method: 'upsert' }>): MutationField['arguments'] =>
+  ifUnchangedSince === undefined ? {} : { ifUnchangedSince: ['CausalToken', ifUnchangedSince] };
 
 function documentOf({ id, value }: Extract<Command, { method: 'upsert' }>, index: number): object {
   if (id === undefined) return value;

@@ -23,6 +23,11 @@ const keypath = z.string().meta({ description: 'A keypath, such as `address.city
 const collection = z.string().meta({ description: 'The name of a collection.', examples: ['countries'] });
 const id = z.string().meta({ description: 'The `_id` of a document.', examples: ['ISL'] });
 
+const ifUnchangedSince = z
+  .string()
+  .optional()
+  .meta({ description: 'A causality token: PRECONDITION_FAILED if the document has changed since.' });
+
 const documentSchema = z
   .unknown()
   .refine(isObject, 'must be a JSON object')
@@ -47,11 +52,11 @@ const upsertSchema = z
   .meta({ description: 'Creates a document, or merges the fields of `value` into it.' })
   .register(components, { id: 'Upsert' });
 const updateSchema = z
-  .strictObject({ method: z.literal('update'), collection, id, value: z.array(operationSchema) })
+  .strictObject({ method: z.literal('update'), collection, id, value: z.array(operationSchema), ifUnchangedSince })
   .meta({ description: 'Changes fields of a document that exists.' })
   .register(components, { id: 'Update' });
 const removeSchema = z
-  .strictObject({ method: z.literal('remove'), collection, id })
+  .strictObject({ method: z.literal('remove'), collection, id, ifUnchangedSince })
   .meta({ description: 'Removes a document.' })
   .register(components, { id: 'Remove' });
 

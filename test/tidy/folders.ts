@@ -75,6 +75,7 @@ export const folders: readonly Folder[] = [
   { path: 'uploads/signing/' },
   { path: 'uploads/' },
   { path: 'uploads/http/' },
+  { path: 'resolvers/constraints/', packages: hashing },
   { path: 'resolvers/', packages: ['graphql'] },
   { path: 'resolvers/typed/', packages: ['graphql'] },
   { path: 'schema/builder/' },

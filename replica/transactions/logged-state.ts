@@ -1,0 +1,43 @@
+/** What a transaction may ask about the log as it is now, beneath journaled and pending transactions and evictions. */
+import { TokenUnreachableError } from '../../common/errors.ts';
+import { touchPosition } from '../crdt/document.ts';
+import type { LastWriter } from '../crdt/document-node.ts';
+import { mayBeOf } from '../history/closed-logs.ts';
+import type { DocumentKey } from '../query/indexes/document-reader.ts';
+import type { SortedIndex } from '../query/indexes/sorted-index.ts';
+import type { Prefix } from '../state/prefix/prefix.ts';
+import type { ReplicaState } from '../state/state.ts';
+import type { Token } from '../token.ts';
+import type { Path } from '../values/keypath.ts';
+
+export class LoggedState {
+  readonly #state: Pick<ReplicaState, 'prefix'>;
+
+  constructor(state: Pick<ReplicaState, 'prefix'>) {
+    this.#state = state;
+  }
+
+  /** Undefined if the index is not whole. */
+  index(collection: string, path: Path): SortedIndex | undefined {
+    return this.#state.prefix.documents.indexes.get(collection, path);
+  }
+
+  /**
+   * C24. Whether a write is the document's last in the log, at a position that a token shows. The token may be ahead of
+   * this replica: a write in between fails the transaction's condition, and is judged in the next run.
+   * @throws {TokenUnreachableError}
+   */
+  isLastUpTo({ collection, id }: DocumentKey, { origin, number }: LastWriter, token: Token): boolean {
+    const { prefix } = this.#state;
+    if (!mayHave(prefix, token)) throw new TokenUnreachableError();
+    const state = prefix.state(collection, id);
+    if (state?.lastWriter.origin !== origin || state.lastWriter.number !== number) return false;
+    const { log = token.log } = state.lastStamp;
+    if (log === token.log) return touchPosition(state, log) <= token.position;
+    return prefix.ancestry.get(token.log)?.has(log) ?? false;
+  }
+}
+
+/** False if a token is of another history. */
+const mayHave = ({ head, marks, closedLogs }: Prefix, { log, position, mark }: Token): boolean =>
+  log === head.log ? (marks.at(position)?.startsWith(mark) ?? true) : mayBeOf(closedLogs, log, position, mark);

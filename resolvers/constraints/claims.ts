@@ -1,0 +1,56 @@
+/**
+ * C3. A transaction that gives a document the values of a unique key writes a claim: a system document that is named by
+ *     these values, and names their holder. Its condition on the claim makes it void if a rival comes first in the log.
+ * C20. Values are taken only while a document holds them. A claim or an index names who may; the document says who
+ *      does. So a removal needs no condition, and documents from before the key need no claims.
+ */
+import { NotUniqueError } from '../../common/errors.ts';
+import { namesOf, type UniqueKey } from '../../definitions/unique-keys.ts';
+import { valueAt } from '../../replica/crdt/document.ts';
+import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import type { DocumentWriter } from '../../replica/transaction.ts';
+import { hasOnly, holds, idOfValues, type KeyValues } from './key-values.ts';
+
+export const claimsCollection = '__unique';
+
+const holderPath = ['holder'];
+
+/** A document, and values that it has or had in a key. */
+export interface Holding {
+  readonly key: UniqueKey;
+  readonly id: string;
+  readonly values: KeyValues;
+}
+
+/** @param others at least all documents that hold the values @throws {NotUniqueError} */
+export function checkFree(writer: DocumentWriter, { key, id, values }: Holding, others: Iterable<string>): void {
+  const { collection } = key;
+  for (const other of others) {
+    if (other === id) continue;
+    if (holds(writer.stored(collection, other), key, values)) throw new NotUniqueError(collection, id, namesOf(key));
+    // The write by which it lost the values may not be in the log yet.
+    writer.require(collection, other);
+  }
+}
+
+const holdersIn = (claim: StoredDocument | undefined): readonly string[] =>
+  claim === undefined ? [] : [String(valueAt(claim.state, holderPath))];
+
+/**
+ * @param indexed the documents that have the values in the log; undefined if this document had them already, as
+ *   duplicates from before the key stay writable
+ * @throws {NotUniqueError}
+ */
+export function claim(writer: DocumentWriter, holding: Holding, indexed: Iterable<string> | undefined): void {
+  const claimId = idOfValues(holding.key, holding.values);
+  writer.require(claimsCollection, claimId);
+  if (indexed) checkFree(writer, holding, [...holdersIn(writer.stored(claimsCollection, claimId)), ...indexed]);
+  writer.upsert(claimsCollection, claimId, { holder: holding.id }, 'MERGE', () => false);
+}
+
+/** Removes the claim of a former holder. It drops only what it has seen (M2), so a concurrent claim stays. */
+export function release(writer: DocumentWriter, { key, id, values }: Holding): void {
+  const claimId = idOfValues(key, values);
+  const claim = writer.stored(claimsCollection, claimId);
+  if (claim !== undefined && hasOnly(claim, holderPath, id)) writer.remove(claimsCollection, claimId);
+}

@@ -1,0 +1,81 @@
+/**
+ * The writer beneath the access rules, in a site with unique keys. Every write passes it, also one that follows from a
+ * removal, and it sees the documents that the principal does not.
+ */
+import { memoized } from '../../common/memoized.ts';
+import type { Definitions } from '../../definitions/definitions.ts';
+import { memberAt } from '../../definitions/required.ts';
+import { haveUniqueKeys } from '../../definitions/unique-keys.ts';
+import type { UpdateOperation } from '../../replica/crdt/writes.ts';
+import type { DocumentWriter, Requests } from '../../replica/transaction.ts';
+import type { Path } from '../../replica/values/keypath.ts';
+import { Constraints } from './constraints.ts';
+import { changedFields, changesNothing } from './unchanged-values.ts';
+
+/** @returns what makes the requests of a transaction keep the unique keys of the definitions */
+export function constraining(definitions: Definitions): (requests: Requests) => Requests {
+  if (!haveUniqueKeys(definitions.collections)) return (requests) => requests;
+  // All requests of a run get the same writer.
+  const over = memoized((writer: DocumentWriter) => constrainedWriter(writer, new Constraints(writer, definitions)));
+  return (requests) => ({
+    requestInSteps: (run) => requests.requestInSteps((writer, newId) => run(over(writer), newId)),
+    requestMany: (collection, filterIn, run) =>
+      requests.requestMany(collection, filterIn, (writer, ids) => run(over(writer), ids)),
+  });
+}
+
+const constrainedWriter = (writer: DocumentWriter, constraints: Constraints): DocumentWriter => ({
+  upsert(collection, id, fields, strategy, isCounter, defaults) {
+    const keys = constraints.keysOf(collection);
+    if (keys === undefined) return writer.upsert(collection, id, fields, strategy, isCounter, defaults);
+    const before = writer.stored(collection, id);
+    const changed = before ? changedFields(keys, before, fields) : fields;
+    // R1, R2. An upsert of nothing replaces the presence entries of the root, which tell of removals and creators.
+    const how = changed !== fields && Object.keys(changed).length === 0 ? 'INSERT_IF_ABSENT' : strategy;
+    const after = writer.upsert(collection, id, changed, how, isCounter, defaults);
+    return constraints.wrote(before, after, (path) => (memberAt(fields, path) ?? null) !== null);
+  },
+
+  update(collection, id, operations, isCounter) {
+    const keys = constraints.keysOf(collection);
+    const before = keys && writer.get(collection, id);
+    if (keys === undefined || before === undefined) return writer.update(collection, id, operations, isCounter);
+    let after = before;
+    for (const operation of operations) {
+      if (operation.kind === 'set' && changesNothing(keys, after, operation.path, operation.value)) continue;
+      after = writer.update(collection, id, [operation], isCounter);
+    }
+    return constraints.wrote(before, after, (path) => operations.some((operation) => gives(operation, path)));
+  },
+
+  remove(collection, id) {
+    const before = constraints.keysOf(collection) && writer.get(collection, id);
+    if (before) constraints.removed(before);
+    return writer.remove(collection, id);
+  },
+
+  time: writer.time,
+  evict: (collection, id) => writer.evict(collection, id),
+  require: (collection, id) => writer.require(collection, id),
+  atEnd: (work) => writer.atEnd(work),
+  atCommit: (check) => writer.atCommit(check),
+  requireUnchanged: (collection, id, token) => writer.requireUnchanged(collection, id, token),
+  stored: (collection, id) => writer.stored(collection, id),
+  get: (collection, id) => writer.get(collection, id),
+  select: writer.select?.bind(writer),
+  scan: writer.scan?.bind(writer),
+  all: (collection) => writer.all(collection),
+  collections: () => writer.collections(),
+  count: (collection) => writer.count(collection),
+  indexes: writer.indexes?.bind(writer),
+  index: (collection, path) => writer.index(collection, path),
+  loggedIndex: (collection, path) => writer.loggedIndex(collection, path),
+  documentsWith: (attachment) => writer.documentsWith(attachment),
+  noteQuery: (how, note) => writer.noteQuery(how, note),
+});
+
+/** Whether an operation sets a value other than null at a keypath. */
+const gives = (operation: UpdateOperation, path: Path): boolean =>
+  operation.kind === 'set' &&
+  operation.path.every((key, depth) => key === path[depth]) &&
+  (memberAt(operation.value, path.slice(operation.path.length)) ?? null) !== null;

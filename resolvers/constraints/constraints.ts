@@ -1,0 +1,153 @@
+/**
+ * Keeps the unique keys in one run of a transaction. It numbers documents as they are written, and checks values at the
+ * end, so that two documents may swap theirs.
+ * C22. A transaction that gives a field of a key a value has a condition on the document too. Otherwise two concurrent
+ *      writes could merge into values that neither has claimed.
+ */
+
+import type { Definitions } from '../../definitions/definitions.ts';
+import { type UniqueKey, uniqueKeysOf } from '../../definitions/unique-keys.ts';
+import { each, type Steps } from '../../replica/environment/turns.ts';
+import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import type { DocumentWriter } from '../../replica/transaction.ts';
+import type { Path } from '../../replica/values/keypath.ts';
+import { equalValues } from '../../replica/values/value.ts';
+import { checkFree, claim, type Holding, release } from './claims.ts';
+import { KeyIndex, scannedIndex, shapeFor } from './key-index.ts';
+import { heldValues, isAssigned, type KeyValues } from './key-values.ts';
+import { OneSequence, partsOf } from './sequences.ts';
+
+/** A document whose values in a key the transaction has written or taken away. */
+interface Written {
+  readonly key: UniqueKey;
+  readonly id: string;
+  /** As it was when the transaction first did so. */
+  readonly before: StoredDocument | undefined;
+  /** Of a sequence: whether the writer chose the number. */
+  isGiven: boolean;
+}
+
+/** Documents that are checked in one step: a millisecond or two. */
+const checkedAtOnce = 64;
+
+export class Constraints {
+  readonly #writer: DocumentWriter;
+  readonly #definitions: Pick<Definitions, 'get'>;
+  readonly #written = new Map<UniqueKey, Map<string, Written>>();
+  readonly #scanned = new Map<UniqueKey, KeyIndex>();
+
+  constructor(writer: DocumentWriter, definitions: Pick<Definitions, 'get'>) {
+    this.#writer = writer;
+    this.#definitions = definitions;
+  }
+
+  /** Undefined if the collection has none. */
+  keysOf(collection: string): readonly UniqueKey[] | undefined {
+    const definition = this.#definitions.get(collection);
+    const keys = definition && uniqueKeysOf(definition);
+    return keys?.length ? keys : undefined;
+  }
+
+  /**
+   * Call it after each upsert or update.
+   * @param isGiven whether the write has a value other than null for a field
+   * @returns the document with its numbers
+   */
+  wrote(before: StoredDocument | undefined, written: StoredDocument, isGiven: (path: Path) => boolean): StoredDocument {
+    const { collection, id } = written;
+    const keys = this.keysOf(collection) ?? [];
+    let after = written;
+    for (const key of keys) if (key.isSequence) after = this.#numbered(key, before, after, isGiven);
+    for (const key of keys) {
+      if (isAssigned(key.fields, before, after)) this.#writer.require(collection, id);
+      else if (equalValues(heldValues(key.fields, before), heldValues(key.fields, after))) continue;
+      this.#note(key, id, before);
+    }
+    return after;
+  }
+
+  removed(before: StoredDocument): void {
+    for (const key of this.keysOf(before.collection) ?? []) this.#note(key, before.id, before);
+  }
+
+  /** A document takes a number when it enters a sequence: it is new, or has other values in `per`. */
+  #numbered(
+    key: UniqueKey,
+    before: StoredDocument | undefined,
+    after: StoredDocument,
+    isGiven: (path: Path) => boolean,
+  ): StoredDocument {
+    const { perFields, path } = partsOf(key);
+    const per = heldValues(perFields, after);
+    if (per === undefined) return after;
+    const indexOf = (isOptional: boolean) => (isOptional ? this.#loggedIndexOf(key) : this.#indexOf(key));
+    const sequence = () => new OneSequence(this.#writer, key, per, indexOf);
+    const values = heldValues(key.fields, after);
+    if (isGiven(path)) {
+      if (equalValues(values, heldValues(key.fields, before))) return after;
+      this.#note(key, after.id, before).isGiven = true;
+      sequence().continueAfter(Number(values?.at(-1)));
+      return after;
+    }
+    if (equalValues(per, heldValues(perFields, before))) return after;
+    const set = { kind: 'set', path, value: sequence().take(), as: undefined } as const;
+    return this.#writer.update(after.collection, after.id, [set], () => false);
+  }
+
+  #note(key: UniqueKey, id: string, before: StoredDocument | undefined): Written {
+    if (this.#written.size === 0) this.#writer.atEnd(() => this.#settle());
+    const byId = this.#written.get(key) ?? new Map<string, Written>();
+    const written = byId.get(id) ?? { key, id, before, isGiven: false };
+    this.#written.set(key, byId.set(id, written));
+    return written;
+  }
+
+  /** Claims come first: a transaction cannot remove a document and then write it. @throws {NotUniqueError} */
+  *#settle(): Steps<void> {
+    // They lack what the transaction has written since.
+    this.#scanned.clear();
+    const freed: Holding[] = [];
+    const all = [...this.#written.values()].flatMap((byId) => [...byId.values()]);
+    yield* each(all, (written) => this.#settleOne(written, freed), checkedAtOnce);
+    yield* each(freed, (holding) => release(this.#writer, holding), checkedAtOnce);
+  }
+
+  /** @param freed takes the values that the document has lost */
+  #settleOne({ key, id, before, isGiven }: Written, freed: Holding[]): void {
+    const writer = this.#writer;
+    const after = writer.stored(key.collection, id);
+    const [former, values] = [heldValues(key.fields, before), heldValues(key.fields, after)];
+    const isKept = equalValues(former, values);
+    if (key.isSequence) {
+      if (isGiven && values && !isKept) checkFree(writer, { key, id, values }, this.#numberedLike(key, values));
+      return;
+    }
+    if (former && !isKept) freed.push({ key, id, values: former });
+    if (values && isAssigned(key.fields, before, after))
+      claim(writer, { key, id, values }, isKept ? undefined : this.#indexOf(key).idsWith(values));
+  }
+
+  /** Numbers have no claims, so those that are not in the log yet are found in the transaction's own index. */
+  *#numberedLike(key: UniqueKey, values: KeyValues): Generator<string> {
+    const shape = shapeFor(this.#writer, key);
+    const entries = this.#writer.index(key.collection, shape.path);
+    if (entries !== undefined) yield* new KeyIndex(shape, entries).idsWith(values);
+    yield* this.#indexOf(key).idsWith(values);
+  }
+
+  /** The index of the log has evicted documents too, and needs no overlay. It may be read only in this turn. */
+  #loggedIndexOf(key: UniqueKey): KeyIndex | undefined {
+    const shape = shapeFor(this.#writer, key);
+    const entries = this.#writer.loggedIndex(key.collection, shape.path);
+    return entries && new KeyIndex(shape, entries);
+  }
+
+  /** @throws {StoreUnavailableError} the index is not whole, and the collection is too large to be scanned */
+  #indexOf(key: UniqueKey): KeyIndex {
+    const known = this.#loggedIndexOf(key) ?? this.#scanned.get(key);
+    if (known !== undefined) return known;
+    const scanned = scannedIndex(this.#writer, key);
+    this.#scanned.set(key, scanned);
+    return scanned;
+  }
+}

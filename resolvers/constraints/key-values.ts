@@ -1,0 +1,79 @@
+/** The values that a document holds in a unique key. */
+import { createHash } from 'node:crypto';
+import { formOf } from '../../definitions/kinds.ts';
+import { memberAt } from '../../definitions/required.ts';
+import type { KeyField, UniqueKey } from '../../definitions/unique-keys.ts';
+import type { DocumentNode } from '../../replica/crdt/document-node.ts';
+import { type Entry, sameStamp } from '../../replica/crdt/stamp.ts';
+import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import { sortKey } from '../../replica/values/forms.ts';
+import type { Path } from '../../replica/values/keypath.ts';
+import { equalValues, type Value } from '../../replica/values/value.ts';
+
+/** One for each field, as filters and indexes compare it. */
+export type KeyValues = readonly Value[];
+
+/** A value that has lost against a concurrent null counts too: a removal that saw only the null would uncover it. */
+function heldEntry(node: DocumentNode | undefined, path: Path): Entry<Value> | undefined {
+  if (node === undefined) return undefined;
+  const [key] = path;
+  const below = key === undefined ? undefined : heldEntry(node.map?.get(key), path.slice(1));
+  if (below !== undefined) return below;
+  for (const { stamp, value: whole } of node.registers) {
+    const value = memberAt(whole, path) ?? null;
+    if (value !== null) return { stamp, value };
+  }
+  return undefined;
+}
+
+/** @param valueAt reads a document @returns undefined if a field is null or absent */
+export function keyValuesBy(
+  fields: readonly KeyField[],
+  valueAt: (path: Path) => Value | undefined,
+): KeyValues | undefined {
+  const values: Value[] = [];
+  for (const { path, kind } of fields) {
+    const value = valueAt(path) ?? null;
+    if (value === null) return undefined;
+    const form = formOf(kind);
+    values.push(form === undefined ? value : sortKey(form, value));
+  }
+  return values;
+}
+
+export const heldValues = (fields: readonly KeyField[], document: StoredDocument | undefined): KeyValues | undefined =>
+  document && keyValuesBy(fields, (path) => heldEntry(document.state.root, path)?.value);
+
+export const holds = (document: StoredDocument | undefined, { fields }: UniqueKey, values: KeyValues): boolean =>
+  equalValues(heldValues(fields, document), values);
+
+/** Whether one of the fields was given a value other than null between two states, even the one that it had. */
+export const isAssigned = (
+  fields: readonly KeyField[],
+  before: StoredDocument | undefined,
+  after: StoredDocument | undefined,
+): boolean =>
+  fields.some(({ path }) => {
+    const is = heldEntry(after?.state.root, path);
+    if (is === undefined) return false;
+    const was = heldEntry(before?.state.root, path);
+    return was === undefined || !sameStamp(was.stamp, is.stamp) || !equalValues(was.value, is.value);
+  });
+
+/** Whether a field has this value, and no other in conflict with it. */
+export function hasOnly({ state }: StoredDocument, path: Path, value: Value | undefined): boolean {
+  const node = path.reduce<DocumentNode | undefined>((above, key) => above?.map?.get(key), state.root);
+  if (node === undefined || node.map !== undefined || node.counter !== undefined) return false;
+  return node.registers.length === 1 && equalValues(node.registers[0]?.value, value);
+}
+
+const spelled = (_: string, value: unknown): unknown => (typeof value === 'bigint' ? { $: String(value) } : value);
+
+/**
+ * The id of the system document about some values of a key. Sites store these ids, so the hash must never change. It
+ * keeps them short, and keeps the values out of the system collections.
+ */
+export function idOfValues({ collection, fields }: UniqueKey, values: KeyValues): string {
+  const text = JSON.stringify([collection, fields.map(({ path }) => path), values], spelled);
+  return createHash('sha256').update(text).digest('base64url').slice(0, 22);
+}
