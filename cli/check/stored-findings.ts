@@ -7,6 +7,7 @@ import { fitsWhole } from '../../definitions/misfits.ts';
 import { memberAt } from '../../definitions/required.ts';
 import { serverFieldsOf } from '../../definitions/server-fields.ts';
 import { undefinedFields } from '../../definitions/strict.ts';
+import { uniqueKeysOf } from '../../definitions/unique-keys.ts';
 import { definedFields, setPaths } from '../../definitions/values.ts';
 import { objectFromJson } from '../../replica/values/json.ts';
 import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
@@ -16,6 +17,7 @@ import { parseExactly } from '../client/exact-json.ts';
 import { reportProgress } from '../client/progress.ts';
 import type { Server } from '../client/server.ts';
 import { exportCollection } from '../export/export-collection.ts';
+import { SharedValues } from './shared-values.ts';
 
 export interface Finding {
   /** The plural root field of the collection. */
@@ -50,6 +52,7 @@ export async function findingsIn(
     ...question,
     documents: 0,
   }));
+  const keys = uniqueKeysOf(definition).map((key) => new SharedValues(key));
   using report = reportProgress(1);
   const pages = exportCollection(server, collection, stopped, (read, total) =>
     report.update(read.documents / Math.max(total, 1), read.documents),
@@ -59,10 +62,12 @@ export async function findingsIn(
       if (line === '') continue;
       const document = objectFromJson(parseExactly(line), 'document');
       for (const each of counted) if (each.holds(document)) each.documents += 1;
+      for (const key of keys) key.add(document);
     }
   }
-  return counted.flatMap(({ path, what, documents }) =>
-    documents === 0 ? [] : [{ plural, field: path.length === 0 ? undefined : formatKeypath(path), documents, what }],
+  const fieldOf = (path: Path) => (path.length === 0 ? undefined : formatKeypath(path));
+  return [...counted.map((each) => ({ ...each, field: fieldOf(each.path) })), ...keys].flatMap(
+    ({ field, what, documents }) => (documents === 0 ? [] : [{ plural, field, documents, what }]),
   );
 }
 

@@ -115,3 +115,13 @@ it('tells what the options that close a field or a collection mean for clients a
   notes has api: false, and leaves the API.
 `);
 });
+
+it('names the documents that share a value which is to be unique', async () => {
+  const write = 'mutation ($d: [JSON!]!) { upsertMany(collection: "parts", documents: $d) { __typename } }';
+  const d = ['9.5', '9.50', '1', null, null].map((price, place) => ({ _id: `p${place}`, price }));
+  await server.ask(write, { d }, { authorization: `Bearer ${secret}` });
+  const { stdout } = await check("parts: t.collection('Part', { price: t.decimal({ unique: true }) })");
+  expect(stdout).toContain(
+    'parts.price: documents with the same price as another one, although that must be unique ("p0" = "p1"): 2.',
+  );
+});
