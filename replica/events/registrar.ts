@@ -14,7 +14,9 @@ import { declarationOf, type SinkCommand, selectionOf } from './sink-state.ts';
 import type { StoredEvents } from './stored-events.ts';
 
 export interface RegistrarOptions {
-  readonly replica: Pick<Replica, 'begin' | 'commit' | 'status' | 'siteFormat'>;
+  readonly replica: Pick<Replica, 'begin' | 'commit' | 'status'>;
+  /** As `SiteFormat` has it. */
+  readonly format: { askForOrder(): Promise<void> | undefined };
   readonly state: { readonly prefix: { readonly events: StoredEvents } };
   readonly timers: Timers;
   readonly logger: Logger;
@@ -36,6 +38,10 @@ export class Registrar {
   constructor(options: RegistrarOptions) {
     this.#options = options;
     options.signal.addEventListener('abort', () => this.#timer?.[Symbol.dispose]());
+  }
+
+  get hasSinks(): boolean {
+    return this.#own.length > 0;
   }
 
   async declare(selections: readonly SinkSelection[]): Promise<void> {
@@ -90,8 +96,11 @@ export class Registrar {
   /** @returns why the site cannot take them now; undefined if they are durable */
   async #send(commands: readonly SinkCommand[]): Promise<string | undefined> {
     if (commands.length === 0) return undefined;
+    const { replica, format, signal } = this.#options;
     try {
-      await sendCommands(this.#options.replica, commands);
+      // O1. A replica that derives no events would write snapshots without them.
+      for (let asked = format.askForOrder(); asked && !signal.aborted; asked = format.askForOrder()) await asked;
+      await sendCommands(replica, commands);
       return undefined;
     } catch (error) {
       if (error instanceof TidelineError) return error.message;

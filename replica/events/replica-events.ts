@@ -31,6 +31,11 @@ export class ReplicaEvents implements Events {
     return this.#options.state.prefix.events;
   }
 
+  /** Whether the site has a sink, or this replica is registering one. Only then does a delta need its subject. */
+  get areStored(): boolean {
+    return this.#stored.sinks.size > 0 || this.#registrar.hasSinks;
+  }
+
   declare(selections: readonly SinkSelection[]): Promise<void> {
     return this.#registrar.declare(selections);
   }

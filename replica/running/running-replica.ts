@@ -179,7 +179,8 @@ class RunningReplica implements Replica {
   }
 
   commit(transaction: Transaction, author?: string, check?: CommitCheck, subject?: string): Promise<Committed> {
-    return this.#check('write').transactions.commit(transaction, author, check, subject);
+    const { transactions, events } = this.#check('write');
+    return transactions.commit(transaction, author, check, events.areStored ? subject : undefined);
   }
 
   writesBy(author: string | undefined, range: WriteRange): readonly string[] {

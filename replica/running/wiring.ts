@@ -113,7 +113,7 @@ export function putTogether(given: WiringOptions): Parts {
 
   const standing = new Standing(state, link);
   const changes = new Changes(state, standing, random);
-  const events = new ReplicaEvents({ replica, state, timers, logger, signal });
+  const events = new ReplicaEvents({ replica, state, format, timers, logger, signal });
   state.watch(events);
   const { snapshotMinimumBytes: minimumBytes, leaseMilliseconds, chunkKeepMilliseconds, chunkDocuments } = timing;
   const snapshotWriter =

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { limits } from '../../common/limits.ts';
 import type { EventConsumer } from '../../replica/events.ts';
+import { decodeEntry, deltasOf } from '../../replica/log/entry.ts';
 import { there } from '../servers/there.ts';
 import { emptyServer } from './server.ts';
 import { everything, idsOf, linesOf, mail, siteWith, storedAt } from './sinks.ts';
@@ -69,6 +70,24 @@ describe('an event', () => {
     expect(linesOf(storedAt(b))).toEqual(['vw created - {"doors":4}', 'bmw created - {}']);
   });
 
+  it('O2: has the subject of its author, which the log does not get without a sink', async () => {
+    const { a, b, world, settle } = await siteWith(mail, { seed: 18 });
+    const writeAsAda = async (_id: string) => {
+      const transaction = a.replica.begin();
+      transaction.request(upserting('cars', { _id }));
+      await world.until(a.replica.commit(transaction, 'a'.repeat(16), undefined, 'ada'));
+      await settle();
+      return deltasOf(decodeEntry(there(world.server.redis.stream.at(-1)).bytes))[0]?.subject;
+    };
+    expect(await writeAsAda('vw')).toBe('ada');
+    expect(storedAt(b)).toMatchObject([{ subject: 'ada', author: 'a'.repeat(16) }]);
+
+    for (const { replica } of [a, b]) await world.until(replica.events.declare([]));
+    await later(world, 25 * hour);
+
+    expect(await writeAsAda('bmw')).toBeUndefined();
+  });
+
   it('O12: says where it has left values out', async () => {
     const { a, world } = await siteWith({ ...mail, before: false }, { seed: 3 });
     const text = 'x'.repeat(0.4 * limits.events.valueBytes);
@@ -82,10 +101,12 @@ describe('an event', () => {
   });
 
   it('O3: has its values at a replica that loads a snapshot which was written while writes went on', async () => {
-    const snapshots = { snapshotMinimumBytes: 1, chunkDocuments: 3, leaseMilliseconds: 500, newLogKeepMilliseconds: 0 };
-    const { a, world, settle } = await siteWith({ ...mail, keptBytes: 3_000 }, { seed: 4, snapshots });
-    for (let doors = 0; world.server.redis.snapshots.named < 2; doors += 1)
+    const snapshots = { snapshotMinimumBytes: 1, chunkDocuments: 1, leaseMilliseconds: 500, newLogKeepMilliseconds: 0 };
+    const { a, world, pass, settle } = await siteWith({ ...mail, keptBytes: 3_000 }, { seed: 4, snapshots });
+    for (let doors = 0; world.server.redis.snapshots.named < 2; doors += 1) {
       await a.upsert('cars', { _id: `car${doors % 5}`, doors });
+      await pass(10);
+    }
     await settle();
 
     const c = await fresh(world);
@@ -109,6 +130,49 @@ describe('a sink', () => {
     await settle();
 
     expect(idsOf(storedAt(a))).toEqual(['late']);
+  });
+
+  it('O1: is registered once no replica of a former version runs', async () => {
+    const { b, world, pass } = await simulate({ seed: 15, reads: [1, 2] });
+    await world.until(world.stop(there(world.machines[0])));
+    const c = await fresh(world);
+    const declared = c.replica.events.declare([mail]);
+    await pass(10_000);
+    expect(c.replica.events.sinks()).toEqual([]);
+
+    await world.until(world.stop(b.machine));
+    await world.until(declared);
+
+    expect([c.replica.events.sinks(), world.server.redis.format]).toEqual([['mail'], 3]);
+  });
+
+  it('O1: misses no write of a replica that was cut off when it registered the sink', async () => {
+    const { a, b, world, settle } = await siteWith(mail, { seed: 16 });
+    await b.cutOff();
+
+    await world.until(b.replica.events.declare([{ ...mail, name: 'new' }]));
+    await insert(b, 'vw');
+    b.mend();
+    await settle();
+
+    expect(idsOf(storedAt(a, 'new'))).toEqual(['vw']);
+  });
+
+  it('is hidden from lists of collections, counts and the feed of transactions', async () => {
+    const { a, world } = await siteWith(mail, { seed: 17 });
+    const told: string[] = [];
+    using _ = a.replica.transactions(undefined, {
+      next: ({ changes }) => told.push(changes.map(({ collection }) => collection).join()),
+      ended: () => {},
+    });
+
+    await insert(a, 'vw');
+    await deliver(world, a.replica.events.consumer('mail'));
+
+    using view = a.replica.read();
+    // The API hides each system collection that is listed here.
+    expect([...view.collections()]).toEqual(['__sinkCommands', 'cars']);
+    expect([told, a.replica.status.documentCount]).toEqual([['cars'], 1]);
   });
 
   it('O2: makes no event by moving its cursor, even if it selects all collections', async () => {
