@@ -52,6 +52,11 @@ export class KeptEntries {
     while (this.#bytes > this.#maximumBytes) this.#dropOldest();
   }
 
+  /** All of them, of whichever log, in the order in which they were applied. */
+  *[Symbol.iterator](): Generator<LogEntry> {
+    for (const { entry } of this.#entries) yield entry;
+  }
+
   /** The kept entries of the present log that end after a position, in order. */
   after(position: Position): readonly LogEntry[] {
     let first = this.#entries.size;

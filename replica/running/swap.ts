@@ -5,6 +5,7 @@ import type { KeptTransaction } from '../history/kept-entries.ts';
 import { recut, stagedAgain } from '../history/staged.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
 import { ReplicaState } from '../state/state.ts';
+import { voidedSince, withoutVoid } from '../sync/healing/lost-verdicts.ts';
 import type { Parts } from './wiring.ts';
 
 /** P95. Reads the results of all live queries from a prefix that differs too much for a list of changes. */
@@ -35,7 +36,8 @@ export function swapPrefix(
     if (!prefix.wentOnWithout(origin, number)) unsent.cameBack(origin, number, state);
   // The prefix counts these numbers as applied, but the log skipped them.
   applier.goOnWithout(new Map(prefix.skipped.map(({ origin, upTo }) => [origin, upTo])));
-  const resent = lacking
+  applier.reportVoid(voidedSince(former, prefix).map((delta) => stagedAgain({ delta, context: undefined })));
+  const resent = withoutVoid(lacking, former)
     .filter(({ delta }) => !unsent.get(delta.origin, delta.number))
     .map((transaction) => stagedAgain(transaction));
   const cut = seen.cutterFor(prefix.history);

@@ -44,6 +44,8 @@ export interface OwnWrites {
   cameBack(origin: Origin, number: number, shown: Pick<Shown, 'token'>): void;
   /** P41. The log skipped all transactions up to these numbers. @returns the refused ones, oldest first */
   cameTooLate(numbers: ReadonlyMap<Origin, number>): readonly StagedTransaction[];
+  /** Counts transactions as late, and leaves them in a file for people. */
+  setAside(transactions: readonly StagedTransaction[]): void;
   /**
    * P49.
    * @param origins the last number by origin in the log

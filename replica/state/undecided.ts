@@ -36,6 +36,10 @@ export class Undecided {
     this.#emptied = emptied;
   }
 
+  has({ origin, number }: Pick<Delta, 'origin' | 'number'>): boolean {
+    return this.#all.get(number)?.origin === origin;
+  }
+
   writes(collection: string, id: string): boolean {
     return this.#written.has(collection, id);
   }

@@ -5,6 +5,7 @@ import { type HybridClock, millisecondsOf } from '../crdt/clock.ts';
 import type { Delta } from '../crdt/delta.ts';
 import type { Origin } from '../crdt/version.ts';
 import { atOnce, type Steps } from '../environment/turns.ts';
+import { isConditional, type StagedTransaction } from '../history/staged.ts';
 import type { LogEntry } from '../log/log.ts';
 import type { PreparedEntry } from '../state/prefix/prefix.ts';
 import type { OwnWrites } from '../state/roles.ts';
@@ -43,30 +44,49 @@ export class Applier {
 
   show({ entry, transactions }: PreparedEntry): void {
     const { state, own } = this.#options;
+    let voided: StagedTransaction[] | undefined;
     for (const transaction of transactions) {
       const { origin, number, time } = transaction.delta;
       const at = { log: entry.log, position: transaction.position, mark: entry.mark };
       this.#takeTime(time, origin);
-      const missing = state.apply(transaction, at, own.get(origin, number));
+      const sent = own.get(origin, number);
+      // It is not undecided if a lost log has decided it.
+      if (transaction.isVoid && sent && isConditional(sent) && !state.undecided.has(sent)) {
+        voided ??= [];
+        voided.push(sent);
+      }
+      const missing = state.apply(transaction, at, sent);
       own.cameBack(origin, number, state);
       if (missing.length > 0) this.goOnWithout(new Map(missing));
       this.applied += 1;
     }
     state.prefix.advance(entry);
+    if (voided) this.reportVoid(voided);
     this.reveal();
+  }
+
+  /** C11. These counted in a log that was lost, and are void in the present one. */
+  reportVoid(transactions: readonly StagedTransaction[]): void {
+    if (transactions.length === 0) return;
+    this.#options.own.setAside(transactions);
+    this.#report(transactions, 'the log was rolled back, and the conditions of these transactions fail now');
   }
 
   /** P41. The log skipped the transactions up to these numbers by origin: takes back those that are shown here. */
   goOnWithout(numbers: ReadonlyMap<Origin, number>): void {
-    const { state, own, logger } = this.#options;
+    const { state, own } = this.#options;
     const transactions = own.cameTooLate(numbers);
     if (transactions.length === 0) return;
+    this.#report(transactions, 'the log has skipped these transactions');
+    for (const transaction of transactions) state.drop(transaction);
+  }
+
+  #report(transactions: readonly StagedTransaction[], problem: string): void {
     const late = transactions.map(({ origin, number, delta }) => ({
       transaction: `${origin} ${number}`,
       documents: delta.operations.slice(0, maximumLoggedDocuments).map(({ collection, id }) => `${collection} ${id}`),
     }));
-    logger.error({ late }, 'the log has skipped these transactions: they are in too-late.ndjson in the data folder');
-    for (const transaction of transactions) state.drop(transaction);
+    this.#options.logger.error({ late }, `${problem}: they are in too-late.ndjson in the data folder`);
   }
 
   /** P49. Shows journaled transactions once everything that they saw is here. */

@@ -28,6 +28,7 @@ export class FeedReader {
     const name = this.#oracle().at(position);
     if (name?.origin !== replica)
       return `a feed tells ${position} of ${replica}, and the log has ${name?.origin} there`;
+    if (!name.isTold) return `a feed tells ${position}, which is void`;
     for (let between = this.position + 1; between < position; between += 1)
       if (!this.#isKnown(between)) return `a feed tells ${position}, and never told ${between}`;
     this.position = position;

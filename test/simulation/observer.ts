@@ -10,6 +10,7 @@ import type { LiveQueryDefinition } from '../../replica/query/live/result-change
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { LiveEvent, Replica } from '../../replica/replica.ts';
 import { decodeToken, type Token } from '../../replica/token.ts';
+import { isSystemCollection } from '../../replica/values/collections.ts';
 import type { View } from '../../replica/view.ts';
 import { FeedReader } from './feed-reader.ts';
 import { type EventFacts, factsOf, type Ledger } from './ledger.ts';
@@ -160,7 +161,7 @@ export class Observer {
     this.#compareWithLog(view);
     const { waiting, unsent, documentCount } = replica.status;
     let counted = 0;
-    for (const collection of view.collections()) counted += view.count(collection);
+    for (const collection of view.collections()) if (!isSystemCollection(collection)) counted += view.count(collection);
     if (counted !== documentCount) violation(`${name} counts ${documentCount} documents, and shows ${counted}`);
     if (waiting > 1_000 || unsent > 1_000) violation(`${waiting} entries wait, and ${unsent} transactions`);
   }

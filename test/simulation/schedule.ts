@@ -12,6 +12,7 @@ import type { Machine, Running } from './machine.ts';
 import type { Span } from './random.ts';
 import { comeBack, leave } from './returning-reader.ts';
 import { problemOfStored } from './stored.ts';
+import { TicketOffice } from './ticket-office.ts';
 import { followToken, randomQueries, readSlowly, write } from './workload.ts';
 import { InvariantError, World } from './world.ts';
 
@@ -138,7 +139,7 @@ export async function runSchedule(seed: number, isTraced: boolean): Promise<Repo
   world.trace.add('schedule', () => `${kind.name}, seed ${seed}`);
   let problem: string | undefined;
   try {
-    await run(world, kind);
+    await run(world, kind, seed);
   } catch (error) {
     problem =
       error instanceof InvariantError ? error.message : error instanceof Error ? `${error.stack}` : String(error);
@@ -172,7 +173,7 @@ function kindOf(seed: number): Kind {
 const canRollBack = ({ faults }: Kind): boolean =>
   Boolean(faults.redisWipe ?? faults.redisRollback ?? faults.redisSplit);
 
-async function run(world: World, kind: Kind): Promise<void> {
+async function run(world: World, kind: Kind, seed: number): Promise<void> {
   const { random } = world;
   world.queries = randomQueries(random);
   world.isHeavy = random.chance(0.01);
@@ -201,7 +202,9 @@ async function run(world: World, kind: Kind): Promise<void> {
     await world.run(() => world.machines.every(({ serving }) => serving), 10_000);
     faults.begin(kind.interval);
   }
-  const work = new Work(world, random.pick([40, 80, 160]));
+  // The other schedules keep their site in format 2.
+  const office = seed % 5 === 0 ? new TicketOffice(world) : undefined;
+  const work = new Work(world, random.pick([40, 80, 160]), office);
   // Some clients have waited for the replica, and write at once.
   world.onReady = (machine) => {
     for (let left = random.chance(0.3) ? 2 : 0; left > 0; left -= 1) act(world, machine);
@@ -211,15 +214,19 @@ async function run(world: World, kind: Kind): Promise<void> {
   faults.heal();
   await comeToRest(world, work);
   await checkAtRest(world);
+  office?.checkAtRest();
+  await world.run(() => true, 0);
 }
 
 /** The clients. They act until they are stopped. */
 class Work {
   readonly #world: World;
   readonly #milliseconds: number;
+  readonly #office: TicketOffice | undefined;
 
   /** @param milliseconds the approximate time between two actions */
-  constructor(world: World, milliseconds: number) {
+  constructor(world: World, milliseconds: number, office: TicketOffice | undefined) {
+    this.#office = office;
     this.#world = world;
     this.#milliseconds = milliseconds;
   }
@@ -231,6 +238,9 @@ class Work {
       const machine = random.pick(machines);
       // Clients come in bunches, so that appends carry more than one transaction.
       for (let left = random.chance(0.2) ? 3 : 1; left > 0; left -= 1) act(this.#world, machine);
+      // At several replicas at once, so that their conditions compete.
+      for (let left = this.#office ? random.below(4) : 0; this.#office && left > 0; left -= 1)
+        pursue(this.#world, this.#office.act(random.pick(machines)));
       this.begin();
     });
   }
@@ -346,7 +356,6 @@ async function checkAtRest(world: World): Promise<void> {
       );
     }
   }
-  await world.run(() => true, 0);
 }
 
 function describe(world: World): string {

@@ -10,6 +10,7 @@ import { memoryTables } from '../../replica/table/memory.ts';
 import { Connection, goodConditions } from './connection.ts';
 import { Disk, type DiskContents, emptyDisk, SimulatedJournal } from './disk.ts';
 import { eventsOn, Ledger } from './ledger.ts';
+import { lateDocumentsIn, problemOf } from './log-messages.ts';
 import { Machine, MachineClock, type Running } from './machine.ts';
 import { Observer } from './observer.ts';
 import { attendTo } from './operator.ts';
@@ -92,6 +93,8 @@ export class World {
   onReady: (machine: Machine) => void = () => {};
   /** Whether the log was wiped or set back. */
   wasRolledBack = false;
+  /** The documents of the transactions that a replica has reported as late, as `collection id`. */
+  readonly reportedLate = new Set<string>();
   readonly sizes: Sizes;
   #violations: string[] = [];
 
@@ -372,8 +375,10 @@ export class World {
       info: () => {},
       warn: say,
       error: (fields, message) => {
-        if ('late' in fields && Array.isArray(fields.late))
-          for (const id of eventsIn(fields.late)) this.ledger.cameTooLate(id);
+        for (const name of lateDocumentsIn(fields)) {
+          this.reportedLate.add(name);
+          if (name.startsWith(`${eventCollection} `)) this.ledger.cameTooLate(name.slice(eventCollection.length + 1));
+        }
         say(fields, message);
         const { running } = machine;
         if (running && message === 'this replica has stopped taking part') attendTo(this, machine, running);
@@ -381,20 +386,4 @@ export class World {
       },
     };
   }
-}
-
-function problemOf(fields: object): string {
-  if ('err' in fields) return `: ${fields.err instanceof Error ? fields.err.message : String(fields.err)}`;
-  return 'problem' in fields ? `: ${String(fields.problem)}` : '';
-}
-
-/** The events of the transactions that a log message lists. */
-function eventsIn(late: readonly unknown[]): readonly string[] {
-  return late.flatMap((one) => {
-    const documents: unknown = typeof one === 'object' && one !== null && 'documents' in one ? one.documents : [];
-    if (!Array.isArray(documents)) return [];
-    return documents
-      .map(String)
-      .flatMap((name) => (name.startsWith(`${eventCollection} `) ? name.split(' ').slice(1) : []));
-  });
 }

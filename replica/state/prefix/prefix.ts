@@ -240,7 +240,7 @@ export class Prefix implements Touched {
       const isVoid = fails || this.#isKeyTaken(delta, earlier.keys);
       const transaction = { delta, position, after: [], isVoid, ahead: draft && { indexes: draft, changes }, writer };
       transactions.push(transaction);
-      const verdict = isVoid && delta.conditions && { ...verdictKey(position), operations: undefined };
+      const verdict = isVoid && delta.conditions && { ...verdictKey(entry.log, position), operations: undefined };
       for (const touched of verdict ? [...delta.operations, verdict] : delta.operations) {
         if (touched !== deltas[0]?.operations[0]) yield;
         if (touched !== verdict && options?.contained?.covers(touched.collection, touched.id, position)) continue;

@@ -9,7 +9,7 @@ import { limits } from '../../../common/limits.ts';
 import type { WireOperation } from '../../crdt/delta.ts';
 import { applyOperations, valueAt } from '../../crdt/document.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
-import type { LogId, Position, Writer } from '../../crdt/version.ts';
+import type { Head, LogId, Position, Writer } from '../../crdt/version.ts';
 import type { DocumentKey } from '../../log/log.ts';
 import type { States } from './states.ts';
 
@@ -24,10 +24,12 @@ const rangeOf = (position: Position): number => Math.floor(position / positions)
 const bitOf = (position: Position): bigint => 1n << BigInt(position % positions);
 
 /** The document that has the verdict of a position. */
-export const verdictKey = (position: Position): DocumentKey => ({
-  collection,
-  id: String(rangeOf(position) % documents),
-});
+export function verdictKey(log: LogId, position: Position): DocumentKey {
+  // Each log begins elsewhere, so it seldom replaces the last verdicts of the log from which it grew.
+  let first = 0;
+  for (const letter of log) first = (first * 31 + letter.charCodeAt(0)) % documents;
+  return { collection, id: String((first + rangeOf(position)) % documents) };
+}
 
 /** @returns undefined if a later range has taken the document */
 function bitsIn(state: DocumentState | undefined, log: LogId, position: Position): bigint | undefined {
@@ -42,7 +44,7 @@ function bitsIn(state: DocumentState | undefined, log: LogId, position: Position
  * @param states of a prefix of that log
  */
 export function wasVoid(states: Pick<States, 'state'>, log: LogId, position: Position): boolean | undefined {
-  const bits = bitsIn(states.state(collection, verdictKey(position).id), log, position);
+  const bits = bitsIn(states.state(collection, verdictKey(log, position).id), log, position);
   return bits === undefined ? undefined : (bits & bitOf(position)) !== 0n;
 }
 
@@ -62,10 +64,10 @@ export function withVoid(state: DocumentState | undefined, log: LogId, position:
 }
 
 /** The documents with the verdicts after one position, and up to another. */
-export function verdictsBetween(states: Pick<States, 'state'>, after: Position, upTo: Position) {
+export function verdictsBetween(states: Pick<States, 'state'>, after: Position, { log, position: upTo }: Head) {
   const records: (DocumentKey & { readonly state: DocumentState })[] = [];
   for (let first = after + 1; first <= upTo; first = (rangeOf(first) + 1) * positions) {
-    const { id } = verdictKey(first);
+    const { id } = verdictKey(log, first);
     const state = states.state(collection, id);
     if (state !== undefined) records.push({ collection, id, state });
   }

@@ -196,7 +196,9 @@ export class Outbox implements LinkWatcher {
       await this.#append(batch);
       wasTaken = true;
       this.#problem = undefined;
-      if (batch.some((waiting) => this.#unsent.has(waiting))) await this.#options.follower.catchUp();
+      // Not until the log's end: a reader may never reach the end of a busy log.
+      const cameBack = this.#unsent.untilGone(batch);
+      if (cameBack) await Promise.race([cameBack, this.#options.follower.catchUp()]);
       this.#backoff.reset();
       this.#unsent.moveAll(batch, 'notTaken');
       const missed = batch.filter((waiting) => this.#unsent.has(waiting));

@@ -26,7 +26,7 @@ export class Unsent implements OwnWrites {
   readonly #numbers = new Map<Origin, number>();
   #hiddenCount = 0;
   refusedCount = 0;
-  /** The number of transactions that the log skipped. */
+  /** The number of transactions that the log skipped, or that counted only in a lost log. */
   lateCount = 0;
 
   /** @param journal undefined without a disk */
@@ -71,6 +71,20 @@ export class Unsent implements OwnWrites {
   /** Whether this transaction is still here. */
   has(waiting: Waiting): boolean {
     return this.find(waiting.transaction.origin, waiting.transaction.number) === waiting;
+  }
+
+  /** Settles once all of a batch have come back, or too late; undefined if that is so now. */
+  untilGone(batch: readonly Waiting[]): Promise<unknown> | undefined {
+    if (!batch.some((waiting) => this.has(waiting))) return undefined;
+    const left = batch.filter((waiting) => this.has(waiting));
+    let count = left.length;
+    return new Promise<void>((resolve) => {
+      const gone = () => {
+        count -= 1;
+        if (count === 0) resolve();
+      };
+      for (const waiting of left) waiting.gone = gone;
+    });
   }
 
   *all(): Generator<Waiting> {
@@ -200,10 +214,13 @@ export class Unsent implements OwnWrites {
       this.#remove(origin, number);
       if (!isAnswered(waiting)) reject(new StoreUnavailableError('the log went on without this write'));
     }
-    if (late.length === 0) return late;
-    this.lateCount += late.length;
-    this.#returned.setAside(late);
+    if (late.length > 0) this.setAside(late);
     return late;
+  }
+
+  setAside(transactions: readonly StagedTransaction[]): void {
+    this.lateCount += transactions.length;
+    this.#returned.setAside(transactions);
   }
 
   /** The transactions that a log with these numbers by origin contains, whoever appended them; oldest first. */
@@ -251,6 +268,7 @@ export class Unsent implements OwnWrites {
       if (waiting.stage === 'hidden') this.#hiddenCount -= 1;
       if (this.#journaledNumbers.get(origin) === number) this.#journaledNumbers.delete(origin);
     }
+    waiting.gone?.();
     return { waiting, wasPending: pending !== undefined };
   }
 

@@ -57,6 +57,8 @@ export interface Waiting {
   /** Answers the client with a token. Does nothing once the client has an answer. */
   readonly resolve: (token: string) => void;
   readonly reject: (error: Error) => void;
+  /** Is called when it has come back, or too late. */
+  gone?: () => void;
 }
 
 export const isAnswered = ({ stage }: Pick<Waiting, 'stage'>): boolean =>

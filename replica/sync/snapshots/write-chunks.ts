@@ -95,7 +95,7 @@ function* contentsOf(
   for (let from = keyBlocksAtOnce; from < keys.length; from += keyBlocksAtOnce)
     yield { records: [], removed: [], keys: keys.slice(from, from + keyBlocksAtOnce), end };
   // C5. They are as of a position after all documents that a condition can name.
-  const verdicts = verdictsBetween(prefix, begin, prefix.head.position);
+  const verdicts = verdictsBetween(prefix, begin, prefix.head);
   if (verdicts.length > 0) yield { records: verdicts, removed: [], keys: [], end };
   // O3. They come last.
   for (const records of events.chunks(chunkDocuments)) yield { records, removed: [], keys: [], end };

@@ -119,7 +119,7 @@ describe('deltas', () => {
 
   it('are refused if their format is unknown', () => {
     const bytes = encodeDelta(small);
-    for (const format of [1, 4, 255]) {
+    for (const format of [1, 5, 255]) {
       bytes[0] = format;
       expect(() => decodeDelta(bytes)).toThrow(UnknownFormatError);
     }
@@ -245,7 +245,7 @@ describe('deltas in an entry', () => {
 
   it('are refused if their format is unknown', () => {
     const { shared, frames } = encodeBatch('log', [small]);
-    shared[0] = 4;
+    shared[0] = 5;
     expect(() => decodeBatch(factsOf('log', [small]), Buffer.concat([shared, ...frames]))).toThrow(UnknownFormatError);
   });
 

@@ -53,9 +53,12 @@ const plainIdempotency = ({ key, fingerprint, results }: Idempotency) => [
   ),
 ];
 
-const isKeyed = ({ idempotency, author }: Delta) => idempotency !== undefined || author !== undefined;
+function formatOf({ idempotency, author, conditions, subject }: Delta): number {
+  if (conditions !== undefined || subject !== undefined) return 4;
+  return idempotency !== undefined || author !== undefined ? 3 : 2;
+}
 
-const plainDelta = ({ origin, number, time, context, placed, operations, idempotency, author }: Delta) => ({
+const plainDelta = ({ origin, number, time, context, placed, operations, idempotency, ...more }: Delta) => ({
   origin,
   number,
   time,
@@ -63,7 +66,7 @@ const plainDelta = ({ origin, number, time, context, placed, operations, idempot
   placed: placed && [placed.log, placed.position],
   documents: operations.map((touched) => ({ ...touched, operations: touched.operations.map(plainOperation) })),
   idempotency: idempotency && plainIdempotency(idempotency),
-  author,
+  ...more,
 });
 
 const plainStamp = ({ log, position, origin, number, time, isDefault }: StampOfTree): Stamp => [
@@ -111,7 +114,7 @@ it('a reader that was written from docs/internals/codec.md alone decodes deltas'
   fc.assert(
     fc.property(deltas, (delta) => {
       const reader = new Specified(encodeDelta(delta), 'DELTAS');
-      expect(reader.deltaAlone()).toEqual({ format: isKeyed(delta) ? 3 : 2, ...plainDelta(delta) });
+      expect(reader.deltaAlone()).toEqual({ format: formatOf(delta), ...plainDelta(delta) });
       expect(reader.isAtEnd).toBe(true);
     }),
     { numRuns: scaled(300) },
@@ -124,7 +127,7 @@ it('it decodes the bodies of log entries', () => {
       const [first] = batch;
       const { shared, frames } = encodeBatch('log', batch);
       const reader = new Specified(Buffer.concat([shared, ...frames]), 'DELTAS');
-      const format = batch.some(isKeyed) ? 3 : 2;
+      const format = Math.max(...batch.map(formatOf));
       const head = { log: 'log', origin: first?.origin ?? '', firstNumber: first?.number ?? 0, count: batch.length };
       expect(reader.body(head)).toEqual({ format, deltas: batch.map(plainDelta) });
       expect(reader.isAtEnd).toBe(true);

@@ -126,9 +126,23 @@ export class Specified {
     );
     const idempotency = flags & 64 ? this.idempotency() : undefined;
     const author = flags & 128 ? this.hex(8) : undefined;
+    const conditions = this.field(1, end, () => this.list(() => this.condition()));
+    const subject = this.field(2, end, () => this.string());
     this.#at = end;
     const context = { log: contextLog, position, numberBefore: number - gap, others };
-    return { origin, number, time, context, placed, documents, idempotency, author };
+    return { origin, number, time, context, placed, documents, idempotency, author, conditions, subject };
+  }
+
+  field<Field>(tag: number, end: number, read: () => Field): Field | undefined {
+    const at = this.#at;
+    if (at < end && this.varint() === tag && this.varint() > 0) return read();
+    this.#at = at;
+    return undefined;
+  }
+
+  condition() {
+    const [collection, id, entries] = [this.string(), this.string(), this.varint()];
+    return { collection, id, seen: entries > 0 ? { origin: this.string(), number: this.varint(), entries } : undefined };
   }
 
   hex(length: number): string {

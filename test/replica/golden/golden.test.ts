@@ -23,6 +23,7 @@ import { golden } from './golden.ts';
 import {
   authoredDelta,
   bufferedBranch,
+  conditionalDelta,
   deltas,
   entryIn,
   heartbeat,
@@ -97,6 +98,12 @@ const formats: Readonly<Record<string, Format>> = {
     value: authoredDelta,
   },
   'delta 3, with an idempotency key': { write: () => encodeDelta(keyedDelta), read: decodeDelta, value: keyedDelta },
+  'delta 4, with conditions and a subject': {
+    write: () => encodeDelta(conditionalDelta),
+    read: decodeDelta,
+    value: conditionalDelta,
+  },
+  'entry 2 of batch 4': ofEntry(3, keyedDelta),
   'block of idempotency keys 1': { write: () => keyBlock, read: decodeKeyBlock, value: decodeKeyBlock(keyBlock) },
   ...Object.fromEntries(
     Object.entries(indexRecords).map(([kind, record]): [string, Format] => [

@@ -83,6 +83,14 @@ const idempotency = {
 } as const;
 export const keyedDelta: Delta = { ...first, idempotency };
 export const authoredDelta: Delta = { ...keyedDelta, author: '0123456789abcdef' };
+export const conditionalDelta: Delta = {
+  ...authoredDelta,
+  subject: 'ann@example.com',
+  conditions: [
+    { collection: '__unique', id: 'plate', seen: undefined },
+    { collection: 'cars', id: 'vw', seen: { origin: ann, number: 300, entries: 7 } },
+  ],
+};
 const keys = new IdempotencyKeys();
 keys.add({ ...idempotency, origin: ann, number: 1 }, first.time);
 export const indexRecords: Readonly<Record<string, IndexRecord>> = {
