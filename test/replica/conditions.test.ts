@@ -44,7 +44,10 @@ describe('an embedded site', () => {
   it('C7: keeps the format of its folder until the first conditional write', async () => {
     const folder = await newPath();
     const formats: unknown[] = [];
-    for (const request of [((writer) => writer.upsert('cars', 'vw', {}, 'MERGE', () => false)) satisfies Request<RequestResult>, numbering('t')]) {
+    for (const request of [
+      ((writer) => writer.upsert('cars', 'vw', {}, 'MERGE', () => false)) satisfies Request<RequestResult>,
+      numbering('t'),
+    ]) {
       const store = await open({ folder });
       await send(store.replica, request);
       formats.push(store.replica.siteFormat);

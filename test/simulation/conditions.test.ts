@@ -169,7 +169,10 @@ describe('a conditional transaction', () => {
 
     const sent = [a.send(coding('both', 'x'), coding('one', 'y')), a.send(coding('mine', 'x'))];
 
-    expect(await world.until(Promise.allSettled(sent))).toMatchObject([{ status: 'rejected' }, { status: 'fulfilled' }]);
+    expect(await world.until(Promise.allSettled(sent))).toMatchObject([
+      { status: 'rejected' },
+      { status: 'fulfilled' },
+    ]);
     expect(a.read('codes', 'x')).toEqual({ ticket: 'mine' });
   });
 

@@ -20,7 +20,9 @@ export function withoutVoid(lacking: readonly KeptTransaction[], former: Prefix)
   );
   return lacking.map((kept) => {
     const { origin, number, context, time } = kept.delta;
-    return verdicts.get(nameOf(kept.delta)) ? { ...kept, delta: { origin, number, context, time, operations: [] } } : kept;
+    return verdicts.get(nameOf(kept.delta))
+      ? { ...kept, delta: { origin, number, context, time, operations: [] } }
+      : kept;
   });
 }
 

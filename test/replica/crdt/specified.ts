@@ -142,7 +142,11 @@ export class Specified {
 
   condition() {
     const [collection, id, entries] = [this.string(), this.string(), this.varint()];
-    return { collection, id, seen: entries > 0 ? { origin: this.string(), number: this.varint(), entries } : undefined };
+    return {
+      collection,
+      id,
+      seen: entries > 0 ? { origin: this.string(), number: this.varint(), entries } : undefined,
+    };
   }
 
   hex(length: number): string {

@@ -109,7 +109,10 @@ const author = fc.option(hex(8), { nil: undefined, freq: 2 });
 const subject = fc.option(fc.constantFrom('ann', '', 'é|1'), { nil: undefined, freq: 2 });
 const seen = fc.record({ origin: origins, number: fc.maxSafeNat(), entries: fc.integer({ min: 1, max: 1_000 }) });
 const conditions = fc.option(
-  fc.array(fc.record({ collection: fc.constantFrom('cars', '__unique'), id: ids, seen: fc.option(seen, { nil: undefined }) }), { maxLength: 3 }),
+  fc.array(
+    fc.record({ collection: fc.constantFrom('cars', '__unique'), id: ids, seen: fc.option(seen, { nil: undefined }) }),
+    { maxLength: 3 },
+  ),
   { nil: undefined, freq: 2 },
 );
 
@@ -137,10 +140,13 @@ export const deltas: fc.Arbitrary<Delta> = fc
 export const batches: fc.Arbitrary<readonly Delta[]> = fc
   .record({
     origin: origins,
-    steps: fc.array(fc.record({ gap: gaps, time, context, operations, placed, idempotency, author, subject, conditions }), {
-      minLength: 1,
-      maxLength: 5,
-    }),
+    steps: fc.array(
+      fc.record({ gap: gaps, time, context, operations, placed, idempotency, author, subject, conditions }),
+      {
+        minLength: 1,
+        maxLength: 5,
+      },
+    ),
   })
   .map(({ origin, steps }) => {
     let number = 0;
