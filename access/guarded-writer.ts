@@ -71,6 +71,11 @@ export class GuardedWriter extends GuardedReader {
     return this.#writer.time;
   }
 
+  /** @see DocumentWriter.require */
+  require(collection: string, id: string): void {
+    this.#writer.require(collection, id);
+  }
+
   /** @param check gets the document as the transaction leaves it, with hidden fields @see DocumentWriter.atCommit */
   atCommit({ collection, id }: DocumentKey, check: (document: StoredDocument | undefined) => void): void {
     // Later requests have writers of their own, and may change what rules find.

@@ -1,4 +1,5 @@
 /** Checks the export of a definitions file. It is user code, so it may export anything. */
+
 import { DefinitionError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
 import { isRecord, suggestion } from './check-conditions.ts';
@@ -8,11 +9,13 @@ import { checkAccess, checkFieldRules } from './check-rules.ts';
 import { checkSinks } from './check-sinks.ts';
 import { checkSequences, checkUnique } from './check-unique.ts';
 import type { CollectionDefinition, Definitions, Extension, FieldDefinition, Judge } from './definitions.ts';
+import { withIndexesOfExpiry } from './expiry.ts';
 import { checkIndexes, indexesOf } from './indexes.ts';
 import { singularField } from './names.ts';
 import { connectReferences } from './references.ts';
 import { defaultsOf, requiredPaths } from './required.ts';
 import { noRules } from './rules.ts';
+import { checkSchedules } from './schedules.ts';
 import { checkSearch, textIndexOf } from './search.ts';
 import { siteOptions } from './site-options.ts';
 import { checkOperation } from './updates.ts';
@@ -54,9 +57,9 @@ export function checkDefinitions(source: unknown): Definitions {
   return definitionsOf(collections, options);
 }
 
-type CheckedOptions = Pick<Definitions, 'otherRules' | 'extend' | 'sinks'>;
+type CheckedOptions = Pick<Definitions, 'otherRules' | 'extend' | 'sinks' | 'schedules'>;
 
-const siteOptionNames = ['otherCollections', 'extend', 'sinks'];
+const siteOptionNames = ['otherCollections', 'extend', 'sinks', 'schedules'];
 const collectionOptionNames = [
   'description',
   'plural',
@@ -91,7 +94,8 @@ function checkOptions(options: unknown, defined: readonly string[], faults: stri
   );
   if (extend !== undefined && !isExtension(extend)) faults.push('extend must be a function: (builder, tools) => { … }');
   const sinks = checkSinks(options.sinks, defined, faults);
-  return { otherRules: otherRules ?? noRules, extend: isExtension(extend) ? extend : undefined, sinks };
+  const schedules = checkSchedules(options.schedules, faults);
+  return { otherRules: otherRules ?? noRules, extend: isExtension(extend) ? extend : undefined, sinks, schedules };
 }
 
 const isExtension = (value: unknown): value is Extension => typeof value === 'function';
@@ -163,7 +167,7 @@ function definitionsOf(collections: readonly CollectionDefinition[], options: Ch
   const byName = new Map(collections.map((definition) => [definition.name, definition]));
   return {
     collections,
-    indexes: [...indexesOf(collections), ...collections.flatMap(textIndexOf)],
+    indexes: [...withIndexesOfExpiry(collections, indexesOf(collections)), ...collections.flatMap(textIndexOf)],
     get: (name) => byName.get(name),
     ...options,
     isDefined(name, path) {

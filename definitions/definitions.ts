@@ -6,6 +6,7 @@ import type { IndexDefinition } from '../replica/query/indexes/index-shape.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { Value, ValueObject } from '../replica/values/value.ts';
 import type { AccessRules, FieldRules } from './rules.ts';
+import type { ScheduleDefinition } from './schedules.ts';
 import type { SinkDefinition } from './sinks.ts';
 
 interface FieldOptions {
@@ -203,6 +204,7 @@ export interface Definitions {
   readonly otherRules: AccessRules;
   readonly extend?: Extension | undefined;
   readonly sinks?: readonly SinkDefinition[] | undefined;
+  readonly schedules?: readonly ScheduleDefinition[] | undefined;
   /** Whether a keypath of a collection is defined: as a field, or inside a field that holds any JSON. */
   isDefined(collection: string, path: Path): boolean;
   /** Whether a counter is defined at a keypath. False for undefined collections and fields. */

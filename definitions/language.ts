@@ -2,16 +2,19 @@
  * The language of collection definitions: the exports of `'tideline'` for a `collections.ts`.
  * The functions only create plain data; definitions/check.ts checks it.
  */
+
 import type { Value } from '../replica/values/value.ts';
 import type { FieldDefinition, FieldDefinitions, OnRemove, ScalarDefinition } from './definitions.ts';
 import type { BeforeCommit, Extend } from './extension.ts';
 import type { Access, Claim, Rules } from './rule-language.ts';
+import type { ScheduleSource } from './schedule-language.ts';
 import type { SinkSource } from './sink-language.ts';
 import { siteOptions } from './site-options.ts';
 
 // Compilers name these types where a project that exports its definitions writes declaration files.
 export type { FieldDefinition, SingleValue } from './definitions.ts';
 export { and, anyone, claim, not, or, path, role, signedIn } from './rule-language.ts';
+export { type ScheduleSource, type ScheduleTools, schedule } from './schedule-language.ts';
 export { feed, type SinkChange, type SinkEvent, type SinkSource, sink, webhook } from './sink-language.ts';
 
 /** One collection: the name of its GraphQL type (`Person`) and the known fields of its documents. */
@@ -84,6 +87,8 @@ export interface SiteOptions<Sources extends CollectionSources = CollectionSourc
   readonly extend?: Extend<Sources>;
   /** What gets the changes of documents after the commit, by name: `sink`, `webhook` or `feed`. */
   readonly sinks?: Readonly<Record<string, SinkSource<Sources>>>;
+  /** Functions of yours that run at fixed times, by name. */
+  readonly schedules?: Readonly<Record<string, ScheduleSource<Sources>>>;
 }
 
 /** The collections to which fields refer. */

@@ -8,12 +8,14 @@ import type { Principal } from '../access/principal.ts';
 import { givenFields, givenOperations, ServerValues } from '../access/server-values.ts';
 import { BadUserInputError } from '../common/errors.ts';
 import type { CollectionDefinition } from '../definitions/definitions.ts';
+import { hasExpired } from '../definitions/expiry.ts';
 import { hasLimitedFields, overfullField } from '../definitions/index-entries.ts';
 import { defaultsFor, fieldLost } from '../definitions/required.ts';
 import { isServerPath } from '../definitions/server-fields.ts';
 import { membersLeftOut, withListsAsSets } from '../definitions/sets.ts';
 import { checkDefinedOperations, checkDefinedValue } from '../definitions/strict.ts';
 import { setPaths } from '../definitions/values.ts';
+import { millisecondsOf } from '../replica/crdt/clock.ts';
 import type { UpdateOperation, WriteStrategy } from '../replica/crdt/writes.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, type Path } from '../replica/values/keypath.ts';
@@ -86,6 +88,9 @@ export class DefinedWriter {
       values: new ServerValues(definition, signer, writer.time),
       discarded,
       written: (before, after) => {
+        // O55. After a concurrent removal by the site, an ordinary write would leave a remnant.
+        if (before && hasExpired(definition, before, millisecondsOf(writer.time)))
+          writer.require(after.collection, after.id);
         this.#checkRequired(definition, { before, after }, argumentOf, defaults);
         checkTargetsAtCommit(writer, definition, { before, after }, argumentOf);
       },

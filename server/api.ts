@@ -1,4 +1,5 @@
 /** Wires what answers requests: the execution of operations, and the transports in front of it. */
+
 import type { IncomingMessage } from 'node:http';
 import type { GraphQLSchema } from 'graphql';
 import type { Principal } from '../access/principal.ts';
@@ -20,6 +21,7 @@ import { restHandler } from './rest/rest.ts';
 import { commandsHandler } from './sinks/commands.ts';
 import { Feed } from './sinks/feed.ts';
 import type { Sinks } from './sinks/sinks.ts';
+import type { JobFigures } from './telemetry/job-metrics.ts';
 import { createMetrics } from './telemetry/metrics.ts';
 import { ByteBudget } from './traffic/byte-budget.ts';
 import { clientOf } from './traffic/clients.ts';
@@ -34,7 +36,7 @@ export interface ApiParts extends AttachmentParts {
   readonly rightsOf: (principal: Principal) => Rights;
 }
 
-export function createApi(parts: ApiParts): Router {
+export function createApi(parts: ApiParts, jobs: JobFigures): Router {
   const { configuration, definitions, system, schema, documents, identity, audit, attachments, rightsOf, sinks } =
     parts;
   const { replica, usage } = parts.store;
@@ -46,6 +48,7 @@ export function createApi(parts: ApiParts): Router {
     () => attachments.counters,
     parts.collector.counters,
     () => sinks.statuses(),
+    jobs,
   );
   const { costs, time, uploads } = clientBudgets(configuration, usage, system, metrics.limited);
   const budget = system.budget ?? new ByteBudget(limits.inFlightBytes);

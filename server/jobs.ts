@@ -1,13 +1,16 @@
 /** Wires the work that a server does outside of requests. */
+
 import type { ApiParts } from './api.ts';
+import { Expiry } from './jobs/expiry.ts';
 import { Jobs } from './jobs/jobs.ts';
+import { Schedule } from './jobs/schedule.ts';
 import { JobAccess } from './jobs/tools.ts';
 import { type Endpoints, Sinks } from './sinks/sinks.ts';
 
 export function openJobs(parts: Omit<ApiParts, 'sinks'>, endpoints: Endpoints) {
   const { store, system, schema, definitions, attachments, rightsOf } = parts;
   const { replica, leases } = store;
-  const { timers, logger, random } = system;
+  const { timers, elapsed, logger, random } = system;
   const isAble = () => {
     const { connected, problem } = replica.status;
     return connected && problem === undefined;
@@ -17,11 +20,20 @@ export function openJobs(parts: Omit<ApiParts, 'sinks'>, endpoints: Endpoints) {
   const { turns } = replica;
   const access = new JobAccess({ ...base, schema, attachments, turns, isSchemaPublic: false, warns: false });
   const sinks = new Sinks({ ...base, timers, random, jobs, access, endpoints });
+  const timed = { ...base, timers, elapsed, access };
+  const schedules = (definitions.schedules ?? []).map((definition) => new Schedule(definition, timed));
+  const expiry = new Expiry(timed);
   return {
     sinks,
+    figures: {
+      schedules: () => (replica.status.ready ? schedules.map((schedule) => schedule.figures()) : []),
+      expiry: () => expiry.figures(),
+    },
     /** Call it once the replica is ready. */
     async start(): Promise<void> {
       await sinks.start();
+      for (const schedule of schedules) jobs.run(`schedule:${schedule.name}`, (signal) => schedule.work(signal));
+      if (expiry.hasWork) jobs.run('expiry', (signal) => expiry.work(signal));
     },
     close: () => jobs.close(),
   };

@@ -63,7 +63,7 @@ async function open(configuration: Configuration, definitions: Definitions, syst
   const jobs = openJobs(parts, endpoints);
   closers.push(() => jobs.close());
   const ready = startOnceReady(parts, jobs.start, closers);
-  const http = createApi({ ...parts, sinks: jobs.sinks });
+  const http = createApi({ ...parts, sinks: jobs.sinks }, jobs.figures);
   closers.push(() => http.close());
   const handler: Tideline['handler'] = (request, response) => http.answer(request, response);
   const upgrade: Tideline['upgrade'] = (request, socket, head) => http.upgrade(request, socket, head);

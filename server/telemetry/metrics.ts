@@ -1,4 +1,5 @@
 /** Prometheus metrics: the counters of the replica and of the transports. */
+
 import {
   Counter,
   collectDefaultMetrics,
@@ -13,6 +14,7 @@ import type { ReplicaCounters } from '../../replica/status.ts';
 import type { CollectorCounters } from '../../uploads/collector.ts';
 import type { TransferCounters } from '../../uploads/transfer/ports.ts';
 import type { ExecutionObserver } from '../execution/execution.ts';
+import { addJobMetrics, type JobFigures } from './job-metrics.ts';
 import { addSinkMetrics, type SinkFigures } from './sink-metrics.ts';
 
 export interface Metrics extends ExecutionObserver {
@@ -96,12 +98,14 @@ export function createMetrics(
   transfers: TransferSource,
   collected: Readonly<CollectorCounters>,
   sinks: () => readonly SinkFigures[],
+  jobs: JobFigures,
 ): Metrics {
   const registry = Registry.merge([metricsOfProcess()]);
   const registers = [registry];
 
   addReplicaMetrics(registers, replica, transfers, collected);
   addSinkMetrics(registers, sinks);
+  addJobMetrics(registers, jobs);
 
   const requests = observedTogether({
     name: 'tideline_http_request_seconds',

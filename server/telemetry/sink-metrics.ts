@@ -1,5 +1,6 @@
 /** The metrics of each sink. */
-import { Counter, Gauge, type Registry } from 'prom-client';
+import type { Registry } from 'prom-client';
+import { addLabelledMetrics, type MetricRows } from './labelled-metrics.ts';
 
 export interface SinkFigures {
   readonly name: string;
@@ -17,7 +18,7 @@ export interface SinkFigures {
   };
 }
 
-const metrics: readonly (readonly [name: string, help: string, read: (sink: SinkFigures) => number])[] = [
+const metrics: MetricRows<SinkFigures> = [
   ['tideline_sink_lag_seconds', 'The age of the oldest event that a sink has not got.', (sink) => sink.lagSeconds],
   ['tideline_sink_waiting_events', 'Events that a sink has not got.', (sink) => sink.waiting],
   ['tideline_sink_dead_letters', 'Events that a sink has given up.', (sink) => sink.deadLetters],
@@ -30,12 +31,5 @@ const metrics: readonly (readonly [name: string, help: string, read: (sink: Sink
 ];
 
 export function addSinkMetrics(registers: Registry[], sinks: () => readonly SinkFigures[]): void {
-  for (const [name, help, read] of metrics) {
-    const configuration = { name, help, labelNames: ['sink'], registers, collect };
-    const metric = name.endsWith('_total') ? new Counter(configuration) : new Gauge(configuration);
-    function collect(): void {
-      metric.reset();
-      for (const sink of sinks()) metric.inc({ sink: sink.name }, read(sink));
-    }
-  }
+  addLabelledMetrics(registers, metrics, { sink: ({ name }) => name }, sinks);
 }

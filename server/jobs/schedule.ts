@@ -1,0 +1,142 @@
+/**
+ * Runs one schedule. docs/internals/schedules.md.
+ * O11. The site has a record of the last due time that was run, which is written after the run. So each due time runs
+ *      at least once, and the transactions of all attempts carry keys made of the schedule's name and the due time.
+ * O50. Due times that pass while nothing can run give one run, for the last of them.
+ */
+import { limits } from '../../common/limits.ts';
+import type { Logger } from '../../common/logger.ts';
+import type { ScheduleDefinition } from '../../definitions/schedules.ts';
+import { valueAt } from '../../replica/crdt/document.ts';
+import { Backoff, type Timers } from '../../replica/environment/timers.ts';
+import type { Replica } from '../../replica/replica.ts';
+import type { ScheduleFigures } from '../telemetry/job-metrics.ts';
+import { type Actor, actorOf, type JobAccess } from './tools.ts';
+import { untilAborted, wait } from './waiting.ts';
+
+const collection = '__schedules';
+
+/** Times are milliseconds since 1970. */
+type RunRecord = {
+  /** No due time up to this one is open. Before the first run, it is the time at which the site got the schedule. */
+  readonly doneUpTo: number;
+  readonly succeededAt?: number;
+};
+
+export interface ScheduleOptions {
+  readonly replica: Pick<Replica, 'read'>;
+  readonly access: JobAccess;
+  readonly timers: Timers;
+  readonly logger: Logger;
+}
+
+export class Schedule {
+  readonly name: string;
+  readonly #definition: ScheduleDefinition;
+  readonly #options: ScheduleOptions;
+  readonly #actor: Actor;
+  readonly #here = { runs: 0, failures: 0, givenUp: 0 };
+
+  constructor(definition: ScheduleDefinition, options: ScheduleOptions) {
+    this.name = definition.name;
+    this.#definition = definition;
+    this.#options = options;
+    this.#actor = actorOf(`schedule:${definition.name}`);
+  }
+
+  figures(): ScheduleFigures {
+    const now = this.#options.timers.now();
+    const due = this.#definition.dueAfter(this.#recorded('doneUpTo') ?? now) ?? now;
+    const succeededAtSeconds = (this.#recorded('succeededAt') ?? 0) / 1_000;
+    return { name: this.name, lagSeconds: Math.max(now - due, 0) / 1_000, succeededAtSeconds, ...this.#here };
+  }
+
+  /** The work of the lease's holder. @throws the record cannot be written */
+  async work(signal: AbortSignal): Promise<void> {
+    const { timers } = this.#options;
+    const { lookMilliseconds, clockAheadMilliseconds } = limits.schedules;
+    let doneUpTo = this.#recorded('doneUpTo') ?? Number.POSITIVE_INFINITY;
+    if (doneUpTo > timers.now() + clockAheadMilliseconds) {
+      doneUpTo = timers.now();
+      await this.#record({ doneUpTo });
+    }
+    while (!signal.aborted) {
+      const now = timers.now();
+      const next = this.#definition.dueAfter(doneUpTo) ?? Number.POSITIVE_INFINITY;
+      if (next > now) {
+        await wait(timers, Math.min(next - now, lookMilliseconds), signal);
+        continue;
+      }
+      const due = Math.max(next, this.#definition.dueUpTo(now) ?? next);
+      const hasSucceeded = await this.#run(due, signal);
+      if (!hasSucceeded && signal.aborted) return;
+      await this.#record(hasSucceeded ? { doneUpTo: due, succeededAt: timers.now() } : { doneUpTo: due });
+      doneUpTo = due;
+    }
+  }
+
+  /** O51. Tries again after a failure, a few times, and only before the next due time. @returns whether it succeeded */
+  async #run(due: number, signal: AbortSignal): Promise<boolean> {
+    const { timers, logger } = this.#options;
+    const dueAt = new Date(due).toISOString();
+    const next = this.#definition.dueAfter(due) ?? Number.POSITIVE_INFINITY;
+    const backoff = new Backoff(limits.schedules.retryMilliseconds);
+    for (let attempt = 1; ; attempt += 1) {
+      const about = { schedule: this.name, dueAt, attempt };
+      const delay = backoff.next();
+      try {
+        await this.#attempt(dueAt, signal);
+        this.#here.runs += 1;
+        logger.info(about, 'a schedule has run');
+        return true;
+      } catch (err) {
+        if (signal.aborted) return false;
+        this.#here.failures += 1;
+        if (attempt === limits.schedules.attempts || timers.now() + delay >= next) {
+          this.#here.givenUp += 1;
+          logger.error({ ...about, err }, 'a schedule has failed, and waits for its next due time');
+          return false;
+        }
+        logger.warn({ ...about, err }, 'a schedule has failed, and is tried again');
+      }
+      if (!(await wait(timers, delay, signal))) return false;
+    }
+  }
+
+  /** Ends in time, even if the code hangs. After that, its tools refuse transactions. */
+  async #attempt(dueAt: string, stop: AbortSignal): Promise<void> {
+    const { timers, access } = this.#options;
+    const { run, timeoutMilliseconds } = this.#definition;
+    const ended = new AbortController();
+    const end = () => ended.abort(stop.reason);
+    stop.addEventListener('abort', end);
+    const timer = timers.after(timeoutMilliseconds, () =>
+      ended.abort(new Error(`it took more than ${timeoutMilliseconds / 1_000} s: do less, or raise timeoutSeconds`)),
+    );
+    try {
+      const { signal } = ended;
+      const key = ['schedule', this.name, dueAt];
+      await untilAborted(
+        access.attempt(this.#actor, key, signal, (tools) => run({ ...tools, dueAt })),
+        signal,
+      );
+    } finally {
+      timer[Symbol.dispose]();
+      stop.removeEventListener('abort', end);
+      ended.abort(new Error('this attempt of the schedule has ended: await all that it does'));
+    }
+  }
+
+  #recorded(field: keyof RunRecord): number | undefined {
+    using view = this.#options.replica.read();
+    const record = view.get(collection, this.name);
+    const time = record && valueAt(record.state, [field]);
+    return typeof time === 'number' ? time : undefined;
+  }
+
+  async #record(record: RunRecord): Promise<void> {
+    await this.#options.access.write(this.#actor, undefined, (_, transaction) =>
+      transaction.request((writer) => writer.upsert(collection, this.name, record, 'MERGE', () => false)),
+    );
+  }
+}
