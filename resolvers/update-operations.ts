@@ -1,6 +1,7 @@
 /** Checks the operations of `update`. */
 
 import type { GuardedReader } from '../access/guarded-reader.ts';
+import { givenOperations } from '../access/server-values.ts';
 import { AttachmentNotFoundError, BadUserInputError, IdImmutableError } from '../common/errors.ts';
 import { invariant } from '../common/invariant.ts';
 import { limits } from '../common/limits.ts';
@@ -43,9 +44,10 @@ const kinds = ['set', 'remove', 'replaceWithCounter', 'increment', 'setAttachmen
 export function checkOperations(
   inputs: readonly UpdateOperationInput[],
   collection: string,
-  { definitions, reader }: Context,
+  { definitions, reader, principal }: Context,
 ): readonly UpdateOperation[] {
-  const root = rootOf(definitions.get(collection));
+  const definition = definitions.get(collection);
+  const root = rootOf(definition);
   const checked: UpdateOperation[] = [];
   for (const [index, input] of inputs.entries()) {
     const kind = kinds.find((name) => input[name]);
@@ -56,7 +58,10 @@ export function checkOperations(
       for (const operation of ofMembers(kind, input, argument, root, hasIn(reader))) checked.push(operation);
       continue;
     }
-    const operation = definitions.checkUpdate(collection, operationOf(input, argument, root), argument);
+    const asked = operationOf(input, argument, root);
+    const [given] = definition ? givenOperations(definition, principal, [asked]) : [asked];
+    if (given === undefined) continue;
+    const operation = definitions.checkUpdate(collection, given, argument);
     if (operation.kind !== 'set') {
       checked.push(operation);
       continue;

@@ -2,6 +2,7 @@
 
 import type { CollectionDefinition, FieldDefinition, FieldDefinitions } from '../../definitions/definitions.ts';
 import { capitalised, idField, singularField } from '../../definitions/names.ts';
+import { isServerSet } from '../../definitions/server-fields.ts';
 import { failureOf } from '../../definitions/value-checks.ts';
 import { hasItems } from '../../definitions/values.ts';
 import type { Value } from '../../replica/values/value.ts';
@@ -84,7 +85,7 @@ const isLeaf = (field: FieldDefinition): boolean =>
 
 /** An input with the required fields and the first text; undefined if no value is known for a required field. */
 function inputOf(fields: FieldDefinitions): string | undefined {
-  const entries = Object.entries(fields);
+  const entries = Object.entries(fields).filter(([, field]) => !isServerSet(field));
   const [firstText] = entries.find(([, { kind, read, write }]) => kind === 'string' && !read && !write) ?? [];
   const members: string[] = [];
   for (const [key, field] of entries) {

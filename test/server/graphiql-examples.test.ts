@@ -53,6 +53,14 @@ it('The examples prefer a collection whose documents need no other document', as
   expect(shown).toEqual({ projects: { totalCount: 1, nodes: [{ _id, budget: null }] } });
 });
 
+it('The examples leave out private collections, and write no field that the server sets', async () => {
+  const { shown } = await tried(`secrets: t.collection('Secret', { text: t.string() }, { api: false }),
+    notes: t.collection('Note', { author: t.string({ onCreate: t.claim('sub') }), text: t.string(),
+      day: t.date({ onCreate: t.now, required: true }) })`);
+
+  expect(shown).toMatchObject({ notes: { nodes: [{ author: null, text: 'Hello', day: expect.any(String) }] } });
+});
+
 it('No write is offered if no value is known to pass', async () => {
   const { names } = await tried(
     "countries: t.collection('Country', { code: t.string({ required: true, pattern: /^\\d{3}$/ }) })",

@@ -9,6 +9,7 @@ import {
   mapOf,
   reference,
   role,
+  setOf,
   string,
 } from '../../../definitions/language.ts';
 import { byMembers, openTeams, teams, updateOf, upsertOf } from './team.ts';
@@ -20,7 +21,12 @@ const definitions = defineCollections(
     ...teams,
     issues: collection(
       'Issue',
-      { team: reference('teams'), title: string(), parent: reference('issues', { mustExist: true }) },
+      {
+        team: reference('teams'),
+        title: string(),
+        parent: reference('issues', { mustExist: true }),
+        links: setOf(reference('issues', { mustExist: true })),
+      },
       { access: byMembers },
     ),
     forms: collection(
@@ -110,6 +116,15 @@ describe('mustExist', () => {
     });
     const change = updateOf('issues', 'orphan', '{ set: { path: "parent", value: "none" } }');
     expect(await site.ann.refused(change)).toMatchObject(notFound);
+  });
+
+  it('D6: checks the members that a write adds to a set, and no others', async () => {
+    await site.ann.run(`mutation { a: ${upsert('x')} b: ${upsert('y')} c: ${upsert('linking', 'links: ["x"]')} }`);
+    await site.ann.run('mutation { removeIssue(id: "x") { ids } }');
+    const add = (id: string) =>
+      `mutation { updateIssue(id: "linking", add: { links: ["${id}"] }) { issue { linksIds } } }`;
+    expect(await site.ann.run(add('y'))).toEqual({ updateIssue: { issue: { linksIds: ['x', 'y'] } } });
+    expect(await site.ann.refused(add('none'))).toMatchObject({ ...notFound, argument: 'add.links' });
   });
 
   it('D6: sees a removal between the beginning and the commit', async () => {

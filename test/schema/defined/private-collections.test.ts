@@ -2,7 +2,15 @@
 import { printSchema, validateSchema } from 'graphql';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { checkDefinitions } from '../../../definitions/check.ts';
-import { collection, defineCollections, enumeration, map, reference, string } from '../../../definitions/language.ts';
+import {
+  collection,
+  defineCollections,
+  enumeration,
+  map,
+  reference,
+  setOf,
+  string,
+} from '../../../definitions/language.ts';
 import { encodeGlobalId } from '../../../resolvers/global-ids.ts';
 import { buildSchema } from '../../../schema/schema.ts';
 import { byMembers, openTeams, teams } from './team.ts';
@@ -20,7 +28,11 @@ const collections = {
     },
     { api: false, access: byMembers },
   ),
-  notes: collection('Note', { team: reference('teams'), source: reference('invitations') }, { access: byMembers }),
+  notes: collection(
+    'Note',
+    { team: reference('teams'), source: reference('invitations'), others: setOf(reference('invitations')) },
+    { access: byMembers },
+  ),
 };
 
 const extended = defineCollections(collections, {

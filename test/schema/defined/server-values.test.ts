@@ -17,6 +17,7 @@ import {
   now,
   reference,
   role,
+  sequence,
   signedIn,
   string,
 } from '../../../definitions/language.ts';
@@ -68,6 +69,17 @@ const definitions = defineCollections(
           update: signedIn({ author: me }, { only: { set: ['text'] } }),
         },
       },
+    ),
+    votes: collection(
+      'Vote',
+      {
+        team: reference('teams'),
+        topic: string(),
+        voter: reference('users', { onCreate: sub, mustExist: true }),
+        number: sequence({ per: 'voter' }),
+        updatedAt: dateTime({ onWrite: now }),
+      },
+      { unique: [['topic', 'voter']], strict: true, access: byMembers },
     ),
     letters: collection(
       'Letter',
@@ -124,7 +136,7 @@ describe('fields that the server sets', () => {
     [`upsert(collection: "issues", document: { _id: "ID", title: "b", ${forged} }) { __typename }`],
     [
       `updateMany(collection: "issues", where: { path: "_id", eq: "ID" }, operations: [{ remove: { path: "author" } },
-        { set: { path: "editor", value: "eve" } }, { set: { path: "title", value: "b" } }]) { __typename }`,
+        { set: { path: "updatedAt", value: "soon" } }, { set: { path: "title", value: "b" } }]) { __typename }`,
     ],
   ])('D1: name the first and the last writer after %s', async (mutation) => {
     const issue = await created(`i${site.later()}`);
@@ -295,6 +307,20 @@ describe('fields that the server sets', () => {
     expect(await site.admin.value('posts', 'p')).toEqual({ _id: 'p', author: 'ann', text: 'b', day: '2030-01-01' });
     const takeover = upsertOf('posts', '{ _id: "p", author: "bob", text: "mine" }');
     expect(await site.bob.refused(takeover)).toMatchObject({ code: 'FORBIDDEN' });
+  });
+
+  it('D2: include sequences, and count for unique values and for the choice of a sequence', async () => {
+    const vote = (id: string, topic: string) =>
+      `{ _id: "${id}", team: "red", topic: "${topic}", voter: "${id}", number: 9 }`;
+    expect(await site.ann.upsert('votes', vote('a', 'x'))).toMatchObject({ voter: 'ann', number: 1 });
+    expect(await site.bob.upsert('votes', vote('b', 'x'))).toMatchObject({ voter: 'bob', number: 1 });
+    expect(await site.ann.refused(upsertOf('votes', vote('c', 'x')))).toMatchObject({ code: 'NOT_UNIQUE' });
+    expect(await site.ann.upsert('votes', vote('c', 'y'))).toMatchObject({ voter: 'ann', number: 2 });
+
+    const updatedAt = site.later();
+    const operations =
+      '{ remove: { path: "number" } }, { increment: { path: "number" } }, { set: { path: "topic", value: "z" } }';
+    expect(await site.bob.update('votes', 'c', operations)).toMatchObject({ voter: 'ann', number: 2, updatedAt });
   });
 
   it('D5: get the time, and not the remover, where a removal clears a reference', async () => {
