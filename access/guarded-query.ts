@@ -36,7 +36,7 @@ export class GuardedQuery<Query extends Watched> {
     return atOnce(this.resolved(() => done(undefined)));
   }
 
-  /** The query for the replica. The filter of the rule is combined before it is planned, so that it can use an index. */
+  /** The query for the replica. It has the filter of the rule before it is planned, so that can use an index. */
   *resolved(resolve: Resolve): Steps<Query> {
     const query = this.#query;
     const { visible: rule, masks: all } = this.rules;

@@ -15,12 +15,13 @@ import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { isSystemCollection } from '../replica/values/collections.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import { type AttachmentAccess, uploadId, uploadsCollection } from './attachments.ts';
+import type { ReadFrom } from './joined-live.ts';
 import { type Masked, masked } from './masked-queries.ts';
 import type { Rights } from './rights.ts';
 import { isPlain } from './rule-filter.ts';
 import { RulePlans } from './rule-plans.ts';
 import { type PastChange, seenPastChange } from './seen-change.ts';
-import { both, checkQuery, checkRead, type Query, seen, shownPart } from './sight.ts';
+import { both, checkQuery, checkRead, seen, shownPart } from './sight.ts';
 import type { Referred, Verdicts } from './verdicts.ts';
 
 export class GuardedReader {
@@ -86,19 +87,16 @@ export class GuardedReader {
   /** A3. The cursor of an invisible document gets no values. @throws {BadUserInputError} */
   *page(request: PageRequest): Steps<Page> {
     const { collection, order } = request;
-    const query = {
-      ...request,
-      ...(yield* this.#masked(
-        request,
-        order.map(({ path }) => path),
-      )),
-    };
+    checkQuery(this.rights, request);
+    const paths = order.map(({ path }) => path);
+    const hasMasks = this.rights.masks(collection).length > 0;
+    const query = hasMasks ? { ...request, ...(yield* this.#masked(request, paths)) } : request;
     const rule = this.rights.visible(collection);
     const documentOf = (id: string) => this.get(collection, id);
     const read = (visible: Filter | undefined) =>
       readPage(this.#reader, { ...query, filter: both(visible, query.filter) }, documentOf);
     const page = yield* rule === undefined || isPlain(rule) ? read(rule) : this.plans.page(query, rule, read);
-    if (this.rights.hidden(collection).length + this.rights.masks(collection).length === 0) return page;
+    if (!hasMasks && this.rights.hidden(collection).length === 0) return page;
     const { referred } = this;
     const documents = yield* mapped(page.documents, (one) => shownPart(this.rights, one, referred), judgedAtOnce);
     return { ...page, documents };
@@ -120,6 +118,7 @@ export class GuardedReader {
   *groups({ collection, filter, grouping }: GroupedQuery): Steps<readonly Group[]> {
     const paths = readPaths(grouping);
     checkRead(this.rights, collection, paths);
+    checkQuery(this.rights, { collection, filter });
     const own = yield* this.#masked({ collection, filter }, paths);
     const query = { collection, filter: yield* this.#visible(collection, own.filter), grouping, masks: own.masks };
     const options = { mayShrink: false, check: ({ size }: Grouping) => checkGroupCount(size) };
@@ -132,7 +131,9 @@ export class GuardedReader {
    * @throws {BadUserInputError} it names a hidden field
    */
   *visibleFilter(collection: string, filter: Filter | undefined): Steps<Filter | undefined> {
-    return yield* this.#visible(collection, (yield* this.#masked({ collection, filter }, [])).filter);
+    const query = { collection, filter };
+    checkQuery(this.rights, query);
+    return yield* this.#visible(collection, (yield* this.#masked(query, [])).filter);
   }
 
   /**
@@ -183,9 +184,8 @@ export class GuardedReader {
     this.#plans = kept && new RulePlans(this.#reader, kept);
   }
 
-  /** @param paths the query reads them in its matches @throws {BadUserInputError} it names a hidden field */
-  #masked(query: Query, paths: readonly Path[]): Steps<Masked> {
-    checkQuery(this.rights, query);
+  /** @param paths the query reads them in its matches */
+  #masked(query: ReadFrom, paths: readonly Path[]): Steps<Masked> {
     const all = this.rights.masks(query.collection);
     return masked(query, all, masksOver(all, paths), (among, rule) => this.plans.filterFor(among, rule));
   }

@@ -13,7 +13,7 @@ import { isPlain } from './rule-filter.ts';
 import { isVisible, maskedIn } from './sight.ts';
 import { Verdicts } from './verdicts.ts';
 
-/** Whether documents or fields that are hidden from the principal depend on this `_id`; also true if too many do to tell. */
+/** Whether hidden documents or masked fields depend on this `_id`; also true if too many documents do to tell. */
 export function isNamedByHidden(rights: Rights, { collection, id }: DocumentKey, reader: DocumentReader): boolean {
   for (const way of rights.waysBack(collection)) {
     const verdicts = new Verdicts(reader);

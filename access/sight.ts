@@ -50,7 +50,7 @@ export const sightRules = (rights: Rights, collection: string): SightRules => ({
 /** Whether what the principal sees of a collection's documents depends on other documents. */
 export const isJoined = (rules: SightRules): boolean => !isPlain(conditionsOf(rules));
 
-export interface Query {
+interface Query {
   readonly collection: string;
   readonly filter: Filter | undefined;
   readonly order?: readonly OrderField[];

@@ -50,6 +50,7 @@ class WatchedRead<Owner> implements Watch {
   readonly watcher: Watcher;
   /** How many reads were watched before it. */
   readonly number: number;
+  #mayMatch: Predicate | undefined;
   #isMatch: Predicate | undefined;
 
   constructor(read: Read, sight: Sight<Owner>, watcher: Watcher, number: number) {
@@ -63,11 +64,12 @@ class WatchedRead<Owner> implements Watch {
 
   isChangedBy(change: DocumentChange, versions: Readonly<Record<'before' | 'after', Verdicts>>): boolean {
     const { rights, found } = this.read;
-    this.#isMatch ??= compileFilter(this.read.filter);
-    const isMatch = this.#isMatch;
+    this.#mayMatch ??= compileFilter(this.filter);
+    this.#isMatch ??= compileFilter(this.filter === this.read.filter ? undefined : this.read.filter);
+    const [mayMatch, isMatch] = [this.#mayMatch, this.#isMatch];
     const shown = (side: 'before' | 'after') => {
       const document = change[side];
-      const part = document && seen(rights, document, versions[side]);
+      const part = document !== undefined && mayMatch(document) ? seen(rights, document, versions[side]) : undefined;
       return part !== undefined && isMatch(part) ? part : undefined;
     };
     const [was, is] = [shown('before'), shown('after')];

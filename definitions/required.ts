@@ -50,19 +50,12 @@ export function requiredPaths(fields: FieldDefinitions): readonly Path[] | undef
  * A required field that a write leaves without a value. Documents that lack it already, because another definition was
  * in force, may still be changed.
  * @param before undefined if the write created the document
- * @param after as its writer sees it: a field that is absent, and has a default, is hidden from the writer
  */
-export function fieldLost(
-  { required = [], defaults }: Pick<CollectionDefinition, 'required' | 'defaults'>,
+export const fieldLost = (
+  required: readonly Path[],
   before: StoredDocument | undefined,
   after: StoredDocument,
-): Path | undefined {
-  return required.find((path) => {
-    if (!lacks(after, path)) return false;
-    if (before !== undefined) return !lacks(before, path);
-    return valueAt(after.state, path) === null || memberAt(defaults, path) === undefined;
-  });
-}
+): Path | undefined => required.find((path) => lacks(after, path) && (before === undefined || !lacks(before, path)));
 
 /** Whether a field has no value. A field within a map is not missed if the map itself is not there. */
 function lacks({ state }: StoredDocument, path: Path): boolean {

@@ -42,7 +42,7 @@ export type Condition =
   | { readonly kind: 'not'; readonly condition: Condition }
   /** The document of another collection whose `_id` stands at the path exists, and the condition holds for it. */
   | { readonly kind: 'is'; readonly path: Path; readonly collection: string; readonly condition: Condition }
-  /** The condition holds for a document of another collection whose reference leads to this one. `name` is the reverse field's. */
+  /** The condition holds for a document of the reverse field `name`: one whose reference leads to this one. */
   | {
       readonly kind: 'some';
       readonly name: string;

@@ -57,11 +57,7 @@ export class DefinedWriter {
     const before = this.#before(id);
     const fields = definition ? givenFields(definition, this.#principal, given) : given;
     const defaults = defaultsFor(definition, fields);
-    const completion = this.#completion(
-      argumentOf,
-      defaults,
-      before && membersLeftOut(this.#sets, before, fields, strategy),
-    );
+    const completion = this.#completion(argumentOf, before && membersLeftOut(this.#sets, before, fields, strategy));
     const after = this.#writer.upsert(this.#collection, id, fields, strategy, this.#isCounter, defaults, completion);
     if (definition?.strict) checkDefinedValue(definition, [], fields, argumentOf);
     return this.#checked(before, after, argumentOf);
@@ -80,7 +76,7 @@ export class DefinedWriter {
     return this.#checked(before, after, argumentOf);
   }
 
-  #completion(argumentOf: ArgumentOf, defaults?: ValueObject, discarded?: readonly Path[]): Completion | undefined {
+  #completion(argumentOf: ArgumentOf, discarded?: readonly Path[]): Completion | undefined {
     const [definition, writer] = [this.#definition, this.#writer];
     if (definition === undefined) return undefined;
     const signer = { claims: this.#principal.claims, needsClaims: !writer.isUnlimited };
@@ -91,7 +87,7 @@ export class DefinedWriter {
         // O55. After a concurrent removal by the site, an ordinary write would leave a remnant.
         if (before && hasExpired(definition, before, millisecondsOf(writer.time)))
           writer.require(after.collection, after.id);
-        this.#checkRequired(definition, { before, after }, argumentOf, defaults);
+        this.#checkRequired(definition, { before, after }, argumentOf);
         checkTargetsAtCommit(writer, definition, { before, after }, argumentOf);
       },
     };
@@ -123,11 +119,10 @@ export class DefinedWriter {
     definition: CollectionDefinition,
     { before, after }: { readonly before: StoredDocument | undefined; readonly after: StoredDocument },
     argumentOf: ArgumentOf,
-    defaults: ValueObject | undefined,
   ): void {
     const { required } = definition;
     if (required === undefined) return;
-    const lost = fieldLost({ required, defaults }, before, after);
+    const lost = fieldLost(required, before, after);
     if (lost === undefined) return;
     const remedy = isServerPath(definition, lost)
       ? 'write with a token that has its claim, or give it a value as the admin'
