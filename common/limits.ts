@@ -350,12 +350,12 @@ export const limits = {
   /** How long a write tries again while others keep changing what it requires. Less than a view lives. */
   contentionMilliseconds: 30_000,
   /**
-   * Turns at a contested document. `milliseconds`: how long others hold back for a replica whose write was void, at first
-   * and at most. `documents`: so many lines are remembered. `ofOne`: so many of one transaction's conditions.
+   * Turns at a contested document. `milliseconds`: how long others hold back for a replica whose write was void, at
+   * first and at most. `documents`: so many lines are remembered. `ofOne`: so many of one transaction's conditions.
    */
   documentTurns: { milliseconds: [50, 2_000], documents: 1_000, ofOne: 16 },
-  /** The verdicts on conditional transactions: those of 16 million positions, in at most 7 MB. */
-  verdicts: { positions: 1_024, documents: 16_384 },
+  /** The rulings on conditional transactions: those of 16 million positions, in at most 7 MB. */
+  rulings: { positions: 1_024, documents: 16_384 },
   /** Part of the API: the `replica` subscription sends at most one event per second. */
   statusMilliseconds: 1_000,
   /** How long a request waits for its token. */

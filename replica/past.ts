@@ -44,7 +44,7 @@ export function fieldsOf(filter: Filter): readonly string[] {
 export interface Timeline {
   /** @param position that of the documents behind the rule's references */
   holds(document: StoredDocument, position: Position): boolean;
-  /** A19. The fields that masks hide in this version. Equal lists have the same keypaths, as objects, in the same order. */
+  /** A19. The fields that masks hide in this version. Equal lists have the same objects in the same order. */
   maskedIn(document: StoredDocument, position: Position): readonly Path[];
   /** The positions at which a verdict on this version may turn, because of other documents. */
   turnsOf(document: StoredDocument): readonly Position[];

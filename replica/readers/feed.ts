@@ -16,7 +16,7 @@ import type { DocumentReader } from '../query/indexes/document-reader.ts';
 import { storedDocument } from '../query/stored-document.ts';
 import type { LoggedChange, LoggedTransaction, TransactionListener } from '../replica.ts';
 import type { PreparedTransaction } from '../state/prefix/prefix.ts';
-import { wasVoid } from '../state/prefix/verdicts.ts';
+import { wasVoid } from '../state/prefix/rulings.ts';
 import type { ReplicaState } from '../state/state.ts';
 import { encodeToken, type Token, tokenMarkDigits } from '../token.ts';
 import { isSystemCollection } from '../values/collections.ts';
@@ -137,13 +137,13 @@ export class TransactionFeed {
     });
   }
 
-  /** M26, C5. False if the key is not known any more. @throws {TokenUnreachableError} the verdict is not */
+  /** M26, C5. False if the key is not known any more. @throws {TokenUnreachableError} the ruling is not */
   #isVoid({ origin, number, idempotency, conditions }: Delta, position: Position): boolean {
     const { prefix } = this.#state;
     if (conditions !== undefined) {
-      const verdict = wasVoid(prefix, prefix.head.log, position);
-      if (verdict === undefined) throw new TokenUnreachableError();
-      return verdict;
+      const ruling = wasVoid(prefix, prefix.head.log, position);
+      if (ruling === undefined) throw new TokenUnreachableError();
+      return ruling;
     }
     const counted = idempotency && prefix.idempotencyKeys.find(idempotency.key);
     return counted !== undefined && (counted.origin !== origin || counted.number !== number);

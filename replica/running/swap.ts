@@ -5,7 +5,7 @@ import type { KeptTransaction } from '../history/kept-entries.ts';
 import { recut, stagedAgain } from '../history/staged.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
 import { ReplicaState } from '../state/state.ts';
-import { voidedSince, withoutVoid } from '../sync/healing/lost-verdicts.ts';
+import { voidedSince, withoutVoid } from '../sync/healing/lost-rulings.ts';
 import type { Parts } from './wiring.ts';
 
 /** P95. Reads the results of all live queries from a prefix that differs too much for a list of changes. */

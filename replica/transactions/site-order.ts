@@ -28,7 +28,7 @@ export class SiteOrder implements StateWatcher, LinkWatcher {
   /** The commits that wait until nothing is undecided. They go on in the order in which they came. */
   #held: { readonly released: Promise<void>; readonly release: () => void } | undefined;
   /** By number, of the transactions whose clients wait: whether they were void. */
-  readonly #verdicts = new Map<number, boolean | undefined>();
+  readonly #rulings = new Map<number, boolean | undefined>();
 
   constructor(options: SiteOrderOptions) {
     this.#options = options;
@@ -91,20 +91,20 @@ export class SiteOrder implements StateWatcher, LinkWatcher {
    * @throws {OutcomeUnknownError} it came with a state that was loaded
    */
   async decision(number: number, answered: Promise<string>): Promise<string | undefined> {
-    this.#verdicts.set(number, undefined);
+    this.#rulings.set(number, undefined);
     try {
       const token = await answered;
-      const isVoid = this.#verdicts.get(number);
+      const isVoid = this.#rulings.get(number);
       if (isVoid === undefined) throw new OutcomeUnknownError();
       return isVoid ? undefined : token;
     } finally {
-      this.#verdicts.delete(number);
+      this.#rulings.delete(number);
     }
   }
 
   applied({ delta, isVoid }: PreparedTransaction): void {
     if (delta.conditions === undefined) return;
-    if (delta.origin === this.#origin && this.#verdicts.has(delta.number)) this.#verdicts.set(delta.number, isVoid);
+    if (delta.origin === this.#origin && this.#rulings.has(delta.number)) this.#rulings.set(delta.number, isVoid);
     this.#turns.applied(delta, isVoid);
   }
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { limits } from '../../common/limits.ts';
 import { DraftWriter } from '../../replica/crdt/writers.ts';
 import type { Replica } from '../../replica/replica.ts';
-import { verdictReach, wasVoid, withVoid } from '../../replica/state/prefix/verdicts.ts';
+import { rulingReach, wasVoid, withVoid } from '../../replica/state/prefix/rulings.ts';
 import { openStore, type StoreOptions } from '../../replica/store/store.ts';
 import type { Request, RequestResult } from '../../replica/transaction.ts';
 import { startRedis } from '../servers/redis.ts';
@@ -110,16 +110,16 @@ it('C9: two replicas on Redis give twenty writers every number once', async () =
   expect(shownAt(a.replica)).toEqual({ last: 60, problem: undefined });
 });
 
-it('C5: a verdict is known until a later range takes its document', () => {
+it('C5: a ruling is known until a later range takes its document', () => {
   const writer = new DraftWriter('a.aaaaaaaa', 1, 1);
-  const { positions } = limits.verdicts;
+  const { positions } = limits.rulings;
   const early = withVoid(withVoid(undefined, 'log', 5, writer), 'log', positions - 1, writer);
-  const late = withVoid(early, 'log', verdictReach + positions + 6, writer);
-  const verdictsIn = (state: typeof early, log: string) =>
+  const late = withVoid(early, 'log', rulingReach + positions + 6, writer);
+  const rulingsIn = (state: typeof early, log: string) =>
     [5, 6, positions - 1].map((position) => wasVoid({ state: () => state }, log, position));
 
-  expect(verdictsIn(early, 'log')).toEqual([true, false, true]);
-  expect(verdictsIn(early, 'another')).toEqual([false, false, false]);
-  expect(verdictsIn(late, 'log')).toEqual([undefined, undefined, undefined]);
+  expect(rulingsIn(early, 'log')).toEqual([true, false, true]);
+  expect(rulingsIn(early, 'another')).toEqual([false, false, false]);
+  expect(rulingsIn(late, 'log')).toEqual([undefined, undefined, undefined]);
   expect(withVoid(late, 'log', 7, writer)).toBe(late);
 });

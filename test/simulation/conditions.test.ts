@@ -96,7 +96,7 @@ describe('a conditional transaction', () => {
     deafen(a);
     const taking = (writer: DocumentWriter) => {
       writer.require('codes', 'x');
-      if (writer.stored('codes', 'x')) throw new CodeTakenError('x is taken');
+      if (writer.stored('codes', 'x')) throw new CodeTakenError('code', 'x is taken');
       return writer.upsert('codes', 'x', {}, 'MERGE', noCounters);
     };
 
@@ -116,9 +116,13 @@ describe('a conditional transaction', () => {
 
   it('C2: is refused by a replica that is cut off, which takes other writes', async () => {
     const { a, b, world, settle } = await site({ seed: 6 });
+    const refusal = { code: 'STORE_UNAVAILABLE', details: { retry: 'same' } };
+    world.server.redis.isFull = true;
+    await expect(world.until(a.send(numbering('t')))).rejects.toMatchObject(refusal);
     await a.cutOff();
+    world.server.redis.isFull = false;
 
-    await expect(world.until(a.send(numbering('t')))).rejects.toMatchObject({ code: 'STORE_UNAVAILABLE' });
+    await expect(world.until(a.send(numbering('t')))).rejects.toMatchObject(refusal);
     await a.upsert('tickets', { _id: 'first', title: 'still open' });
     a.mend();
     await settle();
@@ -224,7 +228,7 @@ describe('a conditional transaction', () => {
   });
 });
 
-describe('the verdict on a conditional transaction', () => {
+describe('the ruling on a conditional transaction', () => {
   it('C5: is known to a feed at a replica that has only loaded a snapshot', async () => {
     const { a, b, world, pass } = await site({ seed: 13 });
     const { token } = a.replica;

@@ -27,7 +27,7 @@ export const numbering =
 /** Gives a ticket a code, and frees its former one. @throws {CodeTakenError} another ticket has it */
 export const coding = (ticket: string, code: string) => (writer: DocumentWriter) => {
   const owner = required(writer, 'codes', code)?.ticket;
-  if (owner !== undefined && owner !== ticket) throw new CodeTakenError(`${code} is taken`);
+  if (owner !== undefined && owner !== ticket) throw new CodeTakenError('code', `${code} is taken`);
   const former = required(writer, 'tickets', ticket)?.code;
   if (typeof former === 'string' && former !== code && required(writer, 'codes', former))
     writer.remove('codes', former);

@@ -25,13 +25,13 @@ import type { PrefixDocuments } from './prefix-documents.ts';
 import { RecentHistory } from './recent-history.ts';
 import { RemovedDocuments } from './removed-documents.ts';
 import { retainedBytes } from './retained-bytes.ts';
-import { verdictKey, wasVoid, withVoid } from './verdicts.ts';
+import { rulingKey, wasVoid, withVoid } from './rulings.ts';
 
 /** The effect of one transaction of an entry on the prefix, computed but not yet applied. */
 export interface PreparedTransaction {
   readonly delta: Delta;
   readonly position: number;
-  /** One record for each document; of a void transaction, only for those that it changed, and its verdict. */
+  /** One record for each document; of a void transaction, only for those that it changed, and its ruling. */
   readonly after: readonly ChangedRecord[];
   /** M26, C1. Whether another transaction with its key came first, or a condition of it fails. */
   readonly isVoid: boolean;
@@ -240,10 +240,10 @@ export class Prefix implements Touched {
       const isVoid = fails || this.#isKeyTaken(delta, earlier.keys);
       const transaction = { delta, position, after: [], isVoid, ahead: draft && { indexes: draft, changes }, writer };
       transactions.push(transaction);
-      const verdict = isVoid && delta.conditions && { ...verdictKey(entry.log, position), operations: undefined };
-      for (const touched of verdict ? [...delta.operations, verdict] : delta.operations) {
+      const ruling = isVoid && delta.conditions && { ...rulingKey(entry.log, position), operations: undefined };
+      for (const touched of ruling ? [...delta.operations, ruling] : delta.operations) {
         if (touched !== deltas[0]?.operations[0]) yield;
-        if (touched !== verdict && options?.contained?.covers(touched.collection, touched.id, position)) continue;
+        if (touched !== ruling && options?.contained?.covers(touched.collection, touched.id, position)) continue;
         const former = draft && earlier.states.get(touched.collection, touched.id);
         const record = this.#prepareDocument(transaction, touched, earlier);
         if (!draft || !record) continue;
@@ -256,7 +256,7 @@ export class Prefix implements Touched {
   }
 
   /**
-   * @param touched has no operations if it is the document for the transaction's verdict
+   * @param touched has no operations if it is the document for the transaction's ruling
    * @returns undefined if a void transaction leaves the document as it is
    */
   #prepareDocument(
@@ -317,7 +317,7 @@ export class Prefix implements Touched {
     return isVoid || former === undefined ? former : position;
   }
 
-  /** C1. Whether a condition fails. C5. If a document is ahead of the position, the verdict is in the snapshot. */
+  /** C1. Whether a condition fails. C5. If a document is ahead of the position, the ruling is in the snapshot. */
   *#fails(
     conditions: readonly Condition[],
     writer: Writer,

@@ -150,8 +150,8 @@ export class Outbox implements LinkWatcher {
     this.#unsent.abandon();
   }
 
-  #unavailable(): StoreUnavailableError {
-    return new StoreUnavailableError(this.#link.problem ?? this.problem ?? 'the site cannot be reached');
+  #unavailable(options?: { readonly retry: 'same' }): StoreUnavailableError {
+    return new StoreUnavailableError(this.#link.problem ?? this.problem ?? 'the site cannot be reached', options);
   }
 
   get #usesJournal(): boolean {
@@ -268,7 +268,7 @@ export class Outbox implements LinkWatcher {
   async #keep(): Promise<void> {
     const { journal, state, tableWriter, log } = this.#options;
     // C2
-    this.#unsent.refuse(this.#unavailable(), state, isConditional);
+    this.#unsent.refuse(this.#unavailable({ retry: 'same' }), state, isConditional);
     if (this.#unsent.pendingCount > 0) await tableWriter.flush();
     const pending = [...this.#unsent.pending()].filter(({ transaction }) => !isConditional(transaction));
     if (!journal || !this.#usesJournal) {

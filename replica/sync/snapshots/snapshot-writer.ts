@@ -15,7 +15,7 @@ import { newSecret, noGeneration } from '../../log/ids.ts';
 import type { Log } from '../../log/log.ts';
 import type { Generation, GenerationName, ListedGeneration, Manifest, Snapshots } from '../../log/snapshots.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
-import { verdictReach } from '../../state/prefix/verdicts.ts';
+import { rulingReach } from '../../state/prefix/rulings.ts';
 import { readManifest, trimmedUpTo } from './load.ts';
 import { type WrittenChunks, writeChunks } from './write-chunks.ts';
 
@@ -151,8 +151,8 @@ export class SnapshotWriter {
     const origins = new Map(prefix.origins);
     const keys = prefix.idempotencyKeys.blocksFrom(0);
     const { chunks, bytes, listedBefore } = await this.#putChunks(prefix, name, keys, token);
-    if (log.format >= orderedFormat && prefix.head.position - begin.position > verdictReach)
-      throw new GivenUp('the log has grown by more transactions than there are verdicts');
+    if (log.format >= orderedFormat && prefix.head.position - begin.position > rulingReach)
+      throw new GivenUp('the log has grown by more transactions than there are rulings');
     if (!(await snapshots.makePermanent({ name, chunks }))) throw new GivenUp('a chunk of it is gone');
     const next: Manifest = {
       generation: { name, begin, chunks, bytes, origins, skipped },

@@ -12,7 +12,7 @@ import type { GenerationName, ListedGeneration, Snapshots } from '../../log/snap
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import type { PrefixDocuments } from '../../state/prefix/prefix-documents.ts';
 import { retainedBytes } from '../../state/prefix/retained-bytes.ts';
-import { verdictsBetween } from '../../state/prefix/verdicts.ts';
+import { rulingsBetween } from '../../state/prefix/rulings.ts';
 import { keyBlocksAtOnce } from '../table-writer.ts';
 
 export interface ChunkParts {
@@ -95,8 +95,8 @@ function* contentsOf(
   for (let from = keyBlocksAtOnce; from < keys.length; from += keyBlocksAtOnce)
     yield { records: [], removed: [], keys: keys.slice(from, from + keyBlocksAtOnce), end };
   // C5. They are as of a position after all documents that a condition can name.
-  const verdicts = verdictsBetween(prefix, begin, prefix.head);
-  if (verdicts.length > 0) yield { records: verdicts, removed: [], keys: [], end };
+  const rulings = rulingsBetween(prefix, begin, prefix.head);
+  if (rulings.length > 0) yield { records: rulings, removed: [], keys: [], end };
   // O3. They come last.
   for (const records of events.chunks(chunkDocuments)) yield { records, removed: [], keys: [], end };
 }

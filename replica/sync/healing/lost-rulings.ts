@@ -1,6 +1,6 @@
 /**
- * C11. Another history decides conditional transactions anew. One that was void stays so, because its client was refused
- * or has sent another in its place. One that counted may be void now, and is reported.
+ * C11. Another history decides conditional transactions anew. One that was void stays so, because its client was
+ * refused, or another has taken its place. One that counted may be void now, and is reported.
  */
 import type { Delta } from '../../crdt/delta.ts';
 import type { Origin } from '../../crdt/version.ts';
@@ -8,19 +8,19 @@ import type { KeptTransaction } from '../../history/kept-entries.ts';
 import { deltasOf } from '../../log/entry.ts';
 import type { LogEntry } from '../../log/log.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
-import { wasVoid } from '../../state/prefix/verdicts.ts';
+import { wasVoid } from '../../state/prefix/rulings.ts';
 
 const nameOf = ({ origin, number }: Delta): string => `${origin} ${number}`;
 
 /** Takes the effects out of those that were void. Their numbers are still needed. */
 export function withoutVoid(lacking: readonly KeptTransaction[], former: Prefix): readonly KeptTransaction[] {
-  const verdicts = verdictsOn(
+  const rulings = rulingsOn(
     lacking.flatMap(({ delta }) => (delta.conditions ? [delta] : [])),
     former,
   );
   return lacking.map((kept) => {
     const { origin, number, context, time } = kept.delta;
-    return verdicts.get(nameOf(kept.delta))
+    return rulings.get(nameOf(kept.delta))
       ? { ...kept, delta: { origin, number, context, time, operations: [] } }
       : kept;
   });
@@ -33,24 +33,24 @@ export function voidedSince(former: Prefix, loaded: Prefix): readonly Delta[] {
   const voided: Delta[] = [];
   for (const entry of loaded.kept) {
     if (entry.firstNumber > (highest.get(entry.origin) ?? 0)) continue;
-    const verdicts = Array.from({ length: entry.count }, (_, index) => isVoidIn(loaded, entry, index));
-    if (verdicts.includes(true)) voided.push(...deltasOf(entry).filter((_, index) => verdicts[index]));
+    const rulings = Array.from({ length: entry.count }, (_, index) => isVoidIn(loaded, entry, index));
+    if (rulings.includes(true)) voided.push(...deltasOf(entry).filter((_, index) => rulings[index]));
   }
-  const before = verdictsOn(voided, former);
+  const before = rulingsOn(voided, former);
   return voided.filter((delta) => before.get(nameOf(delta)) === false);
 }
 
 /** By name, whether they were void when this replica last applied them. */
-function verdictsOn(deltas: readonly Delta[], prefix: Prefix): ReadonlyMap<string, boolean> {
+function rulingsOn(deltas: readonly Delta[], prefix: Prefix): ReadonlyMap<string, boolean> {
   const lowest = new Map<Origin, number>();
   for (const { origin, number } of deltas) lowest.set(origin, Math.min(number, lowest.get(origin) ?? number));
-  const verdicts = new Map<string, boolean>();
+  const rulings = new Map<string, boolean>();
   for (const entry of prefix.kept) {
     if (entry.lastNumber < (lowest.get(entry.origin) ?? Number.POSITIVE_INFINITY)) continue;
     for (const [index, delta] of deltasOf(entry).entries())
-      verdicts.set(nameOf(delta), delta.conditions === undefined || isVoidIn(prefix, entry, index));
+      rulings.set(nameOf(delta), delta.conditions === undefined || isVoidIn(prefix, entry, index));
   }
-  return verdicts;
+  return rulings;
 }
 
 const isVoidIn = (prefix: Prefix, { log, first }: LogEntry, index: number): boolean =>

@@ -1,9 +1,9 @@
 /**
  * C5. The positions of conditional transactions that were void. The log cannot say it, and a condition can only be
- * tested at its position. So the prefix keeps the verdicts as documents, which tables and snapshots store like others.
+ * tested at its position. So the prefix keeps the rulings as documents, which tables and snapshots store like others.
  *
- * A document has one bit for each position of a range. The ranges go round a fixed number of ids, so the newest verdicts
- * replace the oldest.
+ * A document has one bit for each position of a range. The ranges go round a fixed number of ids, so the newest
+ * rulings replace the oldest.
  */
 import { limits } from '../../../common/limits.ts';
 import type { WireOperation } from '../../crdt/delta.ts';
@@ -15,17 +15,17 @@ import type { States } from './states.ts';
 
 const collection = '__void';
 
-const { positions, documents } = limits.verdicts;
+const { positions, documents } = limits.rulings;
 
-/** A verdict is known for at least so many positions after its own. */
-export const verdictReach = positions * (documents - 1);
+/** A ruling is known for at least so many positions after its own. */
+export const rulingReach = positions * (documents - 1);
 
 const rangeOf = (position: Position): number => Math.floor(position / positions);
 const bitOf = (position: Position): bigint => 1n << BigInt(position % positions);
 
-/** The document that has the verdict of a position. */
-export function verdictKey(log: LogId, position: Position): DocumentKey {
-  // Each log begins elsewhere, so it seldom replaces the last verdicts of the log from which it grew.
+/** The document that has the ruling of a position. */
+export function rulingKey(log: LogId, position: Position): DocumentKey {
+  // Each log begins elsewhere, so it seldom replaces the last rulings of the log from which it grew.
   let first = 0;
   for (const letter of log) first = (first * 31 + letter.charCodeAt(0)) % documents;
   return { collection, id: String((first + rangeOf(position)) % documents) };
@@ -44,14 +44,14 @@ function bitsIn(state: DocumentState | undefined, log: LogId, position: Position
  * @param states of a prefix of that log
  */
 export function wasVoid(states: Pick<States, 'state'>, log: LogId, position: Position): boolean | undefined {
-  const bits = bitsIn(states.state(collection, verdictKey(log, position).id), log, position);
+  const bits = bitsIn(states.state(collection, rulingKey(log, position).id), log, position);
   return bits === undefined ? undefined : (bits & bitOf(position)) !== 0n;
 }
 
 /**
  * Notes a void transaction.
  * @param state of the position's document
- * @returns the same state if it has the verdict, as during a load
+ * @returns the same state if it has the ruling, as during a load
  */
 export function withVoid(state: DocumentState | undefined, log: LogId, position: Position, writer: Writer) {
   const bits = bitsIn(state, log, position);
@@ -63,11 +63,11 @@ export function withVoid(state: DocumentState | undefined, log: LogId, position:
   return applyOperations(undefined, operations, writer);
 }
 
-/** The documents with the verdicts after one position, and up to another. */
-export function verdictsBetween(states: Pick<States, 'state'>, after: Position, { log, position: upTo }: Head) {
+/** The documents with the rulings after one position, and up to another. */
+export function rulingsBetween(states: Pick<States, 'state'>, after: Position, { log, position: upTo }: Head) {
   const records: (DocumentKey & { readonly state: DocumentState })[] = [];
   for (let first = after + 1; first <= upTo; first = (rangeOf(first) + 1) * positions) {
-    const { id } = verdictKey(log, first);
+    const { id } = rulingKey(log, first);
     const state = states.state(collection, id);
     if (state !== undefined) records.push({ collection, id, state });
   }
