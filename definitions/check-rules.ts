@@ -50,21 +50,25 @@ export function checkAccess(source: unknown, scope: Scope, fault: (problem: stri
   };
 }
 
-/** The options `read` and `write` of all fields. @param fault receives each fault, with the field that has it */
+/**
+ * The options `read` and `write` of all fields; undefined if none has one.
+ * @param fault receives each fault, with the field that has it
+ */
 export function checkFieldRules(
   scope: Scope & { readonly fields: FieldDefinitions },
   fault: (path: Path, problem: string) => void,
-): readonly FieldRules[] {
+): readonly FieldRules[] | undefined {
   const checkWrite = (rule: Members) => {
     if (rule.only !== undefined) throw new DefinitionError('only is for rules of update');
     return checkUpdateRule(rule, scope);
   };
-  return definedFields(scope).flatMap(({ path, field }) => {
+  const rules = definedFields(scope).flatMap(({ path, field }) => {
     const ofField = (problem: string) => fault(path, problem);
     const read = checkList(field.read, 'read', (rule) => checkRule(rule, scope), ofField);
     const write = checkList(field.write, 'write', checkWrite, ofField);
     return read === undefined && write === undefined ? [] : { path, read, write };
   });
+  return rules.length === 0 ? undefined : rules;
 }
 
 /** One rule, or a list of them. Leaves out faulty ones. */
