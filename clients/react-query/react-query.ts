@@ -67,7 +67,7 @@ export function liveQueryOptions<Data extends object, Variables extends object>(
     queryKey: ['tideline', live.query, variables ?? {}] as const,
     queryFn: (context) => watch<Data>(live, variables ?? {}, context),
     // The server sends what changes: there is something to fetch only for a query that nobody showed meanwhile.
-    staleTime: Number.POSITIVE_INFINITY,
+    staleTime: (query) => (subscriptions.get(query) || typeof window === 'undefined' ? Number.POSITIVE_INFINITY : 0),
     refetchOnMount: (query) => (subscriptions.get(query) ? false : 'always'),
     // `received` recognises data by identity.
     structuralSharing: false,

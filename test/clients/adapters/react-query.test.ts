@@ -117,6 +117,26 @@ describe('in a browser', () => {
     client.clear();
   });
 
+  it('subscribes again when a component returns to former variables', async () => {
+    const client = openClient();
+    const observer = new QueryObserver(client, liveQueryOptions(notes, { c: 'former' }));
+    const leave = observer.subscribe(() => undefined);
+    const ids = () => expect.poll(() => observer.getCurrentResult().data?.documents.nodes.map(({ _id }) => _id));
+    await ids().toEqual([]);
+    await write('latter', { _id: 'x', n: 1 });
+    observer.setOptions(liveQueryOptions(notes, { c: 'latter' }));
+    await ids().toEqual(['x']);
+    await write('former', { _id: 'a', n: 1 });
+
+    observer.setOptions(liveQueryOptions(notes, { c: 'former' }));
+
+    await ids().toEqual(['a']);
+    await write('former', { _id: 'b', n: 2 });
+    await ids().toEqual(['a', 'b']);
+    leave();
+    client.clear();
+  });
+
   it('subscribes only while somebody looks, and then resumes from the data in the cache', async () => {
     const client = openClient();
     const look = () => {
