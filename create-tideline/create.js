@@ -1,27 +1,44 @@
 #!/usr/bin/env node
 /**
- * `create-tideline <folder> <tarball>`: copies the template into a new folder, with the package of the server. npm has
- * another project by the name tideline, so the package comes from the tarball that `npm pack` makes of the repository.
+ * `create-tideline <folder> [tarball] [--template tracker]`: copies a template into a new folder, with the package of
+ * the server. npm has another project by the name tideline, so the package comes from the tarball that `npm pack` makes
+ * of the repository. That tarball has this command too, and `npx --package=<tarball>` names it.
  */
-import { copyFileSync, cpSync, existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import {
+  copyFileSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  writeFileSync,
+} from 'node:fs';
 import { basename, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
 
-const [name, tarball] = process.argv.slice(2);
-if (name === undefined || tarball === undefined || !existsSync(tarball)) {
-  fail('Name a new folder and the package of the server: create-tideline my-app ./tideline-0.1.0.tgz');
-}
+const templates = {
+  notes: () => cpSync(fileURLToPath(new URL('template', import.meta.url)), folder, { recursive: true }),
+  // The example in the tarball has none of the data and packages that it may have in a clone.
+  tracker: () =>
+    execFileSync('tar', ['-xzf', tarball, '-C', folder, '--strip-components=3', 'package/examples/tracker']),
+};
+
+const { template, name, tarball } = readArguments();
 const folder = resolve(name);
 const shown = relative('', folder) || '.';
 if (existsSync(folder) && readdirSync(folder).length > 0) fail(`The folder ${shown} is not empty: name a new one`);
 
-cpSync(fileURLToPath(new URL('template', import.meta.url)), folder, { recursive: true });
+mkdirSync(folder, { recursive: true });
+templates[template]();
 // npm leaves a file called .gitignore out of packages.
 renameSync(join(folder, 'gitignore'), join(folder, '.gitignore'));
 copyFileSync(tarball, join(folder, basename(tarball)));
 const packageFile = join(folder, 'package.json');
 const settings = JSON.parse(readFileSync(packageFile, 'utf8'));
-settings.dependencies = { tideline: `file:${basename(tarball)}` };
+settings.dependencies = { ...settings.dependencies, tideline: `file:${basename(tarball)}` };
 writeFileSync(packageFile, `${JSON.stringify(settings, undefined, 2)}\n`);
 
 console.log(`Your app is in ${shown}. Start its server and its page:
@@ -31,6 +48,21 @@ console.log(`Your app is in ${shown}. Start its server and its page:
   npm run dev
 
 Then open http://localhost:5173 in two windows. README.md there says what each file is for.`);
+
+function readArguments() {
+  const usage = `Name a new folder and the package of the server: create-tideline my-app ./tideline-0.1.0.tgz
+--template chooses the app: ${Object.keys(templates).join(' or ')}`;
+  try {
+    const options = { template: { type: 'string', default: 'notes' } };
+    const { values, positionals } = parseArgs({ options, allowPositionals: true });
+    const ofNpx = process.env.npm_config_package ?? '';
+    const [name, tarball = basename(ofNpx).startsWith('tideline-') ? ofNpx : '', ...more] = positionals;
+    const isValid = name !== undefined && more.length === 0 && Object.hasOwn(templates, values.template);
+    return isValid && existsSync(tarball) ? { ...values, name, tarball: resolve(tarball) } : fail(usage);
+  } catch (error) {
+    return fail(`${error.message}\n${usage}`);
+  }
+}
 
 function fail(problem) {
   console.error(problem);

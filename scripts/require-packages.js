@@ -12,6 +12,20 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 /** An npm that runs this script passes its own flags on, such as those of `npm install --global --omit=dev`. */
 const install = 'npm ci --prefix . --no-audit --no-fund --include=dev --global=false --dry-run=false';
 
+/** The links that a folder's packages come with, and their targets. */
+const links = {
+  // The examples and the adapters for clients use the libraries that the tests of clients use.
+  'test/clients': {
+    'examples/node_modules': '../test/clients/node_modules',
+    'clients/node_modules': '../test/clients/node_modules',
+  },
+  // A user's copy of the tracker installs the package from its tarball. Here, the package is the repository.
+  'examples/tracker': {
+    'examples/tracker/node_modules/tideline': '../../..',
+    'examples/tracker/node_modules/.bin/tideline': '../tideline/dist/cli/main.js',
+  },
+};
+
 for (const folder of process.argv.slice(2)) {
   const path = join(root, folder);
   const lock = readFileSync(join(path, 'package-lock.json'), 'utf8');
@@ -23,12 +37,11 @@ for (const folder of process.argv.slice(2)) {
     if (status !== 0) process.exit(status ?? 1);
     writeFileSync(installed, lock);
   }
-  // The examples and the adapters for clients use the libraries that the tests of clients use.
-  for (const user of folder === 'test/clients' ? ['examples', 'clients'] : []) {
-    const link = join(root, user, 'node_modules');
+  for (const [place, target] of Object.entries(links[folder] ?? {})) {
+    const link = join(root, place);
     if (existsSync(link)) continue;
     rmSync(link, { force: true });
     // Windows allows junctions without special rights; other systems ignore the type.
-    symlinkSync('../test/clients/node_modules', link, 'junction');
+    symlinkSync(target, link, 'junction');
   }
 }

@@ -31,7 +31,7 @@ export const elsewhere: readonly (readonly [part: string, reason: string])[] = [
   ['Bearer $ADMIN_SECRET', 'test/server/introspection.test.ts reads the schema so'],
   ['async rewrites()', 'Next is not among the packages of the tests'],
   ['npm install /tmp/tideline', 'test/package/serve.test.ts installs the package and starts it'],
-  ['create-tideline/create.js', 'test/package/create.test.ts makes an app and opens its page'],
+  ['create-tideline my-app', 'test/package/tracker.test.ts makes an app and opens its page'],
   ['node_modules/tideline/dist/server/main.js', 'test/package/serve.test.ts starts the installed package'],
   ['kubectl ', 'no cluster in tests; test/kubernetes.test.ts checks the manifests'],
   ['"argument": "document.address.city"', 'the shape of any error; docs/guide/collections.md has a real one'],

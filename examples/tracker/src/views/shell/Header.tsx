@@ -1,0 +1,45 @@
+import { AppShell, Button, Group } from '@mantine/core';
+import { Link, useRoute } from 'wouter';
+import { UserMenu } from './UserMenu.tsx';
+import { WorkspaceMenu } from './WorkspaceMenu.tsx';
+
+export function Header({ workspaceId }: { readonly workspaceId: string }) {
+  const [isMembers] = useRoute('/members');
+  return (
+    <AppShell.Header px="md">
+      <Group h="100%" gap="xs" wrap="nowrap">
+        <WorkspaceMenu workspaceId={workspaceId} />
+        <Group component="nav" gap={4} wrap="nowrap" mr="auto">
+          <Tab href="/" label="Board" isCurrent={!isMembers} />
+          <Tab href="/members" label="Members" isCurrent={isMembers} />
+        </Group>
+        <UserMenu />
+      </Group>
+    </AppShell.Header>
+  );
+}
+
+function Tab({
+  href,
+  label,
+  isCurrent,
+}: {
+  readonly href: string;
+  readonly label: string;
+  readonly isCurrent: boolean;
+}) {
+  return (
+    <Button
+      component={Link}
+      href={href}
+      size="compact-sm"
+      h={32}
+      px="sm"
+      variant={isCurrent ? 'light' : 'subtle'}
+      color={isCurrent ? undefined : 'gray'}
+      aria-current={isCurrent && 'page'}
+    >
+      {label}
+    </Button>
+  );
+}

@@ -1,0 +1,262 @@
+/** Two people use the tracker's production build in Chromium, each at a replica of their own. The steps build on each other. */
+import { execFile } from 'node:child_process';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import type { Page } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import type { TestServer } from '../../servers/tideline.ts';
+import { root } from '../../tidy/source-files.ts';
+import { openBrowser } from '../browser.ts';
+import { startFront } from './front.ts';
+import {
+  addIssue,
+  announced,
+  button,
+  card,
+  choose,
+  closeDialog,
+  column,
+  expectAccessible,
+  picture,
+  signUp,
+  titlesIn,
+} from './page.ts';
+import { type Site, startSite, tracker } from './site.ts';
+
+const run = promisify(execFile);
+const vite = join(tracker, 'node_modules/vite/bin/vite.js');
+
+const opened: AsyncDisposable[] = [];
+/** Errors of the pages, and answers that ordinary use must not get. */
+const complaints: string[] = [];
+let built: string;
+let site: Site;
+let ann: Page;
+let bob: Page;
+
+beforeAll(async () => {
+  built = await mkdtemp(join(tmpdir(), 'tideline-tracker-'));
+  await run(process.execPath, ['scripts/build.js', 'package'], { cwd: root });
+  await run(process.execPath, [vite, 'build', '--outDir', built], {
+    cwd: tracker,
+    env: { ...process.env, NODE_ENV: 'production' },
+  });
+  site = await startSite();
+  opened.push(site);
+  ann = await openPage(site.replicas[0], 'light');
+  bob = await openPage(site.replicas[1], 'dark');
+}, 240_000);
+afterEach(() => expect(complaints.splice(0)).toEqual([]));
+afterAll(async () => {
+  for (const each of opened.reverse()) await each[Symbol.asyncDispose]();
+  await rm(built, { recursive: true });
+});
+
+async function openPage(replica: TestServer, colorScheme: 'light' | 'dark'): Promise<Page> {
+  const front = await startFront(built, replica.url);
+  opened.push(front);
+  const browser = await openBrowser();
+  opened.push(browser);
+  const page = await browser.context.newPage();
+  page.on('pageerror', ({ message }) => complaints.push(message));
+  page.on('response', (answer) => {
+    if (answer.status() >= 429) complaints.push(`${answer.status()} ${answer.url()}`);
+  });
+  await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' });
+  await page.goto(front.url);
+  return page;
+}
+
+/** Opens an address of Ann's at Bob's replica. */
+const sendToBob = (link: string) => bob.goto(link.replace(new URL(link).origin, new URL(bob.url()).origin));
+
+describe('Two users of the tracker on two replicas', { timeout: 120_000 }, () => {
+  it('sign up, and create a workspace', async () => {
+    await button(ann, 'Sign up').click();
+    expect(await ann.getByText('sample account').count()).toBe(0);
+    await expectAccessible(ann);
+    await signUp(ann, 'Ann');
+    await ann.getByLabel('Workspace name').fill('Garden');
+    await button(ann, 'Create workspace').click();
+
+    await ann.getByText('No issues yet').waitFor();
+    await picture(ann, 'tracker-empty');
+    await addIssue(ann, 'Mend the fence', 'The goat gets out.');
+    await addIssue(ann, 'Plant tulips');
+    await titlesIn(column(ann, 'To do')).toEqual(['Plant tulips', 'Mend the fence']);
+  });
+
+  it('join by an invitation, and see only their own email', async () => {
+    await ann.getByRole('link', { name: 'Members' }).click();
+    await ann.getByLabel('Who is it for?').fill('The neighbour');
+    await button(ann, 'Create link').click();
+    const link = await ann.getByLabel('Invitation link').inputValue();
+    await expectAccessible(ann);
+
+    await sendToBob(link);
+    await signUp(bob, 'Ann');
+    await bob.getByText('This email has an account.').waitFor();
+    await signUp(bob, 'Bob');
+    await button(bob, 'Accept invitation').click();
+
+    await titlesIn(column(bob, 'To do')).toEqual(['Plant tulips', 'Mend the fence']);
+    await ann.getByText('The neighbour').waitFor({ state: 'hidden' });
+    const members = ann.getByRole('list', { name: 'Members' });
+    await members.getByText('Bob', { exact: true }).waitFor();
+    expect(await members.getByText('@example.com').allTextContents()).toEqual(['ann@example.com']);
+    await picture(ann, 'tracker-members');
+    await ann.getByRole('link', { name: 'Board' }).click();
+  });
+
+  it('get the next numbers when both add an issue at once', async () => {
+    await Promise.all([addIssue(ann, 'Prune the pear tree'), addIssue(bob, 'Buy a hose')]);
+
+    for (const page of [ann, bob]) {
+      const numbers = async () => (await page.getByText(/^#\d+$/).allTextContents()).sort();
+      await expect.poll(numbers).toEqual(['#1', '#2', '#3', '#4']);
+    }
+  });
+
+  it('move a card with the mouse', async () => {
+    const [from, to] = [
+      await card(ann, 'Mend the fence').boundingBox(),
+      await column(ann, 'In progress').boundingBox(),
+    ];
+    if (from === null || to === null) throw new Error('the board is not visible');
+    await ann.mouse.move(from.x + from.width / 2, from.y + 20);
+    await ann.mouse.down();
+    await ann.mouse.move(from.x + from.width / 2 + 10, from.y + 20);
+    await announced(ann, 'You have lifted');
+    await ann.mouse.move(to.x + to.width / 2, to.y + 100, { steps: 4 });
+    await announced(ann, 'Moved: In progress, position 1');
+    await ann.mouse.up();
+
+    for (const page of [ann, bob]) await titlesIn(column(page, 'In progress')).toEqual(['Mend the fence']);
+  });
+
+  it('move a card with the keyboard, to another column and within one', async () => {
+    await card(bob, 'Plant tulips').press('Space');
+    await announced(bob, 'You have lifted');
+    await bob.keyboard.press('ArrowRight');
+    await announced(bob, 'Moved: In progress, position 2');
+    await bob.keyboard.press('Space');
+    for (const page of [bob, ann])
+      await titlesIn(column(page, 'In progress')).toEqual(['Mend the fence', 'Plant tulips']);
+
+    await card(bob, 'Plant tulips').press('Space');
+    await announced(bob, 'You have lifted');
+    await bob.keyboard.press('ArrowUp');
+    await announced(bob, 'Moved: In progress, position 1');
+    await bob.keyboard.press('Space');
+    for (const page of [bob, ann])
+      await titlesIn(column(page, 'In progress')).toEqual(['Plant tulips', 'Mend the fence']);
+  });
+
+  it('keep both labels that they add at once, and see each edit', async () => {
+    for (const page of [ann, bob]) await card(page, 'Mend the fence').press('Enter');
+    const labels = (page: Page) => page.getByPlaceholder('Add a label');
+    await labels(ann).fill('wood');
+    await labels(bob).fill('animals');
+    await Promise.all([ann, bob].map((page) => labels(page).press('Enter')));
+    await bob.getByLabel('Description').fill('The goat eats the roses.');
+    await bob.getByLabel('Description').blur();
+
+    for (const page of [ann, bob])
+      await expect.poll(() => card(page, 'Mend the fence').textContent()).toContain('animalswood');
+    await expect.poll(() => ann.getByLabel('Description').inputValue()).toBe('The goat eats the roses.');
+  });
+
+  it('get a mail when the other assigns them an issue', async () => {
+    await choose(ann, 'Assignee', 'Ann');
+    await card(bob, 'Mend the fence').getByRole('img', { name: 'Ann' }).waitFor();
+    await choose(ann, 'Assignee', 'Bob');
+
+    await card(bob, 'Mend the fence').getByRole('img', { name: 'Bob' }).waitFor();
+    await expect.poll(site.mails).toEqual(['Mail to bob@example.com: #1 "Mend the fence" is yours']);
+  });
+
+  it('comment and attach a file, which the cards count', async () => {
+    await bob.getByLabel('New comment').fill('I have nails.');
+    await button(bob, 'Comment').click();
+    const chooser = ann.waitForEvent('filechooser');
+    await button(ann, 'Attach files').click();
+    await (await chooser).setFiles({ name: 'planks.txt', mimeType: 'text/plain', buffer: Buffer.from('Nine planks') });
+
+    await expect.poll(() => ann.getByRole('article').textContent()).toMatch(/Bob .*I have nails\./);
+    const download = bob.waitForEvent('download');
+    await button(bob, 'planks.txt').click();
+    expect(await readFile(await (await download).path(), 'utf8')).toBe('Nine planks');
+    await picture(bob, 'tracker-issue-dark');
+    for (const page of [ann, bob]) {
+      await expectAccessible(page);
+      await closeDialog(page);
+      for (const name of ['Comments: 1', 'Files: 1'])
+        await card(page, 'Mend the fence').getByRole('img', { name }).waitFor();
+      await expectAccessible(page);
+    }
+  });
+
+  it('search and filter a board that stays live', async () => {
+    await bob.getByLabel('Search issues').fill('ros');
+    await titlesIn(bob).toEqual(['Mend the fence']);
+    await addIssue(ann, 'Water the roses');
+    await titlesIn(bob).toEqual(['Water the roses', 'Mend the fence']);
+
+    await choose(bob, 'Filter by label', 'wood');
+    await titlesIn(bob).toEqual(['Mend the fence']);
+    await choose(bob, 'Filter by assignee', 'Ann');
+    await button(bob, 'Show all issues').click();
+    await titlesIn(bob).toHaveLength(5);
+  });
+
+  it('sign out and in again, on a narrow screen', async () => {
+    await bob.setViewportSize({ width: 360, height: 740 });
+    await bob.getByRole('button', { name: 'Your account' }).click();
+    await bob.getByRole('menuitem', { name: 'Sign out' }).click();
+    await bob.getByRole('heading', { name: 'Sign in to Tracker' }).waitFor();
+    await bob.getByLabel('Email').fill('Bob@example.com');
+    await bob.getByLabel('Password', { exact: true }).fill('the password of Ann');
+    await button(bob, 'Sign in').click();
+    await bob.getByText('The email or the password is wrong.').waitFor();
+    await bob.getByLabel('Password', { exact: true }).fill('the password of Bob');
+    await button(bob, 'Sign in').click();
+
+    await titlesIn(bob).toHaveLength(5);
+    await picture(bob, 'tracker-narrow');
+    expect(await bob.evaluate('document.documentElement.scrollWidth')).toBe(360);
+  });
+
+  it('gain and lose rights at once when an owner changes or ends a membership', async () => {
+    for (const page of [ann, bob]) await page.getByRole('link', { name: 'Members' }).click();
+    await bob.getByRole('list', { name: 'Members' }).waitFor();
+    expect(await button(bob, 'Create link').count()).toBe(0);
+    await choose(ann, 'Role of Bob', 'Owner');
+    await button(bob, 'Create link').waitFor();
+    await picture(bob, 'tracker-members-narrow');
+
+    await button(ann, 'Remove Bob').click();
+    await button(ann, 'Remove').click();
+
+    await bob.getByText('You are not a member of this workspace').waitFor();
+    await ann.getByRole('link', { name: 'Board' }).click();
+    await card(ann, 'Mend the fence').click();
+    await expect.poll(() => ann.getByRole('article').textContent()).toContain('A former member');
+    expect(await ann.getByRole('combobox', { name: 'Assignee', exact: true }).inputValue()).toBe('');
+  });
+
+  it('delete an issue', async () => {
+    await button(ann, 'Delete issue').click();
+    await button(ann, 'Delete').click();
+
+    await titlesIn(column(ann, 'In progress')).toEqual(['Plant tulips']);
+  });
+
+  it('are asked to sign in again if the server rejects their token', async () => {
+    await ann.evaluate(`localStorage.setItem('tracker.token', localStorage.getItem('tracker.token') + 'x')`);
+    await ann.reload({ waitUntil: 'commit' });
+
+    await ann.getByRole('heading', { name: 'Sign in to Tracker' }).waitFor();
+  });
+});

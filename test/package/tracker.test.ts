@@ -1,0 +1,62 @@
+/** The tracker as somebody gets it who has only the tarball. */
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { openBrowser } from '../browser/browser.ts';
+import { button, column, expectAccessible, picture, titlesIn } from '../browser/tracker/page.ts';
+import { startChild } from '../servers/child.ts';
+import { freePort } from '../servers/free-port.ts';
+import { type App, createApp, installed, installMilliseconds, npmInstall, run } from './installed.ts';
+
+describe('A new tracker', { timeout: 180_000 }, () => {
+  let parent: App;
+  let cwd: string;
+  beforeAll(async () => {
+    parent = await createApp();
+    cwd = join(parent.path, 'my-tracker');
+    // What `npx --package=<tarball> create-tideline` runs, without a second installation of the package.
+    const env = { ...process.env, npm_config_package: (await installed()).tarball };
+    await run('node_modules/.bin/create-tideline', ['my-tracker', '--template', 'tracker'], { cwd: parent.path, env });
+  }, installMilliseconds);
+  afterAll(() => parent?.[Symbol.asyncDispose]());
+
+  it('has the sources, and nothing that a clone has installed, generated or stored', async () => {
+    const names = await readdir(cwd);
+    expect(names).toEqual(expect.arrayContaining(['.gitignore', 'README.md', 'collections.ts', 'package-lock.json']));
+    expect(names.filter((name) => /^(node_modules|data|dist|schema\.graphql)$/.test(name))).toEqual([]);
+  });
+
+  /** What `npm run dev` starts once it has the types. */
+  async function start() {
+    const [port, pagePort] = [await freePort(), await freePort()];
+    const env = { ...process.env, NODE_ENV: 'development', PORT: String(port), NO_COLOR: '1' };
+    const args = ['node_modules/vite/bin/vite.js', '--port', String(pagePort), '--strictPort'];
+    const vite = startChild(process.execPath, args, { cwd, env });
+    // The server shares Vite's output, so this waits for the end of both.
+    const stop = () => vite.end('SIGTERM');
+    onTestFinished(stop);
+    await vite.said('The tracker is ready');
+    return { url: `http://localhost:${pagePort}`, stop };
+  }
+
+  it('starts with sample data, which a second start does not add again', async () => {
+    await npmInstall(cwd);
+    await run('npm', ['run', 'types'], { cwd });
+    await (await start()).stop();
+    const { url } = await start();
+    await using browser = await openBrowser();
+    const page = await browser.context.newPage();
+    await page.setViewportSize({ width: 1280, height: 700 });
+    await page.goto(url, { timeout: 90_000 });
+
+    await page.getByRole('button', { name: 'alex@example.com' }).click({ timeout: 90_000 });
+
+    await titlesIn(page).toHaveLength(12);
+    await titlesIn(column(page, 'Done')).toEqual(['Show the tide table for each harbour', 'A double click pays twice']);
+    await button(page, 'Ferry app').waitFor();
+    await page.getByRole('img', { name: 'Comments: 3' }).waitFor();
+    await page.mouse.move(0, 0);
+    await expectAccessible(page);
+    await picture(page, 'tracker');
+  });
+});
