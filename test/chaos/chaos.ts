@@ -9,6 +9,7 @@ import { Bank, isBankThere, openBank, type Write } from './bank.ts';
 import { audit, differences, dumpOf, type Loss } from './checks.ts';
 import { Desks, type DesksReport, sharedBadges } from './desks.ts';
 import { type Fault, faults } from './faults.ts';
+import { Receiver, type ReceiverReport } from './receiver.ts';
 import { Rollout } from './rollout.ts';
 import { Site } from './site.ts';
 import { Subscriber, watched } from './subscriber.ts';
@@ -35,6 +36,7 @@ export interface Report {
   readonly outcomes: Readonly<Record<NonNullable<Write['outcome']>, number>>;
   /** Undefined with `formats`. */
   readonly desks: DesksReport | undefined;
+  readonly webhook: ReceiverReport | undefined;
   readonly events: number;
   readonly resumed: number;
   /** The number of different logs after the faults. `generations` counts snapshots likewise. */
@@ -60,7 +62,8 @@ export async function runChaos({ seed, minutes, print, only, formats = false }: 
   const logs = new Set<string | null>();
   const generations = new Set<string | null>();
 
-  await using site = await Site.open(formats ? formerReads : undefined);
+  await using receiver = await Receiver.open(seed);
+  await using site = await Site.open(receiver.environment, formats ? formerReads : undefined);
   const [first] = site.replicas;
   if (first === undefined) throw new Error('a site has replicas');
   await check(site, problems, 'the start');
@@ -120,6 +123,8 @@ export async function runChaos({ seed, minutes, print, only, formats = false }: 
   const account = dump === undefined ? undefined : audit(dump, bank.writes, losses);
   problems.push(...(account?.problems ?? []));
   const tickets = await desks?.audit([fresh, ...site.replicas], losses, problems);
+  if (desks) await isSoon(async () => (await receiver.missing(fresh)).length === 0, patienceMilliseconds);
+  const webhook = desks && (await receiver.audit(fresh, losses.length > 0, problems));
   await Promise.all(subscribers.map((subscriber) => subscriber.close()));
   await fresh.kill();
   await fresh.proxy[Symbol.asyncDispose]();
@@ -131,6 +136,7 @@ export async function runChaos({ seed, minutes, print, only, formats = false }: 
     faults: counts,
     outcomes,
     desks: tickets,
+    webhook,
     logs: logs.size,
     generations: generations.size,
     entries: (await site.stored()).entries,
@@ -154,8 +160,8 @@ async function check(site: Site, problems: string[], after: string): Promise<voi
   if (unhealed !== undefined) problems.push(`not whole again after ${after}:\n${unhealed}`);
 }
 
-async function isSoon(holds: () => Promise<boolean>): Promise<boolean> {
-  const end = performance.now() + 10_000;
+async function isSoon(holds: () => Promise<boolean>, milliseconds = 10_000): Promise<boolean> {
+  const end = performance.now() + milliseconds;
   while (!(await holds())) {
     if (performance.now() > end) return false;
     await sleep(50);

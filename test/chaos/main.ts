@@ -34,6 +34,8 @@ if (report.desks !== undefined) {
   const { tickets, undone, duplicates } = report.desks;
   console.log(`${tickets} tickets are numbered, ${undone} were undone by a lost log; ${duplicates} duplicates refused`);
 }
+if (report.webhook !== undefined)
+  console.log(`${report.webhook.events} events reached the webhook's receiver; ${report.webhook.repeated} came again`);
 console.log(`${report.events} events of live queries; ${report.resumed} times a reader came back to what had changed`);
 console.log(
   `${report.logs} logs and ${report.generations} snapshots were seen; ${report.entries} entries are in the log`,

@@ -8,7 +8,7 @@ import { type Child, startTypeScript } from '../servers/child.ts';
 import { freePort } from '../servers/free-port.ts';
 import { startProxy, type Proxy as TcpProxy } from '../servers/proxy.ts';
 import { type RedisServer, startRedis } from '../servers/redis.ts';
-import { answerOf } from '../servers/tideline.ts';
+import { answerOf, type Environment } from '../servers/tideline.ts';
 
 export const replicaNames = ['a', 'b', 'c'] as const;
 
@@ -49,6 +49,8 @@ export class ReplicaProcess {
   #child: Child | undefined;
   /** The formats that the version of the next process reads. */
   reads: FormatRange = readableFormats;
+  /** The variables that the definitions name. */
+  variables: Environment = {};
 
   static async open(name: string, folder: string, redis: RedisServer): Promise<ReplicaProcess> {
     const reached = { port: redis.port };
@@ -89,6 +91,7 @@ export class ReplicaProcess {
       cwd: root,
       env: {
         ...process.env,
+        ...this.variables,
         PORT: String(this.#port),
         REPLICA_ID: this.name,
         DATA_DIR: this.#folder,
@@ -165,12 +168,12 @@ export class Site implements AsyncDisposable {
   readonly #copy: string;
 
   /** @param reads the formats that the version of all replicas reads */
-  static async open(reads = readableFormats): Promise<Site> {
+  static async open(variables: Environment, reads = readableFormats): Promise<Site> {
     const redis = await startRedis();
     const folder = await mkdtemp(join(tmpdir(), 'tideline-chaos-'));
     const replicas: ReplicaProcess[] = [];
     for (const name of replicaNames) replicas.push(await ReplicaProcess.open(name, join(folder, name), redis));
-    for (const replica of replicas) replica.reads = reads;
+    for (const replica of replicas) [replica.variables, replica.reads] = [variables, reads];
     await Promise.all(replicas.map((replica) => replica.start()));
     return new Site(redis, replicas, folder);
   }
@@ -223,6 +226,7 @@ export class Site implements AsyncDisposable {
   /** Starts a replica with an empty disk, and waits until it is ready. */
   async freshReplica(): Promise<ReplicaProcess> {
     const fresh = await ReplicaProcess.open('fresh', join(this.#folder, 'fresh'), this.redis);
+    fresh.variables = this.replicas[0]?.variables ?? {};
     for (const { reads } of this.replicas) fresh.reads = reads;
     await fresh.start();
     return fresh;
