@@ -6,7 +6,7 @@ import { checkGrantee } from './check-rules.ts';
 import type { Grantee } from './rules.ts';
 import type { Callback, HandlerTarget, Pushed, SinkDefinition, WebhookTarget } from './sinks.ts';
 
-const ofAll = ['collections', 'before', 'filter', 'role', 'read'];
+const ofAll = ['collections', 'before', 'filter', 'role', 'read', 'keepHours', 'keepMebibytes'];
 const ofPushed = [...ofAll, 'batch', 'deadLetterAfter', 'timeoutSeconds'];
 const optionsByKind = new Map<unknown, readonly string[]>([
   ['sink', [...ofPushed, 'handle', 'handleBatch']],
@@ -59,7 +59,18 @@ function checkSink(name: string, source: unknown, defined: readonly string[]): S
     refuse("role must be the name of a role, such as 'indexer'");
   const collections = checkCollections(options.collections, defined);
   const target = kind === 'feed' ? undefined : kind === 'sink' ? checkHandler(options) : checkWebhook(options);
-  return { name, collections, before, filter, role, read: checkRead(options.read), target };
+  const keptMilliseconds = checkAmount(options, 'keepHours', 3_600_000, 100_000) ?? limits.events.keptMilliseconds;
+  const keptBytes = checkAmount(options, 'keepMebibytes', 2 ** 20, 100_000) ?? limits.events.keptBytes;
+  const read = checkRead(options.read);
+  return { name, collections, before, filter, role, read, keptMilliseconds, keptBytes, target };
+}
+
+/** @param unit the size of the option's unit, in that of the result */
+function checkAmount(options: Members, option: string, unit: number, most: number): number | undefined {
+  const value = options[option];
+  if (value === undefined) return undefined;
+  if (typeof value === 'number' && value > 0 && value <= most) return Math.ceil(value * unit);
+  return refuse(`${option} must be a number above 0, and at most ${most}`);
 }
 
 function checkCollections(source: unknown, defined: readonly string[]): readonly string[] {
@@ -109,12 +120,10 @@ function checkPushed(options: Members): Pushed {
     return refuse(`${option} must be a whole number from 1 to ${most}`);
   };
   const { usualTimeoutSeconds, longestTimeoutSeconds } = limits.sinks;
-  const { timeoutSeconds = usualTimeoutSeconds } = options;
-  if (typeof timeoutSeconds !== 'number' || !(timeoutSeconds > 0 && timeoutSeconds <= longestTimeoutSeconds))
-    refuse(`timeoutSeconds must be a number above 0, and at most ${longestTimeoutSeconds}`);
   return {
     batch: count('batch', limits.sinks.largestBatch),
     deadLetterAfter: count('deadLetterAfter', Number.MAX_SAFE_INTEGER),
-    timeoutMilliseconds: timeoutSeconds * 1_000,
+    timeoutMilliseconds:
+      checkAmount(options, 'timeoutSeconds', 1_000, longestTimeoutSeconds) ?? usualTimeoutSeconds * 1_000,
   };
 }

@@ -49,6 +49,10 @@ interface Selection<Collections extends Sources, Names extends keyof Collections
   readonly role?: string | undefined;
   /** Those who may pull the events from `/events/<sink>`, as far as the rules allow. By default, the admin. */
   readonly read?: Grant | undefined;
+  /** How long delivered events stay, for replays and readers. 24 by default. */
+  readonly keepHours?: number | undefined;
+  /** Past this size of stored events the oldest are dropped, delivered or not. 256 by default. */
+  readonly keepMebibytes?: number | undefined;
 }
 
 interface Delivery {

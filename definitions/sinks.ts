@@ -27,6 +27,8 @@ export interface SinkDefinition {
   readonly role: string | undefined;
   /** Those who may pull the events, beside the admin. */
   readonly read: Grantee | undefined;
+  readonly keptMilliseconds: number;
+  readonly keptBytes: number;
   /** Undefined if the events are only pulled. */
   readonly target: HandlerTarget | WebhookTarget | undefined;
 }

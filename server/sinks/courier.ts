@@ -67,6 +67,8 @@ export class Courier {
   #setback: Setback | undefined;
   /** So many events go one by one, to find those for which their batch has failed. */
   #singles = 0;
+  /** An operator gives up the first of them that fails. */
+  #isSkipping = false;
 
   /** @param signal ends the delivery */
   constructor(options: CourierOptions, signal: AbortSignal) {
@@ -106,23 +108,29 @@ export class Courier {
     if (pausedBecause !== undefined) return lookMilliseconds;
     if (resending > 0) return (await this.#resend()) ? 0 : lookMilliseconds;
     const setback = this.#setback;
-    const isSkipped = setback !== undefined && setback.event === skipped;
-    const rest = setback === undefined || isSkipped ? 0 : setback.retryAt - timers.now();
-    if (rest > 0) return Math.min(rest, lookMilliseconds);
     const size = this.#singles > 0 ? 1 : (setback?.size ?? target.batch ?? 1);
-    const events = this.#consumer.peek({ events: size, bytes: batchBytes });
+    const peek = () => this.#consumer.peek({ events: size, bytes: batchBytes });
+    if (setback !== undefined && setback.event === skipped) {
+      if (!(await this.#record((writer) => writer.clear('skip')))) return lookMilliseconds;
+      this.#singles = Math.max(this.#singles, peek().length);
+      this.#isSkipping = this.#singles > 0;
+      this.#setback = { ...setback, retryAt: 0 };
+      return 0;
+    }
+    const rest = setback === undefined ? 0 : setback.retryAt - timers.now();
+    if (rest > 0) return Math.min(rest, lookMilliseconds);
+    const events = peek();
     const [first] = events;
     if (first === undefined) {
-      await this.#recover();
+      // The record of a former holder may have arrived after this one began.
+      if (setback !== undefined || failure !== undefined) await this.#recover();
       return lookMilliseconds;
     }
-    if (first.id === skipped && (await this.#giveUp(first, failure?.problem ?? 'skipped'))) return 0;
-    if (isSkipped && first.id === skipped) return lookMilliseconds;
     const refusal = await this.#attempt(await this.#shown(events), Math.max(...events.map(this.#options.chainOf)));
     if (refusal !== undefined) await this.#failed(first, events.length, refusal);
     else {
       this.#pass(events);
-      await this.#recover();
+      if (setback !== undefined) await this.#recover();
     }
     return 0;
   }
@@ -169,6 +177,7 @@ export class Courier {
       logger.error({ sink: sink.name, missed: event.missed }, 'a sink was too far behind, and has missed events');
     }
     this.#singles = Math.max(0, this.#singles - events.length);
+    this.#isSkipping &&= this.#singles > 0;
   }
 
   async #failed(first: SinkEvent, size: number, refusal: Refusal): Promise<void> {
@@ -176,12 +185,11 @@ export class Courier {
     const { problem, isGone = false, retryAfterMilliseconds: asked } = refusal;
     let attempts = this.#setback?.event === first.id ? this.#setback.attempts + 1 : 1;
     const notBefore = asked === undefined ? 0 : timers.now() + asked;
-    if (!isGone && attempts >= (target.deadLetterAfter ?? Number.POSITIVE_INFINITY)) {
+    // A receiver that asks for time has not refused the event.
+    const isHopeless = asked === undefined && attempts >= (target.deadLetterAfter ?? Number.POSITIVE_INFINITY);
+    if ((isHopeless || this.#isSkipping) && !isGone) {
       if (size > 1) [this.#singles, attempts] = [size, 0];
-      else if (await this.#giveUp(first, problem)) {
-        if (asked !== undefined) this.#setback = { event: '', size, attempts, retryAt: notBefore, isRecorded: false };
-        return;
-      }
+      else if (await this.#giveUp(first, problem)) return;
     }
     const [jitter = 0] = random(1);
     const retryAt = Math.max(notBefore, timers.now() + this.#backoff.next() * (1 - jitter / 512));
@@ -204,6 +212,7 @@ export class Courier {
     });
     if (!isKept) return false;
     logger.error({ sink: sink.name, event: event.id, problem }, 'an event has become a dead letter');
+    this.#isSkipping = false;
     this.#pass([event]);
     this.#beginAnew();
     return true;
@@ -227,7 +236,6 @@ export class Courier {
   }
 
   async #recover(): Promise<void> {
-    if (this.#setback === undefined) return;
     this.#beginAnew();
     await this.#record((records) => records.clear('failure', 'skip'));
   }

@@ -28,7 +28,7 @@ import { beginEventStream, ping } from '../http/event-stream.ts';
 import { pathOf, searchOf } from '../http/request-target.ts';
 import type { FeedHandler } from '../http/routes.ts';
 import type { Identity } from '../identity/identity.ts';
-import { Alarm } from '../jobs/waiting.ts';
+import { Alarm, wait } from '../jobs/waiting.ts';
 import type { ClientBudget } from '../traffic/client-budget.ts';
 import type { Sender } from '../traffic/clients.ts';
 import type { SocketBuffers } from '../traffic/socket-buffers.ts';
@@ -67,6 +67,9 @@ interface Page {
   /** The place after the page, which is also after the events that the reader does not see. */
   readonly cursor: EventCursor;
 }
+
+/** A stream that has caught up rests for so long, so that it does not read once for each write. */
+const restMilliseconds = 50;
 
 export class Feed implements FeedHandler {
   readonly #options: FeedOptions;
@@ -168,7 +171,8 @@ export class Feed implements FeedHandler {
       }
       const isAtEnd = page.cursor === cursor;
       cursor = page.cursor;
-      await (isAtEnd ? alarm.wait(limits.signOfLifeMilliseconds) : replica.turns.pause('requests'));
+      if (!isAtEnd) await replica.turns.pause('requests');
+      else if (await wait(timers, restMilliseconds, signal)) await alarm.wait(limits.signOfLifeMilliseconds);
     }
   }
 

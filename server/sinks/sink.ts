@@ -34,10 +34,17 @@ export class Sink {
   }
 
   get selection(): SinkSelection {
-    const { name, collections, before, role, read, target } = this.definition;
+    const { name, collections, before, role, read, keptMilliseconds, keptBytes, target } = this.definition;
     // O31. Rules judge a change by the document before it, too.
     const isJudged = role !== undefined || read !== undefined;
-    return { name, collections, before: before || isJudged, isPulled: target === undefined };
+    return {
+      name,
+      collections,
+      before: before || isJudged,
+      isPulled: target === undefined,
+      keptMilliseconds,
+      keptBytes,
+    };
   }
 
   /** @throws {StoreUnavailableError} */
@@ -111,7 +118,7 @@ export class Sink {
     return this.records.write((records) => records.clear('pause', 'failure'));
   }
 
-  /** Makes the failing event a dead letter. @throws {BadUserInputError} */
+  /** Makes the failing event a dead letter, if it fails once more. @throws {BadUserInputError} */
   skip(): Promise<void> {
     const { failure, deadLetters } = this.records.read();
     if (failure === undefined) throw new BadUserInputError('sink', 'no event is failing, so there is none to skip');

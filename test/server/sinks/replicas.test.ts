@@ -24,6 +24,7 @@ it('O5: delivers the writes of all replicas from one, and from another after its
   await expect.poll(a.status).toMatchObject({ here: { delivered: 3 } });
   const pulled = async ({ url }: { url: string }) => (await fetch(`${url}/events/crm`, { headers: admin })).text();
   await expect.poll(() => pulled(b)).toBe(await pulled(a));
+  await expect.poll(b.status).toMatchObject({ waiting: 0 });
 
   await a.close();
   await b.write('4');

@@ -2,9 +2,9 @@ import { Webhook } from 'standardwebhooks';
 import { expect, it } from 'vitest';
 import { defineCollections, webhook } from '../../../definitions/language.ts';
 import { timers } from '../../../replica/store/machine.ts';
-import { endpoint, idsIn, openReceiver, openSite, type Received, secret, sources } from './site.ts';
+import { admin, endpoint, idsIn, openReceiver, openSite, type Received, secret, sources } from './site.ts';
 
-const hooked = (options: { batch?: number; deadLetterAfter?: number; timeoutSeconds?: number } = {}) =>
+const hooked = (options: Readonly<Record<string, number>> = {}) =>
   defineCollections(sources, { sinks: { crm: webhook({ collections: ['notes'], ...endpoint, ...options }) } });
 
 const verified = ({ body, headers }: Received, key = secret) =>
@@ -103,6 +103,40 @@ it('O8: finds the event for which a batch fails, and gives up only that one', as
 
   await expect.poll(receiver.ids).toEqual(['a,bad,b', 'a', 'bad', 'b', 'c,d']);
   expect(await site.status()).toMatchObject({ state: 'ok', deadLetters: 1 });
+});
+
+it('O8: skips the event for which a batch fails, not the first of the batch', async () => {
+  const receiver = await openReceiver((response, { events }) =>
+    response.writeHead(idsIn(events).includes('bad') ? 422 : 200, { 'retry-after': '3600' }).end(),
+  );
+  const site = await openSite(hooked({ batch: 3 }), receiver.variables);
+  await site.steer('/crm/pause');
+  await site.write('a', 'bad', 'b');
+  await site.steer('/crm/resume');
+  await expect.poll(site.status).toMatchObject({ state: 'failing' });
+
+  await site.steer('/crm/skip');
+
+  await expect.poll(receiver.ids).toEqual(['a,bad,b', 'a', 'bad', 'b']);
+  expect(await site.status()).toMatchObject({ state: 'ok', deadLetters: 1 });
+});
+
+it('O9: tells a receiver of the events that were dropped while it was behind, and refuses a reader', async () => {
+  const receiver = await openReceiver();
+  const site = await openSite(hooked({ keepMebibytes: 0.002 }), receiver.variables);
+  const pull = (query: string) => fetch(`${site.url}/events/crm${query}`, { headers: admin });
+  const cursor = (await pull('')).headers.get('event-cursor');
+  const ids = Array.from({ length: 30 }, (_, index) => `n${index}`);
+  await site.steer('/crm/pause');
+  await site.write(...ids);
+  const missed = ids.length - (await site.status()).storedEvents;
+
+  await site.steer('/crm/resume');
+
+  await expect.poll(receiver.ids).toEqual(['', ...ids.slice(missed)]);
+  expect(receiver.requests[0]?.events).toMatchObject([{ gap: missed, changes: [] }]);
+  expect(await site.metrics()).toContain(`tideline_sink_missed_total{sink="crm"} ${missed}\n`);
+  expect((await pull(`?after=${cursor}`)).status).toBe(410);
 });
 
 it('gives up on a receiver that does not answer, and reads no endless answer', async () => {
