@@ -26,6 +26,8 @@ export class SiteFormat implements LinkWatcher {
   #highest: number;
   #kept: number;
   #isRaising = false;
+  /** The attempts after which the log still had its former format, as one with an adapter of one's own may. */
+  #refusals = 0;
   /** Writes that wait for the next look at the format. */
   readonly #waiting: (() => void)[] = [];
 
@@ -54,6 +56,10 @@ export class SiteFormat implements LinkWatcher {
       throw new StoreUnavailableError(
         `this write needs site format ${orderedFormat} (unique, sequence, ifUnchangedSince, sinks), and a replica of the site does not read it: upgrade all replicas`,
       );
+    if (this.#refusals > limits.wantedFormatHeartbeats)
+      throw new StoreUnavailableError(
+        `this write needs site format ${orderedFormat}, and the log does not take that format`,
+      );
     const looked = new Promise<void>((resolve) => this.#waiting.push(resolve));
     this.#raise();
     return looked;
@@ -63,12 +69,11 @@ export class SiteFormat implements LinkWatcher {
   consider(): void {
     this.#keep();
     this.#raise();
-    if (!this.#isRaising) this.#wake();
+    this.#wake();
   }
 
   linkChanged(): void {
     this.consider();
-    this.#wake();
   }
 
   /** Lets the waiting writes ask again. */
@@ -97,6 +102,7 @@ export class SiteFormat implements LinkWatcher {
       await log.raiseFormat(state.head.log, format);
       await log.head();
       // Otherwise the writes that wait would ask again without a pause.
+      this.#refusals = log.format < format ? this.#refusals + 1 : 0;
       if (log.format < format) return;
       logger.info({ format }, 'all replicas that were heard read another format: the site is written in it');
       this.#keep();

@@ -136,7 +136,8 @@ export class Transactions {
     }
     const { claim } = transaction;
     transaction.seal();
-    const commit = { transaction, principal, check, subject, conditions: undefined, hasRun: false, since: undefined };
+    const conditions = transaction.view.conditions();
+    const commit = { transaction, principal, check, subject, conditions, hasRun: false, since: undefined };
     const committed = this.#line.run(this.#commit(commit));
     return claim ? committed.finally(() => claim.release()) : committed;
   }
@@ -225,10 +226,9 @@ export class Transactions {
     const { head } = state.prefix;
     const first = transaction.view;
     const isCurrent = !commit.hasRun && !first.hasMissed && transaction.stagingVersion === this.#version;
-    const isConditional = commit.hasRun ? commit.conditions !== undefined : first.isConditional;
     commit.hasRun = true;
     const base = isCurrent ? undefined : state.staging.views.open('');
-    const view = base ? this.#viewOf(base, this.#originFor(isConditional), true) : first;
+    const view = base ? this.#viewOf(base, this.#originFor(commit.conditions !== undefined), true) : first;
     let context = this.#contextOf(view.origin);
     let prepared: Prepared | undefined;
     try {

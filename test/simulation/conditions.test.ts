@@ -323,6 +323,13 @@ describe('format 3 of a site', () => {
     expect([world.server.redis.format, a.read('tickets', 't')]).toEqual([3, { sequence: 'main', number: 1 }]);
   });
 
+  it('C6: is named as the reason if the log does not take it', async () => {
+    const { a, world } = await simulate({ seed: 19 });
+    world.server.redis.raiseFormat = () => {};
+
+    await expect(world.until(a.send(numbering('t')))).rejects.toThrow(/the log does not take that format/);
+  });
+
   it('C6: comes back at once after Redis was lost', async () => {
     const { world, pass, settle } = await site({ seed: 18 });
 

@@ -39,6 +39,8 @@ export class TicketOffice {
   /** Does one thing at a replica that serves. */
   async act(machine: Machine): Promise<void> {
     const { random } = this.#world;
+    // The slowest simulated replicas would never catch up with more.
+    if (this.#orders.length >= 150) return;
     const choice = random.fraction();
     const recent = this.#orders.at(-1 - random.below(3))?.id ?? 'none';
     if (choice < 0.6) await this.#order(machine);
