@@ -122,6 +122,7 @@ export class Courier {
     const events = peek();
     const [first] = events;
     if (first === undefined) {
+      [this.#singles, this.#isSkipping] = [0, false];
       // The record of a former holder may have arrived after this one began.
       if (setback !== undefined || failure !== undefined) await this.#recover();
       return lookMilliseconds;
