@@ -44,7 +44,10 @@ const holdersIn = (claim: StoredDocument | undefined): readonly string[] =>
 export function claim(writer: DocumentWriter, holding: Holding, indexed: Iterable<string> | undefined): void {
   const claimId = idOfValues(holding.key, holding.values);
   writer.require(claimsCollection, claimId);
-  if (indexed) checkFree(writer, holding, [...holdersIn(writer.stored(claimsCollection, claimId)), ...indexed]);
+  if (indexed) {
+    checkFree(writer, holding, holdersIn(writer.stored(claimsCollection, claimId)));
+    checkFree(writer, holding, indexed);
+  }
   writer.upsert(claimsCollection, claimId, { holder: holding.id }, 'MERGE', () => false);
 }
 

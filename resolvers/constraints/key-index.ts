@@ -35,9 +35,16 @@ export class KeyIndex {
     return this.entries.countWhile((key) => this.#compare(key, values) <= 0);
   }
 
-  *idsWith(values: readonly Key[]): Generator<string> {
-    for (let place = this.placeAfter(values) - 1; this.hasAt(place, values); place -= 1)
-      yield* this.entries.ids(place, place + 1);
+  idsWith(values: readonly Key[]): Iterable<string> {
+    let hasMetEqual = false;
+    const end = this.entries.countWhile((key) => {
+      const order = this.#compare(key, values);
+      hasMetEqual ||= order === 0;
+      return order <= 0;
+    });
+    // Most values are free. A search for smaller ones would then get the same answers, and end at the same place.
+    const start = hasMetEqual ? this.entries.countWhile((key) => this.#compare(key, values) < 0) : end;
+    return start === end ? [] : this.entries.ids(start, end);
   }
 
   #compare(key: Key, values: readonly Key[]): number {

@@ -1,5 +1,6 @@
 /** The values that a document holds in a unique key. */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
+import { memoized } from '../../common/memoized.ts';
 import { formOf } from '../../definitions/kinds.ts';
 import { memberAt } from '../../definitions/required.ts';
 import type { KeyField, UniqueKey } from '../../definitions/unique-keys.ts';
@@ -67,13 +68,13 @@ export function hasOnly({ state }: StoredDocument, path: Path, value: Value | un
   return node.registers.length === 1 && equalValues(node.registers[0]?.value, value);
 }
 
+const nameOf = memoized(({ collection, fields }: UniqueKey) => JSON.stringify([collection, fields.map(({ path }) => path)]));
+
 const spelled = (_: string, value: unknown): unknown => (typeof value === 'bigint' ? { $: String(value) } : value);
 
 /**
  * The id of the system document about some values of a key. Sites store these ids, so the hash must never change. It
  * keeps them short, and keeps the values out of the system collections.
  */
-export function idOfValues({ collection, fields }: UniqueKey, values: KeyValues): string {
-  const text = JSON.stringify([collection, fields.map(({ path }) => path), values], spelled);
-  return createHash('sha256').update(text).digest('base64url').slice(0, 22);
-}
+export const idOfValues = (key: UniqueKey, values: KeyValues): string =>
+  hash('sha256', nameOf(key) + JSON.stringify(values, spelled), 'base64url').slice(0, 22);
