@@ -92,7 +92,7 @@ export const limits = {
   namesPerWarning: 20,
   /** Documents per collection that a start checks against the definition, in 100 ms. `tideline check` reads all. */
   documentsCheckedAtStart: 10_000,
-  /** Documents that a write reads in one turn, of some tens of milliseconds, while the index of a unique key is built. */
+  /** Documents that a write scans while the index of a unique key is built: tens of milliseconds in one turn. */
   documentsScannedForKey: 10_000,
   /** Values of a unique key that a report names as duplicates, and documents that it names for each. */
   duplicatesNamed: 10,

@@ -68,7 +68,9 @@ export function hasOnly({ state }: StoredDocument, path: Path, value: Value | un
   return node.registers.length === 1 && equalValues(node.registers[0]?.value, value);
 }
 
-const nameOf = memoized(({ collection, fields }: UniqueKey) => JSON.stringify([collection, fields.map(({ path }) => path)]));
+const nameOf = memoized(({ collection, fields }: UniqueKey) =>
+  JSON.stringify([collection, fields.map(({ path }) => path)]),
+);
 
 const spelled = (_: string, value: unknown): unknown => (typeof value === 'bigint' ? { $: String(value) } : value);
 
