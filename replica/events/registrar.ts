@@ -49,23 +49,22 @@ export class Registrar {
     this.#own = selections.map((one) => ({ kind: 'declare', sink: one.name, selection: selectionOf(one) }));
     const backoff = new Backoff(retryMilliseconds);
     for (let told: string | undefined; !signal.aborted; await pause(timers, backoff.next())) {
-      const missing = this.#unconfirmed(Number.POSITIVE_INFINITY);
+      const missing = this.#unconfirmed();
       const problem = await this.#send(missing);
       if (problem === undefined) break;
       if (problem !== told)
         logger.warn({ sinks: missing.map(({ sink }) => sink), problem }, 'waiting to register sinks');
       told = problem;
     }
-    // A process that is restarted all the time confirms, too.
     void this.#round();
   }
 
-  /** The own selections that the site lacks, or that nobody has confirmed for so long. */
-  #unconfirmed(milliseconds: number): readonly SinkCommand[] {
+  /** The own selections that the site lacks, or that nobody has confirmed lately. */
+  #unconfirmed(): readonly SinkCommand[] {
     const { state, timers } = this.#options;
     return this.#own.filter(({ sink, selection }) => {
       const declaration = declarationOf(state.prefix.events.sinks.get(sink), selection);
-      return declaration === undefined || timers.now() - declaration.confirmedAt > milliseconds;
+      return declaration === undefined || timers.now() - declaration.confirmedAt > limits.events.confirmMilliseconds;
     });
   }
 
@@ -89,7 +88,7 @@ export class Registrar {
     const untidy = sinks.filter(([, sink]) => events.isUntidy(sink, timers.now()));
     const tidy = untidy.map(([sink]): SinkCommand => ({ kind: 'tidy', sink }));
     // A failure is not reported: the next round tries again.
-    await this.#send([...this.#unconfirmed(limits.events.confirmMilliseconds), ...tidy]);
+    await this.#send([...this.#unconfirmed(), ...tidy]);
     return !signal.aborted && untidy.some(([name, { oldest }]) => events.sinks.get(name)?.oldest !== oldest);
   }
 

@@ -1,6 +1,6 @@
 /**
- * Runs one schedule of a site with sinks. Clients write while faults happen, and all replicas deliver at once, as if
- * each believed that it held the lease. Then the faults end, and the receiver must get all that the log has.
+ * Runs one schedule of a site with sinks. Clients write while faults happen, and several replicas deliver at once, as
+ * if each held the lease. Then the faults end, and the receiver must get all that the log has.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { TidelineError } from '../../common/errors.ts';
@@ -58,10 +58,11 @@ export async function runDelivery(seed: number) {
     world.scheduler.after(random.within([0, 80]), act);
   };
   for (let left = 2 + random.below(2); left > 0; left -= 1) world.start(world.addMachine({ disk: random.chance(0.7) }));
-  const faults = new Faults(world, weights);
+  // Replicas that join load a snapshot, and a lost chunk asks for a new one.
+  const faults = new Faults(world, { ...weights, ...(canRollBack ? {} : { loseChunk: 2 }), join: 2, leave: 2 });
   act();
   // In some schedules the faults begin before the site has a log, or a sink.
-  if (random.chance(0.8)) await world.run(() => receiver.received > 0, 20_000);
+  if (random.chance(0.8)) await world.run(() => world.oracle.events.size > 0, 20_000);
   faults.begin(interval);
   await world.run(() => false, random.within([2_000, 6_000]));
   faults.heal();
@@ -76,6 +77,8 @@ async function deliver(world: World, running: Running, receiver: Receiver): Prom
   const { random } = world;
   const { process, replica } = running;
   const consumer = replica.events.consumer('all');
+  // Then one history may have events that nobody has delivered, while another one moves its cursor.
+  if (world.hasClients && random.chance(0.5)) return;
   while (!running.isStopping) {
     const events = consumer.peek({ ...everything, events: 1 + random.below(20) });
     await process.sleep(random.within([20, 400]));
@@ -97,7 +100,7 @@ async function deliver(world: World, running: Running, receiver: Receiver): Prom
 async function comeToRest(world: World, receiver: Receiver): Promise<void> {
   world.hasClients = false;
   await world.run(() => world.machines.every(({ running }) => !running?.isStopping), 10_000);
-  world.addMachine({ disk: true });
+  const fresh = world.addMachine({ disk: true });
   for (const machine of world.machines) if (machine.disk && !machine.running) world.start(machine);
   const isDone = ({ running }: Machine) =>
     !running || (running.replica.status.connected && running.replica.events.status('all')?.waiting === 0);
@@ -107,8 +110,8 @@ async function comeToRest(world: World, receiver: Receiver): Promise<void> {
     if (!(await world.run(() => world.isQuiet && world.machines.every(isDone), restMilliseconds)))
       throw new InvariantError('not at rest in time');
   }
-  // The disks follow.
-  await world.run(() => false, 2_000);
+  const isOnDisk = () => fresh.disk?.contents.kept.whole?.head.mark === world.server.redis.head()?.mark;
+  await world.run(() => world.isQuiet && (isOnDisk() || !world.keepsPrefix), restMilliseconds);
   const missed = receiver.owed(world.oracle.events);
   if (missed !== undefined) throw new InvariantError(`${missed} was never delivered`);
 }

@@ -7,6 +7,7 @@ import { there } from '../servers/there.ts';
 import { emptyServer } from './server.ts';
 import { everything, idsOf, linesOf, mail, siteWith, storedAt } from './sinks.ts';
 import { fresh, type SimulatedReplica, simulate, upserting } from './site.ts';
+import { coding } from './tickets.ts';
 import type { World } from './world.ts';
 
 const minute = 60_000;
@@ -68,6 +69,16 @@ describe('an event', () => {
     await settle();
 
     expect(linesOf(storedAt(b))).toEqual(['vw created - {"doors":4}', 'bmw created - {}']);
+  });
+
+  it('O2: is not made by a transaction whose condition fails in the log', async () => {
+    const { a, b, world, settle } = await siteWith({ ...mail, collections: undefined }, { seed: 19 });
+    const { position } = world.oracle;
+
+    await world.until(Promise.allSettled([a.send(coding('t1', 'x')), b.send(coding('t2', 'x'))]));
+    await settle();
+
+    expect([world.oracle.position - position, storedAt(a).length]).toEqual([2, 1]);
   });
 
   it('O2: has the subject of its author, which the log does not get without a sink', async () => {

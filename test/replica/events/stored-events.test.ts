@@ -1,4 +1,5 @@
 /** The records of events: their bytes, how many are read, and damage to them. */
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedBytesError } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
@@ -6,11 +7,13 @@ import type { Delta, DocumentOperations } from '../../../replica/crdt/delta.ts';
 import { applyOperations, valueAt } from '../../../replica/crdt/document.ts';
 import type { DocumentState } from '../../../replica/crdt/document-node.ts';
 import { DraftWriter } from '../../../replica/crdt/writers.ts';
+import { atOnce } from '../../../replica/environment/turns.ts';
 import { eventsAfter, placeAt, statusOf } from '../../../replica/events/reading.ts';
 import { encodeCommands } from '../../../replica/events/sink-codec.ts';
 import { type SinkCommand, selectionOf } from '../../../replica/events/sink-state.ts';
 import { StoredEvents } from '../../../replica/events/stored-events.ts';
 import { DocumentMap } from '../../../replica/state/prefix/document-map.ts';
+import { scaled } from '../../seed.ts';
 import { there } from '../../servers/there.ts';
 import { everything, linesOf, mail } from '../../simulation/sinks.ts';
 import { staged } from '../transactions.ts';
@@ -23,7 +26,7 @@ function site(keptBytes?: number) {
   const counts = { reads: 0, damaged: 0 };
   const stored = new StoredEvents(
     {
-      ids: (collection) => documents.idsOf(collection),
+      ids: (collection) => [...documents.idsOf(collection)],
       set: (collection, id, state) => (state ? documents.set(collection, id, state) : documents.delete(collection, id)),
       peek: (collection, id) => {
         counts.reads += 1;
@@ -51,23 +54,19 @@ function site(keptBytes?: number) {
   const write = (times: number) => {
     for (let left = times; left > 0; left -= 1) apply();
   };
-  return { stored, documents, counts, assign, command, write, sink: () => there(stored.sinks.get('mail')) };
+  const records = () =>
+    [...documents].map(([collection, id, state]) => [collection, id, valueAt(state, ['record'])]).sort();
+  return { stored, documents, records, counts, assign, command, write, sink: () => there(stored.sinks.get('mail')) };
 }
 
 describe('stored events', () => {
   it('keep their bytes, which other versions read in snapshots and data folders', () => {
-    const { documents, write } = site();
+    const { records, write } = site();
 
     write(1);
 
-    const records = [...documents].map(([collection, id, state]) => [collection, id, valueAt(state, ['record'])]);
-    expect(records).toMatchInlineSnapshot(`
+    expect(records()).toMatchInlineSnapshot(`
       [
-        [
-          "__sinks",
-          "mail",
-          "ARA0YmY2MzQzODBiZDU2YzdlA2E6MQAQNGJmNjM0MzgwYmQ1NmM3ZQEQNDYxZmRhZjZlZGY1MGQwOAAQNGJmNjM0MzgwYmQ1NmM3ZbABAgABAQCAuJkpgICAgAEBAQRjYXJzAQ==",
-        ],
         [
           "__events",
           "4bf634380bd56c7e000000000001",
@@ -76,6 +75,11 @@ describe('stored events', () => {
             2,
             "ASAnapIrfwkv+GTw/tzsGKcCAAEDYWRhAQljYXJzAnZ3AAEDbgAAEAMGAQAAA2ECgBABA25BggE=",
           ],
+        ],
+        [
+          "__sinks",
+          "mail",
+          "ARA0YmY2MzQzODBiZDU2YzdlA2E6MQAQNGJmNjM0MzgwYmQ1NmM3ZQEQNDYxZmRhZjZlZGY1MGQwOAAQNGJmNjM0MzgwYmQ1NmM3ZbABAgABAQCAuJkpgICAgAEBAQRjYXJzAQ==",
         ],
       ]
     `);
@@ -92,6 +96,32 @@ describe('stored events', () => {
     statusOf(stored, sink());
 
     expect([linesOf(events), counts.reads]).toEqual([['vw created - {"n":500}', 'vw created - {"n":501}'], 3]);
+  });
+
+  it('O3: are loaded as of the last chunk, whatever was stored and dropped between the chunks', () => {
+    fc.assert(
+      fc.property(fc.array(fc.nat(12), { maxLength: 6 }), fc.integer({ min: 1, max: 4 }), (bursts, chunkDocuments) => {
+        const [writer, loader] = [site(2_000), site(2_000)];
+        writer.write(8);
+        loader.documents.clear();
+        const left = [...bursts];
+        let atLabel = writer.records();
+        let label = 0;
+
+        for (const chunk of writer.stored.chunks(chunkDocuments)) {
+          for (const { collection, id, state } of chunk) loader.documents.set(collection, id, state);
+          [atLabel, label] = [writer.records(), writer.sink().newest.count + 1];
+          writer.write(left.pop() ?? 0);
+        }
+        atOnce(loader.stored.loaded(label));
+        loader.write(label - 1);
+
+        expect(loader.records()).toEqual(atLabel);
+        loader.write(writer.sink().newest.count + 1 - label);
+        expect(loader.records()).toEqual(writer.records());
+      }),
+      { numRuns: scaled(30) },
+    );
   });
 
   it('O13: of a sink that nobody declares go in bounded steps, and leave nothing', () => {
