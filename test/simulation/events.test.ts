@@ -88,7 +88,7 @@ describe('an event', () => {
       transaction.request(upserting('cars', { _id }));
       await world.until(a.replica.commit(transaction, 'a'.repeat(16), undefined, 'ada'));
       await settle();
-      return deltasOf(decodeEntry(there(world.server.redis.stream.at(-1)).bytes))[0]?.subject;
+      return deltasOf(decodeEntry(there(world.server.redis.stream.at(-1), 'an entry').bytes))[0]?.subject;
     };
     expect(await writeAsAda('vw')).toBe('ada');
     expect(storedAt(b)).toMatchObject([{ subject: 'ada', author: 'a'.repeat(16) }]);
@@ -144,8 +144,8 @@ describe('a sink', () => {
   });
 
   it('O1: is registered once no replica of a former version runs', async () => {
-    const { b, world, pass } = await simulate({ seed: 15, reads: [1, 2] });
-    await world.until(world.stop(there(world.machines[0])));
+    const { a, b, world, pass } = await simulate({ seed: 15, reads: [1, 2] });
+    await world.until(world.stop(a.machine));
     const c = await fresh(world);
     const declared = c.replica.events.declare([mail]);
     await pass(10_000);
@@ -220,14 +220,17 @@ describe('a sink', () => {
       const consumer = at.replica.events.consumer('mail');
       await insert(at, ...ids);
       await deliver(world, consumer);
-      branches.push({ ids, consumer, cursor: there(at.replica.events.status('mail')).cursor });
+      branches.push({ ids, consumer, cursor: there(at.replica.events.status('mail'), 'the sink').cursor });
     }
 
     world.unite(world.server);
     await pass(10_000);
     await settle();
 
-    const appended = there(branches.find(({ ids }) => ids[0] !== idsOf(storedAt(a))[0]));
+    const appended = there(
+      branches.find(({ ids }) => ids[0] !== idsOf(storedAt(a))[0]),
+      'a second branch',
+    );
     // Its acknowledgement was of two events, and those are others in the healed log.
     expect(await deliver(world, appended.consumer)).toEqual(appended.ids);
     expect(() => a.replica.events.read('mail', appended.cursor, everything)).toThrow(
@@ -247,7 +250,7 @@ describe('a sink', () => {
     await settle();
     await a.cutOff();
 
-    await world.until(b.replica.events.replay('mail', there(b.replica.events.cursorAt('mail', since))));
+    await world.until(b.replica.events.replay('mail', there(b.replica.events.cursorAt('mail', since), 'a cursor')));
     await deliver(world, consumer);
     a.mend();
     await settle();
@@ -272,7 +275,7 @@ describe('a sink', () => {
     await b.cutOff();
     await insert(a, 'vw');
 
-    expect(b.replica.events.read('mail', there(storedAt(a)[0]).cursor, everything)).toBeUndefined();
+    expect(b.replica.events.read('mail', there(storedAt(a)[0], 'an event').cursor, everything)).toBeUndefined();
     expect(() => b.replica.events.read('mail', '1-x', everything)).toThrow(
       expect.objectContaining({ code: 'BAD_USER_INPUT' }),
     );

@@ -42,7 +42,11 @@ function site(keptBytes?: number) {
     const { delta: usual } = staged(number);
     const time = (number + later) * 1_024;
     const delta: Delta = { ...usual, time, subject: 'ada', operations: touched ? [touched] : usual.operations };
-    const state = applyOperations(undefined, there(delta.operations[0]).operations, new DraftWriter('a', number, time));
+    const state = applyOperations(
+      undefined,
+      there(delta.operations[0], 'a document').operations,
+      new DraftWriter('a', number, time),
+    );
     stored.apply({ delta, position: number, after: [{ before: undefined, state }] });
   };
   const assign = (value: string, later?: number) => {
@@ -56,7 +60,16 @@ function site(keptBytes?: number) {
   };
   const records = () =>
     [...documents].map(([collection, id, state]) => [collection, id, valueAt(state, ['record'])]).sort();
-  return { stored, documents, records, counts, assign, command, write, sink: () => there(stored.sinks.get('mail')) };
+  return {
+    stored,
+    documents,
+    records,
+    counts,
+    assign,
+    command,
+    write,
+    sink: () => there(stored.sinks.get('mail'), 'the sink'),
+  };
 }
 
 describe('stored events', () => {
