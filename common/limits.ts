@@ -84,6 +84,8 @@ export const limits = {
    * Requests that need more at once would take the memory of all others.
    */
   operationMemoryBytes: 256 * mebibyte,
+  /** The documents behind sets of references in one result. No argument sizes these lists, and nested ones multiply. */
+  documentsBehindSets: 100_000,
   /** A custom resolver may wait for other services, but no longer than clients wait for an answer. */
   customResolverMilliseconds: 30_000,
   /** `extensions.warnings` of one response: their number, and the documents and names that each looks at and lists. */

@@ -16,6 +16,7 @@ const countedItems = 100;
 
 export class RequestMemory {
   #bytes = 0;
+  #behindSets = 0;
 
   /** @throws {PayloadTooLargeError} */
   retain(bytes: number): void {
@@ -30,6 +31,17 @@ export class RequestMemory {
     const tally = new Tally();
     tally.addValue(value);
     this.retain(tally.memoryBytes);
+  }
+
+  /** Counts the documents that a set of references names, before they are read. @throws {PayloadTooLargeError} */
+  retainBehindSet(documents: number): void {
+    this.#behindSets += documents;
+    if (this.#behindSets <= limits.documentsBehindSets) return;
+    const [what, remedy] = [
+      'what the result shows behind sets',
+      'ask for their ids, for shorter pages, or for fewer levels',
+    ];
+    throw new PayloadTooLargeError(what, undefined, limits.documentsBehindSets, remedy, 'documents');
   }
 
   /** Counts the objects that a list becomes. @param info of its field @throws {PayloadTooLargeError} */

@@ -53,6 +53,7 @@ export function shownValue(
     case 'setOf': {
       if (!Array.isArray(value)) return null;
       context.memory.retain(value.length * memoryOf.scalar);
+      if (field.of.kind === 'reference') context.memory.retainBehindSet(value.length);
       const items = value.map((item: Value) => shownValue(field.of, item, document, context));
       // D26. A set of references shows the documents that exist, and that the reader sees.
       return field.kind === 'setOf' ? items.filter((item) => item !== null) : items;

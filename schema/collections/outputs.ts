@@ -57,12 +57,15 @@ export function exposeFields<Parent extends { readonly document: StoredDocument 
     const resolve = (parent: Parent, _args: unknown, context: Context) =>
       shownValue(field, read(parent, key), parent.document, context);
     if (referenceIn(field) === undefined) return [[name, t.field({ ...shown, resolve })]] as const;
+    const isSet = field.kind === 'setOf';
     const value = t.field({
       ...shown,
+      // So the first refusal of a result that is too large ends all nested sets, instead of each giving an error.
+      nullable: !isSet,
       extensions: readsOthers,
-      resolve: (parent, args, context, info) => resolve(parent, args, contextAt(context, info)),
+      resolve: (parent, args, context, info) => resolve(parent, args, contextAt(context, info)) ?? (isSet ? [] : null),
     });
-    if (field.kind === 'setOf') {
+    if (isSet) {
       const ids: FieldDefinition = { kind: 'setOf', of: { kind: 'id' } };
       const ofIds = t.field({
         ...options,

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { limits } from '../../../common/limits.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import {
   boolean,
@@ -147,7 +148,6 @@ describe('a set', () => {
   it.each([
     [updating('a', 'add: { labels: ["ok", "much too long a label"] }'), 'add.labels.1', 'at most 12 characters'],
     [updating('a', 'set: { labels: ["much too long a label"] }'), 'set.labels.0', 'at most 12 characters'],
-    [updating('a', 'add: { owners: ["nobody"] }'), 'add.owners', '"nobody" does not'],
     [updating('a', 'add: { labels: null }'), 'add.labels', 'must be a list'],
     [operating('a', '{ add: { path: "sprints", value: ["x"] } }'), 'operations.0.add.value.0', 'an integer'],
     [operating('a', '{ add: { path: "titles", value: ["x"] } }'), 'operations.0.add.path', 'not defined as a set'],
@@ -241,6 +241,23 @@ describe('queries of a set', () => {
 });
 
 describe('a set of references', () => {
+  it('with mustExist refuses a member that names no document', async () => {
+    await upsert('a', '');
+    expect(await api.refused(updating('a', 'add: { owners: ["nobody"] }'))).toMatchObject({
+      code: 'DOCUMENT_NOT_FOUND',
+      argument: 'add.owners',
+    });
+  });
+
+  it('is refused once a result would show too many documents behind such sets', async () => {
+    const watchers = Array.from({ length: 1_000 }, (_, index) => `absent ${index}`);
+    await storeAsIs('many', { watchers });
+    const asking = (times: number) =>
+      api.answer(`{ issue(id: "many") { ${Array.from({ length: times }, (_, at) => `w${at}: watchers { _id }`)} } }`);
+    const { errors } = await asking(limits.documentsBehindSets / watchers.length + 5);
+    expect(errors).toMatchObject([{ extensions: { code: 'PAYLOAD_TOO_LARGE' } }]);
+  });
+
   it('has a reverse field, takes global ids, and loses a removed document', async () => {
     const created = await api.run(
       'mutation { upsertUsers(documents: [{ _id: "ann", name: "Ann" }, { _id: "bob", name: "Bob" }]) { users { id } } }',
