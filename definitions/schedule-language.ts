@@ -1,6 +1,6 @@
 /**
  * The language of schedules, which run own code at fixed times: docs/guide/schedules.md.
- * The function only creates plain data; definitions/schedules.ts checks it.
+ * The function only creates plain data; definitions/check-schedules.ts checks it.
  */
 import type { Sources } from './extension.ts';
 import type { JobTools } from './job-tools.ts';

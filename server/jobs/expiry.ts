@@ -18,9 +18,17 @@ import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
 import { transactionOf } from '../../resolvers/writes.ts';
-import type { ExpiryFigures } from '../telemetry/job-metrics.ts';
 import { actorOf, type JobAccess } from './tools.ts';
 import { wait } from './waiting.ts';
+
+/** Of this process. */
+export interface ExpiryFigures {
+  readonly collection: string;
+  readonly field: string;
+  readonly lagSeconds: number;
+  readonly removed: number;
+  readonly failures: number;
+}
 
 export interface ExpiryOptions {
   readonly replica: Pick<Replica, 'read' | 'turns'>;

@@ -10,7 +10,6 @@ import type { ScheduleDefinition } from '../../definitions/schedules.ts';
 import { valueAt } from '../../replica/crdt/document.ts';
 import { Backoff, type Timers } from '../../replica/environment/timers.ts';
 import type { Replica } from '../../replica/replica.ts';
-import type { ScheduleFigures } from '../telemetry/job-metrics.ts';
 import { type Actor, actorOf, type JobAccess } from './tools.ts';
 import { untilAborted, wait } from './waiting.ts';
 
@@ -22,6 +21,16 @@ type RunRecord = {
   readonly doneUpTo: number;
   readonly succeededAt?: number;
 };
+
+/** The counts are those of this process, the times those of the site. */
+export interface ScheduleFigures {
+  readonly name: string;
+  readonly lagSeconds: number;
+  readonly succeededAtSeconds: number;
+  readonly runs: number;
+  readonly failures: number;
+  readonly givenUp: number;
+}
 
 export interface ScheduleOptions {
   readonly replica: Pick<Replica, 'read'>;

@@ -1,25 +1,9 @@
 /** The metrics of each schedule, and of each field whose documents expire. */
+
 import type { Registry } from 'prom-client';
+import type { ExpiryFigures } from '../jobs/expiry.ts';
+import type { ScheduleFigures } from '../jobs/schedule.ts';
 import { addLabelledMetrics, type MetricRows } from './labelled-metrics.ts';
-
-/** The counts are those of this process, the times those of the site. */
-export interface ScheduleFigures {
-  readonly name: string;
-  readonly lagSeconds: number;
-  readonly succeededAtSeconds: number;
-  readonly runs: number;
-  readonly failures: number;
-  readonly givenUp: number;
-}
-
-/** Of this process. */
-export interface ExpiryFigures {
-  readonly collection: string;
-  readonly field: string;
-  readonly lagSeconds: number;
-  readonly removed: number;
-  readonly failures: number;
-}
 
 export interface JobFigures {
   schedules(): readonly ScheduleFigures[];

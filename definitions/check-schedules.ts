@@ -1,0 +1,71 @@
+/** Checks the option `schedules`. croner reads the patterns; its timers are not used, as the clock is an argument. */
+
+import { Cron } from 'croner';
+import { DefinitionError } from '../common/errors.ts';
+import { limits } from '../common/limits.ts';
+import { isRecord, suggestion } from './check-conditions.ts';
+import type { ScheduleDefinition } from './schedules.ts';
+import type { Callback } from './sinks.ts';
+
+/** @param faults receives a line for each schedule that has a fault */
+export function checkSchedules(source: unknown, faults: string[]): readonly ScheduleDefinition[] {
+  if (source === undefined) return [];
+  if (!isRecord(source)) {
+    faults.push("schedules must be an object with a name for each: { nightly: schedule('0 3 * * *', …) }");
+    return [];
+  }
+  if (Object.keys(source).length > limits.schedules.count)
+    faults.push(`a site may have at most ${limits.schedules.count} schedules`);
+  return Object.entries(source).flatMap(([name, given]) => {
+    try {
+      return [checkSchedule(name, given)];
+    } catch (error) {
+      if (!(error instanceof DefinitionError)) throw error;
+      faults.push(`schedule ${JSON.stringify(name)}: ${error.message}`);
+      return [];
+    }
+  });
+}
+
+const isCallback = (value: unknown): value is Callback => typeof value === 'function';
+
+const optionNames = ['timeZone', 'timeoutSeconds'];
+
+/** @throws {DefinitionError} */
+function checkSchedule(name: string, source: unknown): ScheduleDefinition {
+  if (!/^[A-Za-z][\w-]{0,63}$/.test(name))
+    throw new DefinitionError('its name must begin with a letter, and have at most 64 letters, digits, _ and -');
+  const { kind, pattern, run, options = {} } = isRecord(source) ? source : {};
+  if (kind !== 'schedule' || typeof pattern !== 'string' || !isCallback(run) || !isRecord(options))
+    throw new DefinitionError("it must be made with schedule('0 3 * * *', async (tools) => { … })");
+  const unknown = Object.keys(options).find((option) => !optionNames.includes(option));
+  if (unknown !== undefined)
+    throw new DefinitionError(`${unknown} is not an option of a schedule: ${suggestion(unknown, optionNames)}`);
+  const { usualTimeoutSeconds, longestTimeoutSeconds } = limits.schedules;
+  const { timeZone = 'UTC', timeoutSeconds = usualTimeoutSeconds } = options;
+  if (typeof timeoutSeconds !== 'number' || !(timeoutSeconds > 0 && timeoutSeconds <= longestTimeoutSeconds))
+    throw new DefinitionError(`timeoutSeconds must be a number above 0, and at most ${longestTimeoutSeconds}`);
+  if (typeof timeZone !== 'string' || timeZone === '' || !Cron.validate('* * * * *', { timezone: timeZone }).valid)
+    throw new DefinitionError(`${String(timeZone)} is not a time zone: give a name such as 'Europe/Berlin'`);
+  const cron = cronOf(pattern, timeZone);
+  return {
+    name,
+    run,
+    timeoutMilliseconds: timeoutSeconds * 1_000,
+    dueAfter: (time) => cron.nextRun(new Date(time))?.getTime(),
+    dueUpTo: (time) => cron.previousRuns(1, new Date(time + 1))[0]?.getTime(),
+  };
+}
+
+/** @throws {DefinitionError} */
+function cronOf(pattern: string, timezone: string): Cron {
+  const refusal = (problem: string) =>
+    new DefinitionError(`its pattern ${problem}: write minute, hour, day, month and weekday, such as '0 3 * * *'`);
+  const validation = Cron.validate(pattern, { timezone });
+  if (!validation.valid) throw refusal(`is not valid (${validation.message.replace(/^Cron\w+: |\.$/g, '')})`);
+  // croner takes an instant, too.
+  if (pattern.includes(':')) throw refusal('is an instant');
+  const cron = new Cron(pattern, { timezone });
+  if (cron.nextRun(new Date(0)) === null) throw refusal('is never due');
+  return cron;
+}
