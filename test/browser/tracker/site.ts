@@ -9,7 +9,7 @@ export const tracker = join(root, 'examples/tracker');
 
 export interface Site extends AsyncDisposable {
   readonly replicas: readonly [ServerProcess, ServerProcess];
-  /** The lines of both logs that stand for a mail. */
+  /** The lines of both logs that stand for a mail, each once: a sink may get an event again. */
   mails(): readonly string[];
 }
 
@@ -27,7 +27,7 @@ export async function startSite(): Promise<Site> {
   const replicas = await Promise.all([start('a'), start('b')]);
   return {
     replicas,
-    mails: () => replicas.flatMap(({ child }) => child.lastWords.match(/^Mail to .*/gm) ?? []),
+    mails: () => [...new Set(replicas.flatMap(({ child }) => child.lastWords.match(/^Mail to .*/gm) ?? []))],
     async [Symbol.asyncDispose]() {
       for (const each of [...replicas, redis]) await each[Symbol.asyncDispose]();
     },

@@ -93,6 +93,7 @@ describe('Two users of the tracker on two replicas', { timeout: 120_000 }, () =>
     await ann.getByLabel('Who is it for?').fill('The neighbour');
     await button(ann, 'Create link').click();
     const link = await ann.getByLabel('Invitation link').inputValue();
+    await ann.getByText('The neighbour').waitFor();
     await expectAccessible(ann);
 
     await sendToBob(link);
