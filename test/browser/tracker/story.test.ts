@@ -162,7 +162,7 @@ describe('Two users of the tracker on two replicas', { timeout: 120_000 }, () =>
     await labels(bob).fill('animals');
     await Promise.all([ann, bob].map((page) => labels(page).press('Enter')));
     await bob.getByLabel('Description').fill('The goat eats the roses.');
-    await bob.getByLabel('Description').blur();
+    await bob.getByLabel('Description').press('Escape');
 
     for (const page of [ann, bob])
       await expect.poll(() => card(page, 'Mend the fence').textContent()).toContain('animalswood');

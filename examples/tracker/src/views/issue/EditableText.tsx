@@ -40,6 +40,8 @@ export function EditableText({ label, value, maxLength, isTitle = false, onSave 
       value={draft ?? value}
       onChange={(event) => setDraft(event.currentTarget.value)}
       onKeyDown={endOnKey}
+      // Without it, Escape closes the drawer before the text is saved.
+      data-mantine-stop-propagation
       onBlur={() => run(save)}
     />
   );
