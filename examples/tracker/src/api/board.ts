@@ -48,13 +48,18 @@ export function useBoard(workspace: string, { search, label, assignee }: Filter)
   const [moves, setMoves] = useState<readonly Move[]>([]);
   const { update } = useIssueActions();
 
+  function withMove(card: Card): Card {
+    const last = moves.findLast(({ id }) => id === card._id);
+    return last ? { ...card, status: last.status, rank: last.rank } : card;
+  }
+
   const where = {
     workspaceId: { eq: workspace },
     ...(label !== null && { labels: { contains: label } }),
     ...(assignee !== null && { assigneeId: { eq: assignee } }),
   };
   const live: Live<Board> = useLive(board, { where, search, first }, ({ issues: { nodes, totalCount } }) => ({
-    cards: nodes.map((card) => ({ ...card, ...moves.findLast(({ id }) => id === card._id) })).sort(byRank),
+    cards: nodes.map(withMove).sort(byRank),
     more: totalCount - nodes.length,
   }));
 

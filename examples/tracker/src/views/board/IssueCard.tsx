@@ -1,6 +1,7 @@
 import { Draggable } from '@hello-pangea/dnd';
 import { Group, Text } from '@mantine/core';
 import { type LucideIcon, MessageSquare, Paperclip } from 'lucide-react';
+import { memo } from 'react';
 import { Link } from 'wouter';
 import type { Card } from '../../api/board.ts';
 import { Label } from '../common/Label.tsx';
@@ -8,7 +9,8 @@ import { Face } from '../common/Person.tsx';
 import { useWorkspace } from '../shell/workspace.ts';
 import classes from './board.module.css';
 
-export function IssueCard({ card, index }: { readonly card: Card; readonly index: number }) {
+/** An event replaces only the cards that changed, so `memo` spares the others. */
+export const IssueCard = memo(({ card, index }: { readonly card: Card; readonly index: number }) => {
   const assignee = useWorkspace().members.find(({ _id }) => _id === card.assigneeId);
   return (
     <Draggable draggableId={card._id} index={index}>
@@ -42,7 +44,7 @@ export function IssueCard({ card, index }: { readonly card: Card; readonly index
       )}
     </Draggable>
   );
-}
+});
 
 function Count({
   icon: Icon,
