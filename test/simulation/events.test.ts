@@ -88,7 +88,7 @@ describe('an event', () => {
       transaction.request(upserting('cars', { _id }));
       await world.until(a.replica.commit(transaction, 'a'.repeat(16), undefined, 'ada'));
       await settle();
-      return deltasOf(decodeEntry(there(world.server.redis.stream.at(-1), 'an entry').bytes))[0]?.subject;
+      return deltasOf(decodeEntry(there(world.server.redis.stream.at(-1), 'entry').bytes))[0]?.subject;
     };
     expect(await writeAsAda('vw')).toBe('ada');
     expect(storedAt(b)).toMatchObject([{ subject: 'ada', author: 'a'.repeat(16) }]);
@@ -220,7 +220,7 @@ describe('a sink', () => {
       const consumer = at.replica.events.consumer('mail');
       await insert(at, ...ids);
       await deliver(world, consumer);
-      branches.push({ ids, consumer, cursor: there(at.replica.events.status('mail'), 'the sink').cursor });
+      branches.push({ ids, consumer, cursor: there(at.replica.events.status('mail'), 'sink').cursor });
     }
 
     world.unite(world.server);
@@ -229,7 +229,7 @@ describe('a sink', () => {
 
     const appended = there(
       branches.find(({ ids }) => ids[0] !== idsOf(storedAt(a))[0]),
-      'a second branch',
+      'second branch',
     );
     // Its acknowledgement was of two events, and those are others in the healed log.
     expect(await deliver(world, appended.consumer)).toEqual(appended.ids);
@@ -250,7 +250,7 @@ describe('a sink', () => {
     await settle();
     await a.cutOff();
 
-    await world.until(b.replica.events.replay('mail', there(b.replica.events.cursorAt('mail', since), 'a cursor')));
+    await world.until(b.replica.events.replay('mail', there(b.replica.events.cursorAt('mail', since), 'cursor')));
     await deliver(world, consumer);
     a.mend();
     await settle();
@@ -275,7 +275,7 @@ describe('a sink', () => {
     await b.cutOff();
     await insert(a, 'vw');
 
-    expect(b.replica.events.read('mail', there(storedAt(a)[0], 'an event').cursor, everything)).toBeUndefined();
+    expect(b.replica.events.read('mail', there(storedAt(a)[0], 'event').cursor, everything)).toBeUndefined();
     expect(() => b.replica.events.read('mail', '1-x', everything)).toThrow(
       expect.objectContaining({ code: 'BAD_USER_INPUT' }),
     );

@@ -18,7 +18,7 @@ async function fill(replica: Replica): Promise<void> {
   await replica.events.declare([mail]);
   for (const _id of ['delivered', 'waiting']) await upsert({ replica }, 'cars', { _id });
   const consumer = replica.events.consumer('mail');
-  consumer.pass(there(consumer.peek(everything)[0], 'an event'));
+  consumer.pass(there(consumer.peek(everything)[0], 'event'));
   await consumer.save();
 }
 

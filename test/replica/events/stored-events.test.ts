@@ -44,7 +44,7 @@ function site(keptBytes?: number) {
     const delta: Delta = { ...usual, time, subject: 'ada', operations: touched ? [touched] : usual.operations };
     const state = applyOperations(
       undefined,
-      there(delta.operations[0], 'a document').operations,
+      there(delta.operations[0], 'document').operations,
       new DraftWriter('a', number, time),
     );
     stored.apply({ delta, position: number, after: [{ before: undefined, state }] });
@@ -68,7 +68,7 @@ function site(keptBytes?: number) {
     assign,
     command,
     write,
-    sink: () => there(stored.sinks.get('mail'), 'the sink'),
+    sink: () => there(stored.sinks.get('mail'), 'sink'),
   };
 }
 
