@@ -195,7 +195,7 @@ describe('numbered rules', () => {
   const rule = /^[\s>]*(?:[-*|]\s*)?(?:#+\s+)?\*{0,2}([A-Z]\d{1,2})(?:\*{0,2}\.|\.?\*\*|:|\s*\|)/gm;
   const statements = documents.flatMap((file) => ruleNumbers(rule, file.text, file));
   const stated = new Map(statements.map(({ number, path }) => [number, path]));
-  const names = (text: string, number: string) => new RegExp(`\\b${number}\\b`).test(text);
+  const numbersIn = (texts: readonly string[]) => new Set(texts.flatMap((text) => text.match(/\b[A-Z]\d+\b/g) ?? []));
 
   it('are stated once each', () => {
     const twice = statements
@@ -205,12 +205,13 @@ describe('numbered rules', () => {
   });
 
   it('of the documents are in the code, and in the name of a test', () => {
-    const testNames = tests.flatMap(testNamesIn);
+    const inComments = numbersIn(product.flatMap((file) => commentsOf(file).map(({ text }) => text)));
+    const inTestNames = numbersIn(tests.flatMap(testNamesIn));
     const faults = [...stated].flatMap(([number, path]) => [
-      ...(product.some((file) => commentsOf(file).some(({ text }) => names(text, number)))
+      ...(inComments.has(number)
         ? []
         : [`${number} of ${path} stands in no comment of the code: name it where it is kept`]),
-      ...(testNames.some((name) => names(name, number))
+      ...(inTestNames.has(number)
         ? []
         : [`${number} of ${path} stands in no test's name: write the test that shows it`]),
     ]);
