@@ -4,6 +4,7 @@ import { eventually } from '../../servers/wait.ts';
 
 export class SkippingClock implements Timers {
   #ahead: number;
+  #isMuted = false;
   readonly #pending = new Set<{ readonly at: number; arm(): void }>();
 
   /** @param start an instant */
@@ -27,7 +28,7 @@ export class SkippingClock implements Timers {
       at: this.now() + milliseconds,
       arm: () => {
         clearTimeout(timer);
-        timer = setTimeout(fire, Math.max(entry.at - this.now(), 0)).unref();
+        if (!this.#isMuted) timer = setTimeout(fire, Math.max(entry.at - this.now(), 0)).unref();
       },
     };
     this.#pending.add(entry);
@@ -38,6 +39,12 @@ export class SkippingClock implements Timers {
   skip(milliseconds: number): void {
     this.#ahead += milliseconds;
     for (const entry of this.#pending) entry.arm();
+  }
+
+  /** From here on, no timer fires. */
+  mute(): void {
+    this.#isMuted = true;
+    this.skip(0);
   }
 
   skipTo(instant: string): void {

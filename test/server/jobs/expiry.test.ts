@@ -121,20 +121,23 @@ describe('an expired document', () => {
 });
 
 describe('a prolongation at another replica', () => {
-  /** The first replica holds the lease. A replica's writes are held back from the first change that `holds` names. */
+  /**
+   * Resolves once the first replica's removal is on its way; the second does not ask for the lease. A replica's writes
+   * are held back from its first change that `holds` names, and only briefly, or it would take that for an outage.
+   */
   async function openTwo(holds: (name: string, isRemoval: boolean) => boolean, expiresAtB: boolean) {
     const redis = await startRedis();
     onTestFinished(async () => await redis[Symbol.asyncDispose]());
-    const held: (() => void)[] = [];
+    const held = new Map<string, () => void>();
     const open = async (name: string) => {
       const proxy = await startProxy(redis);
       onTestFinished(async () => await proxy[Symbol.asyncDispose]());
       const timers = new SkippingClock(at('00:00'));
       const sources = sourcesWith(
         (isRemoval) => {
-          if (held.length > 0 || !holds(name, isRemoval)) return;
+          if (held.has(name) || !holds(name, isRemoval)) return;
           proxy.freeze();
-          held.push(() => proxy.heal());
+          held.set(name, () => proxy.heal());
         },
         name === 'a' || expiresAtB,
       );
@@ -148,7 +151,10 @@ describe('a prolongation at another replica', () => {
     const a = await open('a');
     await write(a, 'invitations', [invitation('i', '00:01', 'text: "whole"')]);
     const b = await open('b');
+    b.timers.mute();
     b.timers.skip(65_000);
+    a.timers.skipTo(at('00:01'));
+    await a.timers.until('the removal is on its way', async () => (await idsOf(a)) === 'i' && held.has('a'), 500);
     return { a, b, held };
   }
 
@@ -158,11 +164,9 @@ describe('a prolongation at another replica', () => {
   it('O53: keeps the whole document if it reaches the log before the removal', async () => {
     // Without the option, b makes an ordinary write, as it does before the instant.
     const { a, b, held } = await openTwo((name, isRemoval) => name === 'a' && isRemoval, false);
-    a.timers.skipTo(at('00:01'));
-    await a.timers.until('the removal is on its way', async () => (await idsOf(a)) === 'i' && held.length > 0, 500);
 
     await b.run(prolong);
-    held[0]?.();
+    held.get('a')?.();
     await write(a, 'invitations', [invitation('after', '00:00')]);
     await a.timers.until('a later removal is in the log', async () => !(await idsOf(a)).includes('after'), 500);
 
@@ -170,13 +174,13 @@ describe('a prolongation at another replica', () => {
   });
 
   it('O55: fails, and leaves no remnant, if the removal comes first', async () => {
-    const { a, b, held } = await openTwo((name) => name === 'b', true);
+    const { a, b, held } = await openTwo((name, isRemoval) => name === 'b' || isRemoval, true);
     const answer = clientOf(b.url).ask(prolong, {}, admin);
-    await eventually('the prolongation is on its way', () => held.length > 0);
+    await eventually('the prolongation is on its way', () => held.has('b'));
 
-    a.timers.skipTo(at('00:01'));
-    await a.timers.until('it is removed', async () => (await idsOf(a)) === '', 500);
-    held[0]?.();
+    held.get('a')?.();
+    await eventually('it is removed', async () => (await idsOf(a)) === '');
+    held.get('b')?.();
 
     expect((await answer).errors).toMatchObject([{ extensions: { code: 'DOCUMENT_NOT_FOUND' } }]);
     expect(await b.run(shown)).toEqual({ invitation: null });

@@ -76,7 +76,11 @@ describe('a schedule', () => {
     const site = await openSite(definitions, {}, { timers, logger });
     await registered(site);
     timers.skipTo(at('01:00'));
-    await timers.until('it is given up', () => logger.error.mock.calls.length > 0, 10_000);
+    // The clock skips only between attempts, so that none times out on a slow disk.
+    for (let failures = 1; failures <= limits.schedules.attempts; failures += 1) {
+      await reaches(site, 'schedule_failures_total', failures);
+      timers.skip(limits.schedules.retryMilliseconds[1]);
+    }
     timers.skipTo(at('02:00'));
     await reaches(site, 'schedule_runs_total', 1);
 

@@ -30,7 +30,7 @@ it('O5: delivers the writes of all replicas from one, and from another after its
   await b.write('4');
 
   await expect.poll(receiver.ids).toEqual(['1', '2', '3', '4']);
-  expect(await b.status()).toMatchObject({ here: { delivered: 1 } });
+  await expect.poll(b.status).toMatchObject({ here: { delivered: 1 } });
 });
 
 it('O8: shows a failure at the other replica, and takes commands there', async () => {
