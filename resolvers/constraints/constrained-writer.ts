@@ -10,7 +10,7 @@ import type { UpdateOperation } from '../../replica/crdt/writes.ts';
 import type { DocumentWriter, Requests } from '../../replica/transaction.ts';
 import type { Path } from '../../replica/values/keypath.ts';
 import { Constraints } from './constraints.ts';
-import { changedFields, changesNothing } from './unchanged-values.ts';
+import { changedFields, changingOperations } from './unchanged-values.ts';
 
 /** @returns what makes the requests of a transaction keep the unique keys of the definitions */
 export function constraining(definitions: Definitions): (requests: Requests) => Requests {
@@ -40,11 +40,7 @@ const constrainedWriter = (writer: DocumentWriter, constraints: Constraints): Do
     const keys = constraints.keysOf(collection);
     const before = keys && writer.get(collection, id);
     if (keys === undefined || before === undefined) return writer.update(collection, id, operations, isCounter);
-    let after = before;
-    for (const operation of operations) {
-      if (operation.kind === 'set' && changesNothing(keys, after, operation.path, operation.value)) continue;
-      after = writer.update(collection, id, [operation], isCounter);
-    }
+    const after = writer.update(collection, id, changingOperations(keys, before, operations), isCounter);
     return constraints.wrote(before, after, (path) => operations.some((operation) => gives(operation, path)));
   },
 

@@ -4,9 +4,10 @@
  */
 import { memberAt } from '../../definitions/required.ts';
 import type { UniqueKey } from '../../definitions/unique-keys.ts';
+import type { UpdateOperation } from '../../replica/crdt/writes.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
-import type { Path } from '../../replica/values/keypath.ts';
-import { emptyObject, equalValues, isValueObject, type Value, type ValueObject } from '../../replica/values/value.ts';
+import { overlaps, type Path } from '../../replica/values/keypath.ts';
+import { emptyObject, equalValues, isValueObject, type ValueObject } from '../../replica/values/value.ts';
 import { hasOnly } from './key-values.ts';
 
 /** The fields of an upsert that are left to write. */
@@ -17,9 +18,21 @@ export function changedFields(keys: readonly UniqueKey[], before: StoredDocument
   return left;
 }
 
-/** Whether a `set` can be left out. */
-export const changesNothing = (keys: readonly UniqueKey[], before: StoredDocument, path: Path, value: Value): boolean =>
-  keys.some(({ fields }) => fields.some((field) => equalValues(field.path, path))) && hasOnly(before, path, value);
+/** The operations of an update that are left to carry out. */
+export function changingOperations(
+  keys: readonly UniqueKey[],
+  before: StoredDocument,
+  operations: readonly UpdateOperation[],
+): readonly UpdateOperation[] {
+  let unwritten = keys.flatMap(({ fields }) => fields.map(({ path }) => path));
+  return operations.filter((operation) => {
+    const { path } = operation;
+    const isKept = unwritten.some((field) => equalValues(field, path));
+    if (isKept && operation.kind === 'set' && hasOnly(before, path, operation.value)) return false;
+    unwritten = unwritten.filter((field) => !overlaps(field, path));
+    return true;
+  });
+}
 
 /** Also without the maps that this leaves empty. */
 function without(object: ValueObject, [key = '', ...below]: Path): ValueObject {
