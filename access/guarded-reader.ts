@@ -17,6 +17,7 @@ import type { Path } from '../replica/values/keypath.ts';
 import { type AttachmentAccess, uploadId, uploadsCollection } from './attachments.ts';
 import type { ReadFrom } from './joined-live.ts';
 import { type Masked, masked } from './masked-queries.ts';
+import { PastVerdicts } from './past-verdicts.ts';
 import type { Rights } from './rights.ts';
 import { isPlain } from './rule-filter.ts';
 import { RulePlans } from './rule-plans.ts';
@@ -139,9 +140,12 @@ export class GuardedReader {
   /**
    * What the principal may know of a change that was made at any time; undefined if nothing. The rules judge each
    * value by its own fields, and by the documents behind its references as they are in this version.
+   * @param time of the change, in milliseconds since 1970
    */
-  seenChange(change: PastChange): PastChange | undefined {
-    return seenPastChange(this.rights, change, this.referred);
+  seenChange(change: PastChange, time: number): PastChange | undefined {
+    const stamp = (change.after ?? change.before)?.state.lastStamp;
+    const referred = stamp ? new PastVerdicts(this.#reader, { time, stamp }) : this.#reader;
+    return seenPastChange(this.rights, change, referred);
   }
 
   /** The names of all collections in which the principal sees a document, in arbitrary order. */

@@ -103,8 +103,13 @@ export class Verdicts {
   }
 
   #isMatch({ collection, filter }: Join, id: string): boolean {
-    const document = this.#reader.get(collection, id);
+    const document = this.target(collection, id);
     return document !== undefined && this.allows(filter, document);
+  }
+
+  /** The document to which a reference leads. */
+  protected target(collection: string, id: string): StoredDocument | undefined {
+    return this.#reader.get(collection, id);
   }
 
   /** Whether `some` holds for a document. @param except the ids of matches that do not count */

@@ -44,7 +44,7 @@ export function* shownEvent(event: SinkEvent, { sink, definitions, reader }: Sig
   const show = (stored: EventChange): readonly ShownChange[] => {
     const definition = definitions.get(stored.collection);
     if (definition === undefined || !sink.collections.includes(stored.collection)) return [];
-    const seen = reader.seenChange(stored);
+    const seen = reader.seenChange(stored, event.time);
     return seen === undefined ? [] : [shownChange({ ...stored, ...seen }, definition, sink.before)];
   };
   const changes = (yield* mapped(event.changes, show, changesAtOnce)).flat();

@@ -247,7 +247,10 @@ describe('a field with a filter', () => {
     const reader = new GuardedReader(view, rightsByRules(definitionsWith(true))(person('ann')), 'ann');
     const seen = (before: object, after: object, paths: PastChange['paths']) => {
       const [was, is] = [before, after].map((fields) => writtenDocument('issues', 'gone', fields));
-      const change = reader.seenChange({ collection: 'issues', kind: 'updated', paths, before: was, after: is });
+      const change = reader.seenChange(
+        { collection: 'issues', kind: 'updated', paths, before: was, after: is },
+        Number.POSITIVE_INFINITY,
+      );
       return change && [change.paths, ...[change.before, change.after].map((one) => one && documentValue(one.state))];
     };
 

@@ -1,0 +1,57 @@
+/**
+ * Judges the values of a past change by the documents that are behind their references at present.
+ * O33. A document that was created after the change is not the one that had its `_id` then. R3 protects an id only
+ *      while stored documents name it, and a stored event outlives these.
+ */
+import { memoized } from '../common/memoized.ts';
+import { millisecondsOf } from '../replica/crdt/clock.ts';
+import type { Stamp } from '../replica/crdt/stamp.ts';
+import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
+import type { StoredDocument } from '../replica/query/stored-document.ts';
+import { everything, unsettled } from './judgement.ts';
+import { isJoin, type RuleFilter } from './rule-filter.ts';
+import { Verdicts } from './verdicts.ts';
+
+/** When a change was made. */
+export interface Moment {
+  /** In milliseconds since 1970. */
+  readonly time: number;
+  /** The last write that the changed document has. */
+  readonly stamp: Stamp;
+}
+
+export class PastVerdicts extends Verdicts {
+  readonly #moment: Moment;
+
+  constructor(reader: DocumentReader, moment: Moment) {
+    super(reader);
+    this.#moment = moment;
+  }
+
+  /** The documents that refer to the id of a removed one may belong to its successor. */
+  override allows(rule: RuleFilter, document: StoredDocument): boolean {
+    const isThere = this.target(document.collection, document.id) !== undefined;
+    return super.allows(isThere ? rule : asForRemnant(rule), document);
+  }
+
+  protected override target(collection: string, id: string): StoredDocument | undefined {
+    const document = super.target(collection, id);
+    const creations = document?.state.root.map?.presence ?? [];
+    return creations.length > 0 && creations.every((stamp) => isAfter(stamp, this.#moment)) ? undefined : document;
+  }
+}
+
+/** Default data has no time (M15), so its place in the log decides. */
+function isAfter(creation: Stamp, { time, stamp }: Moment): boolean {
+  if (!creation.isDefault) return millisecondsOf(creation.time) > time;
+  return creation.log === undefined || (creation.log === stamp.log && creation.position > stamp.position);
+}
+
+/** Q31. The rule in which neither `some` nor `none` of the judged document allows anything. */
+const asForRemnant = memoized((rule: RuleFilter): RuleFilter => {
+  if (rule === unsettled) return everything;
+  if ('filters' in rule) return { ...rule, filters: rule.filters.map(asForRemnant) };
+  return 'filter' in rule && !isJoin(rule) && rule.kind !== 'masked'
+    ? { ...rule, filter: asForRemnant(rule.filter) }
+    : rule;
+});
