@@ -1,6 +1,6 @@
 /**
  * Writes documents as far as a principal may change them. A refused write throws, and with it the whole operation is
- * dropped.
+ * dropped. Whoever catches the error must have made the write within `atomically`.
  * A11. The rules judge each run of a request: the one at commit sees what others wrote meanwhile.
  */
 
@@ -74,6 +74,16 @@ export class GuardedWriter extends GuardedReader {
   /** @see DocumentWriter.require */
   require(collection: string, id: string): void {
     this.#writer.require(collection, id);
+  }
+
+  /** D10. Rules and definitions judge a write after it is made. @see DocumentWriter.atomically */
+  atomically<Result>(write: () => Result): Result {
+    try {
+      return this.#writer.atomically(write);
+    } catch (error) {
+      this.forgetSearches();
+      throw error;
+    }
   }
 
   /** @param check gets the document as the transaction leaves it, with hidden fields @see DocumentWriter.atCommit */

@@ -20,6 +20,8 @@ export type CounterPaths = (path: Path) => boolean;
 export interface DocumentWriter extends DocumentReader {
   /** The time that the writes of this run get. */
   readonly time: Time;
+  /** Takes back the upserts, updates and removals that `write` has made if it throws. Its conditions stay. */
+  atomically<Result>(write: () => Result): Result;
   /** Calls `check` after the last request, if this run is the one that is committed. Whatever it throws refuses it. */
   atCommit(check: () => void): void;
   /** Does `work` after the last request of this run, before the checks. It may write, and call `require`. */

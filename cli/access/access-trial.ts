@@ -157,6 +157,10 @@ export class SampleDocuments implements DocumentWriter {
     });
   }
 
+  atomically<Result>(write: () => Result): Result {
+    return write();
+  }
+
   /** Rules do not decide about what a commit checks. */
   atCommit(): void {}
 

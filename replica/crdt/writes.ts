@@ -50,7 +50,7 @@ export class DocumentDraft {
   #operations: WireOperation[] | undefined;
   #state: DocumentState | undefined;
   #root: DocumentNode | undefined;
-  readonly #edit: Edit;
+  #edit: Edit;
 
   /** @param writer covers everything, as a transaction has seen all that its staging sees */
   constructor(state: DocumentState | undefined, writer: Writer) {
@@ -72,6 +72,17 @@ export class DocumentDraft {
       this.#root = this.#state?.root;
     }
     return this.#state;
+  }
+
+  /** @returns what takes back all later writes */
+  savepoint(): () => void {
+    const [{ state }, { length }] = [this, this.operations];
+    return () => {
+      this.#operations?.splice(length);
+      this.#state = state;
+      this.#root = state?.root;
+      this.#edit = new Edit(this.writer);
+    };
   }
 
   /**

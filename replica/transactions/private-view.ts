@@ -52,6 +52,8 @@ export class PrivateView implements DocumentWriter {
   #evictions: DocumentMap<Eviction> | undefined;
   #checks: (() => void)[] | undefined;
   #ends: (() => Steps<void>)[] | undefined;
+  /** Within `atomically`: what takes back each write. */
+  #undos: (() => void)[] | undefined;
   /** The documents of its conditions, as it found them. */
   #required: DocumentMap<FormerState> | undefined;
   /** Undefined if nothing was undecided when it was opened. */
@@ -155,6 +157,21 @@ export class PrivateView implements DocumentWriter {
   /** The state over which it writes a document. */
   formerOf(collection: string, id: string): DocumentState | undefined {
     return this.#drafts.get(collection, id)?.draft.former;
+  }
+
+  atomically<Result>(write: () => Result): Result {
+    const outer = this.#undos;
+    const undos = outer ?? [];
+    const { length } = undos;
+    this.#undos = undos;
+    try {
+      return write();
+    } catch (error) {
+      for (const undo of undos.splice(length).reverse()) undo();
+      throw error;
+    } finally {
+      this.#undos = outer;
+    }
   }
 
   atEnd(work: () => Steps<void>): void {
@@ -288,12 +305,25 @@ export class PrivateView implements DocumentWriter {
   #draft(collection: string, id: string): Draft {
     this.#indexes.markStale(collection, id);
     const existing = this.#drafts.get(collection, id);
+    this.#undos?.push(this.#savepoint(collection, id, existing));
     if (existing) return existing;
     this.#countDocument(collection);
     const { state } = this.#former(collection, id);
     const made: Draft = { draft: new DocumentDraft(state, this.#writer), upserted: false, removed: false };
     this.#drafts.set(collection, id, made);
     return made;
+  }
+
+  #savepoint(collection: string, id: string, existing: Draft | undefined): () => void {
+    const [former, restore] = [existing && { ...existing }, existing?.draft.savepoint()];
+    const counts = [this.#documentCount, this.#systemDocumentCount] as const;
+    return () => {
+      restore?.();
+      if (former) this.#drafts.set(collection, id, former);
+      else this.#drafts.delete(collection, id);
+      [this.#documentCount, this.#systemDocumentCount] = counts;
+      this.#indexes.markStale(collection, id);
+    };
   }
 
   upsert(

@@ -53,6 +53,7 @@ const constrainedWriter = (writer: DocumentWriter, constraints: Constraints): Do
   time: writer.time,
   evict: (collection, id) => writer.evict(collection, id),
   require: (collection, id) => writer.require(collection, id),
+  atomically: (write) => writer.atomically(write),
   atEnd: (work) => writer.atEnd(work),
   atCommit: (check) => writer.atCommit(check),
   requireUnchanged: (collection, id, token) => writer.requireUnchanged(collection, id, token),

@@ -53,26 +53,28 @@ const reader = (context: Context) => ({
   },
 });
 
-/** @param context reads what the run of the transaction has written so far */
+/**
+ * Own code may catch the error of a write, so each is atomic.
+ * @param context reads what the run of the transaction has written so far
+ */
 export const writerOf = (context: Context, writer: GuardedWriter, newId: () => string) => ({
   get: reader(context).get,
 
   upsert(collection: string, document: TypedInput): ResolverDocument {
     const upsert = checkUpsert(definitionOf(context, collection), document, 'document', 'MERGE', context);
-    return shown(upsert(writer, newId), context);
+    return writer.atomically(() => shown(upsert(writer, newId), context));
   },
 
   update(collection: string, id: string, changes: TypedChanges & PreconditionArguments): ResolverDocument {
     const update = checkChanges(definitionOf(context, collection), changes, context)(writer);
     const named = writableId(writer, checkName(context, collection, id));
-    return shown(update(checkPrecondition(collection, changes)(writer, named)), context);
+    return writer.atomically(() => shown(update(checkPrecondition(collection, changes)(writer, named)), context));
   },
 
   remove(collection: string, id: string, options: PreconditionArguments = {}): boolean {
     const named = namedId(writer, checkName(context, collection, id));
-    return atOnce(
-      writer.remove(collection, checkPrecondition(collection, options)(writer, named), context.definitions),
-    );
+    const unchanged = checkPrecondition(collection, options)(writer, named);
+    return writer.atomically(() => atOnce(writer.remove(collection, unchanged, context.definitions)));
   },
 });
 
@@ -82,12 +84,13 @@ function transaction(
 ): ResolverDocument | readonly ResolverDocument[] {
   if (context.transaction === undefined) throw new Error('custom resolvers can write in mutations only');
   const stored = (own: ResolverDocument): StoredDocument => ResolverDocument.typed(own).document;
-  const result = context.transaction.request((writer, newId): StoredDocument | readonly StoredDocument[] => {
+  const write = (writer: GuardedWriter, newId: () => string): StoredDocument | readonly StoredDocument[] => {
     const written = run(writerOf({ ...context, reader: writer }, writer, newId));
     if (written instanceof ResolverDocument) return stored(written);
     if (Array.isArray(written)) return written.map(stored);
     throw new Error('the function of a transaction must return a document or a list of documents, and no promise');
-  });
+  };
+  const result = context.transaction.request((writer, newId) => writer.atomically(() => write(writer, newId)));
   return 'state' in result ? shown(result, context) : result.map((document) => shown(document, context));
 }
 
