@@ -96,10 +96,11 @@ describe('`read` and `write` of a field', () => {
     const definitions = checkDefinitions({
       notes: collection('Note', { cost, tags: list(string(), { read: signedIn }) }),
     });
-    expect(definitions.get('notes')?.fields).toMatchObject({
-      cost: { kind: 'float', read: { to: 'roles', roles: ['finance'] }, write: { to: 'signedIn' } },
-      tags: { kind: 'list', read: { to: 'signedIn' } },
-    });
+    const [finance, users] = [{ to: 'roles', roles: ['finance'] }, { to: 'signedIn' }];
+    expect(definitions.get('notes')?.fieldRules).toMatchObject([
+      { path: ['cost'], read: [{ grantee: finance, where: undefined }], write: [{ grantee: users }] },
+      { path: ['tags'], read: [{ grantee: users, where: undefined }], write: undefined },
+    ]);
   });
 
   it('are allowed only on fields with their own keypath', () => {

@@ -67,7 +67,7 @@ export const ofOutbox: readonly Mutation[] = [
     {
       rule: 'P41',
       what: 'late transactions are not set aside',
-      find: '    this.#returned.setAside(late);\n',
+      find: '    this.#returned.setAside(transactions);\n',
       replacement: '',
     },
     {
@@ -123,7 +123,7 @@ export const ofOutbox: readonly Mutation[] = [
     {
       rule: 'outbox',
       what: 'a gap before the outbox’s own entry is not read',
-      find: '      if (batch.some((waiting) => this.#unsent.has(waiting))) await this.#options.follower.catchUp();\n',
+      find: '      if (cameBack) await Promise.race([cameBack, this.#options.follower.catchUp()]);\n',
       replacement: '',
     },
     {
@@ -201,8 +201,8 @@ export const ofOutbox: readonly Mutation[] = [
     {
       rule: 'outbox',
       what: 'the problem remains after the site accepts writes again',
-      find: '      this.#problem = undefined;\n      if (batch.some',
-      replacement: '      if (batch.some',
+      find: '      wasTaken = true;\n      this.#problem = undefined;\n',
+      replacement: '      wasTaken = true;\n',
     },
     {
       rule: 'outbox',
