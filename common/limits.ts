@@ -349,7 +349,7 @@ export const limits = {
   formatHeartbeats: 60,
   /** The same, if something waits for the format: long enough to hear every replica that runs and reaches the site. */
   wantedFormatHeartbeats: 3,
-  /** How long a write tries again while others keep changing what it requires. Less than a view lives. */
+  /** How long a write waits for an index, or competes for what it requires. Less than a view lives. */
   contentionMilliseconds: 30_000,
   /**
    * Turns at a contested document. `milliseconds`: how long others hold back for a replica whose write was void, at

@@ -4,7 +4,7 @@ import { touchPosition } from '../crdt/document.ts';
 import type { LastWriter } from '../crdt/document-node.ts';
 import { mayBeOf } from '../history/closed-logs.ts';
 import type { DocumentKey } from '../query/indexes/document-reader.ts';
-import type { SortedIndex } from '../query/indexes/sorted-index.ts';
+import type { IndexedPath, SortedIndex } from '../query/indexes/sorted-index.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
 import type { ReplicaState } from '../state/state.ts';
 import type { Token } from '../token.ts';
@@ -20,6 +20,16 @@ export class LoggedState {
   /** Undefined if the index is not whole. */
   index(collection: string, path: Path): SortedIndex | undefined {
     return this.#state.prefix.documents.indexes.get(collection, path);
+  }
+
+  /** C25. Has an index built next. @returns false if it is whole, or is not being built */
+  hurry({ collection, path }: IndexedPath): boolean {
+    return this.#state.prefix.documents.indexes.hurry(collection, path);
+  }
+
+  /** Whether an index is whole, or will be. */
+  willHave(index: IndexedPath): boolean {
+    return this.hurry(index) || this.index(index.collection, index.path) !== undefined;
   }
 
   /**

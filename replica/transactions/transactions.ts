@@ -15,6 +15,7 @@ import { atOnce, done, type Steps, type Turns } from '../environment/turns.ts';
 import type { StagedTransaction } from '../history/staged.ts';
 import { newDocumentId, repeatableDocumentId } from '../log/ids.ts';
 import type { Eviction, Journal } from '../log/journal.ts';
+import { UnbuiltIndexError } from '../query/indexes/unbuilt-index.ts';
 import type { Committed, IdempotencyKey } from '../replica.ts';
 import type { ReplicaState } from '../state/state.ts';
 import type { OpenView } from '../state/views.ts';
@@ -56,7 +57,12 @@ interface Commit {
   hasRun: boolean;
   /** When it first had to wait. */
   since: number | undefined;
+  /** C25. Why its last run failed, while it waits for that index. */
+  unbuilt?: UnbuiltIndexError | undefined;
 }
+
+/** Between two looks at an index that a commit waits for. */
+const indexPollMilliseconds = 50;
 
 /** Takes committed transactions. The outbox implements it. */
 export interface CommitQueue {
@@ -171,6 +177,7 @@ export class Transactions {
     await waited;
     if (timers.now() - commit.since <= limits.contentionMilliseconds) return this.#line.run(this.#commit(commit));
     commit.transaction.close();
+    if (commit.unbuilt) throw commit.unbuilt;
     throw new TransactionConflictError('too many other writes compete for the same documents: send it again');
   }
 
@@ -200,7 +207,7 @@ export class Transactions {
   *#tryToPrepare(commit: Commit): Steps<Attempt> {
     const { state, queue, order } = this.#options;
     queue.checkOpen();
-    const waited = commit.conditions && order.waitToStage(commit.conditions);
+    const waited = (commit.conditions && order.waitToStage(commit.conditions)) ?? this.#waitForIndex(commit);
     if (waited) return waited;
     const [{ prefix }, { withdrawnCount }, number] = [state, queue, this.#nextNumber()];
     const { version } = state.undecided;
@@ -217,6 +224,14 @@ export class Transactions {
     } finally {
       steps.return(undefined);
     }
+  }
+
+  /** C25. Undefined if the commit lacks no index. */
+  #waitForIndex(commit: Commit): Promise<void> | undefined {
+    if (commit.unbuilt && this.#logged.hurry(commit.unbuilt.index))
+      return new Promise((resolve) => this.#options.timers.after(indexPollMilliseconds, resolve));
+    commit.unbuilt = undefined;
+    return undefined;
   }
 
   /** Makes the delta over staging as it is in the first step. */
@@ -251,6 +266,11 @@ export class Transactions {
       prepared = { view, again, staged };
       return prepared;
     } catch (error) {
+      if (error instanceof UnbuiltIndexError && this.#logged.willHave(error.index)) {
+        commit.unbuilt = error;
+        commit.conditions = view.conditions();
+        return undefined;
+      }
       const waited = view.hasMissed || view.hasBuiltOn ? order.waitForDecisions() : undefined;
       if (waited) return waited;
       if (view.hasBuiltOn) order.checkAttached();

@@ -6,8 +6,9 @@
  */
 
 import type { Definitions } from '../../definitions/definitions.ts';
-import { type UniqueKey, uniqueKeysOf } from '../../definitions/unique-keys.ts';
+import { namesOf, type UniqueKey, uniqueKeysOf } from '../../definitions/unique-keys.ts';
 import { each, type Steps } from '../../replica/environment/turns.ts';
+import { UnbuiltIndexError } from '../../replica/query/indexes/unbuilt-index.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
 import type { Path } from '../../replica/values/keypath.ts';
@@ -34,7 +35,9 @@ export class Constraints {
   readonly #writer: DocumentWriter;
   readonly #definitions: Pick<Definitions, 'get'>;
   readonly #written = new Map<UniqueKey, Map<string, Written>>();
-  readonly #scanned = new Map<UniqueKey, KeyIndex>();
+  readonly #scanned = new Map<UniqueKey, KeyIndex | undefined>();
+  /** C25. A sequence that lacked its index, and gave a provisional number. */
+  #unbuilt: UniqueKey | undefined;
 
   constructor(writer: DocumentWriter, definitions: Pick<Definitions, 'get'>) {
     this.#writer = writer;
@@ -80,7 +83,12 @@ export class Constraints {
     const { perFields, path } = partsOf(key);
     const per = heldValues(perFields, after);
     if (per === undefined) return after;
-    const indexOf = (isOptional: boolean) => (isOptional ? this.#loggedIndexOf(key) : this.#indexOf(key));
+    const indexOf = (isOptional: boolean) => {
+      const index = isOptional ? this.#loggedIndexOf(key) : this.#availableIndexOf(key);
+      // What a request throws would reach the client at once.
+      if (index === undefined && !isOptional) this.#unbuilt = key;
+      return index;
+    };
     const sequence = () => new OneSequence(this.#writer, key, per, indexOf);
     const values = heldValues(key.fields, after);
     if (isGiven(path)) {
@@ -104,6 +112,7 @@ export class Constraints {
 
   /** Claims come first: a transaction cannot remove a document and then write it. @throws {NotUniqueError} */
   *#settle(): Steps<void> {
+    if (this.#unbuilt) throw this.#unbuiltError(this.#unbuilt);
     // They lack what the transaction has written since.
     this.#scanned.clear();
     const freed: Holding[] = [];
@@ -142,12 +151,24 @@ export class Constraints {
     return entries && new KeyIndex(shape, entries);
   }
 
-  /** @throws {StoreUnavailableError} the index is not whole, and the collection is too large to be scanned */
-  #indexOf(key: UniqueKey): KeyIndex {
+  /** Undefined if the index is not whole, and the collection is too large to be scanned. */
+  #availableIndexOf(key: UniqueKey): KeyIndex | undefined {
     const known = this.#loggedIndexOf(key) ?? this.#scanned.get(key);
     if (known !== undefined) return known;
     const scanned = scannedIndex(this.#writer, key);
     this.#scanned.set(key, scanned);
     return scanned;
+  }
+
+  /** @throws {UnbuiltIndexError} */
+  #indexOf(key: UniqueKey): KeyIndex {
+    const index = this.#availableIndexOf(key);
+    if (index === undefined) throw this.#unbuiltError(key);
+    return index;
+  }
+
+  #unbuiltError(key: UniqueKey): UnbuiltIndexError {
+    const index = { collection: key.collection, path: shapeFor(this.#writer, key).path };
+    return new UnbuiltIndexError(index, `keeps ${namesOf(key).join(' and ')} unique`);
   }
 }

@@ -1,9 +1,8 @@
 /** Finds the documents with some values of a unique key, in an index that begins with the key's fields. */
-import { StoreUnavailableError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import { memoized } from '../../common/memoized.ts';
 import { serves } from '../../definitions/indexes.ts';
-import { indexFieldsOf, namesOf, type UniqueKey } from '../../definitions/unique-keys.ts';
+import { indexFieldsOf, type UniqueKey } from '../../definitions/unique-keys.ts';
 import type { Key } from '../../replica/query/filters/key-set.ts';
 import { type DocumentReader, indexesOf } from '../../replica/query/indexes/document-reader.ts';
 import { IndexShape } from '../../replica/query/indexes/index-shape.ts';
@@ -67,13 +66,10 @@ export function shapeFor(reader: DocumentReader, key: UniqueKey): IndexShape {
   return shapes.find(({ fields }) => serves({ collection, fields }, { collection, fields: own.fields })) ?? own;
 }
 
-/** A stand-in for an index that is not whole yet. @throws {StoreUnavailableError} the collection is too large */
-export function scannedIndex(reader: DocumentReader, key: UniqueKey): KeyIndex {
+/** A stand-in for an index that is not whole yet. Undefined if the collection is too large. */
+export function scannedIndex(reader: DocumentReader, key: UniqueKey): KeyIndex | undefined {
   const { collection } = key;
-  if (reader.count(collection) > limits.documentsScannedForKey) {
-    const names = namesOf(key).join(' and ');
-    throw new StoreUnavailableError(`this replica is still building the index that keeps ${names} unique`);
-  }
+  if (reader.count(collection) > limits.documentsScannedForKey) return undefined;
   const shape = ownShapeOf(key);
   const entries = new KeptIndex();
   for (const document of reader.all(collection)) entries.add({ key: shape.keysOf(document)[0], id: document.id });

@@ -61,6 +61,8 @@ export class PrefixIndexes {
   readonly #waiting = new Set<string>();
   /** Collections of which somebody has asked for an index that could be deferred. */
   readonly #asked = new Set<string>();
+  /** C25. The collection for which a write has waited last. */
+  #urgent: string | undefined;
 
   constructor(table: DocumentTable, options: IndexOptions) {
     for (const option of options.indexes) {
@@ -174,7 +176,16 @@ export class PrefixIndexes {
     return this.#next() === undefined;
   }
 
+  /** C25. Has the collection's indexes built before those of others. @returns whether this one is being built */
+  hurry(collection: string, path: Path): boolean {
+    const isBeingBuilt = this.get(collection, path) === undefined && this.#unfinished.has(collection);
+    if (isBeingBuilt) this.#urgent = collection;
+    return isBeingBuilt;
+  }
+
   #next(): string | undefined {
+    const urgent = this.#urgent;
+    if (urgent !== undefined && this.#unfinished.has(urgent) && !this.#waiting.has(urgent)) return urgent;
     for (const collection of this.#unfinished) if (!this.#waiting.has(collection)) return collection;
     return undefined;
   }

@@ -102,7 +102,7 @@ it('C4: an import keeps its numbers, rejects only its duplicates, and the sequen
   expect(data).toEqual({ things: { nodes } });
 });
 
-it('L21: decides alike without the index, and refuses to scan a large collection', async () => {
+it('L21: decides alike without the index, and refuses to scan a large collection whose index will never come', async () => {
   const fields = { code: string({ unique: true }), number: sequence() };
   const definitions = checkDefinitions(defineCollections({ things: collection('Thing', fields) }));
   await using api = await openApi({ ...definitions, indexes: [] });

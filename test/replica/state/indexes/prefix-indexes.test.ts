@@ -337,3 +337,18 @@ describe('Q85: deferred indexes', () => {
     expect([...(held?.ids(0, 9) ?? [])]).toEqual(['a', 'b']);
   });
 });
+
+it('C25: builds the indexes that a write waits for before those of other collections', () => {
+  const table = memoryTables.begin();
+  const before = new PrefixDocuments(table, { recentDocumentBytes: 0, indexes: [] });
+  const collections = ['bikes', 'cars'];
+  for (const collection of collections) before.put(collection, 'one', stateOf([1, 1]));
+  void table.write(giveAll(before));
+  const asked = collections.map((collection) => ({ collection, path: ['a'] }));
+  const documents = new PrefixDocuments(table, { recentDocumentBytes: 0, indexes: asked });
+  const { indexes } = documents;
+
+  while (indexes.hurry('cars', ['a'])) indexes.build(documents);
+
+  expect(collections.map((collection) => indexes.get(collection, ['a'])?.length)).toEqual([undefined, 1]);
+});
