@@ -8,7 +8,7 @@ import { JobAccess } from './jobs/tools.ts';
 import { type Endpoints, Sinks } from './sinks/sinks.ts';
 
 export function openJobs(parts: Omit<ApiParts, 'sinks'>, endpoints: Endpoints) {
-  const { store, system, schema, definitions, attachments, rightsOf } = parts;
+  const { store, system, schema, definitions, attachments, rightsOf, audit } = parts;
   const { replica, leases } = store;
   const { timers, elapsed, logger, random } = system;
   const isAble = () => {
@@ -18,7 +18,7 @@ export function openJobs(parts: Omit<ApiParts, 'sinks'>, endpoints: Endpoints) {
   const jobs = new Jobs({ leases, token: Buffer.from(random(16)).toString('hex'), isAble, timers, logger });
   const base = { replica, definitions, logger, rightsOf };
   const { turns } = replica;
-  const access = new JobAccess({ ...base, schema, attachments, turns, isSchemaPublic: false, warns: false });
+  const access = new JobAccess({ ...base, schema, attachments, turns, isSchemaPublic: false, warns: false }, audit);
   const sinks = new Sinks({ ...base, timers, random, jobs, access, endpoints });
   const timed = { ...base, timers, elapsed, access };
   const schedules = (definitions.schedules ?? []).map((definition) => new Schedule(definition, timed));

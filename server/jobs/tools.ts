@@ -9,9 +9,13 @@ import type { Context } from '../../resolvers/context.ts';
 import { commitCheck } from '../../resolvers/typed/commit-check.ts';
 import { extensionTools, writerOf } from '../../resolvers/typed/extension-tools.ts';
 import { Runner, type RunnerOptions } from '../execution/runner.ts';
+import type { AuditLog } from '../operation/audit-log.ts';
+import { TouchedDocuments } from '../operation/touched-documents.ts';
 
 /** In whose name a job reads and writes. */
 export interface Actor {
+  /** The job's, such as `sink:mail`. */
+  readonly name: string;
   readonly principal: Principal;
   /** What the log names as the author of its writes. */
   readonly author: string;
@@ -27,6 +31,7 @@ const hashOf = (parts: readonly unknown[], digits: number): string =>
  * @param role undefined for the rights of the admin
  */
 export const actorOf = (name: string, role?: string): Actor => ({
+  name,
   principal: role === undefined ? admin : { ...anonymous, subject: name, roles: [role], claims: { sub: name } },
   author: hashOf(['job', name], 16),
 });
@@ -48,8 +53,10 @@ export interface Tools extends ReturnType<typeof extensionTools.reader> {
 export class JobAccess {
   readonly #options: RunnerOptions;
   readonly #runner: Runner;
+  readonly #audit: AuditLog | undefined;
 
-  constructor(options: RunnerOptions) {
+  constructor(options: RunnerOptions, audit: AuditLog | undefined) {
+    this.#audit = audit;
     this.#options = options;
     this.#runner = new Runner(options);
   }
@@ -67,24 +74,31 @@ export class JobAccess {
    * @returns false if another transaction with the key counts instead
    */
   async write(
-    { principal, author }: Actor,
+    actor: Actor,
     key: readonly unknown[] | undefined,
     request: (context: Context, transaction: Transaction) => unknown,
   ): Promise<boolean> {
     const { replica } = this.#options;
+    const { principal, author } = actor;
     const begun = key === undefined ? replica.begin() : await replica.beginOnce(keyOf(key));
     if ('token' in begun) {
       begun.replay?.view.close();
       return false;
     }
+    const touched = new TouchedDocuments();
     try {
-      const requested = request(this.#runner.contextOf(requestOf(principal), begun.reader, begun), begun);
+      const context = this.#runner.contextOf({ touched, ...requestOf(principal) }, begun.reader, begun);
+      const requested = request(context, begun);
       if (requested instanceof Promise) await requested;
       const check = commitCheck(this.#options.definitions, principal);
-      const { again, replay } = await replica.commit(begun, author, check, principal.subject);
+      const { token, again, replay } = await replica.commit(begun, author, check, principal.subject);
       again?.close();
       replay?.view.close();
+      if (replay === undefined) this.#audit?.job(actor, touched, { token });
       return replay === undefined;
+    } catch (error) {
+      this.#audit?.job(actor, touched, { error });
+      throw error;
     } finally {
       begun.close();
     }

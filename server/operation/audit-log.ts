@@ -1,12 +1,14 @@
 /**
- * The audit log: one line of JSON for each mutation, each upload and each refused request. It says who did what to
- * which documents, and never holds a value: neither variables nor the text of a query. Each line is bounded in length.
+ * The audit log: one line of JSON for each mutation, each write of a job, each upload and each refused request. It says
+ * who did what to which documents, and never holds a value: neither variables nor the text of a query. Each line is
+ * bounded in length.
  */
 import type { Principal } from '../../access/principal.ts';
 import { limits } from '../../common/limits.ts';
 import type { Operation } from './operation-cache.ts';
 import type { OperationRequest } from './request.ts';
 import { codeOf, type Result } from './result.ts';
+import type { TouchedDocuments } from './touched-documents.ts';
 
 /** Whoever sent a request. */
 interface Sender {
@@ -47,10 +49,22 @@ export class AuditLog {
     });
   }
 
+  /** A transaction of a handler, a schedule or expiry. One that writes only the job's own records has no line. */
+  job(
+    actor: Sender & { readonly name: string },
+    { members }: TouchedDocuments,
+    outcome: { readonly token: string } | { readonly error: unknown },
+  ): void {
+    if (!('documents' in members)) return;
+    const about = { job: actor.name, ...members };
+    if ('token' in outcome) this.#record(actor, 'job', undefined, { ...about, causality: outcome });
+    else this.#record(actor, 'job', codeOfThrown(outcome.error), about);
+  }
+
   /** @param outcome the attachment's id, or the error */
   upload(sender: Sender, outcome: string | Error): void {
     if (typeof outcome === 'string') this.#record(sender, 'upload', undefined, { attachment: outcome });
-    else this.#record(sender, 'upload', 'code' in outcome ? String(outcome.code) : 'INTERNAL_SERVER_ERROR', {});
+    else this.#record(sender, 'upload', codeOfThrown(outcome), {});
   }
 
   /** A request that was refused before anybody looked into it. */
@@ -65,6 +79,9 @@ export class AuditLog {
     this.#write(`${JSON.stringify({ time, action, outcome: code ?? 'OK', ...who, ...members })}\n`);
   }
 }
+
+const codeOfThrown = (error: unknown): string =>
+  error instanceof Error && 'code' in error ? String(error.code) : 'INTERNAL_SERVER_ERROR';
 
 const shortened = (text: unknown): string | undefined =>
   typeof text === 'string' ? text.slice(0, limits.auditedNameCharacters) : undefined;

@@ -19,7 +19,7 @@ const chains = Array.from({ length: limits.sinks.chain }, (_, index) => index + 
 
 /** @param chain 0 for the sink's own records */
 export const actorOfSink = ({ name, role }: SinkDefinition, chain = 0): Actor => ({
-  principal: actorOf(`sink:${name}`, role).principal,
+  ...actorOf(`sink:${name}`, role),
   author: actorOf(`sink:${name}:${chain}`).author,
 });
 
