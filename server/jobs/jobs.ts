@@ -18,6 +18,11 @@ export class Jobs {
     this.#running.push(whileLeased(this.#options, name, work, this.#stop.signal));
   }
 
+  /** For work that every replica may do, and that never rejects. It takes no lease. */
+  runHere(work: Work): void {
+    void work(this.#stop.signal);
+  }
+
   /** Stops the jobs, and hands them over to the other replicas. */
   async close(): Promise<void> {
     this.#stop.abort();

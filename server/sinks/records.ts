@@ -37,6 +37,7 @@ interface Notes {
 }
 
 const notes = '__deliveries';
+const lettersPrefix = '__deadLetters:';
 const noCounter = () => false;
 const fieldsOf = (document: StoredDocument | undefined) => document && documentValue(document.state);
 
@@ -51,6 +52,16 @@ export interface RecordWriter {
   removeLetter(id: string): void;
 }
 
+/** The names of the sinks of which the site has a note or a letter. */
+export function sinksWithRecords(replica: Replica): ReadonlySet<string> {
+  using view = replica.read();
+  const withLetters = [...view.collections()].filter((name) => name.startsWith(lettersPrefix));
+  return new Set([
+    ...withLetters.map((name) => name.slice(lettersPrefix.length)),
+    ...Array.from(view.all(notes), ({ id }) => id.slice(0, id.lastIndexOf(' '))),
+  ]);
+}
+
 export class SinkRecords {
   readonly #replica: Replica;
   readonly #sink: string;
@@ -61,7 +72,7 @@ export class SinkRecords {
   constructor(replica: Replica, sink: string) {
     this.#replica = replica;
     this.#sink = sink;
-    this.#letters = `__deadLetters:${sink}`;
+    this.#letters = `${lettersPrefix}${sink}`;
     this.#marks = `__resends:${sink}`;
   }
 
@@ -108,6 +119,15 @@ export class SinkRecords {
     } finally {
       transaction.close();
     }
+  }
+
+  /** @throws as `Replica.commit` does */
+  async removeAll(): Promise<void> {
+    const letters = await this.#replica.turns.inBackground(this.letters());
+    await this.write((records) => {
+      records.clear('failure', 'pause', 'skip');
+      for (const { id } of letters) records.removeLetter(id);
+    });
   }
 
   #writerOver(writer: DocumentWriter): RecordWriter {

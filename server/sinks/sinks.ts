@@ -6,6 +6,7 @@ import type { Environment } from '../config/kinds.ts';
 import type { Jobs } from '../jobs/jobs.ts';
 import type { JobAccess } from '../jobs/tools.ts';
 import { causesByAuthor, handlerReceiver } from './handler.ts';
+import { removeLeftovers } from './leftovers.ts';
 import { Sink, type SinkOptions } from './sink.ts';
 import { type Endpoint, readEndpoint, webhookReceiver } from './webhook.ts';
 
@@ -56,6 +57,7 @@ export class Sinks {
     await this.#options.replica.events.declare(this.#all.map(({ selection }) => selection));
     this.#isRegistered = true;
     for (const sink of this.#all) this.#run(sink);
+    this.#options.jobs.runHere((signal) => removeLeftovers(this.#options, signal));
   }
 
   /** @throws {StoreUnavailableError} a write would be missed by a sink */

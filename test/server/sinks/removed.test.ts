@@ -1,0 +1,46 @@
+import { expect, it } from 'vitest';
+import { limits } from '../../../common/limits.ts';
+import { defineCollections, sink } from '../../../definitions/language.ts';
+import { SkippingClock } from '../jobs/clock.ts';
+import { openSite, type Site, sources } from './site.ts';
+
+const failing = sink({
+  collections: ['notes'],
+  deadLetterAfter: 1,
+  handle: () => Promise.reject(new Error('broken')),
+});
+
+it('O34: keeps the dead letters and the pause of a removed sink for as long as its events, and no longer', async () => {
+  const timers = new SkippingClock('2030-01-01T00:00:00Z');
+  let site: Site = await openSite(
+    defineCollections(sources, { sinks: { gone: failing, kept: failing } }),
+    {},
+    { timers },
+  );
+  const restartWith = async (sinks: Readonly<Record<string, typeof failing>>) => {
+    await site.close();
+    site = await openSite(defineCollections(sources, { sinks }), { DATA_DIR: site.dataFolder }, { timers });
+  };
+  const statuses = async () => (await site.steer('', 'GET')).sinks;
+  const [asBefore, asNew] = [
+    { state: 'paused', deadLetters: 1, resending: 1 },
+    { state: 'ok', deadLetters: 0, resending: 0 },
+  ];
+  await site.write('a');
+  await expect.poll(statuses).toMatchObject([{ deadLetters: 1 }, { deadLetters: 1 }]);
+  for (const command of ['pause', 'resend'])
+    for (const name of ['gone', 'kept']) await site.steer(`/${name}/${command}`);
+
+  await restartWith({ kept: failing });
+  await restartWith({ gone: failing, kept: failing });
+  expect(await statuses()).toMatchObject([asBefore, asBefore]);
+
+  await restartWith({ kept: failing });
+  // Each round of upkeep waits for the one before it, and each write takes a turn behind that round's.
+  for (let round = 0; round < 8; round += 1) {
+    timers.skip(limits.events.undeclaredMilliseconds / 2);
+    for (const id of ['b', 'c']) await site.run(`mutation { upsertCopy(copy: { _id: "${id}" }) { __typename } }`);
+  }
+  await restartWith({ gone: failing, kept: failing });
+  expect(await statuses()).toMatchObject([asNew, asBefore]);
+});
