@@ -54,7 +54,7 @@ export class SiteFormat implements LinkWatcher {
     this.#wanted = orderedFormat;
     if (this.#options.reads[1] < orderedFormat || !this.#options.peers.allRead(orderedFormat))
       throw new StoreUnavailableError(
-        `this write needs site format ${orderedFormat} (unique, sequence, ifUnchangedSince, sinks), and a replica of the site does not read it: upgrade all replicas`,
+        `this write needs site format ${orderedFormat} (unique, sequence, ifUnchangedSince, expires, sinks), and a replica of the site does not read it: upgrade all replicas`,
       );
     if (this.#refusals > limits.wantedFormatHeartbeats)
       throw new StoreUnavailableError(
