@@ -40,6 +40,7 @@ const refusalsOfDocuments = new Set([
   'PAYLOAD_TOO_LARGE',
   'FORBIDDEN',
   'NOT_UNIQUE',
+  'DOCUMENT_NOT_FOUND',
 ]);
 
 const upsertMany = /* GraphQL */ `

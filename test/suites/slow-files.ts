@@ -58,6 +58,7 @@ export const slowFiles: readonly string[] = [
   'test/simulation/delivery.test.ts',
   'test/simulation/simulation.test.ts',
   'test/simulation/snapshots-site.test.ts',
+  'test/together/commands.test.ts',
   'test/types.test.ts',
   'test/uploads/bucket-client.test.ts',
   'test/uploads/multipart.test.ts',
