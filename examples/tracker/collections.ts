@@ -109,8 +109,9 @@ const collections = {
         update: signedIn({ workspace: { is: member } }, { only: { set: editable, remove: editable } }),
         remove: [signedIn(ownsWorkspace), byAuthor],
       },
-      beforeCommit({ after, get }) {
-        if (!after?.assignee || get('memberships', after.assignee)?.workspace === after.workspace) return undefined;
+      beforeCommit({ before, after, get }) {
+        if (!after?.assignee || after.assignee === before?.assignee) return undefined;
+        if (get('memberships', after.assignee)?.workspace === after.workspace) return undefined;
         return { code: 'NOT_A_MEMBER', field: 'assignee', message: 'choose a member of this workspace' };
       },
     },

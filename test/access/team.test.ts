@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { checkTable } from '../../cli/access/access-table.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
 import type { Answer, EmbeddedServer } from '../servers/tideline.ts';
-import { type ClosedSite, openClosedSite, user, watch } from './closed-site.ts';
+import { type ClosedSite, openClosedSite, user, watch, write } from './closed-site.ts';
 import { teamDefinitions } from './team.ts';
 
 let folder: string;
@@ -101,6 +101,17 @@ describe('in a team', () => {
     await does('bob', leaves('here:bob'));
 
     expect((await ask('ann', '{ issue(id: "here 1") { assigneeId } }')).data).toEqual({ issue: { assigneeId: null } });
+  });
+
+  it('an issue stays editable if its assignee has left at the moment of the assignment', async () => {
+    await team('left');
+    const [ann, bob] = [await user('ann'), await user('bob')];
+    await site.apart(async () => {
+      await write(servers[0], edits('left 1', 'set: { assignee: "left:bob" }'), ann);
+      await write(servers[1], leaves('left:bob'), bob);
+    });
+
+    await does('ann', edits('left 1', 'set: { title: "edited" }'));
   });
 
   it('A19: the copy of an adapter gains and loses a field with the role, and its edits leave the field alone', async () => {

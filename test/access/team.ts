@@ -48,8 +48,9 @@ export default defineCollections({
       ],
       remove: [role('moderator'), signedIn({ workspace: { is: owner }, createdBy: me })],
     },
-    beforeCommit({ after, get }) {
-      if (!after?.assignee || get('memberships', after.assignee)?.workspace === after.workspace) return undefined;
+    beforeCommit({ before, after, get }) {
+      if (!after?.assignee || after.assignee === before?.assignee) return undefined;
+      if (get('memberships', after.assignee)?.workspace === after.workspace) return undefined;
       return { code: 'NOT_A_MEMBER', field: 'assignee', message: 'choose a member of this workspace' };
     },
   }),
