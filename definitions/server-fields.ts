@@ -1,7 +1,7 @@
 /** The fields that the server sets: `onCreate`, `onWrite` and sequences. */
 import { memoized } from '../common/memoized.ts';
 import type { Path } from '../replica/values/keypath.ts';
-import type { Value } from '../replica/values/value.ts';
+import { equalValues, type Value } from '../replica/values/value.ts';
 import type { CollectionDefinition, FieldDefinition, ServerValue } from './definitions.ts';
 import { type DefinedField, definedFields } from './values.ts';
 
@@ -20,11 +20,9 @@ export const serverFieldsOf = memoized((definition: CollectionDefinition): reado
   }),
 );
 
-/** Whether a keypath is that of a field that the server sets. */
-export const isServerPath = (definition: CollectionDefinition, path: Path): boolean =>
-  serverFieldsOf(definition).some(
-    (server) => server.path.length === path.length && server.path.every((key, depth) => key === path[depth]),
-  );
+/** Undefined if the server does not set the field at this keypath. */
+export const serverFieldAt = (definition: CollectionDefinition, path: Path): ServerField | undefined =>
+  serverFieldsOf(definition).find((field) => equalValues(field.path, path));
 
 /** `now` as a date or a dateTime stores it. */
 export function timeAs({ kind }: FieldDefinition, milliseconds: number): Value {

@@ -11,7 +11,7 @@ import type { CollectionDefinition } from '../definitions/definitions.ts';
 import { hasExpired } from '../definitions/expiry.ts';
 import { hasLimitedFields, overfullField } from '../definitions/index-entries.ts';
 import { defaultsFor, fieldLost } from '../definitions/required.ts';
-import { isServerPath } from '../definitions/server-fields.ts';
+import { serverFieldAt } from '../definitions/server-fields.ts';
 import { membersLeftOut, withListsAsSets } from '../definitions/sets.ts';
 import { checkDefinedOperations, checkDefinedValue } from '../definitions/strict.ts';
 import { setPaths } from '../definitions/values.ts';
@@ -124,9 +124,13 @@ export class DefinedWriter {
     if (required === undefined) return;
     const lost = fieldLost(required, before, after);
     if (lost === undefined) return;
-    const remedy = isServerPath(definition, lost)
-      ? 'write with a token that has its claim, or give it a value as the admin'
-      : 'give it a value other than null';
-    throw new BadUserInputError(argumentOf(lost), `${formatKeypath(lost)} is required: ${remedy}`);
+    throw new BadUserInputError(argumentOf(lost), `${formatKeypath(lost)} is required: ${remedyFor(definition, lost)}`);
   }
+}
+
+function remedyFor(definition: CollectionDefinition, required: Path): string {
+  const source = serverFieldAt(definition, required)?.source;
+  if (source?.kind === 'claim') return 'write with a token that has its claim, or give it a value as the admin';
+  const per = source?.kind === 'sequence' ? source.per : [];
+  return `give ${per.join(' and ') || 'it'} a value other than null`;
 }

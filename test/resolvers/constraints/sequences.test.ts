@@ -94,3 +94,8 @@ it('filters and sorts by the number, in an index', async () => {
   expect(found).toEqual({ tickets: { nodes: [{ _id: 'c' }, { _id: 'b' }] } });
   expect(api.replica.counters.queriesByScan).toBe(before);
 });
+
+it('names the fields of per if a required number cannot be given', async () => {
+  const { errors } = await api.as(operator).answer('mutation { upsertInvoice(invoice: {}) { __typename } }');
+  expect(errors?.[0]?.message).toContain('number is required: give year a value other than null');
+});

@@ -60,6 +60,7 @@ export const definitions = checkDefinitions(
         },
       ),
       orders: collection('Order', { number: sequence() }),
+      invoices: collection('Invoice', { year: string(), number: sequence({ per: 'year', required: true }) }),
     },
     {
       extend(builder, { transaction }) {
