@@ -37,6 +37,7 @@ export const collections = {
       number: sequence({ per: 'team' }),
       title: string({ required: true }),
       code: string({ unique: true }),
+      parent: reference('tasks', { mustExist: true }),
       labels: setOf(string()),
       updatedAt: dateTime({ onWrite: now }),
     },

@@ -61,6 +61,23 @@ describe.each(adapters)('%s', (_, open) => {
     expect(app.reports()).toEqual([]);
   });
 
+  it('hands back a duplicate among writes without a network, and shows the numbers of the others', async () => {
+    const ann = await addMember(server, 'ann');
+    await using app = await open(server, ann);
+    const note = (place: number) => ({ _id: `${ann.name} ${place}`, project: ann.name, number: 0 });
+
+    app.setOnline(false);
+    await app.insert({ ...note(1), slug: ann.name });
+    await app.insert({ ...note(2), slug: ann.name });
+    await app.insert(note(3));
+    app.setOnline(true);
+
+    const numbered = [note(1), note(3)].map((one, place) => ({ ...one, number: place + 1 }));
+    await soon(() => app.shown()).toMatchObject(numbered);
+    expect(await notesOf(server, ann)).toMatchObject(numbered);
+    await soon(app.reports).toMatchObject([{ code: 'NOT_UNIQUE' }]);
+  });
+
   it('hands back a write that mustExist or strict refuses, and sends the next', async () => {
     const ann = await addMember(server, 'ann');
     await using app = await open(server, ann);

@@ -10,6 +10,7 @@ import {
   now,
   path,
   reference,
+  sequence,
   signedIn,
   string,
 } from 'tideline';
@@ -24,6 +25,8 @@ export default defineCollections({
       project: reference('projects'),
       parent: reference('notes', { mustExist: true }),
       text: string(),
+      number: sequence({ per: 'project' }),
+      slug: string({ unique: true }),
       author: id({ onCreate: claim('sub'), required: true }),
       createdAt: dateTime({ onCreate: now }),
       updatedAt: dateTime({ onWrite: now }),
