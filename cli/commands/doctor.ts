@@ -25,7 +25,7 @@ export const command = new Command('doctor')
       console.log(`${signs[kind]} ${text}`);
       if (kind === 'fault') faults += 1;
     };
-    for await (const finding of diagnose(configuration)) show(finding);
+    for await (const finding of diagnose(configuration, process.env)) show(finding);
     for (const finding of await diagnoseServer(url)) show(finding);
     console.log(faults === 0 ? 'No faults' : counted(faults, 'fault'));
     process.exitCode = faults === 0 ? 0 : 1;

@@ -9,7 +9,9 @@ import { Connection } from '../../replica/redis/connection/connection.ts';
 import { serverFaults } from '../../replica/redis/connection/server-faults.ts';
 import { keysOf } from '../../replica/redis/keys.ts';
 import type { ProcessConfiguration } from '../../server/config/configuration.ts';
+import type { Environment } from '../../server/config/kinds.ts';
 import { isOpen } from '../../server/identity/settings.ts';
+import { readEndpoint } from '../../server/sinks/webhook.ts';
 
 export interface Finding {
   /** `fault`: data may be lost, or the server does not work as it should. `advice`: that may be meant. */
@@ -28,25 +30,34 @@ const good = (text: string): Finding => ({ kind: 'good', text });
 const advice = (text: string): Finding => ({ kind: 'advice', text });
 const fault = (text: string): Finding => ({ kind: 'fault', text });
 
-export async function* diagnose(configuration: ProcessConfiguration): AsyncGenerator<Finding, void, undefined> {
-  yield* await diagnoseDefinitions(configuration);
+export async function* diagnose(
+  configuration: ProcessConfiguration,
+  environment: Environment,
+): AsyncGenerator<Finding, void, undefined> {
+  yield* await diagnoseDefinitions(configuration, environment);
   yield* await diagnoseDisk(configuration);
   if (configuration.redisUrl !== undefined) yield* await diagnoseRedis(configuration.redisUrl, configuration.namespace);
 }
 
-async function diagnoseDefinitions({ definitionsFile, identity }: ProcessConfiguration): Promise<readonly Finding[]> {
+async function diagnoseDefinitions(
+  { definitionsFile, identity }: ProcessConfiguration,
+  environment: Environment,
+): Promise<readonly Finding[]> {
   if (definitionsFile === undefined) {
     return [advice('There is no collections.ts: every collection works, but without types, checks and rules')];
   }
   const definitions = await loadDefinitions(definitionsFile);
-  const { collections } = definitions;
+  const { collections, sinks = [] } = definitions;
   const found = [good(`${definitionsFile} defines ${counted(collections.length, 'collection')}`)];
   found.push(...ruleWarnings(definitions).map((warning) => advice(`In ${warning}`)));
+  const faults: string[] = [];
+  for (const { name, target } of sinks) if (target?.kind === 'webhook') readEndpoint(name, target, environment, faults);
+  found.push(...faults.map(fault));
   if (isOpen(identity)) {
     found.push(advice('Nobody has to sign in, so rules do not apply: set JWT_SECRET, JWT_JWKS_URL or ADMIN_SECRET'));
     return found;
   }
-  const closed = collections.filter(({ access }) => access === undefined).map(({ name }) => name);
+  const closed = collections.filter(({ access, api }) => access === undefined && api !== false).map(({ name }) => name);
   if (closed.length > 0) {
     found.push(advice(`Only the admin may use ${closed.join(', ')}: give them rules with the option access`));
   }

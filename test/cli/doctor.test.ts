@@ -1,7 +1,11 @@
 /** `tideline doctor` beside real Redis servers. */
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
-import { judgeInfo, judgeSettings } from '../../cli/site/diagnosis.ts';
+import { expect, it, onTestFinished } from 'vitest';
+import { diagnose, judgeInfo, judgeSettings } from '../../cli/site/diagnosis.ts';
+import { readConfiguration } from '../../server/config/configuration.ts';
+import { adminSecret } from '../server/identity/tokens.ts';
 import { startChild } from '../servers/child.ts';
 import { startRedis } from '../servers/redis.ts';
 import { openServer } from '../servers/tideline.ts';
@@ -37,6 +41,30 @@ it('Doctor names each setting of Redis that may lose the log, and its remedy', a
   expect(output).toMatch(/! No running server was examined/);
   expect(output).toMatch(/\n2 faults\n$/);
   expect(code).toBe(1);
+});
+
+it('Doctor names what a webhook lacks, and does not advise rules for a collection with api: false', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'tideline-doctor-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  await writeFile(
+    join(folder, 'collections.ts'),
+    `import { collection, defineCollections, string, webhook } from ${JSON.stringify(join(root, 'definitions/language.ts'))};
+    export default defineCollections(
+      { accounts: collection('Account', { hash: string() }, { api: false }), notes: collection('Note', { text: string() }) },
+      { sinks: { crm: webhook({ collections: ['notes'], urlFrom: 'CRM_URL', secretFrom: 'CRM_SECRET' }) } },
+    );`,
+  );
+  const environment = { ADMIN_SECRET: adminSecret, CRM_URL: 'http://127.0.0.1/hook' };
+  const configuration = readConfiguration(environment, 'here', folder, () => true);
+
+  const found: string[] = [];
+  for await (const { kind, text } of diagnose(configuration, environment))
+    if (kind !== 'good') found.push(`${kind}: ${text}`);
+
+  expect(found).toEqual([
+    expect.stringMatching(/^fault: CRM_SECRET: is not set: the webhook crm needs/),
+    expect.stringMatching(/^advice: Only the admin may use notes: /),
+  ]);
 });
 
 it('Doctor judges clocks, memory, failed writes and slow flushes', () => {
