@@ -175,6 +175,10 @@ function comparisons(
   const made = Object.entries(source).map(([test, operand]): Condition => {
     const kind = tests.find((known) => known === test);
     if (kind !== undefined) return comparison(kind, path, field, operand);
+    if (field?.kind === 'setOf' && ['is', 'some', 'none'].includes(test)) {
+      const remedy = `test its members with { ${name}: { contains: … } }`;
+      throw new DefinitionError(`${name}.${test}: a rule does not follow a set: ${remedy}`);
+    }
     if (test === 'is') throw new DefinitionError(`${name}.is: a rule follows only a field that is a reference`);
     if (test === 'some' || test === 'none') {
       const remedy = "name one in the other collection's reference(…, { reverse: … })";

@@ -162,7 +162,9 @@ function checkOnly(source: unknown, fields: FieldDefinitions | undefined): Allow
   if (!isRecord(source)) throw new DefinitionError("only must be an object, such as { increment: ['likes'] }");
   for (const name of Object.keys(source)) {
     if (!operations.includes(name)) {
-      throw new DefinitionError(`only.${name} is not an operation: ${suggestion(name, operations)}`);
+      const remedy =
+        name === 'add' || name === 'discard' ? 'set allows add and discard too' : suggestion(name, operations);
+      throw new DefinitionError(`only.${name} is not an operation: ${remedy}`);
     }
   }
   const pathsOf = (name: string, fits: (field: FieldDefinition) => boolean = () => true): readonly RulePath[] => {

@@ -16,7 +16,7 @@ export const isOpenTo = ({ definitions, principal }: Asker, collection: string):
 export function checkOpenTo(asker: Asker, collection: string, argument: string): void {
   if (isOpenTo(asker, collection)) return;
   throw new ForbiddenError(
-    `${JSON.stringify(collection)} has api: false, so only the admin and custom resolvers reach it: use one of these`,
+    `${JSON.stringify(collection)} has api: false, so only the admin and custom resolvers reach it`,
     { argument },
   );
 }

@@ -1,6 +1,8 @@
 /** `tideline sinks`: shows and steers the sinks of a running site. docs/guide/after-the-commit.md */
+
 import { Command, InvalidArgumentError } from 'commander';
 import { printable } from '../../common/printable.ts';
+import { suggestion } from '../../definitions/check-conditions.ts';
 import { adminSecretIn, urlOption } from '../client/command-line.ts';
 import { firstRefusal, isRecord, notUnderstood, Server } from '../client/server.ts';
 
@@ -18,7 +20,9 @@ async function ask(method: 'GET' | 'POST', path: readonly string[], query: strin
   const body: unknown = await response.json().catch(() => undefined);
   if (!isRecord(body)) throw notUnderstood();
   const refused = firstRefusal(body.errors);
-  if (refused?.code === 'UNAUTHENTICATED') throw new Error('set ADMIN_SECRET to the one of the server');
+  if (refused?.code === 'UNAUTHENTICATED') {
+    throw new Error('set ADMIN_SECRET to the one of the server. If the server has none, restart it with one');
+  }
   if (refused !== undefined) throw refused;
   return body;
 }
@@ -40,7 +44,13 @@ command
   .command('status', { isDefault: true })
   .description('show how far each sink is behind, and why; exit code 1 if one is not ok')
   .option('--json', 'print JSON')
-  .action(async ({ json }: { readonly json?: boolean }) => {
+  // As the default, it also gets the name of a command that does not exist.
+  .allowExcessArguments()
+  .action(async ({ json }: { readonly json?: boolean }, { args: [unknown] }: Command) => {
+    if (unknown !== undefined) {
+      const names = command.commands.map((known) => known.name());
+      throw new Error(`${unknown} is not a command of sinks: ${suggestion(unknown, names)}`);
+    }
     const sinks = rowsOf((await ask('GET', [])).sinks);
     if (sinks.some(({ state }) => state !== 'ok')) process.exitCode = 1;
     if (json) return console.log(JSON.stringify(sinks, undefined, 2));

@@ -69,6 +69,7 @@ it('says what is wrong with a command', async () => {
   expect(await problemOf('replay', 'crm', '--since', '2026-13')).toContain('must be an instant');
   expect(await problemOf('skip', 'crm')).toContain('no event is failing');
   expect(await problemOf('dead-letters', 'crm', 'x')).toContain('has no dead letter x');
+  expect(await problemOf('retry', 'crm')).toMatch(/retry is not a command of sinks: .*resume/);
   vi.stubEnv('ADMIN_SECRET', '');
-  expect(await problemOf()).toContain('set ADMIN_SECRET');
+  expect(await problemOf()).toMatch(/set ADMIN_SECRET .* If the server has none/);
 });

@@ -10,6 +10,7 @@ import {
   path,
   reference,
   role,
+  setOf,
   signedIn,
   string,
 } from '../../definitions/language.ts';
@@ -95,5 +96,12 @@ describe('the start refuses', () => {
     [{ _id: { some: {} } }, '_id.some: only a reverse field has some and none'],
   ])('%j over a reverse field, and says why', (where, problem) => {
     expect(() => definitionsWith({ read: signedIn(where) })).toThrow(problem);
+  });
+
+  it.each(['some', 'none', 'is'])('%s over a set of references, and names contains', (test) => {
+    const access: object = { read: signedIn({ watchers: { [test]: {} } }) };
+    const users = collection('User', { watchers: setOf(reference('users')) }, { access });
+
+    expect(() => checkDefinitions({ users })).toThrow('test its members with { watchers: { contains: … } }');
   });
 });

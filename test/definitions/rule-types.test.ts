@@ -94,6 +94,9 @@ describe('a rule that does not fit its collection is an error in the editor and 
     const operation = faultOf({ update: signedIn(true, { only: { sett: ['title'] } }) });
     expect(operation).toContain('only.sett is not an operation: did you mean set?');
     // @ts-expect-error
+    const ofSet = faultOf({ update: signedIn(true, { only: { add: ['title'] } }) });
+    expect(ofSet).toContain('only.add is not an operation: set allows add and discard too');
+    // @ts-expect-error
     const all = faultOf({ read: true });
     expect(all).toContain("access.read: a rule must be anyone, signedIn or role('name')");
   });
