@@ -4,8 +4,11 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { Plugin } from 'vite';
 import { addSample } from './sample.ts';
 
-/** Only this machine can reach the server. In production, set a secret of your own. */
-const JWT_SECRET = 'only for development on this machine';
+/** Only this machine can reach the server. In production, set secrets of your own. */
+const secrets = {
+  JWT_SECRET: 'only for development on this machine',
+  ADMIN_SECRET: 'the-admin-of-the-tracker-in-development',
+};
 
 export const tideline = (url: string): Plugin => ({
   name: 'tideline',
@@ -13,7 +16,7 @@ export const tideline = (url: string): Plugin => ({
   configureServer({ httpServer, config: { logger } }) {
     httpServer?.once('listening', async () => {
       const command = ['node_modules/tideline/dist/cli/main.js', 'dev'];
-      const server = spawn(process.execPath, command, { env: { JWT_SECRET, ...process.env }, stdio: 'inherit' });
+      const server = spawn(process.execPath, command, { env: { ...secrets, ...process.env }, stdio: 'inherit' });
       httpServer.once('close', () => server.kill());
       try {
         while (!(await isReady(url))) await pause(200, undefined, { ref: false });

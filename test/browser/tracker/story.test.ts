@@ -247,10 +247,25 @@ describe('Two users of the tracker on two replicas', { timeout: 120_000 }, () =>
     expect(await ann.getByRole('combobox', { name: 'Assignee', exact: true }).inputValue()).toBe('');
   });
 
-  it('delete an issue', async () => {
+  it('see the refusal of an invitation only until they open another link', async () => {
+    await sendToBob('http://ann/join#unknown');
+    await button(bob, 'Accept invitation').click();
+    await bob.getByText('This invitation has expired').waitFor();
+
+    await sendToBob('http://ann/join#another');
+
+    await bob.getByText('This invitation has expired').waitFor({ state: 'hidden' });
+  });
+
+  it('delete an issue, and are told while the write waits for the server', async () => {
+    const notice = ann.getByText('Waiting for the server');
+    await ann.route('**/graphql', (route) => route.abort());
     await button(ann, 'Delete issue').click();
     await button(ann, 'Delete').click();
+    await notice.waitFor();
+    await ann.unroute('**/graphql');
 
+    await notice.waitFor({ state: 'hidden' });
     await titlesIn(column(ann, 'In progress')).toEqual(['Plant tulips']);
   });
 

@@ -1,4 +1,5 @@
 import { Alert, Button } from '@mantine/core';
+import { useWindowEvent } from '@mantine/hooks';
 import { useMutation } from '@tanstack/react-query';
 import { Link, useLocation } from 'wouter';
 import { codeOf } from '../../api/client.ts';
@@ -10,10 +11,12 @@ import { Welcome } from './Welcome.tsx';
 export function JoinPage() {
   const [, navigate] = useLocation();
   const { accept } = useInvitationActions();
-  const { mutate, isPending, error } = useMutation({
+  const { mutate, isPending, error, reset } = useMutation({
     mutationFn: () => accept({ code: location.hash.slice(1) }),
     onSuccess: ({ membership }) => navigate(`/w/${membership.workspaceId}`, { replace: true }),
   });
+  // Another link in the same tab does not load the page again.
+  useWindowEvent('hashchange', reset);
   return (
     <Welcome title="You are invited" hint="The members of the workspace will see your name, but not your email.">
       {error && (
