@@ -6,6 +6,7 @@
  * one history. If an entry from gossip does not fit, the follower reads the log. It stops only because of what it reads
  * there.
  */
+
 import { isUndecodable, LogReplacedError, LogUnavailableError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { Logger } from '../../common/logger.ts';
@@ -18,6 +19,7 @@ import type { Log, LogEntry } from '../log/log.ts';
 import type { LogPlace } from '../state/roles.ts';
 import type { Applier } from './applier.ts';
 import type { Link } from './link.ts';
+import { MovingEnd } from './moving-end.ts';
 
 /** An entry that cannot be applied in this turn, with its decoded body if that is known. */
 interface Waiting {
@@ -58,6 +60,8 @@ export class Follower {
   readonly #early = new Map<Position, Waiting>();
   #reading: Promise<void> | undefined;
   #readAgain = false;
+  /** Of the callers of `comeToEnd`. */
+  readonly #ends = new Map<MovingEnd, () => void>();
   gapsRepaired = 0;
 
   constructor(options: FollowerOptions) {
@@ -132,11 +136,20 @@ export class Follower {
     return this.#reading;
   }
 
+  /** Like `catchUp`, but it also resolves at a point where a busy log has ended since this call. */
+  comeToEnd(): Promise<void> {
+    const end = new MovingEnd(this.#options.log);
+    const reached = new Promise<void>((resolve) => this.#ends.set(end, resolve));
+    return Promise.race([this.catchUp(), reached]).finally(() => this.#ends.delete(end));
+  }
+
   async #readToEnd(): Promise<void> {
     do {
       this.#readAgain = false;
       try {
-        while (await this.#readSome());
+        while (await this.#readSome())
+          for (const [end, resolve] of this.#ends)
+            if ((await end.isReachedAt(this.#options.place.head)) && this.#isFollowing) resolve();
       } catch (error) {
         if (!this.#isFollowing) break;
         if (error instanceof LogReplacedError) this.#replaced(error.message);

@@ -91,12 +91,13 @@ export async function runChaos({ seed, minutes, print, only, formats = false }: 
     const both = [fault, other].filter((one) => one !== undefined);
     const names = both.map(({ name }) => name).join(', and ');
     await Promise.all(both.map((one) => strike(one, site, new Random(random.below(2 ** 31)), report)));
+    const at = now();
+    await check(site, problems, names);
     for (const { name, losesRedis } of both) {
       counts.set(name, (counts.get(name) ?? 0) + 1);
       const withCrash = both.some(({ crashes }) => crashes);
-      if (losesRedis) losses.push({ name: names, at: now(), withCrash });
+      if (losesRedis) losses.push({ name: names, at, healedAt: now(), withCrash });
     }
-    await check(site, problems, names);
     if (problems.length === 0 && !(await isBankThere(first))) problems.push(`all is gone after ${names}`);
     if (problems.length === 0) problems.push(...(await sharedBadges(site.replicas)));
     const { log, generation } = await site.stored();

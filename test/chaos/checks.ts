@@ -15,6 +15,8 @@ export interface Dump {
 export interface Loss {
   readonly name: string;
   readonly at: number;
+  /** When all replicas stood in one log again. Until then, some may have answered from a history that was given up. */
+  readonly healedAt: number;
   /** Whether a process was killed, too, that might have been the last to have those writes. */
   readonly withCrash: boolean;
 }

@@ -32,8 +32,8 @@ const badges = ['red', 'green', 'blue', 'white'];
 const pauseMilliseconds = [30, 120] as const;
 const keyedMilliseconds = [30, 3_000] as const;
 
-/** How long before the end of a fault the lost part of a log may begin, and how long after it the site may not know. */
-const lossMilliseconds = { before: 20_000, after: 3_000 };
+/** How long before the end of a fault the lost part of a log may begin. */
+const lossMilliseconds = 20_000;
 
 const draw = 'mutation ($ticket: TicketInput!) { upsertTicket(ticket: $ticket) { ticket { number } } }';
 const drawn = z.object({ upsertTicket: z.object({ ticket: z.object({ number: z.number() }) }) });
@@ -116,8 +116,7 @@ export class Desks {
     for (const { id, outcome, number, settledAt } of this.#tickets) {
       if (outcome === 'refused' && shown.has(id)) problems.push(`${id} is there, and was refused`);
       if (outcome !== 'answered' || shown.get(id)?.number === number) continue;
-      const { before, after } = lossMilliseconds;
-      if (losses.some(({ at }) => at - before <= settledAt && settledAt <= at + after)) undone += 1;
+      if (losses.some(({ at, healedAt }) => at - lossMilliseconds <= settledAt && settledAt <= healedAt)) undone += 1;
       else problems.push(`${id} got ${number} after ${settledAt.toFixed(0)} ms, and has ${shown.get(id)?.number}`);
     }
     return { tickets: shown.size, undone, duplicates: this.#duplicates };

@@ -21,6 +21,7 @@ import { isGrown, newGrownLogId, newSecret } from '../../log/ids.ts';
 import type { Log, LogEntry } from '../../log/log.ts';
 import type { ClosedLog, Generation, Snapshots } from '../../log/snapshots.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
+import { MovingEnd } from '../moving-end.ts';
 import { writeChunks } from '../snapshots/write-chunks.ts';
 import type { Beginning, Found } from './rejoin-decision.ts';
 
@@ -40,14 +41,16 @@ export interface HealParts {
  */
 const tries = 10;
 
-/** @returns false if another replica is healing, or the stored data changed meanwhile */
-export async function heal(parts: HealParts, prefix: Prefix, found: Found | undefined): Promise<boolean> {
+/** `not now`: another replica has a lease, or took the generation away. `outrun`: the log kept changing. */
+export type HealOutcome = 'healed' | 'not now' | 'outrun';
+
+export async function heal(parts: HealParts, prefix: Prefix, found: Found | undefined): Promise<HealOutcome> {
   const { snapshots, random, leaseMilliseconds } = parts;
   const lease = newSecret(random);
-  if (!(await snapshots.takeLease('heal', lease, leaseMilliseconds))) return false;
+  if (!(await snapshots.takeLease('heal', lease, leaseMilliseconds))) return 'not now';
   try {
     // Without this lease, the next snapshot writer would delete the generation that is being written here.
-    if (!(await snapshots.takeLease('snapshot', lease, leaseMilliseconds))) return false;
+    if (!(await snapshots.takeLease('snapshot', lease, leaseMilliseconds))) return 'not now';
     return await new Healing(parts, prefix, found, lease).run();
   } finally {
     for (const kind of ['snapshot', 'heal'] as const)
@@ -85,11 +88,11 @@ class Healing {
     this.#renewedAt = parts.timers.now();
   }
 
-  async run(): Promise<boolean> {
+  async run(): Promise<HealOutcome> {
     const { snapshots, logger } = this.#parts;
     await this.#takeAlong();
     const generation = await this.#writeGeneration();
-    if (!generation) return false;
+    if (!generation) return 'not now';
     const manifest = { generation, before: undefined, closedLogs: this.#closedLogs };
     for (let left = tries; left > 0; left -= 1) {
       await this.#takeAlong();
@@ -102,21 +105,23 @@ class Healing {
           { closed: this.#prefix.head.log, over: over?.log, log, position },
           'the log was rolled back: began another',
         );
-        return true;
+        return 'healed';
       }
     }
-    return false;
+    return 'outrun';
   }
 
   /** Appends the current log's new entries to the new log. */
   async #takeAlong(): Promise<void> {
-    const { snapshots, chunkKeepMilliseconds } = this.#parts;
+    const { log, snapshots, chunkKeepMilliseconds } = this.#parts;
+    const end = new MovingEnd(log);
     while (this.#there) {
       const read = await this.#there.read();
       if (!read) return;
       await this.#renew();
       const lacking = read.filter(({ origin, number }) => number > (this.#origins.get(origin) ?? 0));
       if (lacking.length > 0) await snapshots.prepareLog(this.#append(lacking), chunkKeepMilliseconds);
+      if (await end.isReachedAt(this.#there.head)) return;
     }
   }
 

@@ -197,12 +197,16 @@ export class Rejoin {
     }
   }
 
-  /** P45. @returns false: the next round loads the log that healing began */
-  async #heal(prefix: Prefix, found: Found | undefined, round: number): Promise<false> {
-    const { snapshots, peers } = this.#options;
+  /** P45. @returns false unless it loads instead: the next round loads the log that healing began */
+  async #heal(prefix: Prefix, found: Found | undefined, round: number): Promise<boolean> {
+    const { log, snapshots, peers, logger } = this.#options;
     const isTurn = isFurthest(peers.ownCandidate, peers.healers()) || round > heartbeatsToNotice + heartbeatsToHeal;
-    if (snapshots && round >= heartbeatsToNotice && isTurn) await heal({ ...this.#options, snapshots }, prefix, found);
-    return false;
+    if (!snapshots || round < heartbeatsToNotice || !isTurn) return false;
+    if ((await heal({ ...this.#options, snapshots }, prefix, found)) !== 'outrun') return false;
+    logger.warn({}, 'the log was rolled back, and others write to it too often for this replica to begin another');
+    // P47. Busy writers could outrun it for ever, and all their conditional writes would be decided again at the end.
+    const mayLoad = found?.head.log === prefix.head.log && prefix.kept.lackingFrom(await log.origins()) !== undefined;
+    return mayLoad && this.#loadAndSwap(found.head);
   }
 
   /** @returns whether the state was swapped */

@@ -41,7 +41,7 @@ export interface OutboxOptions {
   /** The staged and the shown state, and this replica's place in the log. */
   readonly state: LogPlace & Shown;
   /** Applies the entries in an append's answer. */
-  readonly follower: Pick<Follower, 'offer' | 'catchUp' | 'isLarge'>;
+  readonly follower: Pick<Follower, 'offer' | 'catchUp' | 'comeToEnd' | 'isLarge'>;
   /** Writes to the table what journaled transactions saw. */
   readonly tableWriter: { flush(): Promise<void> };
 }
@@ -326,7 +326,7 @@ export class Outbox implements LinkWatcher {
    * back later than the one for reads: the replica stays cut off until both are there.
    */
   #tryAgain(): void {
-    this.#options.follower.catchUp().then(
+    this.#options.follower.comeToEnd().then(
       () => {
         if (this.#options.log.problem === undefined) this.#link.dispatch({ kind: 'logRead' });
         if (this.#link.kind === 'trying') this.work();

@@ -16,6 +16,7 @@ import { Prefix } from '../../state/prefix/prefix.ts';
 import { type DocumentsOptions, PrefixDocuments } from '../../state/prefix/prefix-documents.ts';
 import type { Tables } from '../../table/table.ts';
 import { Bursts } from '../bursts.ts';
+import { MovingEnd } from '../moving-end.ts';
 import { writePart } from '../table-writer.ts';
 import { ChunkLabels } from './chunk-labels.ts';
 
@@ -183,6 +184,7 @@ async function follow(
   labels?: ChunkLabels,
   followed?: () => Promise<unknown>,
 ): Promise<void> {
+  const end = new MovingEnd(log);
   try {
     for (
       let entries = await readNext(log, prefix.head);
@@ -194,6 +196,7 @@ async function follow(
         await turns.inBackground(apply(prefix, entry, labels));
         await followed?.();
       }
+      if (await end.isReachedAt(prefix.head)) return;
     }
   } catch (error) {
     if (error instanceof LogReplacedError) throw new LoadInterrupted(error.message, missing);

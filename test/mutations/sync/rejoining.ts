@@ -12,8 +12,8 @@ export const ofRejoining: readonly Mutation[] = [
     {
       rule: 'P45',
       what: 'a replica heals before others could announce that they may',
-      find: 'round >= heartbeatsToNotice && isTurn',
-      replacement: 'isTurn',
+      find: 'round < heartbeatsToNotice || !isTurn',
+      replacement: '!isTurn',
     },
     {
       rule: 'P45',
@@ -87,7 +87,7 @@ export const ofRejoining: readonly Mutation[] = [
     {
       rule: 'P45',
       what: 'a replica heals without the lease',
-      find: "  if (!(await snapshots.takeLease('heal', lease, leaseMilliseconds))) return false;\n",
+      find: "  if (!(await snapshots.takeLease('heal', lease, leaseMilliseconds))) return 'not now';\n",
       replacement: "  await snapshots.takeLease('heal', lease, leaseMilliseconds);\n",
     },
     {

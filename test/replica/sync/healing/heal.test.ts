@@ -45,7 +45,7 @@ const loaded = async (site: TestSite) => {
 describe('healing', () => {
   it('P43: begins a log that grew from the healer’s, with all its documents', async () => {
     const { site, inside, parts } = await rolledBackSite();
-    expect(await heal(parts, inside.state.prefix, foundIn(site))).toBe(true);
+    expect(await heal(parts, inside.state.prefix, foundIn(site))).toBe('healed');
     expect(isGrown(site.head.log)).toBe(true);
     expect(site.redis.snapshots.contents.listed.size).toBe(1);
     const prefix = await loaded(site);
@@ -59,7 +59,7 @@ describe('healing', () => {
   it('begins a log if there is none', async () => {
     const { site, inside, parts } = await rolledBackSite();
     site.redis.setBack({ ...site.redis.contents, head: undefined, stream: [], origins: new Map() });
-    expect(await heal(parts, inside.state.prefix, undefined)).toBe(true);
+    expect(await heal(parts, inside.state.prefix, undefined)).toBe('healed');
     expect((await loaded(site)).origins).toEqual(new Map([[other, 2]]));
   });
 
@@ -69,7 +69,7 @@ describe('healing', () => {
     const found = foundIn(site);
     // The new log includes transactions that arrive during the healing.
     site.append(write('d.dddddddd', 2, { id: 'fiat', position: 2 }));
-    expect(await heal(parts, inside.state.prefix, found)).toBe(true);
+    expect(await heal(parts, inside.state.prefix, found)).toBe('healed');
     expect(site.contents).toEqual(['d.dddddddd 1', 'd.dddddddd 2']);
     const prefix = await loaded(site);
     expect([...prefix.keys()].map(([, id]) => id).sort()).toEqual(['bmw', 'fiat', 'vw']);
@@ -82,7 +82,7 @@ describe('healing', () => {
       const { site, inside, parts } = await rolledBackSite();
       const before = site.head;
       await site.snapshots.takeLease(kind, 'somebody', 60_000);
-      expect(await heal(parts, inside.state.prefix, foundIn(site))).toBe(false);
+      expect(await heal(parts, inside.state.prefix, foundIn(site))).toBe('not now');
       expect([site.head, site.redis.snapshots.contents.chunks.size]).toEqual([before, 0]);
       // The replica has released its lease, and the other replica still has its own.
       expect(await site.snapshots.takeLease(kind, 'another', 1)).toBe(false);
