@@ -9,7 +9,7 @@ export const button = (within: Page | Locator, name: string) => within.getByRole
 export const column = (page: Page, name: string) => page.getByRole('region', { name, exact: true });
 export const card = (page: Page, title: string) =>
   page.getByRole('link').filter({ has: page.getByRole('heading', { name: title, exact: true }) });
-export const titlesIn = (within: Page | Locator) =>
+export const titlesIn = (within: Page | Locator): ReturnType<typeof expect.poll<string[]>> =>
   expect.poll(() => within.getByRole('link').getByRole('heading').allTextContents());
 
 export async function signUp(page: Page, name: string): Promise<void> {
