@@ -58,29 +58,6 @@ describe('a log that was rolled back', () => {
     expect([a, b, c].map(({ replica }) => replica.status.problem)).toEqual([undefined, undefined, undefined]);
   });
 
-  it.each([40, 250])('P47: gets its lost writes back while a replica near Redis writes every %i ms', async (pause) => {
-    const { a, b, world, pass, settle } = await simulate({ seed: 4 });
-    await b.waitFor(await a.upsert('cars', { _id: 'vw' }));
-    const saved = world.server.save();
-    await b.cutOff();
-    await a.increment('cars', 'vw', 5);
-    // Replica a never finds the log's end, or b appends before a can close the log there.
-    a.machine.link.conditions.latency = [50, 50];
-    world.rollBack(saved);
-    b.mend();
-
-    const writes = 30_000 / pause;
-    for (let count = 0; count < writes; count += 1) {
-      await b.increment('cars', 'vw', 1);
-      await pass(pause);
-    }
-
-    expect(a.replica.status.problem).toBeUndefined();
-    expect(b.read('cars', 'vw')).toEqual({ n: 5 + writes });
-    await settle();
-    expect(a.read('cars', 'vw')).toEqual({ n: 5 + writes });
-  });
-
   it('P42: keeps the other history’s value if a write had not seen it', async () => {
     const { a, b, world, pass, settle } = await simulate({ seed: 3 });
     await b.waitFor(await a.upsert('cars', { _id: 'vw', doors: 4 }));

@@ -1,0 +1,50 @@
+/** A replica far from Redis, beside a near one that keeps writing: the far one rarely or never finds the log's end. */
+import { describe, expect, it } from 'vitest';
+import { simulate } from './site.ts';
+
+async function openSite() {
+  const site = await simulate({ seed: 4 });
+  const { a: far, b: near, pass } = site;
+  await near.waitFor(await far.upsert('cars', { _id: 'vw' }));
+  far.machine.link.conditions.latency = [50, 50];
+  /** For half a minute. @returns the number of increments */
+  const keepWriting = async (pause: number) => {
+    const writes = 30_000 / pause;
+    for (let count = 0; count < writes; count += 1) {
+      await near.increment('cars', 'vw', 1);
+      await pass(pause);
+    }
+    return writes;
+  };
+  return { ...site, far, near, keepWriting };
+}
+
+describe('a distant replica of a busy site', () => {
+  it('P10: appends its journal after an outage', async () => {
+    const { far, near, keepWriting } = await openSite();
+    await far.cutOff();
+    await far.increment('cars', 'vw', 5);
+    far.mend();
+
+    const writes = await keepWriting(40);
+
+    expect(far.replica.status.problem).toBeUndefined();
+    expect(near.read('cars', 'vw')).toEqual({ n: 5 + writes });
+  });
+
+  it.each([40, 250])('P47: restores what a rollback lost, with a write every %i ms', async (pause) => {
+    const { far, near, keepWriting, world, settle } = await openSite();
+    const saved = world.server.save();
+    await near.cutOff();
+    await far.increment('cars', 'vw', 5);
+    world.rollBack(saved);
+    near.mend();
+
+    const writes = await keepWriting(pause);
+
+    expect(far.replica.status.problem).toBeUndefined();
+    expect(near.read('cars', 'vw')).toEqual({ n: 5 + writes });
+    await settle();
+    expect(far.read('cars', 'vw')).toEqual({ n: 5 + writes });
+  });
+});
