@@ -140,6 +140,8 @@ export async function measureBackend(compiled: Compiled, folder: string, { commi
     'benchmark fails if a number is doubled or missing. The webhook gets batches of 100 events, with the values before and',
     `after, until it has the ${backlog.toLocaleString('en-US')} that waited for it.`,
     '',
+    'A unique value costs a second document and an index entry. Its ratio is close to the aim, and some runs miss it.',
+    '',
     '## A site that uses none of them',
     '',
     'The aim is at most 1.03 times the cost at a commit that lacks these features.',
