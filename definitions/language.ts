@@ -217,7 +217,7 @@ interface DateTimeOptions extends PlainValueOptions<Claim | typeof now>, WithDef
   readonly expires?: boolean | undefined;
 }
 
-interface SequenceOptions extends Omit<ValueOptions, 'write'> {
+interface SequenceOptions extends Omit<ValueOptions, 'write'>, Written {
   /** Documents that differ in this field, or in one of these fields, are numbered apart. */
   readonly per?: string | readonly string[] | undefined;
 }
