@@ -292,3 +292,13 @@ export const nameOf = (path: RulePath): string =>
   withoutMembers(path)
     .map((key) => (key instanceof ClaimReference ? `claim('${key.path.join('.')}')` : key))
     .join('.');
+
+/** Turns what a check throws into a fault, so that the other checks still run and one start lists all faults. */
+export function reported(subject: string, fault: (problem: string) => void, check: () => void): void {
+  try {
+    check();
+  } catch (error) {
+    if (!(error instanceof DefinitionError)) throw error;
+    fault(`${subject}: ${error.message}`);
+  }
+}

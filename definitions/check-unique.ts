@@ -2,6 +2,7 @@
 import { DefinitionError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
 import type { Path } from '../replica/values/keypath.ts';
+import { reported } from './check-conditions.ts';
 import type { FieldDefinition, FieldDefinitions, Sequence } from './definitions.ts';
 import { fieldNamed, isNames, spelled } from './indexes.ts';
 import { definedFields, kindName } from './values.ts';
@@ -68,12 +69,3 @@ function keyOf(names: readonly string[], fields: FieldDefinitions): Path[] {
 }
 
 const textOf = (key: readonly Path[]): string => JSON.stringify(key.map(String).sort());
-
-function reported(subject: string, fault: Fault, check: () => void): void {
-  try {
-    check();
-  } catch (error) {
-    if (!(error instanceof DefinitionError)) throw error;
-    fault(`${subject}: ${error.message}`);
-  }
-}

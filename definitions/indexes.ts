@@ -4,7 +4,7 @@ import { DefinitionError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
 import type { IndexField } from '../replica/query/indexes/index-fields.ts';
 import type { IndexDefinition } from '../replica/query/indexes/index-shape.ts';
-import { suggestion } from './check-conditions.ts';
+import { reported, suggestion } from './check-conditions.ts';
 import type { CollectionDefinition, FieldDefinition, FieldDefinitions } from './definitions.ts';
 import { comparedPath, sortedPath } from './field-comparison.ts';
 import { referenceShownBy, storedKey } from './names.ts';
@@ -30,15 +30,12 @@ export function checkIndexes(source: unknown, fields: FieldDefinitions, fault: (
       `it has ${source.length} indexes, and may have ${limits.indexesOfCollection}: remove those that it needs least`,
     );
   for (const names of source) {
-    try {
+    reported(`index ${spelled(names)}`, fault, () => {
       const index = checkIndex(names, fields);
       if (indexes.some((other) => textOf(other) === textOf(index)))
         throw new DefinitionError('the collection has this index already: remove one of the two');
       indexes.push(index);
-    } catch (error) {
-      if (!(error instanceof DefinitionError)) throw error;
-      fault(`index ${spelled(names)}: ${error.message}`);
-    }
+    });
   }
   return indexes;
 }

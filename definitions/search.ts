@@ -6,6 +6,7 @@ import { isIdPath } from '../replica/query/filters/fields.ts';
 import type { IndexDefinition } from '../replica/query/indexes/index-shape.ts';
 import { wordsVersion } from '../replica/query/text/words.ts';
 import { formatKeypath, type Path } from '../replica/values/keypath.ts';
+import { reported } from './check-conditions.ts';
 import type { CollectionDefinition, FieldDefinitions } from './definitions.ts';
 import { queriedPath } from './field-comparison.ts';
 import { fieldNamed, isNames } from './indexes.ts';
@@ -27,17 +28,14 @@ export function checkSearch(
     fault(`its search has ${source.length} fields, and may have ${limits.searchFields}: leave out the last ones`);
   const paths: Path[] = [];
   for (const name of source) {
-    try {
+    reported('search', fault, () => {
       const { path: stored, field } = fieldNamed(name, fields);
       const path = queriedPath(stored, field);
       if (('of' in field ? field.of : field).kind !== 'string')
         throw new DefinitionError(`${name} is ${kindName(field)}: name strings, or lists, sets or mapOfs of strings`);
       if (isAmong(path, paths)) throw new DefinitionError(`it has ${name} twice: remove one`);
       paths.push(path);
-    } catch (error) {
-      if (!(error instanceof DefinitionError)) throw error;
-      fault(`search: ${error.message}`);
-    }
+    });
   }
   return paths;
 }

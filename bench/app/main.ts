@@ -7,7 +7,7 @@
  * `postgres` measures queries beside PostgreSQL behind PostGraphile, and needs Linux and PostgreSQL.
  * Options: `--issues N` (the other sizes follow it), `--requests N` (of each round), `--only KEY,KEY` (prints, and
  * leaves the guide alone). The keys are those of works.ts, `use`, and `workspaces` and `issues`, which repeat the chosen
- * lists on a larger site. The import always runs.
+ * lists on a larger site. The import always runs. Without `--part`, `--only` leaves out `backend`.
  */
 import { execFileSync } from 'node:child_process';
 import { chmodSync, cpSync, mkdtempSync, rmSync } from 'node:fs';
@@ -132,7 +132,7 @@ async function measureQueries(): Promise<void> {
 
 try {
   if (options.part !== 'backend') await measureQueries();
-  if (options.part !== 'postgres') {
+  if (options.part === 'backend' || (options.part === undefined && options.only === undefined)) {
     const unused = { commit: options.with, pairs: Number(options.pairs) };
     publish('Unique values, sequences and sinks', await measureBackend(compiled, folder, unused));
   }
