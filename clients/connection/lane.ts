@@ -18,6 +18,20 @@ export interface Made {
   readonly last: number;
 }
 
+/** What the server needs to merge a write that was made earlier. It is stored with the write. */
+export interface Causality {
+  /** A token of what the user had seen of the rows; undefined if nothing, or if that is not known. */
+  readonly basedOn: string | undefined;
+  /** By the device's clock, in milliseconds. */
+  readonly writtenAt: number;
+  /** Names a writer who has seen all that it wrote before. */
+  readonly client: string;
+}
+
+export interface PushOptions extends RequestOptions {
+  readonly causality?: Causality;
+}
+
 export interface LaneOptions {
   readonly connection: Connection;
   /** The name of the collection on the server. */
@@ -170,7 +184,7 @@ export class Lane {
    * @returns the causality token of the write
    * @throws {OvertakingError} @throws {RequestError} the refusal is final @throws what `waiting` throws
    */
-  async push(id: string, body: object, options: RequestOptions): Promise<string | undefined> {
+  async push(id: string, body: object, { causality, ...options }: PushOptions): Promise<string | undefined> {
     const { connection, collection } = this.#options;
     const made = this.get(id) ?? { first: 0, last: 0 };
     let passed: string | undefined;
@@ -183,7 +197,7 @@ export class Lane {
     };
     try {
       const path = `api/v1/replication/${encodeURIComponent(collection)}/push`;
-      const { token } = await connection.post(path, body, { ...options, ready, member: 'conflicts' });
+      const { token } = await connection.post(path, { ...body, causality }, { ...options, ready, member: 'conflicts' });
       this.#backlogs.newest = token ?? this.#backlogs.newest;
       this.#backlogs.taken += 1;
       return token;

@@ -1,0 +1,143 @@
+/** What an app shows of its synchronization. A connection adds up its collections, and these add up their parts. */
+import type { RequestError } from './request-error.ts';
+import { type Store, WritableStore } from './store.ts';
+
+export interface SyncStatus<Row = unknown> {
+  readonly isConnected: boolean;
+  /** How many writes of the present user the server does not have, stored ones too. */
+  readonly waiting: number;
+  /** Undefined once the rows have caught up with the server. */
+  readonly loading: { readonly loaded: number; readonly total?: number } | undefined;
+  /** Why it waits, if the network is not the reason. */
+  readonly error: RequestError | undefined;
+  /** Each stays until it is dismissed: across reloads, if its collection is stored. */
+  readonly refused: readonly RefusedWrite<Row>[];
+}
+
+export interface RefusedRow<Row> {
+  readonly _id: string;
+  /** Undefined if the write inserted the row. */
+  readonly before: Row | undefined;
+  /** Undefined if the write deleted the row. */
+  readonly after: Row | undefined;
+}
+
+export interface RefusedWrite<Row = unknown> {
+  readonly id: string;
+  /** The name of the collection on the server. */
+  readonly collection: string;
+  readonly rows: readonly RefusedRow<Row>[];
+  readonly error: RequestError;
+  readonly dismiss: () => Promise<void>;
+}
+
+export interface Variant {
+  readonly value: unknown;
+  /** As in ISO 8601. */
+  readonly writtenAt: string;
+  readonly replica: string;
+}
+
+/** Values that were written to one field by people who had not seen each other's. */
+export interface Conflict {
+  /** A keypath, such as `address.city`. */
+  readonly path: string;
+  readonly shown: Variant;
+  readonly retained: readonly Variant[];
+}
+
+/** What both adapters give an app for a collection. */
+export interface Synced<Row = unknown> {
+  readonly status: Store<SyncStatus<Row>>;
+  /** By `_id`, of the rows that have any. */
+  readonly conflicts: Store<ReadonlyMap<string, readonly Conflict[]>>;
+  /** Ends a conflict by writing a value, which may be the shown one. It is a write like any other, also offline. */
+  readonly settle: (id: string, path: string, value: unknown) => Promise<void>;
+}
+
+type Own<Row> = Omit<SyncStatus<Row>, 'isConnected'>;
+
+const quiet: Own<never> = { waiting: 0, loading: undefined, error: undefined, refused: [] };
+
+export class Status<Row = unknown> implements Store<SyncStatus<Row>> {
+  readonly #store = new WritableStore<SyncStatus<Row>>({ ...quiet, isConnected: false });
+  readonly #parts = new Set<Status<Row>>();
+  #whole: Status | undefined;
+  #own: Own<Row> = quiet;
+  #isConnected = false;
+
+  readonly get = this.#store.get;
+  readonly subscribe = this.#store.subscribe;
+
+  /** A status that counts in this one until it is closed. Whatever reports something takes a part of its own. */
+  part<PartRow extends Row = Row>(): Status<PartRow> {
+    const part = new Status<PartRow>();
+    this.add(part);
+    return part;
+  }
+
+  /** Lets a part count, also one that was closed. */
+  add(part: Status<Row>): void {
+    this.#parts.add(part);
+    part.#whole = this;
+    part.setConnected(this.#isConnected);
+    this.#update();
+  }
+
+  close(): void {
+    const whole = this.#whole;
+    this.#whole = undefined;
+    if (whole === undefined) return;
+    whole.#parts.delete(this);
+    whole.#update();
+  }
+
+  /** Members that are left out stay as they are. */
+  set(change: Partial<Own<Row>>): void {
+    this.#own = { ...this.#own, ...change };
+    this.#update();
+  }
+
+  /** Holds for all parts, too. */
+  setConnected(isConnected: boolean): void {
+    this.#isConnected = isConnected;
+    for (const part of this.#parts) part.setConnected(isConnected);
+    this.#update();
+  }
+
+  #update(): void {
+    const former = this.get();
+    const all = [this.#own, ...Array.from(this.#parts, (part) => part.get())];
+    const loading = together(all.flatMap((part) => part.loading ?? []));
+    const refused = all.flatMap((part) => part.refused);
+    const isAsFar = loading?.loaded === former.loading?.loaded && loading?.total === former.loading?.total;
+    const areSame = refused.length === former.refused.length && refused.every((one, at) => one === former.refused[at]);
+    const next: SyncStatus<Row> = {
+      isConnected: this.#isConnected,
+      waiting: all.reduce((sum, { waiting }) => sum + waiting, 0),
+      loading: isAsFar ? former.loading : loading,
+      error: all.find(({ error }) => error !== undefined)?.error,
+      refused: areSame ? former.refused : refused,
+    };
+    if (Object.entries(next).every(([name, value]) => value === Reflect.get(former, name))) return;
+    this.#store.set(next);
+    if (this.#whole !== undefined) this.#whole.#update();
+  }
+}
+
+/** The total is known if that of each load is. */
+function together(loads: readonly NonNullable<SyncStatus['loading']>[]): SyncStatus['loading'] {
+  if (loads.length === 0) return undefined;
+  const loaded = loads.reduce((sum, load) => sum + load.loaded, 0);
+  const total = loads.reduce((sum, load) => sum + (load.total ?? Number.NaN), 0);
+  return Number.isNaN(total) ? { loaded } : { loaded, total };
+}
+
+const statuses = new WeakMap<object, Status>();
+
+/** The side of `connection.status` that adapters write to. */
+export function statusOf(connection: object): Status {
+  const status = statuses.get(connection) ?? new Status();
+  statuses.set(connection, status);
+  return status;
+}
