@@ -362,6 +362,8 @@ export const limits = {
   statusMilliseconds: 1_000,
   /** How long a request waits for its token. */
   tokenWaitMilliseconds: 5_000,
+  /** `causality.client`, the name of a writer: room for a UUID and a prefix. Only its hash is stored. */
+  clientNameCharacters: 128,
   /** A read view that is open longer is ended with an error, as it keeps former states in memory. */
   viewMilliseconds: 60_000,
   /** The newest entries, kept in memory to append again if the log is rolled back: a few minutes of a busy site. */

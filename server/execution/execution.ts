@@ -10,6 +10,7 @@ import type { MaybePromise } from '../../replica/environment/turns.ts';
 import { Source } from '../../resolvers/streams.ts';
 import type { AuditLog } from '../operation/audit-log.ts';
 import { tokensOf } from '../operation/causality.ts';
+import { earlierIn } from '../operation/earlier.ts';
 import { withExactVariables } from '../operation/exact-variables.ts';
 import { publicError, requestError } from '../operation/graphql-errors.ts';
 import { type Operation, Operations } from '../operation/operation-cache.ts';
@@ -172,6 +173,7 @@ export class Execution {
       throw requestError('a mutation must be sent by POST, not by GET', 'METHOD_NOT_ALLOWED');
     }
     if (isMutation) this.#options.checkWritable?.();
+    if (isMutation) earlierIn(request.extensions?.causality, 'extensions.causality');
     this.#options.spending?.admit(operation, request);
     const work = () => (isMutation ? this.#mutations.run(operation, request) : this.#query(operation, request));
     const tokens = operation.isIntrospection ? [] : tokensOf(request);

@@ -26,19 +26,24 @@ interface Difference {
 
 type State = PushedRow['newDocumentState'];
 
+/** @param settled paths that are written as a whole, changed or not */
 export function commandsFor(
   collection: string,
   { assumedMasterState: before, newDocumentState: after }: PushedRow,
   kinds: Kinds,
+  settled: readonly Path[] = [],
 ): readonly Command[] {
   const id = after._id;
   const wasThere = before != null && before._deleted !== true;
   if (after._deleted === true) return wasThere ? [{ method: 'remove', collection, id }] : [];
   // The rule of creation must see the members of a new document's sets.
   const known = wasThere ? kinds : { ...kinds, isSet: () => false };
-  const { changed, operations } = difference(wasThere ? fieldsOf(before) : {}, fieldsOf(after), [], known);
+  const whole = wasThere ? settled : [];
+  const [was, is] = [wasThere ? fieldsOf(before) : {}, fieldsOf(after)];
+  const { changed, operations } = difference(whole.reduce(without, was), whole.reduce(without, is), [], known);
+  const settling = whole.map((path) => writeOf(path, valueAt(is, path)));
   const upsert: Command = { method: 'upsert', collection, id, value: changed };
-  const update: Command = { method: 'update', collection, id, value: [...operations] };
+  const update: Command = { method: 'update', collection, id, value: [...operations, ...settling] };
   if (!wasThere) return operations.length > 0 ? [upsert, update] : [upsert];
   // The update fails if the document was removed meanwhile: an upsert would bring back a part of it.
   return Object.keys(changed).length > 0 ? [update, upsert] : [update];
@@ -56,6 +61,21 @@ const isMap = (value: unknown): value is Fields =>
   !Array.isArray(value) &&
   !isNumber(value) &&
   !/^\$/.test(Object.keys(value)[0] ?? '');
+
+const valueAt = (fields: Fields, path: Path): unknown =>
+  path.reduce<unknown>((map, key) => (isMap(map) && Object.hasOwn(map, key) ? map[key] : undefined), fields);
+
+function without(fields: Fields, [key, ...below]: Path): Fields {
+  if (key === undefined || !Object.hasOwn(fields, key)) return fields;
+  const { [key]: value, ...others } = fields;
+  if (below.length === 0) return others;
+  return isMap(value) ? { ...fields, [key]: without(value, below) } : fields;
+}
+
+const writeOf = (path: Path, value: unknown): Operation =>
+  value === undefined
+    ? { method: 'remove', path: formatKeypath(path) }
+    : { method: 'set', path: formatKeypath(path), value };
 
 function difference(before: Fields, after: Fields, path: Path, kinds: Kinds): Difference {
   const changed: Record<string, unknown> = {};

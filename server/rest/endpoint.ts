@@ -11,7 +11,7 @@ export interface PostEndpoint {
   /** @param collection the one that the path names, if it names one @throws {BadUserInputError} */
   operationFor(body: unknown, collection: string): GraphQLOperation;
   /** @param data of an operation without errors */
-  answerFor(data: unknown): object;
+  answerFor(data: unknown, operation: GraphQLOperation): object;
   /** Whether a repeated request is answered even if its results are not known any more. */
   readonly isDoneOnceReplayed?: boolean;
 }

@@ -7,7 +7,7 @@ import { keepDigits } from '../../replica/values/json-text.ts';
 import { checkOpenTo } from '../../resolvers/open-collections.ts';
 import type { Endpoints, GetEndpoint, PostEndpoint } from './endpoint.ts';
 import { fieldsAnswer } from './fields.ts';
-import { errorOfCommand, findQuery, mutationOf } from './operations.ts';
+import { errorOfCommand, extensionsOf, findQuery, mutationOf } from './operations.ts';
 import { pull, push, streamOf } from './replication.ts';
 import { checked, findSchema, foundSchema, writeSchema, writtenSchema } from './requests.ts';
 import { rxdbSchema } from './rxdb-schema.ts';
@@ -28,7 +28,10 @@ const write: PostEndpoint = {
   summary: 'Carries out commands in one transaction: all of them count, or none.',
   request: writeSchema,
   answer: writtenSchema,
-  operationFor: (body) => ({ ...mutationOf(checked(writeSchema, body).commands), errorFor: errorOfCommand }),
+  operationFor(body) {
+    const { commands, causality } = checked(writeSchema, body);
+    return { extensions: extensionsOf(causality), errorFor: errorOfCommand, ...mutationOf(commands) };
+  },
   answerFor: (data) => ({ ids: Object.values(Object(data)).map((field) => writtenField.parse(field)) }),
 };
 

@@ -1,12 +1,14 @@
 /** Translates requests without GraphQL into operations of the GraphQL schema, and the errors of these back. */
 import type { GraphQLError } from 'graphql';
 import { BadUserInputError } from '../../common/errors.ts';
+import { earlierIn } from '../operation/earlier.ts';
 import { clientError } from '../operation/graphql-errors.ts';
 import type { Command } from './requests.ts';
 
 export interface GraphQLOperation {
   readonly query: string;
   readonly variables: Readonly<Record<string, unknown>>;
+  readonly extensions?: Readonly<Record<string, unknown>> | undefined;
   /** Names the members of the request in an error of the operation. */
   readonly errorFor?: (error: GraphQLError) => GraphQLError;
 }
@@ -40,6 +42,10 @@ export function mutationOf(commands: readonly Command[]): GraphQLOperation {
   });
   return { query: `mutation(${declared.join()}){${fields.join(' ')}}`, variables };
 }
+
+/** Checks the member `causality` of a body, so that errors name it as it was sent. @throws {BadUserInputError} */
+export const extensionsOf = (causality: object | undefined): GraphQLOperation['extensions'] =>
+  earlierIn(causality, 'causality') && { causality };
 
 function fieldOf(command: Command, index: number): MutationField {
   const collection = ['String!', command.collection] as const;

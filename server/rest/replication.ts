@@ -10,14 +10,17 @@ import { formatKeypath, parseKeypath } from '../../replica/values/keypath.ts';
 import { clientError } from '../operation/graphql-errors.ts';
 import { commandsFor, type Kinds } from './difference.ts';
 import type { PostEndpoint } from './endpoint.ts';
-import { commandOf, type GraphQLOperation, mutationOf } from './operations.ts';
+import { commandOf, extensionsOf, type GraphQLOperation, mutationOf } from './operations.ts';
 import { checked, filterSchema, pulledSchema, pullSchema, pushedSchema, pushSchema } from './requests.ts';
 
-const pullQuery = `query($collection:String!,$where:Filter,$after:CausalToken,$first:Int){
+const pullQuery = (selection: string) => `query($collection:String!,$where:Filter,$after:CausalToken,$first:Int){
   changes(collection:$collection,where:$where,after:$after,first:$first){
-    initial documents{value} removed{_id} token hasMore
+    initial documents{${selection}} removed{_id} token hasMore
   }
 }`;
+const variant = '{type value replica writtenAt}';
+const ofValues = pullQuery('value');
+const withConflicts = pullQuery(`value conflicts{path shown${variant} retained${variant}}`);
 
 const streamQuery =
   'subscription($collection:String!,$where:Filter){documents(collection:$collection,where:$where){token}}';
@@ -25,7 +28,7 @@ const streamQuery =
 const changes = z.object({
   changes: z.object({
     initial: z.boolean(),
-    documents: z.array(z.object({ value: z.looseObject({}) })),
+    documents: z.array(z.object({ value: z.looseObject({}), conflicts: z.array(z.looseObject({})).optional() })),
     removed: z.array(z.object({ _id: z.string() })),
     token: z.string(),
     hasMore: z.boolean(),
@@ -37,16 +40,20 @@ export const pull: PostEndpoint = {
   request: pullSchema,
   answer: pulledSchema,
   operationFor(body, collection) {
-    const { checkpoint, where, limit } = checked(pullSchema, body);
-    return { query: pullQuery, variables: { collection, where, after: checkpoint?.token, first: limit } };
+    const { checkpoint, where, limit, conflicts } = checked(pullSchema, body);
+    const query = conflicts === true ? withConflicts : ofValues;
+    return { query, variables: { collection, where, after: checkpoint?.token, first: limit } };
   },
-  answerFor(data) {
+  answerFor(data, { query }) {
     const { initial, documents, removed, token, hasMore } = changes.parse(data).changes;
     const states = [
       ...documents.map(({ value }) => ({ ...value, _deleted: false })),
       ...removed.map(({ _id }) => ({ _id, _deleted: true })),
     ];
-    return { documents: states, checkpoint: { token }, initial, hasMore };
+    const page = { documents: states, checkpoint: { token }, initial, hasMore };
+    if (query !== withConflicts) return page;
+    const listed = documents.flatMap(({ value: { _id }, conflicts = [] }) => conflicts.map((one) => ({ _id, ...one })));
+    return { conflicts: listed, ...page };
   },
 };
 
@@ -59,7 +66,7 @@ export const push = (definitions: Definitions): PostEndpoint => ({
   request: pushSchema,
   answer: pushedSchema,
   operationFor(body, collection) {
-    const { rows, counters = [] } = checked(pushSchema, body);
+    const { rows, counters = [], causality } = checked(pushSchema, body);
     const named = new Set(counters.map((path, index) => formatKeypath(parseKeypath(path, `counters.${index}`))));
     const root = rootOf(definitions.get(collection));
     const kinds: Kinds = {
@@ -67,10 +74,14 @@ export const push = (definitions: Definitions): PostEndpoint => ({
         definitions.isCounter(collection, path) || (named.size > 0 && named.has(formatKeypath(path))),
       isSet: (path) => fieldBelow(root, path)?.kind === 'setOf',
     };
-    const commands = rows.map((row) => commandsFor(collection, row, kinds));
+    const commands = rows.map((row, index) => {
+      const settled = row.settles?.map((path, at) => parseKeypath(path, `rows.${index}.settles.${at}`));
+      return commandsFor(collection, row, kinds, settled);
+    });
     const rowOf = commands.flatMap((ofRow, index) => ofRow.map(() => index));
     return {
       ...mutationOf(commands.flat()),
+      extensions: extensionsOf(causality),
       errorFor(error) {
         const command = commandOf(error);
         const { extensions } = error;

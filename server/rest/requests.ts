@@ -65,8 +65,21 @@ const commandSchema = z
   .register(components, { id: 'Command' });
 export type Command = z.infer<typeof commandSchema>;
 
+/** `earlierIn` checks the members, as it does for GraphQL. */
+const member = (type: string, description: string) => z.unknown().optional().meta({ type, description });
+
+const causalitySchema = z
+  .strictObject({
+    basedOn: member('string', 'The token of what the user had seen. Values that it does not show are kept.'),
+    writtenAt: member('number', 'When the user made the write, in milliseconds since 1970. The later value is shown.'),
+    client: member('string', 'A name of the device or outbox. A write replaces what the same client wrote before.'),
+  })
+  .meta({ description: 'Says that the write was made earlier. docs/guide/offline-writes.md' })
+  .register(components, { id: 'Causality' });
+const causality = causalitySchema.optional();
+
 export const writeSchema = z
-  .strictObject({ commands: z.array(commandSchema).min(1).max(limits.commands) })
+  .strictObject({ commands: z.array(commandSchema).min(1).max(limits.commands), causality })
   .register(components, { id: 'WriteRequest' });
 const replayed = z
   .strictObject({ idempotency: z.strictObject({ replayed: z.literal(true) }) })
@@ -146,8 +159,24 @@ export const pullSchema = z
     checkpoint: checkpointSchema.nullable().optional(),
     where: filterSchema.optional(),
     limit: z.int().min(1).max(limits.pageSize).optional(),
+    conflicts: z.boolean().optional().meta({ description: 'Whether the answer lists the conflicts of its documents.' }),
   })
   .register(components, { id: 'PullRequest' });
+
+const variantSchema = z
+  .strictObject({
+    type: z.enum(['REGISTER', 'MAP', 'COUNTER']),
+    value: json,
+    replica: z.string(),
+    writtenAt: z.string().meta({ format: 'date-time' }),
+  })
+  .meta({ description: 'One of the values of a field that was written concurrently.' })
+  .register(components, { id: 'Variant' });
+const conflictSchema = z
+  .strictObject({ _id: id, path: keypath, shown: variantSchema, retained: z.array(variantSchema) })
+  .meta({ description: 'A field that was written concurrently.' })
+  .register(components, { id: 'Conflict' });
+
 export const pulledSchema = z
   .strictObject({
     documents: z.array(stateSchema),
@@ -156,11 +185,18 @@ export const pulledSchema = z
       description: 'If true, the copy begins anew: documents that are on no page until `hasMore` is false are gone.',
     }),
     hasMore: z.boolean(),
+    conflicts: z.array(conflictSchema).optional().meta({ description: 'All those of `documents`, if asked for.' }),
   })
   .register(components, { id: 'PullAnswer' });
 
 const rowSchema = z
-  .strictObject({ assumedMasterState: stateSchema.nullable().optional(), newDocumentState: stateSchema })
+  .strictObject({
+    assumedMasterState: stateSchema.nullable().optional(),
+    newDocumentState: stateSchema,
+    settles: z.array(keypath).optional().meta({
+      description: 'Fields that are written even if they are unchanged, or removed if the new state lacks them.',
+    }),
+  })
   .meta({ description: 'Two states of a document. Only what differs between them is written.' })
   .register(components, { id: 'PushedRow' });
 export type PushedRow = z.infer<typeof rowSchema>;
@@ -172,6 +208,7 @@ export const pushSchema = z
       .min(1)
       .max(limits.commands / 2),
     counters: z.array(keypath).optional().meta({ description: 'Counters that no definition names.' }),
+    causality,
   })
   .register(components, { id: 'PushRequest' });
 export const pushedSchema = z

@@ -84,7 +84,7 @@ async function answerPost(
   const isDone = endpoint.isDoneOnceReplayed === true && idempotency !== undefined;
   const errors = isDone ? undefined : result.errors?.map((error) => operation?.errorFor?.(error) ?? error);
   const json = {
-    ...(errors === undefined ? endpoint.answerFor(result.data) : { errors }),
+    ...(errors === undefined && operation !== undefined ? endpoint.answerFor(result.data, operation) : { errors }),
     ...(idempotency && { extensions: { idempotency } }),
   };
   const status = errors === undefined ? 200 : Math.max(...errors.map(statusOf));

@@ -1,0 +1,45 @@
+/** What a mutation says about when it was made, and by which client. docs/guide/offline-writes.md */
+import { BadUserInputError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
+import { decodeToken, type Token } from '../../replica/token.ts';
+
+export interface EarlierRequest {
+  readonly basedOn: Token | undefined;
+  /** Milliseconds since 1970. */
+  readonly writtenAt: number | undefined;
+  readonly client: string | undefined;
+}
+
+/** March 1973 in milliseconds. As seconds it is the year 5138, so it tells the two units apart. */
+const leastMilliseconds = 1e11;
+
+/**
+ * Undefined for an ordinary write.
+ * @param argument the name of `causality` in errors
+ * @throws {BadUserInputError}
+ */
+export function earlierIn(causality: unknown, argument: string): EarlierRequest | undefined {
+  if (typeof causality !== 'object' || causality === null) return undefined;
+  const given: Readonly<Record<string, unknown>> = { ...causality };
+  const basedOn = given.basedOn == null ? undefined : checkedBase(given.basedOn, `${argument}.basedOn`);
+  const writtenAt = given.writtenAt == null ? undefined : checkedTime(given.writtenAt, `${argument}.writtenAt`);
+  const client = given.client == null ? undefined : checkedClient(given.client, `${argument}.client`);
+  return basedOn === undefined && writtenAt === undefined ? undefined : { basedOn, writtenAt, client };
+}
+
+function checkedBase(token: unknown, argument: string): Token {
+  if (typeof token === 'string') return decodeToken(token, argument);
+  throw new BadUserInputError(argument, 'must be a string: the token of the response or event that the user had seen');
+}
+
+function checkedTime(time: unknown, argument: string): number {
+  const expected = 'must be a number of milliseconds since 1970, as Date.now() gives';
+  if (typeof time !== 'number' || !Number.isFinite(time)) throw new BadUserInputError(argument, expected);
+  if (time >= leastMilliseconds) return Math.floor(time);
+  throw new BadUserInputError(argument, `${expected}: ${time} is before 1973. If it is seconds, multiply it by 1000`);
+}
+
+function checkedClient(client: unknown, argument: string): string {
+  if (typeof client === 'string' && client !== '' && client.length <= limits.clientNameCharacters) return client;
+  throw new BadUserInputError(argument, `must be a string of 1 to ${limits.clientNameCharacters} characters`);
+}
