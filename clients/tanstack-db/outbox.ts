@@ -15,7 +15,7 @@ import { pause } from '../connection/pause.ts';
 import { isDenial, isFaultOfRows, isUndecided, OvertakingError, RequestError } from '../connection/request-error.ts';
 import type { User } from '../connection/users.ts';
 import type { Reports } from './reports.ts';
-import type { StoredCopy, StoredWrite } from './stored-copy.ts';
+import type { StoredWrite, StoredWrites } from './stored-writes.ts';
 import { type ChangedRow, type Identified, joined, sendableRow, type Write } from './write.ts';
 
 export interface OutboxOptions<Row extends Identified> {
@@ -24,7 +24,7 @@ export interface OutboxOptions<Row extends Identified> {
   readonly counters: readonly string[] | undefined;
   /** The name of the copy; undefined if nothing is stored. */
   readonly place: string | undefined;
-  readonly copy: Promise<StoredCopy<Row> | undefined>;
+  readonly copy: Promise<StoredWrites<Row> | undefined>;
   readonly reports: Reports<Row>;
   steppedAside(): void;
 }
@@ -102,7 +102,7 @@ export class Outbox<Row extends Identified> {
   add(rows: readonly ChangedRow<Row>[], time: number, user: User | undefined): Unsent<Row> {
     const write = { key: newKey(), rows: this.#sendable(rows), user: user ?? null, made: { first: time, last: time } };
     // If the disk is full, the write is sent all the same.
-    const stored = this.#options.copy.then((copy) => copy?.addWrite(write)).catch(() => undefined);
+    const stored = this.#options.copy.then((copy) => copy?.add(write)).catch(() => undefined);
     return this.#enqueue(write, stored, user);
   }
 
@@ -124,8 +124,8 @@ export class Outbox<Row extends Identified> {
    */
   async resume(user: User | undefined, isSignedIn: boolean): Promise<readonly Unsent<Row>[]> {
     const copy = await this.#options.copy;
-    if (user !== undefined && isSignedIn) await copy?.adoptWrites(user).catch(() => undefined);
-    for (const write of (await copy?.writes()) ?? []) {
+    if (user !== undefined && isSignedIn) await copy?.adopt(user).catch(() => undefined);
+    for (const write of (await copy?.all()) ?? []) {
       const isOwn = (write.user ?? (isSignedIn ? user : undefined)) === user;
       if (isOwn && !this.#known.has(write.key)) this.#enqueue(write, Promise.resolve(write), user);
     }
@@ -224,7 +224,7 @@ export class Outbox<Row extends Identified> {
     const place = entry.stored ?? contained[0];
     if (place === undefined) return;
     entry.stored = { ...entry.write, id: place.id, user: queue.user ?? null };
-    await (await this.#options.copy)?.replaceWrites(contained, entry.stored).catch(() => undefined);
+    await (await this.#options.copy)?.replace(contained, entry.stored).catch(() => undefined);
   }
 
   /** @returns the causality token of the write @throws {RequestError} */
@@ -232,10 +232,10 @@ export class Outbox<Row extends Identified> {
     const { write, stored } = entry;
     const { connection, copy, reports } = this.#options;
     // Once the server has it, a tab that opens now must not count it again. If it stays, its key guards it.
-    const remove = async () => stored && (await copy)?.removeWrite(stored).catch(() => undefined);
+    const remove = async () => stored && (await copy)?.remove(stored).catch(() => undefined);
     if (entry.hasSteppedAside && stored !== undefined) {
       // Another tab may have sent it, or taken it along.
-      if ((await (await copy)?.writes())?.every(({ id }) => id !== stored.id)) return undefined;
+      if ((await (await copy)?.all())?.every(({ id }) => id !== stored.id)) return undefined;
     }
     for (;;) {
       const signal = stored && (await this.#running);

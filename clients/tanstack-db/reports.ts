@@ -1,15 +1,9 @@
 /** What a collection tells its app: why it waits, and which writes were refused. */
 import type { Waiting } from '../connection/endpoint.ts';
 import { isServerFault, type RequestError } from '../connection/request-error.ts';
+import { type RefusedRow, Status } from '../connection/status.ts';
+import { guarded } from '../connection/store.ts';
 import type { ChangedRow, Identified } from './write.ts';
-
-export interface RefusedRow<Row> {
-  readonly _id: string;
-  /** Undefined if the write inserted the row. */
-  readonly before: Row | undefined;
-  /** Undefined if the write deleted the row. */
-  readonly after: Row | undefined;
-}
 
 export interface Listeners<Row> {
   /**
@@ -22,6 +16,8 @@ export interface Listeners<Row> {
 }
 
 export class Reports<Row extends Identified> {
+  /** That of the collection. It counts in the connection's while the collection runs. */
+  readonly status = new Status<Row>();
   readonly #collection: string;
   readonly #listeners: Listeners<Row>;
 
@@ -50,14 +46,5 @@ export class Reports<Row extends Identified> {
     }));
     if (this.#listeners.onRefused) guarded(() => this.#listeners.onRefused?.(rows, error));
     else console.error(`a write to ${this.#collection} was refused:`, error, rows);
-  }
-}
-
-/** A listener that throws must not stop the writes. */
-function guarded(call: () => void): void {
-  try {
-    call();
-  } catch (error) {
-    console.error(error);
   }
 }

@@ -3,14 +3,11 @@
  * that the server has not answered. The tabs of an app share it. One of them stores the rows, which are those of one
  * user. Each write names its own user.
  */
+import { resultOf } from '../connection/indexed-db.ts';
 import type { User } from '../connection/users.ts';
 import type { Tokens } from './changes.ts';
-import type { Identified, Write } from './write.ts';
-
-/** A write in the order in which it was made. */
-export interface StoredWrite<Row> extends Write<Row> {
-  readonly id: number;
-}
+import { StoredWrites } from './stored-writes.ts';
+import type { Identified } from './write.ts';
 
 interface State<Row> {
   /** The newest token before the change; undefined if there was none. */
@@ -30,12 +27,14 @@ export interface Owner {
 
 export class StoredCopy<Row extends Identified> {
   readonly #database: IDBDatabase;
+  readonly writes: StoredWrites<Row>;
   /** Settles once this tab is the one that stores the rows. */
   readonly isKeeper: Promise<void>;
   #keeps = false;
 
   private constructor(database: IDBDatabase) {
     this.#database = database;
+    this.writes = new StoredWrites(database);
     const keep = () => {
       this.#keeps = true;
     };
@@ -107,46 +106,4 @@ export class StoredCopy<Row extends Identified> {
     }
     await resultOf(state.put(tokens, 'tokens'));
   }
-
-  writes(): Promise<StoredWrite<Row>[]> {
-    return resultOf(this.#database.transaction('writes').objectStore('writes').getAll());
-  }
-
-  async addWrite(write: Write<Row>): Promise<StoredWrite<Row>> {
-    const transaction = this.#database.transaction('writes', 'readwrite');
-    const added = resultOf(transaction.objectStore('writes').add(write));
-    // Otherwise the browser waits for the page, and drops the write if the page is left first.
-    transaction.commit();
-    const committed = new Promise((resolve, reject) => {
-      transaction.oncomplete = resolve;
-      transaction.onabort = () => reject(transaction.error);
-    });
-    const [id] = await Promise.all([added, committed]);
-    return { ...write, id: Number(id) };
-  }
-
-  /** Stores a write in the place of those that it contains. */
-  async replaceWrites(contained: readonly StoredWrite<Row>[], write: StoredWrite<Row>): Promise<void> {
-    const writes = this.#database.transaction('writes', 'readwrite').objectStore('writes');
-    for (const { id } of contained) writes.delete(id);
-    await resultOf(writes.put(write));
-  }
-
-  /** Gives the writes that have no user to this one. */
-  async adoptWrites(user: User): Promise<void> {
-    const writes = this.#database.transaction('writes', 'readwrite').objectStore('writes');
-    const ownerless = (await resultOf<StoredWrite<Row>[]>(writes.getAll())).filter((write) => write.user == null);
-    await Promise.all(ownerless.map((write) => resultOf(writes.put({ ...write, user }))));
-  }
-
-  async removeWrite({ id }: StoredWrite<Row>): Promise<void> {
-    await resultOf(this.#database.transaction('writes', 'readwrite').objectStore('writes').delete(id));
-  }
-}
-
-function resultOf<Result>(request: IDBRequest<Result>): Promise<Result> {
-  return new Promise((resolve, reject) => {
-    request.onsuccess = () => resolve(request.result);
-    request.onerror = () => reject(request.error);
-  });
 }

@@ -15,7 +15,8 @@ import type { Identified } from './write.ts';
 export { Connection, type ConnectionOptions } from '../connection/connection.ts';
 export { RequestError } from '../connection/request-error.ts';
 export { membersOf, type StoredSet, withMembers, withoutMembers } from '../connection/sets.ts';
-export type { RefusedRow } from './reports.ts';
+export type { Conflict, RefusedRow, RefusedWrite, Synced, SyncStatus, Variant } from '../connection/status.ts';
+export type { Store } from '../connection/store.ts';
 export type { Filter } from './selection.ts';
 
 export interface TidelineCollection<Row = Identified> extends Listeners<Row> {
@@ -53,7 +54,7 @@ export function tidelineCollectionOptions<Row extends Identified>(
       collection,
       counters,
       place,
-      copy: copies.first,
+      copy: copies.first.then((copy) => copy?.writes),
       reports,
       steppedAside: () => sessions.letThrough(),
     }),
