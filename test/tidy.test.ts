@@ -161,6 +161,7 @@ describe('files', () => {
     const exempt = [
       'test/tidy.test.ts',
       'test/definitions/rule-types.test.ts',
+      'test/definitions/row-types.test.ts',
       'test/definitions/extension-types.test.ts',
     ];
     const faults = code
