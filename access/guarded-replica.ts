@@ -36,6 +36,10 @@ export class GuardedReplica {
     return this.#replica.status;
   }
 
+  get idempotencyStamp(): number {
+    return this.#replica.idempotencyStamp;
+  }
+
   /** @see Replica.watchStatus */
   watchStatus(changed: () => void): Disposable {
     return this.#replica.watchStatus(changed);

@@ -283,6 +283,16 @@ export class IdempotencyMismatchError extends TidelineError {
   }
 }
 
+/** An earlier attempt may have counted, under a key that the site has forgotten. */
+export class IdempotencyExpiredError extends TidelineError {
+  readonly code = 'IDEMPOTENCY_EXPIRED';
+  constructor() {
+    super(
+      'this write may have been saved by an earlier attempt, too long ago to tell: nothing was written now; look at the data, and write it again if it is missing',
+    );
+  }
+}
+
 /** The results of a repeated request are not known. */
 export class ResultNotKeptError extends TidelineError {
   readonly code = 'RESULT_NOT_KEPT';
@@ -392,6 +402,7 @@ export const statusByCode: Readonly<Record<string, number>> = {
   TOKEN_UNREACHABLE: 409,
   PRECONDITION_FAILED: 412,
   PAYLOAD_TOO_LARGE: 413,
+  IDEMPOTENCY_EXPIRED: 422,
   IDEMPOTENCY_MISMATCH: 422,
   RATE_LIMITED: 429,
   STORE_UNAVAILABLE: 503,

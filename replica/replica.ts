@@ -89,6 +89,8 @@ export interface IdempotencyKey {
   readonly otherKey?: string;
   /** 8 hex digits: a hash of the request. */
   readonly fingerprint: string;
+  /** W30. An `idempotencyStamp` from before the first attempt, which may have arrived. */
+  readonly since?: number | undefined;
 }
 
 export interface Committed {
@@ -129,6 +131,8 @@ export interface Replica {
 
   /** The token of the present durable version. @throws {StoreUnavailableError} before it is ready */
   readonly token: string;
+  /** W30. Names this moment for `IdempotencyKey.since`. @throws {StoreUnavailableError} before it is ready */
+  readonly idempotencyStamp: number;
   /** Opens a read view of the present durable version. @throws {StoreUnavailableError} before it is ready */
   read(): View;
   /** @throws {StoreUnavailableError} before it is ready */
@@ -137,6 +141,7 @@ export interface Replica {
    * Begins a transaction that counts once. If one with this key counts already, returns its results instead. If one
    * runs here, waits for it.
    * @throws {IdempotencyMismatchError} the key belongs to another request
+   * @throws {IdempotencyExpiredError} the key is unknown, and keys were forgotten since its stamp
    * @throws {OutcomeUnknownError} one may have counted @throws {StoreUnavailableError}
    */
   beginOnce(key: IdempotencyKey): Promise<Transaction | Committed>;

@@ -8,6 +8,9 @@ import { transactionOf } from './writes.ts';
 
 export const viewer = (_: unknown, __: unknown, { principal }: Context): Principal => principal;
 
+export const idempotencyStamp = (_: unknown, __: unknown, { replica }: Context): string =>
+  String(replica.idempotencyStamp);
+
 /** @throws {ForbiddenError} @throws {BadUserInputError} */
 export function endSessions(_: unknown, args: { readonly subject: string }, context: Context): boolean {
   if (!context.principal.isAdmin) {

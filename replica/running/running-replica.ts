@@ -165,6 +165,10 @@ class RunningReplica implements Replica {
     return this.#check().state.token;
   }
 
+  get idempotencyStamp(): number {
+    return this.#check().state.prefix.idempotencyKeys.stampAt(this.#options.timers.now());
+  }
+
   read(): View {
     const { state } = this.#check();
     return state.durableViews.open(state.token);

@@ -3,6 +3,7 @@
  * answered with its results. docs/internals/protocol.md, P89.
  */
 import {
+  IdempotencyExpiredError,
   IdempotencyMismatchError,
   OutcomeUnknownError,
   ReplicaBehindError,
@@ -57,6 +58,7 @@ export class IdempotentRequests implements StateWatcher {
    * @returns the transaction that counts for the key; if this replica knows none, a claim, which the
    *   caller must release
    * @throws {IdempotencyMismatchError} @throws {StoreUnavailableError} @throws {OutcomeUnknownError}
+   * @throws {IdempotencyExpiredError} W30: an earlier attempt may have counted, under a key that is forgotten
    */
   async claim(asked: IdempotencyKey): Promise<KeyedTransaction | Claim> {
     for (;;) {
@@ -69,6 +71,8 @@ export class IdempotentRequests implements StateWatcher {
     }
     if (!this.hasKeys)
       throw new StoreUnavailableError('no Idempotency-Key is accepted until all replicas of the site run this version');
+    if (asked.since !== undefined && !this.#options.state.prefix.idempotencyKeys.reachBackTo(asked.since))
+      throw new IdempotencyExpiredError();
     return this.#begin(asked);
   }
 

@@ -14,6 +14,11 @@ export function addViewer(builder: Builder): void {
         nullable: true,
         description: 'When the token that was shown expires.',
       }),
+      idempotencyStamp: t.string({
+        description:
+          'Ask for it before the first attempt of a write, and send it as `Idempotency-Since` with each: the write is then refused, and not applied twice, if its key has expired.',
+        resolve: viewer.idempotencyStamp,
+      }),
     }),
   });
 

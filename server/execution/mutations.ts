@@ -3,7 +3,7 @@ import { authorOf } from '../../access/author.ts';
 import { GuardedReader } from '../../access/guarded-reader.ts';
 import { replayedTransaction } from '../../access/replayed-transaction.ts';
 import { tokenFor } from '../../access/token-tags.ts';
-import { IdempotencyMismatchError } from '../../common/errors.ts';
+import { IdempotencyExpiredError, IdempotencyMismatchError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
 import type { Committed, IdempotencyKey, Replay } from '../../replica/replica.ts';
 import type { Transaction } from '../../replica/transaction.ts';
@@ -137,10 +137,10 @@ export class Mutations {
 
   /**
    * The result of a failed mutation.
-   * @throws {IdempotencyMismatchError} it has a status of its own, as nothing was run
+   * @throws {IdempotencyMismatchError} @throws {IdempotencyExpiredError} they have a status of their own, as nothing was run
    */
   #undone(error: unknown): Result {
-    if (error instanceof IdempotencyMismatchError) throw error;
+    if (error instanceof IdempotencyMismatchError || error instanceof IdempotencyExpiredError) throw error;
     return { ...this.#runner.failed([error]), data: null };
   }
 }

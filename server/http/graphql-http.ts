@@ -303,7 +303,7 @@ export function requestOf(
   { principal, address, client }: Sender,
   place = 0,
 ): OperationRequest {
-  const { 'causality-token': token, 'idempotency-key': key } = req.headers;
+  const { 'causality-token': token, 'idempotency-key': key, 'idempotency-since': since } = req.headers;
   return {
     principal,
     query,
@@ -315,6 +315,7 @@ export function requestOf(
     client,
     token: typeof token === 'string' ? token : undefined,
     idempotencyKey: key === undefined ? undefined : { text: String(key), place },
+    idempotencySince: since === undefined ? undefined : String(since),
     mayWrite: req.method === 'POST',
   };
 }

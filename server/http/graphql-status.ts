@@ -7,6 +7,7 @@ import { clientError } from '../operation/graphql-errors.ts';
 const refusals: ReadonlySet<string> = new Set([
   'BAD_REQUEST',
   'FORBIDDEN',
+  'IDEMPOTENCY_EXPIRED',
   'IDEMPOTENCY_MISMATCH',
   'METHOD_NOT_ALLOWED',
   'NOT_ACCEPTABLE',

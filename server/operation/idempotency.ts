@@ -15,7 +15,10 @@ export function idempotencyKeyOf(request: OperationRequest): IdempotencyKey | un
   const { extensions, idempotencyKey: inHeader, principal, query, operationName, variables } = request;
   const inBody = extensions?.idempotencyKey ?? undefined;
   const text = inBody ?? inHeader?.text;
-  if (text === undefined) return undefined;
+  const since = stampOf(request);
+  if (text === undefined && since === undefined) return undefined;
+  if (text === undefined)
+    throw new BadUserInputError('Idempotency-Key', 'is missing: a stamp protects no write without it');
   if (typeof text !== 'string' || !allowed.test(unquoted(text) ?? text)) {
     const argument = inBody === undefined ? 'Idempotency-Key' : 'extensions.idempotencyKey';
     throw new BadUserInputError(argument, 'must have 1 to 128 printable ASCII characters');
@@ -28,7 +31,18 @@ export function idempotencyKeyOf(request: OperationRequest): IdempotencyKey | un
     key: keyOf(text),
     otherKey: keyOf(unquoted(text) ?? JSON.stringify(text)),
     fingerprint: hashOf([query, operationName ?? null, variables ?? {}]).slice(0, fingerprintDigits),
+    since,
   };
+}
+
+/** W30. @throws {BadUserInputError} */
+function stampOf({ extensions, idempotencySince: inHeader }: OperationRequest): number | undefined {
+  const inBody = extensions?.idempotencySince ?? undefined;
+  const text = inBody ?? inHeader;
+  if (text === undefined) return undefined;
+  if (typeof text === 'string' && /^\d{1,15}$/.test(text)) return Number(text);
+  const argument = inBody === undefined ? 'Idempotency-Since' : 'extensions.idempotencySince';
+  throw new BadUserInputError(argument, 'is not a stamp: pass the string in `viewer { idempotencyStamp }`');
 }
 
 /**

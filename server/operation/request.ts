@@ -18,6 +18,8 @@ export interface OperationRequest {
   readonly token?: string | undefined;
   /** The `Idempotency-Key` header. @see idempotencyKeyOf */
   readonly idempotencyKey?: KeyInHeader | undefined;
+  /** The `Idempotency-Since` header. */
+  readonly idempotencySince?: string | undefined;
   /** The client's IP address. */
   readonly address?: string | undefined;
   /** The client's name for limits, from `clientOf`; undefined for a client without limits. */

@@ -12,6 +12,7 @@ const jsonOf = (schema: z.ZodType) => ({
 const headers = {
   'Causality-Token': 'The token of a former answer: the new one shows at least what that one showed.',
   'Idempotency-Key': 'A write with the same key counts once, however often it is sent.',
+  'Idempotency-Since': 'A stamp from before the first attempt: a write whose key may have expired is refused.',
 };
 
 /** Zod gives each definition an address of its own, which would move its references. */

@@ -31,6 +31,9 @@ export function replicaOf(state: ReplicaState, live: LiveQueries): Replica {
     get token() {
       return state.token;
     },
+    get idempotencyStamp() {
+      return missing();
+    },
     read: openView,
     live: (definition, next) => openedLiveQuery(durable, definition, next),
     prepareLive: (definition) => live.documents.prepare(definition, openView),

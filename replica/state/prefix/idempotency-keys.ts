@@ -32,6 +32,8 @@ const blockBytes = limits.keyBlockBytes;
 const blockNumbers = 2 ** 32 / blockBytes;
 /** Limits the work of one transaction. */
 const blocksForgottenAtOnce = 2;
+/** How far the clock of the replica that runs a request may be behind that of the one which gave its stamp. */
+const stampLeadMilliseconds = 60 * 60 * 1_000;
 
 export class IdempotencyKeys {
   /** The number of the oldest block. */
@@ -59,6 +61,25 @@ export class IdempotencyKeys {
     if (place === undefined || block === undefined) return undefined;
     const { transactions } = decodeKeyBlock(block.bytes.subarray(0, block.length));
     return transactions.find(([at]) => at === place % blockBytes)?.[1];
+  }
+
+  /**
+   * W30. A time in milliseconds that is not after that of any block which gets a key from now on. While keys keep
+   * coming, no clock has a say in it.
+   */
+  stampAt(nowMilliseconds: number): number {
+    return Math.max(millisecondsOf(this.#blocks.at(-1)?.time ?? 0), nowMilliseconds - stampLeadMilliseconds);
+  }
+
+  /** W30. Whether no key is forgotten that was added after a stamp was taken. */
+  reachBackTo(stamp: number): boolean {
+    const [oldest, newest] = [this.#blocks[0], this.#blocks.at(-1)];
+    if (this.#first === 0 || oldest === undefined || newest === undefined) return true;
+    // The time of the last forgotten block is gone with it. If there is room for more blocks, it went for its age.
+    const hasAged = this.#blocks.length < limits.keyBlocks;
+    return (
+      stamp > millisecondsOf(oldest.time) || (hasAged && stamp >= millisecondsOf(newest.time) - limits.keyMilliseconds)
+    );
   }
 
   /** Adds a transaction that counts for its key, and drops the oldest keys if they are too old or too many. */

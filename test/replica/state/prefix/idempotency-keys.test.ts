@@ -92,6 +92,41 @@ describe('idempotency keys', () => {
     );
   });
 
+  it('W30: reach back to a stamp only if they have every key since, and always for 23 hours', () => {
+    const hour = day / 24;
+    const step = fc.record({
+      count: fc.nat({ max: 400 }),
+      pause: fc.constantFrom(0, 1, hour, 11 * hour, day, 7 * day),
+      behind: fc.constantFrom(0, hour),
+    });
+    fc.assert(
+      fc.property(fc.array(step, { maxLength: 12 }), (steps) => {
+        let [keys, number, now] = [new IdempotencyKeys(), 0, day];
+        const attempts: { stamp: number; number: number; at: number }[] = [];
+        for (const { count, pause, behind } of steps) {
+          now += pause;
+          attempts.push({ stamp: keys.stampAt(now), number, at: now });
+          for (let left = count; left >= 0; left--) keys.add(keyed(number++), timeOf(now - behind));
+          keys = loaded(keys);
+          for (const attempt of attempts) {
+            if (!keys.has(keyed(attempt.number))) expect(keys.reachBackTo(attempt.stamp)).toBe(false);
+            if (now - attempt.at <= 23 * hour) expect(keys.reachBackTo(attempt.stamp)).toBe(true);
+          }
+        }
+      }),
+      { numRuns: scaled(30) },
+    );
+  });
+
+  it('W30: do not reach back to a stamp whose keys went for their number, however young they were', () => {
+    const keys = new IdempotencyKeys();
+    const filling = (number: number) => keyed(number, 'x'.repeat(limits.keyBlockBytes / 2));
+    const early = keys.stampAt(day);
+    for (let number = 0; number <= limits.keyBlocks; number++) keys.add(filling(number), timeOf(day + number));
+    const late = keys.stampAt(day + limits.keyBlocks);
+    expect([keys.has(keyed(0)), keys.reachBackTo(early), keys.reachBackTo(late)]).toEqual([false, false, true]);
+  });
+
   it('are written to disk in blocks, and only the changed blocks', () => {
     const keys = keysWith(1_000);
     const { oldest, newest } = keys;
