@@ -11,7 +11,7 @@ import type { LiveQueryDefinition, ResultChange } from './query/live/result-chan
 import type { Watches } from './query/live/watches.ts';
 import type { StoredDocument } from './query/stored-document.ts';
 import type { ReplicaCounters, ReplicaStatus } from './status.ts';
-import type { CommitCheck, Transaction } from './transaction.ts';
+import type { CommitCheck, EarlierWrite, Transaction } from './transaction.ts';
 import type { View } from './view.ts';
 
 /** Consecutive writes, by their number since this replica started. */
@@ -136,7 +136,7 @@ export interface Replica {
   /** Opens a read view of the present durable version. @throws {StoreUnavailableError} before it is ready */
   read(): View;
   /** @throws {StoreUnavailableError} before it is ready */
-  begin(): Transaction;
+  begin(earlier?: EarlierWrite): Transaction;
   /**
    * Begins a transaction that counts once. If one with this key counts already, returns its results instead. If one
    * runs here, waits for it.
@@ -144,7 +144,7 @@ export interface Replica {
    * @throws {IdempotencyExpiredError} the key is unknown, and keys were forgotten since its stamp
    * @throws {OutcomeUnknownError} one may have counted @throws {StoreUnavailableError}
    */
-  beginOnce(key: IdempotencyKey): Promise<Transaction | Committed>;
+  beginOnce(key: IdempotencyKey, earlier?: EarlierWrite): Promise<Transaction | Committed>;
   /**
    * Resolves once the transaction is durable and visible here.
    * @throws {TransactionConflictError} the requests failed in the run at commit; nothing was written

@@ -16,10 +16,32 @@ import type { ValueObject } from './values/value.ts';
 /** Whether definitions declare a counter at a path: a number written there becomes a counter if nothing is shown. */
 export type CounterPaths = (path: Path) => boolean;
 
+/** W1, W2. Says that the writes of a transaction were made earlier, by a client that had not seen all that is here. */
+export interface EarlierWrite {
+  /** What the client had seen. Undefined: all that was written up to `writtenAt`. */
+  readonly basedOn: Token | undefined;
+  /** Whole milliseconds since 1970. Undefined, or in the future: now. */
+  readonly writtenAt: number | undefined;
+  /** 16 hex digits: a hash of the client and of its principal. Undefined: the write has no predecessors. */
+  readonly client: string | undefined;
+  /** Whether `client` stands for all devices of a subject. The write then covers none that has a later time. */
+  readonly isDefaultClient: boolean;
+}
+
 /** Reads and writes the transaction's private view. Reads include its own writes. */
 export interface DocumentWriter extends DocumentReader {
-  /** The time that the writes of this run get. */
+  /** The time of this run. Its writes get it, unless they were made earlier. */
   readonly time: Time;
+  /**
+   * W4. Makes ordinary writes, even in a transaction that was made earlier: they cover all that is here, and get
+   * `time`. Writes to system collections always do.
+   */
+  asOfNow<Result>(write: () => Result): Result;
+  /**
+   * W4. The document as it would be if each write of this run had covered all that is here. Undefined if that is what
+   * `get` returns, or if nothing would be left.
+   */
+  asIfWon(collection: string, id: string): StoredDocument | undefined;
   /** Takes back the upserts, updates and removals that `write` has made if it throws. Its conditions stay. */
   atomically<Result>(write: () => Result): Result;
   /** Calls `check` after the last request, if this run is the one that is committed. Whatever it throws refuses it. */

@@ -134,6 +134,12 @@ export class SampleDocuments implements DocumentWriter {
 
   loggedIndex(): undefined {}
 
+  asOfNow<Result>(write: () => Result): Result {
+    return write();
+  }
+
+  asIfWon(): undefined {}
+
   documentsWith(): Iterable<never> {
     return [];
   }

@@ -174,6 +174,12 @@ export class PrivateView implements DocumentWriter {
     }
   }
 
+  asOfNow<Result>(write: () => Result): Result {
+    return write();
+  }
+
+  asIfWon(): undefined {}
+
   atEnd(work: () => Steps<void>): void {
     this.#ends ??= [];
     this.#ends.push(work);
