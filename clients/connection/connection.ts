@@ -3,12 +3,16 @@
  * lost connections and restarts of servers, at any replica. A request is only ever sent with a token of the
  * user who made it.
  */
-import { Endpoint, type Waiting } from './endpoint.ts';
+import { Endpoint } from './endpoint.ts';
 import { type Answer, exchange, failureOf, parsed, post } from './http.ts';
 import { jsonFieldsOf } from './json.ts';
 import { pause } from './pause.ts';
-import { BlockedError, isServerFault, notSignedIn, RequestError } from './request-error.ts';
-import { Socket } from './socket.ts';
+import { Reachability } from './reachability.ts';
+import { BlockedError, isServerFault, notSignedIn, RequestError, raise } from './request-error.ts';
+import { RateLimit, Refusals } from './retry-after.ts';
+import { type SyncStatus, statusOf } from './status.ts';
+import type { Store } from './store.ts';
+import { type FollowOptions, type Patient, Subscriptions } from './subscriptions.ts';
 import { type Listener, nobody, type User, Users } from './users.ts';
 
 export type { Answer } from './http.ts';
@@ -28,18 +32,7 @@ export interface ConnectionOptions {
   readonly webSocketImpl?: unknown;
 }
 
-export interface FollowOptions {
-  /** Waits until this user is signed in. By default, a request belongs to the first user whom it meets. */
-  readonly user?: User | undefined;
-  /**
-   * Is told why an attempt failed, unless waiting is all that it takes: the token is refused or missing, the path
-   * leads elsewhere, or the server has a fault. The attempts go on, unless it throws. Without it, a refused token or a
-   * wrong path is thrown.
-   */
-  readonly waiting?: Waiting | undefined;
-}
-
-export interface RequestOptions extends FollowOptions {
+export interface RequestOptions extends Patient {
   /** The `Idempotency-Key` of a mutation, if it may be sent again later; by default, each request has its own. */
   readonly idempotencyKey?: string;
   /** A causality token: the answer shows at least its state. */
@@ -49,35 +42,40 @@ export interface RequestOptions extends FollowOptions {
   readonly member?: string;
   /** Each attempt waits for it. It returns the causality token, in the place of `token`. */
   readonly ready?: () => Promise<string | undefined>;
+  /** Is told of each attempt that was sent and failed, unless that ends the request. It may throw to end it. */
+  readonly failed?: (error: unknown, attempt: number) => void;
 }
-
-interface Follower {
-  readonly user: User | undefined;
-  /** Settles with its next event, if it had none since it subscribed last. */
-  starting: Promise<void> | undefined;
-}
-
-/** A live query that costs little: its document need not exist. */
-const anyDocument =
-  'subscription ($after: CausalToken) { document(collection: "any", id: "any", after: $after) { token } }';
 
 /** How many milliseconds a page waits to learn its user. Without a network, `accessToken` may never return. */
 const longestLook = 2_000;
 
 export class Connection {
+  /** Of all collections and texts of the connection together. */
+  readonly status: Store<SyncStatus> = statusOf(this);
   readonly #options: ConnectionOptions;
+  readonly #reachability = new Reachability((isConnected) => statusOf(this).setConnected(isConnected));
+  readonly #rateLimit = new RateLimit();
   readonly #endpoint: Endpoint;
   readonly #users: Users;
-  #socket: Socket | undefined;
-  readonly #followers = new Set<Follower>();
+  readonly #subscriptions: Subscriptions;
 
   constructor(options: ConnectionOptions) {
     this.#options = options;
-    this.#endpoint = new Endpoint(options.url, () => this.#users.token());
+    this.#endpoint = new Endpoint(options.url, () => this.#users.token(), this.#reachability);
     this.#users = new Users({
       accessToken: options.accessToken,
       identify: (accessToken) => this.#endpoint.identify(accessToken),
-      changed: () => void this.#closeSocket(),
+      changed: () => {
+        this.#rateLimit.lift();
+        void this.#subscriptions.closeSocket();
+      },
+    });
+    this.#subscriptions = new Subscriptions({
+      endpoint: this.#endpoint,
+      users: this.#users,
+      rateLimit: this.#rateLimit,
+      reachability: this.#reachability,
+      webSocketImpl: options.webSocketImpl,
     });
   }
 
@@ -108,17 +106,20 @@ export class Connection {
    * @throws {RequestError} the server refused it, or JSON cannot hold a variable @throws the signal's reason
    */
   async request<Data>(query: string, variables: object = {}, options?: RequestOptions): Promise<Answer<Data>> {
-    const { data, token } = await this.post<{ data: Data }>('', { query, variables }, { ...options, member: 'data' });
-    return { data: data.data, token };
+    const answer = await this.post<{ data: Data }>('', { query, variables }, { ...options, member: 'data' });
+    return { ...answer, data: answer.data.data };
   }
 
   /**
    * Like `request`, for the API without GraphQL.
    * @param path relative to the GraphQL endpoint, such as `api/v1/store/write`
+   * @param json the body, or a function that makes it for each attempt
    */
-  async post<Data>(path: string, json: object, options: RequestOptions = {}): Promise<Answer<Data>> {
-    const { idempotencyKey = newKey(), signal, member, waiting, ready } = options;
-    const body = JSON.stringify(jsonFieldsOf(json, []));
+  async post<Data>(path: string, json: object | (() => object), options: RequestOptions = {}): Promise<Answer<Data>> {
+    const { idempotencyKey = newKey(), signal, member, waiting, ready, failed } = options;
+    const textOf = (fields: object) => JSON.stringify(jsonFieldsOf(fields, []));
+    const fixed = typeof json === 'function' ? undefined : textOf(json);
+    const refusals = new Refusals(this.#rateLimit, waiting);
     let { user } = options;
     let lost: string | undefined;
     const diagnose = this.#endpoint.diagnosis(
@@ -127,9 +128,11 @@ export class Connection {
       signal,
     );
     for (let attempt = 0; ; attempt += 1) {
+      await refusals.passed(attempt, signal);
       const wanted = ready ? await ready() : options.token;
       const token = wanted === lost ? undefined : wanted;
       signal?.throwIfAborted();
+      const body = fixed ?? textOf(typeof json === 'function' ? json() : json);
       const address = this.#endpoint.address;
       const url = new URL(path, address);
       let isSent = false;
@@ -142,7 +145,7 @@ export class Connection {
           const accessToken = user === nobody ? undefined : signedIn.accessToken;
           const headers = { 'idempotency-key': idempotencyKey, ...(token && { 'causality-token': token }) };
           isSent = true;
-          return await exchange<Data>({ url, body, accessToken, headers, signal }, member);
+          return await exchange<Data>({ url, body, accessToken, headers, signal }, this.#reachability, member);
         }
       } catch (error) {
         signal?.throwIfAborted();
@@ -154,78 +157,34 @@ export class Connection {
         // The site lost the state that the token names. What it has now counts.
         else if (error.code === 'TOKEN_UNREACHABLE' && token !== undefined) lost = token;
         else if (!error.isTemporary) throw error;
+        else refusals.met(error);
         this.#endpoint.leave(address);
+        if (isSent) failed?.(error, attempt);
       }
       if (!isSent && renewed !== undefined) waiting?.(notSignedIn(), attempt);
       await pause(attempt, signal, renewed);
     }
   }
 
-  /**
-   * Runs a subscription until the signal ends it. After a lost connection, and for another user, it subscribes again.
-   * @param variables called before each attempt, for example for the token of the last event
-   * @throws {RequestError} the server refused the subscription @throws what `variables` and `next` throw
-   */
-  async follow<Data>(
+  /** @see Subscriptions.follow */
+  follow<Data>(
     query: string,
     variables: () => object | Promise<object>,
     next: (data: Data) => void,
     signal: AbortSignal,
     options: FollowOptions = {},
   ): Promise<void> {
-    const follower: Follower = { user: options.user, starting: undefined };
-    let started = () => {};
-    const start = () => {
-      started();
-      follower.starting = new Promise<void>((resolve) => {
-        started = () => {
-          follower.starting = undefined;
-          resolve();
-        };
-      });
-    };
-    const received = (data: Data) => {
-      next(data);
-      started();
-    };
-    const ended = new AbortController();
-    // Only an app that is watched can be seen to have another user.
-    this.onUser(() => undefined, ended.signal);
-    this.#followers.add(follower);
-    start();
-    try {
-      await this.#run(query, variables, received, signal, options, start);
-    } finally {
-      ended.abort();
-      this.#followers.delete(follower);
-      started();
-    }
+    return this.#subscriptions.follow(query, variables, next, signal, options);
   }
 
-  /**
-   * Resolves once the live queries that `follow` runs for the present user show the state of a token, for example that
-   * of a write. Rule L32 of docs/internals/live-queries.md: all subscriptions of a WebSocket see transactions in the
-   * same order. So an event of one more subscription that shows this state comes after theirs.
-   */
-  async shown(token: string, signal?: AbortSignal): Promise<void> {
-    const running = () => [...this.#followers].filter(({ user }) => !user || user === this.#users.latest?.user);
-    while (running().length > 0 && !signal?.aborted) {
-      await Promise.all(running().map(({ starting }) => starting));
-      const seen = new AbortController();
-      const ended = signal ? AbortSignal.any([signal, seen.signal]) : seen.signal;
-      try {
-        await this.#run(
-          anyDocument,
-          () => ({ after: token }),
-          () => seen.abort(),
-          ended,
-        );
-      } catch {
-        // The server allows no further subscription. The write counts all the same.
-        return;
-      }
-      if (running().every(({ starting }) => starting === undefined)) return;
-    }
+  /** @see Subscriptions.shown */
+  shown(token: string, signal?: AbortSignal): Promise<void> {
+    return this.#subscriptions.shown(token, signal);
+  }
+
+  /** @see Subscriptions.send */
+  send<Data>(query: string, variables: object, signal: AbortSignal): Promise<Data | undefined> {
+    return this.#subscriptions.send(query, variables, signal);
   }
 
   /**
@@ -251,66 +210,8 @@ export class Connection {
   /** Closes the WebSocket, and stops looking at the token. */
   async dispose(): Promise<void> {
     this.#users.dispose();
-    await this.#closeSocket();
-  }
-
-  /** @param lost called when the connection is lost */
-  async #run<Data>(
-    query: string,
-    variables: () => object | Promise<object>,
-    next: (data: Data) => void,
-    signal: AbortSignal,
-    { user, waiting }: FollowOptions = {},
-    lost?: () => void,
-  ): Promise<void> {
-    let attempt = 0;
-    const received = (data: Data) => {
-      attempt = 0;
-      next(data);
-    };
-    const diagnose = this.#endpoint.diagnosis('opens no WebSocket, though it answers requests', waiting, signal);
-    while (!signal.aborted) {
-      let renewed: AbortSignal | undefined;
-      try {
-        const signedIn = await this.#users.look().catch(ifBlocked);
-        renewed = this.#users.renewed;
-        if (signedIn === undefined || signal.aborted) renewed = undefined;
-        else if (user !== undefined && user !== signedIn.user) waiting?.(notSignedIn(), attempt);
-        else {
-          const operation = { query, variables: jsonFieldsOf({ ...(await variables()) }, ['variables']) };
-          const socket = signedIn.user === this.#users.latest?.user ? this.#currentSocket() : undefined;
-          await socket?.subscribe(operation, received, signal);
-          if (socket?.hasOpened === false && socket === this.#socket) {
-            renewed = undefined;
-            await diagnose(this.#endpoint.address, attempt);
-          }
-        }
-      } catch (error) {
-        if (!(error instanceof BlockedError)) throw error;
-        if (!signal.aborted) (waiting ?? raise)(error, attempt);
-      }
-      if (signal.aborted) return;
-      lost?.();
-      await pause(attempt, signal, renewed);
-      attempt += 1;
-    }
-  }
-
-  #currentSocket(): Socket {
-    const { latest } = this.#users;
-    this.#socket ??= new Socket({
-      address: () => this.#endpoint.address,
-      lost: (address) => this.#endpoint.leave(address),
-      accessToken: () => (this.#users.latest?.user === latest?.user ? this.#users.latest : latest)?.accessToken,
-      webSocketImpl: this.#options.webSocketImpl,
-    });
-    return this.#socket;
-  }
-
-  async #closeSocket(): Promise<void> {
-    const socket = this.#socket;
-    this.#socket = undefined;
-    await socket?.dispose();
+    await this.#subscriptions.closeSocket();
+    this.#reachability.dispose();
   }
 }
 
@@ -318,10 +219,3 @@ export class Connection {
 export function newKey(): string {
   return Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, '0')).join('');
 }
-
-function raise(error: unknown): never {
-  throw error;
-}
-
-/** Other failures are those of the network. */
-const ifBlocked = (error: unknown): undefined => (error instanceof BlockedError ? raise(error) : undefined);

@@ -1,5 +1,7 @@
 /** The GraphQL endpoint that a connection uses, and the questions that the connection asks it on its own account. */
+import { probes } from './documents.ts';
 import { exchange } from './http.ts';
+import type { Reachability } from './reachability.ts';
 import { BlockedError, notReached, RequestError } from './request-error.ts';
 import { type User, userOf } from './users.ts';
 
@@ -11,11 +13,17 @@ const longestProbe = 5_000;
 export class Endpoint {
   readonly #url: string | (() => string);
   readonly #accessToken: () => Promise<string | undefined>;
+  readonly #reachability: Reachability;
   /** Requests and live queries use the same replica, until it fails. */
   #address: URL | undefined;
   #probe: Promise<unknown> | undefined;
 
-  constructor(url: string | (() => string), accessToken: () => Promise<string | undefined>) {
+  constructor(
+    url: string | (() => string),
+    accessToken: () => Promise<string | undefined>,
+    reachability: Reachability,
+  ) {
+    this.#reachability = reachability;
     this.#url = url;
     this.#accessToken = accessToken;
   }
@@ -34,10 +42,10 @@ export class Endpoint {
   /** Asks whose token this is. @throws {BlockedError} @throws {Error} there is no answer */
   async identify(accessToken: string): Promise<User> {
     try {
-      const { viewer } = await this.#ask<{ viewer?: { subject: unknown } }>('{ viewer { subject } }', accessToken);
+      const { viewer } = await this.#ask<{ viewer?: { subject: unknown } }>(probes.viewer, accessToken);
       return userOf(viewer?.subject);
     } catch (error) {
-      // A server that runs only trusted documents does not say.
+      // A server of an earlier release does not say if it runs only trusted documents.
       const isBlocked = error instanceof BlockedError && error.code !== 'UNTRUSTED_DOCUMENT';
       if (error instanceof RequestError && !error.isTemporary && !isBlocked) return userOf(undefined);
       throw error;
@@ -54,7 +62,7 @@ export class Endpoint {
     return async (url, attempt) => {
       if (waiting === undefined || attempt === 0 || signal?.aborted) return;
       this.#probe ??= this.#accessToken()
-        .then((accessToken) => this.#ask('{ __typename }', accessToken, AbortSignal.timeout(longestProbe)))
+        .then((accessToken) => this.#ask(probes.typename, accessToken, AbortSignal.timeout(longestProbe)))
         .catch((error: unknown) => error)
         .finally(() => {
           this.#probe = undefined;
@@ -72,7 +80,7 @@ export class Endpoint {
     const url = this.address;
     try {
       const body = JSON.stringify({ query });
-      return (await exchange<{ data: Data }>({ url, body, accessToken, signal }, 'data')).data.data;
+      return (await exchange<{ data: Data }>({ url, body, accessToken, signal }, this.#reachability, 'data')).data.data;
     } catch (error) {
       this.leave(url);
       throw error;

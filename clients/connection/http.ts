@@ -1,10 +1,21 @@
 /** One request over HTTP, and what its answer means. It may come from a proxy, or from the app's own server. */
-import { BlockedError, finalErrors, type GraphQLAnswerError, notReached, RequestError } from './request-error.ts';
+import type { Reachability } from './reachability.ts';
+import {
+  BlockedError,
+  finalErrors,
+  type GraphQLAnswerError,
+  notReached,
+  RequestError,
+  temporaryErrors,
+} from './request-error.ts';
+import { retryAfterIn } from './retry-after.ts';
 
 export interface Answer<Data> {
   readonly data: Data;
   /** The causality token of the state that the answer shows; undefined if it shows no data. */
   readonly token: string | undefined;
+  /** The time of the server, in whole seconds as milliseconds; undefined if the page may not read it. */
+  readonly date: number | undefined;
 }
 
 export interface Post {
@@ -45,12 +56,33 @@ export function post({ url, body, accessToken, headers, signal }: Post): Promise
  * @param member one that Tideline's answer has, if that is known
  * @throws {BlockedError} @throws {RequestError} the server refused it @throws {Error} there is no answer
  */
-export async function exchange<Data>(request: Post, member?: string): Promise<Answer<Data>> {
-  const response = await post(request);
-  const data = parsed<Data>(await response.text());
-  const isAnswer = data !== undefined && data.errors === undefined && (member === undefined || member in data);
-  if (response.ok && isAnswer) return { data, token: response.headers.get('causality-token') ?? undefined };
-  throw failureOf(request.url, response, data);
+export async function exchange<Data>(
+  request: Post,
+  reachability: Reachability,
+  member?: string,
+): Promise<Answer<Data>> {
+  const cut = new AbortController();
+  const ended = reachability.watch(() => cut.abort());
+  const signal = request.signal ? AbortSignal.any([request.signal, cut.signal]) : cut.signal;
+  let isTideline = false;
+  try {
+    const response = await post({ ...request, signal });
+    const data = parsed<Data>(await response.text());
+    const isAnswer =
+      response.ok && data !== undefined && data.errors === undefined && (member === undefined || member in data);
+    isTideline = isAnswer || errorsIn(data) !== undefined;
+    if (!isAnswer) throw failureOf(request.url, response, data);
+    const { headers } = response;
+    return {
+      data,
+      token: headers.get('causality-token') ?? undefined,
+      date: Date.parse(headers.get('date') ?? '') || undefined,
+    };
+  } finally {
+    ended();
+    if (isTideline) reachability.answered();
+    else if (!request.signal?.aborted) reachability.lost();
+  }
 }
 
 type Body = { readonly data?: unknown; readonly errors?: readonly GraphQLAnswerError[] };
@@ -65,17 +97,28 @@ export function parsed<Data>(text: string): (Data & Body) | undefined {
   }
 }
 
-export function failureOf(url: URL, { ok, status, headers }: Response, body: Body | undefined): Error {
+/** @returns undefined unless they are Tideline's */
+function errorsIn(body: Body | undefined): readonly GraphQLAnswerError[] | undefined {
   const errors = Array.isArray(body?.errors) ? body.errors : [];
-  if (errors.some((error) => error?.extensions?.retry !== undefined)) {
+  return errors.some((error) => error?.extensions?.retry !== undefined) ? errors : undefined;
+}
+
+export function failureOf(url: URL, { ok, status, headers }: Response, body: Body | undefined): Error {
+  const errors = errorsIn(body);
+  const retryAfter = retryAfterIn(headers.get('retry-after'));
+  if (errors !== undefined) {
     const isTurnedAway = ({ path, extensions }: GraphQLAnswerError) =>
       admissionCodes.has(extensions?.code) && path === undefined && extensions?.argument === undefined;
     const isBlocked = status === 401 || (!ok && body?.data === undefined && errors.every(isTurnedAway));
-    if (!isBlocked) return new RequestError(errors);
+    if (!isBlocked) return new RequestError(errors, retryAfter);
     return errors[0]?.extensions?.code === 'NOT_FOUND' ? notReached(url, 'answers 404') : new BlockedError(errors);
   }
   const answered = `answers ${status} (${headers.get('content-type') ?? 'no content'})`;
-  if (status >= 500 || status === 408 || status === 429) return new Error(`${url.href} ${answered}`);
+  if (status === 429 || (status === 503 && retryAfter !== undefined)) {
+    const code = status === 429 ? 'RATE_LIMITED' : 'SERVER_BUSY';
+    return new RequestError(temporaryErrors(code, `${url.href} ${answered}`), retryAfter);
+  }
+  if (status >= 500 || status === 408) return new Error(`${url.href} ${answered}`);
   if (status === 401) return new BlockedError(finalErrors('UNAUTHENTICATED', `${url.href} ${answered}: sign in again`));
   if (status !== 413) return notReached(url, `${answered}, and not as Tideline does`);
   return new RequestError(finalErrors('PAYLOAD_TOO_LARGE', `${url.href} ${answered}: send less at once`));

@@ -12,12 +12,16 @@ export class RequestError extends Error {
   /** As in docs/guide/errors.md, such as `FORBIDDEN`. */
   readonly code: string;
   readonly errors: readonly GraphQLAnswerError[];
+  /** How long the server asks the client to wait. */
+  readonly retryAfterSeconds: number | undefined;
 
-  /** @param errors at least one */
-  constructor(errors: readonly GraphQLAnswerError[]) {
+  /** @param errors at least one @param retryAfterSeconds as the header says */
+  constructor(errors: readonly GraphQLAnswerError[], retryAfterSeconds?: number) {
     super(errors.map(({ message }) => message).join('\n'));
     this.errors = errors;
     this.code = String(errors[0]?.extensions?.code ?? 'INTERNAL_SERVER_ERROR');
+    const asked = errors[0]?.extensions?.retryAfterSeconds;
+    this.retryAfterSeconds = retryAfterSeconds ?? (typeof asked === 'number' ? asked : undefined);
   }
 
   /** Whether the request may succeed later, or at another replica. Errors of proxies on the way are temporary, too. */
@@ -47,6 +51,10 @@ export const finalErrors = (code: string, message: string): readonly GraphQLAnsw
   { message, extensions: { code, retry: 'never' } },
 ];
 
+export const temporaryErrors = (code: string, message: string): readonly GraphQLAnswerError[] => [
+  { message, extensions: { code, retry: 'same' } },
+];
+
 export const notReached = (url: URL, problem: string): BlockedError =>
   new BlockedError(
     finalErrors(
@@ -72,3 +80,7 @@ export const notSignedIn = (): BlockedError =>
   new BlockedError(
     finalErrors('UNAUTHENTICATED', 'the user to whom this data belongs is not signed in: it waits until they are'),
   );
+
+export function raise(error: unknown): never {
+  throw error;
+}

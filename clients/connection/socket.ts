@@ -1,6 +1,7 @@
 /** The WebSocket of one user. The server keeps the identity that opened it, so the next user gets another. */
 import { type Client, CloseCode, createClient } from 'graphql-ws/client';
 import { authorizationOf } from './http.ts';
+import type { Reachability } from './reachability.ts';
 import { BlockedError, finalErrors, type GraphQLAnswerError, RequestError } from './request-error.ts';
 
 export interface SocketOptions {
@@ -8,6 +9,7 @@ export interface SocketOptions {
   /** The connection to this address is lost. */
   lost(address: URL | undefined): void;
   accessToken(): string | undefined;
+  readonly reachability: Reachability;
   readonly webSocketImpl: unknown;
 }
 
@@ -19,22 +21,32 @@ export interface Operation {
 /** A WebSocket counts as lost after this many milliseconds of silence. The server pings every 12 seconds. */
 const longestSilence = 30_000;
 
+/** Close codes with which the server answers. */
+const refusals: ReadonlySet<number | undefined> = new Set([
+  CloseCode.BadRequest,
+  CloseCode.Unauthorized,
+  CloseCode.Forbidden,
+]);
+
 export class Socket {
   readonly #client: Client;
   /** Each ends a subscription. */
   readonly #ends = new Set<() => void>();
   /** Whether the last attempt to connect came as far as an open WebSocket. */
   hasOpened = false;
+  #isAcknowledged = false;
 
-  constructor({ address, lost, accessToken, webSocketImpl }: SocketOptions) {
+  constructor({ address, lost, accessToken, reachability, webSocketImpl }: SocketOptions) {
     // A device that changes its network does not notice that its connection is gone.
     let silence: ReturnType<typeof setTimeout> | undefined;
+    const cut = () => this.#client.terminate();
     const heard = () => {
       this.hasOpened = true;
       clearTimeout(silence);
-      silence = setTimeout(() => this.#client.terminate(), longestSilence);
+      silence = setTimeout(cut, longestSilence);
     };
     let used: URL | undefined;
+    let unwatch = () => {};
     this.#client = createClient({
       url: () => {
         this.hasOpened = false;
@@ -46,12 +58,29 @@ export class Socket {
       // The connection subscribes again, as it has to ask for the variables first.
       retryAttempts: 0,
       on: {
+        connecting: () => {
+          unwatch = reachability.watch(cut);
+          clearTimeout(silence);
+          silence = setTimeout(cut, longestSilence);
+        },
         opened: heard,
-        message: heard,
+        connected: () => {
+          this.#isAcknowledged = true;
+        },
+        message: () => {
+          heard();
+          reachability.answered();
+        },
         closed: (event) => {
           clearTimeout(silence);
+          unwatch();
+          this.#isAcknowledged = false;
+          const code = isClosed(event) ? event.code : undefined;
           // 1000: no live query is left.
-          if (!isClosed(event) || event.code !== 1000) lost(used);
+          if (code === 1000) return;
+          lost(used);
+          // A WebSocket that never opened may have been stopped by a proxy that passes requests on.
+          if (this.hasOpened && !refusals.has(code)) reachability.lost();
         },
       },
     });
@@ -59,16 +88,21 @@ export class Socket {
 
   /**
    * Resolves if the signal or the network ends the subscription, or a server that stops.
+   * @returns the error with which the server has ended it, if that is temporary
    * @throws {BlockedError} the server refused the token @throws {RequestError} @throws what `next` throws
    */
-  async subscribe<Data>(operation: Operation, next: (data: Data) => void, signal: AbortSignal): Promise<void> {
-    if (signal.aborted) return;
+  async subscribe<Data>(
+    operation: Operation,
+    next: (data: Data) => void,
+    signal: AbortSignal,
+  ): Promise<RequestError | undefined> {
+    if (signal.aborted) return undefined;
     let end = () => {};
-    await new Promise<void>((resolve, reject) => {
+    return await new Promise<RequestError | undefined>((resolve, reject) => {
       let isEnded = false;
       const fail = (errors: readonly GraphQLAnswerError[]) => {
         const error = new RequestError(errors);
-        if (error.isTemporary) resolve();
+        if (error.isTemporary) resolve(error);
         else reject(error);
       };
       const leave = this.#client.subscribe<Data>(operation, {
@@ -83,18 +117,18 @@ export class Socket {
         },
         error(error) {
           if (Array.isArray(error)) fail(error);
-          else if (!isClosed(error)) resolve();
+          else if (!isClosed(error)) resolve(undefined);
           else if (error.code === CloseCode.BadRequest) fail(finalErrors('BAD_REQUEST', error.reason));
           else if (error.code === CloseCode.Unauthorized) {
             reject(new BlockedError(finalErrors('UNAUTHENTICATED', error.reason)));
-          } else resolve();
+          } else resolve(undefined);
         },
-        complete: resolve,
+        complete: () => resolve(undefined),
       });
       end = () => {
         isEnded = true;
         leave();
-        resolve();
+        resolve(undefined);
       };
       signal.addEventListener('abort', end);
       this.#ends.add(end);
@@ -103,6 +137,18 @@ export class Socket {
       this.#ends.delete(end);
       end();
     });
+  }
+
+  /** @returns undefined unless the WebSocket is open until the answer comes @throws {RequestError} */
+  async send<Data>(operation: Operation, signal: AbortSignal): Promise<Data | undefined> {
+    if (!this.#isAcknowledged) return undefined;
+    let answer: Data | undefined;
+    const keep = (data: Data) => {
+      answer = data;
+    };
+    const refusal = await this.subscribe(operation, keep, signal);
+    if (refusal !== undefined) throw refusal;
+    return answer;
   }
 
   /** Ends its subscriptions at once, and closes the WebSocket. */

@@ -1,10 +1,17 @@
 /** The rows of a TanStack DB collection, from one or more live queries whose results may overlap. */
 import type { SyncAppliedReceipt, SyncConfig } from '@tanstack/db';
-import type { ResultChange } from './live-query.ts';
+import type { RowChange } from '../connection/row-change.ts';
 import type { Identified } from './write.ts';
 
 /** What `sync` of a collection is called with. */
-export type Sink<Row extends object> = Parameters<SyncConfig<Row, string>['sync']>[0];
+export type Sink<Row extends object> = Parameters<SyncConfig<Row, string>['sync']>[0] & {
+  /** Is told before a commit which rows it writes or deletes. */
+  readonly saw?: (batch: Batch) => void;
+};
+
+export interface Batch extends Pick<RowChange<unknown>, 'conflicts' | 'token'> {
+  readonly ids: Iterable<string>;
+}
 
 /** The rows of one live query, by id. */
 export type Result<Row> = Map<string, Row>;
@@ -24,24 +31,33 @@ export class LiveRows<Row extends Identified> {
   }
 
   /** Changes a result, and the collection in one step. @returns once the collection shows it */
-  apply(result: Result<Row>, { isWhole, rows }: ResultChange<Row>): SyncAppliedReceipt {
-    const { begin, write, commit } = this.#sink;
+  apply(result: Result<Row>, { isWhole, rows, conflicts, token }: RowChange<Row>): SyncAppliedReceipt {
+    const { begin, write, saw, commit } = this.#sink;
+    const ids: string[] = [];
+    const leave = (id: string) => {
+      result.delete(id);
+      if ([...this.#results].some((other) => other.has(id))) return;
+      write({ type: 'delete', key: id });
+      ids.push(id);
+    };
     begin();
-    if (isWhole) for (const id of [...result.keys()]) if (!rows.has(id)) this.#leave(result, id);
+    if (isWhole) for (const id of [...result.keys()]) if (!rows.has(id)) leave(id);
     for (const [id, row] of rows) {
-      if (row === undefined) this.#leave(result, id);
+      if (row === undefined) leave(id);
       else {
         result.set(id, row);
         // Also inserts: the row replaces what is there, if anything.
         write({ type: 'update', value: row });
+        ids.push(id);
       }
     }
+    saw?.({ ids, conflicts, token });
     return commit();
   }
 
-  /** Removes the rows that no other result has. */
-  remove(result: Result<Row>): void {
-    this.apply(result, { isWhole: true, rows: new Map() });
+  /** Removes the rows that no other result has. @param token of the result's last change */
+  remove(result: Result<Row>, token: string | undefined): void {
+    if (token !== undefined) this.apply(result, { isWhole: true, rows: new Map(), conflicts: new Map(), token });
     this.#results.delete(result);
   }
 
@@ -54,10 +70,5 @@ export class LiveRows<Row extends Identified> {
     begin();
     for (const key of ids) write({ type: 'delete', key });
     commit();
-  }
-
-  #leave(result: Result<Row>, id: string): void {
-    result.delete(id);
-    if (![...this.#results].some((other) => other.has(id))) this.#sink.write({ type: 'delete', key: id });
   }
 }

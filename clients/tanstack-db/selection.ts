@@ -1,24 +1,6 @@
 /** What a query of TanStack DB asks for, as arguments of the server's live query `documents`. */
 import type { IR, LoadSubsetOptions } from '@tanstack/db';
-
-/** The input `Filter` of the GraphQL schema: all members must hold. */
-export interface Filter {
-  /** A keypath, such as `address.city`. */
-  readonly path?: string;
-  readonly eq?: unknown;
-  readonly ne?: unknown;
-  readonly gt?: unknown;
-  readonly gte?: unknown;
-  readonly lt?: unknown;
-  readonly lte?: unknown;
-  readonly in?: readonly unknown[];
-  readonly exists?: boolean;
-  readonly contains?: unknown;
-  readonly startsWith?: string;
-  readonly and?: readonly Filter[];
-  readonly or?: readonly Filter[];
-  readonly not?: Filter;
-}
+import type { Filter } from '../connection/filter.ts';
 
 export interface Selection {
   readonly where?: Filter | undefined;

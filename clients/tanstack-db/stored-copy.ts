@@ -4,19 +4,29 @@
  * user. Each write names its own user.
  */
 import { resultOf } from '../connection/indexed-db.ts';
+import type { Tokens } from '../connection/reader.ts';
+import type { Conflict } from '../connection/status.ts';
 import type { User } from '../connection/users.ts';
-import type { Tokens } from './changes.ts';
 import { StoredWrites } from './stored-writes.ts';
 import type { Identified } from './write.ts';
 
-interface State<Row> {
-  /** The newest token before the change; undefined if there was none. */
-  readonly before: string | undefined;
+export interface Kept<Row> {
   readonly tokens: Tokens;
   readonly rows: ReadonlyMap<string, Row>;
+  /** Of the rows that have any. */
+  readonly conflicts: ReadonlyMap<string, readonly Conflict[]>;
+}
+
+interface State<Row> extends Kept<Row> {
+  /** The newest token before the change; undefined if there was none. */
+  readonly before: string | undefined;
   /** The ids of rows that changed or went. */
   readonly changed: Iterable<string>;
 }
+
+/** Conflicts are in the store of the state: a new store needs a new version, which pages of a former release refuse. */
+const conflictsKey = (id: string) => ['conflicts', id];
+const allConflicts = () => IDBKeyRange.bound(['conflicts'], ['conflicts', []]);
 
 export interface Owner {
   /** Whose rows are stored here. */
@@ -81,28 +91,35 @@ export class StoredCopy<Row extends Identified> {
     return owner === undefined;
   }
 
-  async read(): Promise<{ readonly rows: readonly Row[]; readonly tokens: Tokens | undefined }> {
+  async read(): Promise<Kept<Row> | undefined> {
     const transaction = this.#database.transaction(['rows', 'state']);
-    const [rows, tokens] = await Promise.all([
+    const state = transaction.objectStore('state');
+    const [rows, conflicts, tokens] = await Promise.all([
       resultOf<Row[]>(transaction.objectStore('rows').getAll()),
-      resultOf<Tokens | undefined>(transaction.objectStore('state').get('tokens')),
+      resultOf<[string, readonly Conflict[]][]>(state.getAll(allConflicts())),
+      resultOf<Tokens | undefined>(state.get('tokens')),
     ]);
-    return { rows, tokens };
+    return tokens && { tokens, rows: new Map(rows.map((row) => [row._id, row])), conflicts: new Map(conflicts) };
   }
 
   /** Stores a state of the rows, if that is up to this tab. */
-  async save({ before, tokens, rows, changed }: State<Row>): Promise<void> {
+  async save({ before, tokens, rows, conflicts, changed }: State<Row>): Promise<void> {
     if (!this.#keeps) return;
     const transaction = this.#database.transaction(['rows', 'state'], 'readwrite');
     const [stored, state] = [transaction.objectStore('rows'), transaction.objectStore('state')];
     // Another tab stored rows before this one, and may have been behind or ahead.
     const known = await resultOf<Tokens | undefined>(state.get('tokens'));
     const isOther = known?.newest !== before;
-    if (isOther) stored.clear();
+    if (isOther) {
+      stored.clear();
+      state.delete(allConflicts());
+    }
     for (const id of isOther ? rows.keys() : changed) {
       const row = rows.get(id);
       if (row === undefined) stored.delete(id);
       else stored.put(row);
+      if (conflicts.has(id)) state.put([id, conflicts.get(id)], conflictsKey(id));
+      else if (!isOther) state.delete(conflictsKey(id));
     }
     await resultOf(state.put(tokens, 'tokens'));
   }

@@ -1,10 +1,14 @@
 /** The two ways in which a collection of TanStack DB follows the server: all of it, or what queries ask for. */
 import type { LoadSubsetOptions, SyncConfigRes } from '@tanstack/db';
+import { collectionDocuments } from '../connection/documents.ts';
 import type { Waiting } from '../connection/endpoint.ts';
+import { Reader, type Source, type Tokens } from '../connection/reader.ts';
+import { RequestError } from '../connection/request-error.ts';
+import { expectAnswer } from '../connection/retry-after.ts';
+import { changeOfEvent, type LiveEvent, type RowChange } from '../connection/row-change.ts';
+import type { Conflict } from '../connection/status.ts';
 import type { User } from '../connection/users.ts';
-import { changesSince, type Source, type Tokens } from './changes.ts';
 import type { Copies } from './copies.ts';
-import { changeOf, type LiveEvent, liveQuery, type ResultChange } from './live-query.ts';
 import { LiveRows, type Sink } from './live-rows.ts';
 import type { Reports } from './reports.ts';
 import { type Selection, selectionsOf } from './selection.ts';
@@ -31,29 +35,28 @@ export function syncAll<Row extends Identified>(
   reports: Reports<Row>,
   sink: Sink<Row>,
 ): Sync {
-  const { connection, collection, where } = source;
   const live = new LiveRows(sink);
 
   const run = async ({ user, signal, showWrites }: Session) => {
     const rows = live.add();
+    const conflicts = new Map<string, readonly Conflict[]>();
     let tokens: Tokens | undefined;
     let copy: StoredCopy<Row> | undefined;
     const save = (before: string | undefined, changed: Iterable<string>) => {
       // What a full disk does not take is in the next state, or is loaded again when the page is opened.
-      if (tokens && !signal.aborted) copy?.save({ before, tokens, rows, changed }).catch(() => undefined);
+      if (tokens && !signal.aborted) copy?.save({ before, tokens, rows, conflicts, changed }).catch(() => undefined);
     };
-    const show = (change: ResultChange<Row>, next: Tokens) => {
+    const show = (change: RowChange<Row>) => {
+      if (change.isWhole) conflicts.clear();
+      for (const id of change.rows.keys()) conflicts.delete(id);
+      for (const [id, ofRow] of change.conflicts) conflicts.set(id, ofRow);
       live.apply(rows, change);
-      sink.markReady();
-      const before = change.isWhole ? undefined : tokens?.newest;
-      tokens = next;
-      save(before, change.rows.keys());
     };
     const kept = await (await copies.toRead(user))?.read();
     if (signal.aborted) return;
-    if (kept?.tokens !== undefined) {
+    if (kept !== undefined) {
       tokens = kept.tokens;
-      live.apply(rows, { isWhole: true, rows: new Map(kept.rows.map((row) => [row._id, row])) });
+      show({ ...kept, isWhole: true, token: tokens.oldest ?? tokens.newest });
       sink.markReady();
     }
     await showWrites();
@@ -63,28 +66,38 @@ export function syncAll<Row extends Identified>(
       // A collection in error takes no writes, and ends its queries: that is only right for one that may never load.
       if (error.code === 'NOT_FOUND' && sink.collection.status === 'loading') sink.markError(error);
     };
-    const catchUp = async () => {
-      await showWrites();
-      const { token, ...change } = await changesSince<Row>(source, tokens, { signal, user, waiting });
-      if (copy === undefined) {
-        copy = await copies.of(user);
-        void copy?.isKeeper.then(() => save(tokens?.newest, []));
-      }
-      signal.throwIfAborted();
-      show(change, { newest: token, lasting: token });
-      return { collection, where, after: token };
+    const take = (change: RowChange<Row>, reached: Tokens) => {
+      show(change);
+      if (reached.oldest === undefined) sink.markReady();
+      const before = change.isWhole ? undefined : tokens?.newest;
+      tokens = reached;
+      save(before, change.rows.keys());
     };
-    const next = (event: LiveEvent<Row>) => {
-      const { token } = event.documents;
-      show(changeOf(event), { newest: token, lasting: tokens?.lasting ?? token });
+    let isClaimed = false;
+    // A page without a token claims a name only once the server has given it rows.
+    const claimAndTake = async (change: RowChange<Row>, reached: Tokens) => {
+      copy = await copies.of(user);
+      isClaimed = true;
+      void copy?.isKeeper.then(() => save(tokens?.newest, []));
+      if (!signal.aborted) take(change, reached);
     };
-    await connection.follow(liveQuery, catchUp, next, signal, { user, waiting });
+    await new Reader<Row>(source, {
+      tokens,
+      user,
+      signal,
+      status: reports.status,
+      waiting,
+      connecting: showWrites,
+      next: (change, reached) => (isClaimed ? take : claimAndTake)(change, reached),
+    }).run();
   };
   return {
     begin(session) {
       live.clear();
       run(session).catch((error: unknown) => {
-        if (!session.signal.aborted) sink.markError(error);
+        if (session.signal.aborted) return;
+        sink.markError(error);
+        if (error instanceof RequestError) reports.waiting()(error, 0);
       });
     },
   };
@@ -110,17 +123,36 @@ export function syncOnDemand<Row extends Identified>(
     closed.addEventListener('abort', async () => {
       // The query that takes the place of this one may need the same rows.
       await Promise.allSettled(loading);
-      if (!ended.aborted) live.remove(rows);
+      if (!ended.aborted) live.remove(rows, after);
     });
     return new Promise<void>((resolve, reject) => {
+      const signal = AbortSignal.any([closed, ended]);
+      const status = reports.status.part();
+      signal.addEventListener('abort', () => status.close());
+      status.set({ loading: { loaded: 0 } });
+      const report = reports.waiting();
+      const waiting: Waiting = (error, attempt) => {
+        answered();
+        status.set({ error });
+        report(error, attempt);
+      };
+      const answered = expectAnswer(waiting, signal);
       const next = (event: LiveEvent<Row>) => {
+        answered();
         after = event.documents.token;
-        const shown = live.apply(rows, changeOf(event));
+        const shown = live.apply(rows, changeOfEvent(event));
+        status.set({ loading: undefined, error: undefined });
         resolve(shown === true ? undefined : shown);
       };
+      const refused = (error: unknown) => {
+        answered();
+        status.set({ loading: undefined });
+        // A query that has its rows hears nothing of the rejection.
+        if (error instanceof RequestError) waiting(error, 0);
+        reject(error);
+      };
       const variables = () => ({ collection, ...selection, after });
-      const signal = AbortSignal.any([closed, ended]);
-      connection.follow(liveQuery, variables, next, signal, { user, waiting: reports.waiting() }).catch(reject);
+      connection.follow(collectionDocuments.live, variables, next, signal, { user, waiting }).catch(refused);
     });
   };
 

@@ -4,20 +4,20 @@
  */
 import { BasicIndex, type CollectionConfig } from '@tanstack/db';
 import type { Connection } from '../connection/connection.ts';
+import type { Filter } from '../connection/filter.ts';
 import { Copies } from './copies.ts';
 import { Outbox } from './outbox.ts';
 import { type Listeners, Reports } from './reports.ts';
-import type { Filter } from './selection.ts';
 import { Sessions } from './sessions.ts';
 import { syncAll, syncOnDemand } from './sync.ts';
 import type { Identified } from './write.ts';
 
 export { Connection, type ConnectionOptions } from '../connection/connection.ts';
+export type { Filter } from '../connection/filter.ts';
 export { RequestError } from '../connection/request-error.ts';
 export { membersOf, type StoredSet, withMembers, withoutMembers } from '../connection/sets.ts';
 export type { Conflict, RefusedRow, RefusedWrite, Synced, SyncStatus, Variant } from '../connection/status.ts';
 export type { Store } from '../connection/store.ts';
-export type { Filter } from './selection.ts';
 
 export interface TidelineCollection<Row = Identified> extends Listeners<Row> {
   readonly connection: Connection;

@@ -8,7 +8,7 @@ import { WebSocket } from 'ws';
 import { command as exportCommand } from '../../cli/commands/export.ts';
 import { command as importCommand } from '../../cli/commands/import.ts';
 import { command as updateCommand } from '../../cli/commands/update.ts';
-import { liveQuery } from '../../clients/tanstack-db/live-query.ts';
+import { collectionDocuments } from '../../clients/connection/documents.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
 import { buildSchema } from '../../schema/schema.ts';
 import { examplesFor } from '../../server/graphiql/graphiql.ts';
@@ -76,7 +76,7 @@ it('the adapter for TanStack DB writes, copies, and watches in an order', async 
 
   const client = createClient({ url: server.socketUrl, webSocketImpl: WebSocket });
   const variables = { collection: 'documents', orderBy: [{ path: 'n', direction: 'DESC' }], first: 1 };
-  const { value } = await client.iterate({ query: liveQuery, variables }).next();
+  const { value } = await client.iterate({ query: collectionDocuments.live, variables }).next();
   expect(value.data.documents.inserted).toMatchObject([{ node: { value: { _id: 'b' } } }]);
   await client.dispose();
 });

@@ -1,0 +1,32 @@
+/**
+ * Every GraphQL document that the adapters send on their own account. A server that runs only trusted documents knows
+ * them by their text: server/operation/adapter-documents.ts has the same ones, and keeps those of former releases.
+ */
+
+const variant = '{ value writtenAt replica }';
+const row = `{ value conflicts { path shown ${variant} retained ${variant} } }`;
+
+/** These show nothing of any document. */
+export const probes = {
+  typename: '{ __typename }',
+  viewer: '{ viewer { subject } }',
+  /** A live query that costs little: its document need not exist. */
+  token: 'subscription ($after: CausalToken) { document(collection: "any", id: "any", after: $after) { token } }',
+} as const;
+
+/** Each is about the collection that its variable `collection` names. */
+export const collectionDocuments = {
+  changes: `query ($collection: String!, $where: Filter, $after: CausalToken, $first: Int) {
+  changes(collection: $collection, where: $where, after: $after, first: $first) {
+    initial documents ${row} removed { _id } token hasMore
+  }
+}`,
+  count: `query ($collection: String!, $where: Filter) {
+  documents(collection: $collection, where: $where, first: 0) { totalCount }
+}`,
+  live: `subscription ($collection: String!, $where: Filter, $orderBy: [Order!], $first: Int, $after: CausalToken) {
+  documents(collection: $collection, where: $where, orderBy: $orderBy, first: $first, after: $after) {
+    initial inserted { node ${row} } updated { node ${row} } removed { _id } token
+  }
+}`,
+} as const;

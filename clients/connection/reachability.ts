@@ -1,0 +1,42 @@
+/**
+ * W26. Whether the server answers. A browser that says it is online may be behind a captive portal, so only an answer of
+ * Tideline counts. One that says it is offline has lost what was under way.
+ */
+
+export class Reachability {
+  readonly #changed: (isConnected: boolean) => void;
+  readonly #cuts = new Set<() => void>();
+
+  constructor(changed: (isConnected: boolean) => void) {
+    this.#changed = changed;
+  }
+
+  answered(): void {
+    this.#changed(true);
+  }
+
+  lost(): void {
+    this.#changed(false);
+  }
+
+  /**
+   * @param cut ends a request or a WebSocket when the browser goes offline
+   * @returns a function to call once that has ended by itself
+   */
+  watch(cut: () => void): () => void {
+    this.#cuts.add(cut);
+    // Node and React Native have no events of the network.
+    globalThis.addEventListener?.('offline', this.#offline);
+    return () => void this.#cuts.delete(cut);
+  }
+
+  dispose(): void {
+    globalThis.removeEventListener?.('offline', this.#offline);
+    this.lost();
+  }
+
+  readonly #offline = (): void => {
+    this.lost();
+    for (const cut of [...this.#cuts]) cut();
+  };
+}

@@ -1,0 +1,198 @@
+/** The subscriptions of a connection, over one WebSocket. They go on after lost connections, at any replica. */
+import { probes } from './documents.ts';
+import type { Endpoint, Waiting } from './endpoint.ts';
+import { jsonFieldsOf } from './json.ts';
+import { pause } from './pause.ts';
+import type { Reachability } from './reachability.ts';
+import { BlockedError, notSignedIn, raise } from './request-error.ts';
+import { type RateLimit, Refusals } from './retry-after.ts';
+import { Socket } from './socket.ts';
+import type { User, Users } from './users.ts';
+
+export interface Patient {
+  /** Waits until this user is signed in. By default, a request belongs to the first user whom it meets. */
+  readonly user?: User | undefined;
+  /**
+   * Is told why an attempt failed, unless waiting is all that it takes: the token is refused or missing, the path
+   * leads elsewhere, the server has a fault, or a temporary refusal lasts. The attempts go on, unless it throws.
+   * Without it, a refused token or a wrong path is thrown.
+   */
+  readonly waiting?: Waiting | undefined;
+}
+
+export interface FollowOptions extends Patient {
+  /** Is called when the subscription has ended, and will be made again. */
+  readonly lost?: () => void;
+}
+
+export interface SubscriptionsOptions {
+  readonly endpoint: Endpoint;
+  readonly users: Users;
+  readonly rateLimit: RateLimit;
+  readonly reachability: Reachability;
+  readonly webSocketImpl: unknown;
+}
+
+interface Follower {
+  readonly user: User | undefined;
+  /** Settles with its next event, if it had none since it subscribed last. */
+  starting: Promise<void> | undefined;
+}
+
+export class Subscriptions {
+  readonly #options: SubscriptionsOptions;
+  readonly #endpoint: Endpoint;
+  readonly #users: Users;
+  #socket: Socket | undefined;
+  readonly #followers = new Set<Follower>();
+
+  constructor(options: SubscriptionsOptions) {
+    this.#options = options;
+    this.#endpoint = options.endpoint;
+    this.#users = options.users;
+  }
+
+  /**
+   * Runs a subscription until the signal ends it. After a lost connection, and for another user, it subscribes again.
+   * @param variables called before each attempt, for example for the token of the last event
+   * @throws {RequestError} the server refused the subscription @throws what `variables` and `next` throw
+   */
+  async follow<Data>(
+    query: string,
+    variables: () => object | Promise<object>,
+    next: (data: Data) => void,
+    signal: AbortSignal,
+    options: FollowOptions,
+  ): Promise<void> {
+    const follower: Follower = { user: options.user, starting: undefined };
+    let started = () => {};
+    const start = () => {
+      started();
+      follower.starting = new Promise<void>((resolve) => {
+        started = () => {
+          follower.starting = undefined;
+          resolve();
+        };
+      });
+    };
+    const received = (data: Data) => {
+      next(data);
+      started();
+    };
+    const lost = () => {
+      start();
+      options.lost?.();
+    };
+    const ended = new AbortController();
+    // Only an app that is watched can be seen to have another user.
+    this.#users.listen(() => undefined, ended.signal);
+    this.#followers.add(follower);
+    start();
+    try {
+      await this.#run(query, variables, received, signal, { ...options, lost });
+    } finally {
+      ended.abort();
+      this.#followers.delete(follower);
+      started();
+    }
+  }
+
+  /**
+   * Resolves once the live queries that `follow` runs for the present user show the state of a token, for example that
+   * of a write. Rule L32 of docs/internals/live-queries.md: all subscriptions of a WebSocket see transactions in the
+   * same order. So an event of one more subscription that shows this state comes after theirs.
+   */
+  async shown(token: string, signal?: AbortSignal): Promise<void> {
+    const running = () => [...this.#followers].filter(({ user }) => !user || user === this.#users.latest?.user);
+    while (running().length > 0 && !signal?.aborted) {
+      await Promise.all(running().map(({ starting }) => starting));
+      const seen = new AbortController();
+      const ended = signal ? AbortSignal.any([signal, seen.signal]) : seen.signal;
+      try {
+        await this.#run(
+          probes.token,
+          () => ({ after: token }),
+          () => seen.abort(),
+          ended,
+        );
+      } catch {
+        // The server allows no further subscription. The write counts all the same.
+        return;
+      }
+      if (running().every(({ starting }) => starting === undefined)) return;
+    }
+  }
+
+  /**
+   * Sends an operation once, over the WebSocket that subscriptions keep open.
+   * @returns undefined if there is none, or if it is lost @throws {RequestError} also a temporary one
+   */
+  async send<Data>(query: string, variables: object, signal: AbortSignal): Promise<Data | undefined> {
+    return await this.#socket?.send<Data>({ query, variables: jsonFieldsOf(variables, ['variables']) }, signal);
+  }
+
+  async closeSocket(): Promise<void> {
+    const socket = this.#socket;
+    this.#socket = undefined;
+    await socket?.dispose();
+  }
+
+  async #run<Data>(
+    query: string,
+    variables: () => object | Promise<object>,
+    next: (data: Data) => void,
+    signal: AbortSignal,
+    { user, waiting, lost }: FollowOptions = {},
+  ): Promise<void> {
+    let attempt = 0;
+    const refusals = new Refusals(this.#options.rateLimit, waiting);
+    const received = (data: Data) => {
+      attempt = 0;
+      refusals.end();
+      next(data);
+    };
+    const diagnose = this.#endpoint.diagnosis('opens no WebSocket, though it answers requests', waiting, signal);
+    while (!signal.aborted) {
+      let renewed: AbortSignal | undefined;
+      await refusals.passed(attempt, signal);
+      try {
+        const signedIn = await this.#users.look().catch(ifBlocked);
+        renewed = this.#users.renewed;
+        if (signedIn === undefined || signal.aborted) renewed = undefined;
+        else if (user !== undefined && user !== signedIn.user) waiting?.(notSignedIn(), attempt);
+        else {
+          const operation = { query, variables: jsonFieldsOf({ ...(await variables()) }, ['variables']) };
+          const socket = signedIn.user === this.#users.latest?.user ? this.#currentSocket() : undefined;
+          const refusal = await socket?.subscribe(operation, received, signal);
+          if (refusal !== undefined) refusals.met(refusal);
+          if (socket?.hasOpened === false && socket === this.#socket) {
+            renewed = undefined;
+            await diagnose(this.#endpoint.address, attempt);
+          }
+        }
+      } catch (error) {
+        if (!(error instanceof BlockedError)) throw error;
+        if (!signal.aborted) (waiting ?? raise)(error, attempt);
+      }
+      if (signal.aborted) return;
+      lost?.();
+      await pause(attempt, signal, renewed);
+      attempt += 1;
+    }
+  }
+
+  #currentSocket(): Socket {
+    const { latest } = this.#users;
+    this.#socket ??= new Socket({
+      address: () => this.#endpoint.address,
+      lost: (address) => this.#endpoint.leave(address),
+      accessToken: () => (this.#users.latest?.user === latest?.user ? this.#users.latest : latest)?.accessToken,
+      reachability: this.#options.reachability,
+      webSocketImpl: this.#options.webSocketImpl,
+    });
+    return this.#socket;
+  }
+}
+
+/** Other failures are those of the network. */
+const ifBlocked = (error: unknown): undefined => (error instanceof BlockedError ? raise(error) : undefined);
