@@ -29,4 +29,10 @@ export const collectionDocuments = {
     initial inserted { node ${row} } updated { node ${row} } removed { _id } token
   }
 }`,
+  presence: `subscription ($collection: String!, $id: ID!) {
+  presence(collection: $collection, id: $id) { initial changed { key subject value } left }
+}`,
+  setPresence: `mutation ($collection: String!, $id: ID!, $value: JSON) {
+  setPresence(collection: $collection, id: $id, value: $value)
+}`,
 } as const;

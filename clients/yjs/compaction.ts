@@ -1,0 +1,130 @@
+/**
+ * Y4. One transaction inserts a merged update and removes the documents that went into it, and no others. Documents never
+ * change, and updates commute and may repeat. So it loses nothing, whatever others write or compact meanwhile.
+ */
+import { type Connection, newKey } from '../connection/connection.ts';
+import { RequestError } from '../connection/request-error.ts';
+import type { User } from '../connection/users.ts';
+import { collected, merged, toBase64 } from './updates.ts';
+
+/** A push has at most 250 rows. */
+const mostRemoved = 249;
+
+/** A text up to so many bytes is always written anew. A longer one keeps its large documents while that saves much. */
+const smallText = 32 * 1024;
+
+/** Who has not written waits up to so many milliseconds, and then looks whether somebody else has compacted. */
+const longestIdleWait = 20_000;
+
+export interface Plan {
+  readonly removed: readonly string[];
+  readonly update: Uint8Array;
+}
+
+const bytesOf = (updates: readonly Uint8Array[]) => updates.reduce((sum, { length }) => sum + length, 0);
+
+/** @param gc whether deleted content is dropped @returns undefined if nothing is gained */
+export function planOf(documents: ReadonlyMap<string, Uint8Array>, gc: boolean): Plan | undefined {
+  const bySize = [...documents].sort(([, one], [, other]) => one.length - other.length);
+  const [ids, updates] = [bySize.map(([id]) => id), bySize.map(([, update]) => update)];
+  const smallest = (count: number) => ({ removed: ids.slice(0, count), update: merged(updates.slice(0, count)) });
+  if (ids.length < 2) return undefined;
+  if (ids.length > mostRemoved) return smallest(mostRemoved);
+  // Only the whole text tells what is deleted.
+  const whole = { removed: ids, update: collected(updates, gc) };
+  let [count, bytes] = [ids.length, bytesOf(updates)];
+  if (whole.update.length <= smallText || whole.update.length * 2 <= bytes) return whole;
+  // A document that outweighs all smaller ones stays, so each byte is written again only a logarithmic number of times.
+  for (const { length } of updates.toReversed()) {
+    if (length <= smallText / 4 || length * 2 <= bytes) break;
+    [count, bytes] = [count - 1, bytes - length];
+  }
+  if (count === ids.length) return whole;
+  return count < 2 ? undefined : smallest(count);
+}
+
+export interface CompactorOptions {
+  readonly connection: Connection;
+  readonly collection: string;
+  readonly user: User;
+  /** The fields of a document, but for its update. */
+  readonly fields: Readonly<Record<string, unknown>>;
+  /** The server's documents that are not damaged, by `_id`. */
+  readonly documents: ReadonlyMap<string, Uint8Array>;
+  readonly gc: boolean;
+  /** From how many documents on it compacts. */
+  readonly after: number;
+  readonly signal: AbortSignal;
+}
+
+/** Decides when this client compacts. */
+export class Compactor {
+  readonly #options: CompactorOptions;
+  /** The number of documents at which it is this client's turn. Each draws its own, so one of them is first. */
+  #threshold: number;
+  /** The documents of its last attempt. Until one of them has gone, the next attempt waits for twice as many. */
+  #attempted: readonly string[] = [];
+  #isWasteful = false;
+  #isBusy = false;
+  #isDenied = false;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(options: CompactorOptions) {
+    this.#options = options;
+    this.#threshold = this.#drawn();
+    options.signal.addEventListener('abort', () => clearTimeout(this.#timer));
+  }
+
+  /** This client has deleted so much that a compaction pays, however few documents there are. */
+  deletedMuch(): void {
+    this.#isWasteful = Number.isFinite(this.#options.after);
+  }
+
+  /** Must be called when the documents have changed. @param isOwn whether one of this client is among the new ones */
+  changed(isOwn: boolean): void {
+    const { documents, after } = this.#options;
+    if (this.#isBusy || this.#isDenied) return;
+    const isOverdue = () => documents.size >= Math.max(2 * after, this.#threshold);
+    if (this.#attempted.some((id) => !documents.has(id))) {
+      this.#attempted = [];
+      this.#threshold = this.#drawn();
+      // There were more than one transaction takes.
+      if (isOverdue()) return void this.#compact();
+    }
+    if (isOwn && (this.#isWasteful || documents.size >= this.#threshold)) return void this.#compact();
+    // Those who write may lack the right to remove, or leave before their edit comes back.
+    if (!isOverdue() || this.#timer !== undefined) return;
+    this.#timer = setTimeout(() => {
+      this.#timer = undefined;
+      if (isOverdue()) this.changed(true);
+    }, Math.random() * longestIdleWait);
+    this.#timer.unref?.();
+  }
+
+  #drawn(): number {
+    return this.#options.after * (1 + Math.random() / 2);
+  }
+
+  async #compact(): Promise<void> {
+    const { connection, collection, user, fields, documents, gc, signal } = this.#options;
+    const plan = planOf(documents, gc);
+    this.#isWasteful = false;
+    if (plan === undefined) return;
+    this.#isBusy = true;
+    this.#attempted = plan.removed;
+    this.#threshold = Math.max(this.#threshold, 2 * documents.size);
+    const rows = [
+      { newDocumentState: { ...fields, _id: newKey(), update: toBase64(plan.update) } },
+      ...plan.removed.map((_id) => ({ assumedMasterState: { _id }, newDocumentState: { _id, _deleted: true } })),
+    ];
+    try {
+      const path = `api/v1/replication/${encodeURIComponent(collection)}/push`;
+      await connection.post(path, { rows }, { user, signal, member: 'conflicts' });
+    } catch (error) {
+      // The text is whole without it, so the user is not told.
+      this.#isDenied = error instanceof RequestError && error.code === 'FORBIDDEN';
+    }
+    this.#isBusy = false;
+    if (!signal.aborted) this.changed(false);
+  }
+}

@@ -1,0 +1,292 @@
+/**
+ * Connects a Yjs document to a text, which is the documents `{ text, update }` of a collection with one value of `text`.
+ *
+ * Y2. Yjs shows an update only with all that it builds on. If the document may have something that the server has not,
+ * for whatever reason, the next edit takes that along.
+ */
+import { Awareness } from 'y-protocols/awareness';
+import * as Y from 'yjs';
+import { jsonFieldsOf } from '../connection/json.ts';
+import { finalErrors, RequestError } from '../connection/request-error.ts';
+import { Status, type SyncStatus, statusOf } from '../connection/status.ts';
+import { guarded, type Store } from '../connection/store.ts';
+import { isSomebody, type User } from '../connection/users.ts';
+import { joinRoom, type Room } from '../presence/room.ts';
+import { SharedAwareness } from './awareness.ts';
+import { Compactor } from './compaction.ts';
+import { isWaiting } from './sender.ts';
+import type { Edit } from './stored-texts.ts';
+import { type TextChange, TextCopy } from './text-copy.ts';
+import { type RefusedUpdate, TextOutbox, type Texts } from './text-outbox.ts';
+import { beyond, deletedLength, initialUpdate, isEmpty, onlyTidiesFormats } from './updates.ts';
+
+export interface ProviderOptions extends Texts {
+  /** The value of the field `text`: the id of the document to which the text belongs, or any other name. */
+  readonly text: string;
+  /** The document whose presence carries the awareness. Without it, the awareness stays on this page. */
+  readonly room?: { readonly collection: string; readonly id: string } | undefined;
+  /** Further fields of each document that this client writes, such as those that rules test. */
+  readonly fields?: Readonly<Record<string, unknown>> | undefined;
+  /** Fills a text that has no update yet. It must write the same at each client, and may be called several times. */
+  readonly initial?: ((doc: Y.Doc) => void) | undefined;
+  /** From how many documents on this client compacts the text. The default is 100; with `Infinity`, it never does. */
+  readonly compactAfter?: number | undefined;
+  /** Is told the `_id` of each document that is skipped because it holds no Yjs update. By default, `console.error`. */
+  readonly onDamaged?: ((id: string) => void) | undefined;
+}
+
+/** The time in which the provider reads and writes as one user. */
+interface Session {
+  readonly user: User;
+  readonly copy: TextCopy;
+  readonly compactor: Compactor;
+  /** Whether the document has what the browser had stored. */
+  isOpen: boolean;
+}
+
+/** An edit that deletes so many characters is followed by a compaction. */
+const largeDeletion = 16_384;
+
+export class TidelineProvider {
+  readonly doc: Y.Doc;
+  readonly awareness: Awareness;
+  /** Of this text. It is one write in `waiting`, however many edits wait. */
+  readonly status: Store<SyncStatus<RefusedUpdate>>;
+  /**
+   * Resolves once the document has the text, from the server or from the browser's storage. Rejects with a RequestError
+   * if the server refuses the collection for good.
+   */
+  readonly whenLoaded: Promise<void>;
+
+  readonly #options: ProviderOptions;
+  readonly #fields: Edit['fields'];
+  readonly #outbox: TextOutbox;
+  readonly #status = new Status<RefusedUpdate>();
+  /** Its part of `connection.status`. The outbox has one of its own. */
+  readonly #reading: Status;
+  readonly #room: Room<unknown> | undefined;
+  readonly #shared: SharedAwareness | undefined;
+  readonly #destroyed = new AbortController();
+  #reader = new AbortController();
+  #session: Session | undefined;
+  /** Resolves once there is a session, and the outbox has the edits that came before it. */
+  #opened: Promise<void>;
+  readonly #early: Uint8Array[] = [];
+  #loaded: { resolve(): void; reject(error: unknown): void } | undefined;
+  /** Whether the document may have something that neither the server nor the outbox has. */
+  #mayHaveMore: boolean;
+  /** Whether it had content before it had this provider. */
+  #isPrefilled: boolean;
+  #isApplying = false;
+  #isAdding = false;
+  #isTidying = false;
+  /** Why it has ended by itself. */
+  #failure: RequestError | undefined;
+
+  /** @throws {RequestError} BAD_USER_INPUT: an option is not valid */
+  constructor(doc: Y.Doc, options: ProviderOptions) {
+    const { connection, collection, text, room } = options;
+    check(options);
+    this.#fields = jsonFieldsOf(options.fields ?? {}, ['fields']);
+    this.doc = doc;
+    this.#options = options;
+    this.#outbox = TextOutbox.of(options);
+    this.#isPrefilled = !isEmpty(doc);
+    this.#mayHaveMore = this.#isPrefilled;
+    this.status = { get: this.#status.get, subscribe: this.#status.subscribe };
+    this.#reading = statusOf(connection).part();
+    this.#reading.set({ loading: { loaded: 0 } });
+    this.#reading.subscribe(this.#report);
+    this.awareness = new Awareness(doc);
+    this.#room = room && joinRoom(connection, { ...room, part: `yjs ${collection} ${text}` });
+    this.#room?.error.subscribe(this.#report);
+    this.#shared = this.#room && new SharedAwareness(this.awareness, this.#room, this);
+    this.whenLoaded = new Promise((resolve, reject) => {
+      this.#loaded = { resolve, reject };
+    });
+    // The status has the error, too.
+    this.whenLoaded.catch(() => undefined);
+    doc.on('afterTransaction', this.#judge);
+    doc.on('update', this.#updated);
+    doc.on('destroy', this.destroy);
+    this.#outbox.listeners.add(this.#editsChanged);
+    this.#opened = this.#outbox.user().then((user) => {
+      this.#open(user);
+      connection.onUser((seen) => this.#meet(seen), this.#destroyed.signal);
+    });
+    this.#report();
+  }
+
+  /** Who is signed in at the client of an awareness state, as the server has verified it. Null without a token. */
+  subjectOf(clientID: number): string | null | undefined {
+    return this.#shared?.subjectOf(clientID);
+  }
+
+  /** Leaves the document and the room. Unsent edits are still sent. Resolves once the browser has stored them. */
+  readonly destroy = async (): Promise<void> => {
+    if (!this.#destroyed.signal.aborted) {
+      this.#destroyed.abort();
+      this.#reader.abort();
+      this.doc.off('afterTransaction', this.#judge);
+      this.doc.off('update', this.#updated);
+      this.doc.off('destroy', this.destroy);
+      this.#outbox.listeners.delete(this.#editsChanged);
+      this.#shared?.destroy();
+      this.awareness.destroy();
+      this.#reading.set({ loading: undefined });
+      this.#reading.close();
+    }
+    await this.#opened;
+    await this.#outbox.edits.stored;
+  };
+
+  #open(user: User): void {
+    const { text, compactAfter = 100 } = this.#options;
+    this.#reader.abort();
+    this.#reader = new AbortController();
+    const signal = AbortSignal.any([this.#destroyed.signal, this.#reader.signal]);
+    const copy = new TextCopy({ ...this.#options, user, stored: this.#outbox.stored, status: this.#reading, signal });
+    const [fields, documents, gc] = [{ ...this.#fields, text }, copy.updates, this.doc.gc];
+    const compactor = new Compactor({ ...this.#options, user, fields, documents, gc, after: compactAfter, signal });
+    const session = { user, copy, compactor, isOpen: false };
+    this.#session = session;
+    for (const update of this.#early.splice(0)) this.#add(session, update);
+    this.#report();
+    if (signal.aborted) return;
+    this.#read(session, signal).catch((error: unknown) => this.#loaded?.reject(error));
+  }
+
+  async #read(session: Session, signal: AbortSignal): Promise<void> {
+    const { user, copy } = session;
+    const { text, initial } = this.#options;
+    // In this order: an edit that is sent meanwhile moves from the outbox to the copy.
+    const unsent = Array.from(this.#outbox.edits.of(user, text), ({ update }) => update);
+    const stored = await copy.open();
+    if (signal.aborted) return;
+    this.#take(session, stored, unsent);
+    session.isOpen = true;
+    // An empty copy may be outdated, so only the server can say that the text needs its initial content.
+    const isUsable = isEmpty(this.doc) ? initial === undefined || initialUpdate(initial) === undefined : true;
+    const isNew = copy.updates.size === 0 && unsent.length + stored.added.size > 0;
+    if ((copy.isComplete && isUsable) || isNew) this.#loaded?.resolve();
+    const following = copy.follow((change) => this.#take(session, change));
+    this.#reading.set({ loading: undefined });
+    await following;
+  }
+
+  #take(session: Session, { added, damaged, hasShrunk, isCaughtUp }: TextChange, unsent: Uint8Array[] = []): void {
+    const { initial, collection, onDamaged = (id) => warn(collection, id) } = this.#options;
+    this.#apply([...added.values(), ...unsent]);
+    for (const id of damaged) guarded(() => onDamaged(id));
+    this.#mayHaveMore ||= hasShrunk || damaged.length > 0;
+    if (!isCaughtUp) return;
+    if (this.#isPrefilled) this.#sendMore(session);
+    this.#isPrefilled = false;
+    if (initial !== undefined && session.copy.updates.size === 0 && isEmpty(this.doc)) {
+      // It is sent with the first edit, so to look at a text writes nothing.
+      const update = initialUpdate(initial);
+      if (update !== undefined) Y.applyUpdate(this.doc, update, this);
+    }
+    this.#loaded?.resolve();
+    session.compactor.changed([...added.keys()].some((id) => id.startsWith(this.#outbox.writer)));
+  }
+
+  #apply(updates: readonly Uint8Array[]): void {
+    if (updates.length === 0) return;
+    const applyAll = () => {
+      for (const update of updates) guarded(() => Y.applyUpdate(this.doc, update, this));
+    };
+    this.#isApplying = true;
+    // An observer of the app that throws must not stop the reader.
+    guarded(() => Y.transact(this.doc, applyAll, this, false));
+    this.#isApplying = false;
+  }
+
+  /** By the time of `update`, deleted content is gone. */
+  readonly #judge = (transaction: Y.Transaction): void => {
+    this.#isTidying = this.#isApplying && onlyTidiesFormats(transaction);
+  };
+
+  readonly #updated = (update: Uint8Array, origin: unknown, _: Y.Doc, transaction: Y.Transaction): void => {
+    if (origin === this && this.#isApplying) return;
+    // Neither is an edit of the user, who may not be allowed to write.
+    if (origin === this || this.#isTidying) this.#mayHaveMore = true;
+    else if (this.#session === undefined) this.#early.push(update);
+    else {
+      if (deletedLength(transaction) >= largeDeletion) this.#session.compactor.deletedMuch();
+      this.#add(this.#session, update);
+    }
+  };
+
+  #add(session: Session, update: Uint8Array): void {
+    this.#replace(session, [], update);
+    if (this.#mayHaveMore || this.#outbox.edits.refused(session.user, this.#options.text).length > 0) {
+      this.#sendMore(session);
+    }
+  }
+
+  /** Refused edits are made anew from the document, so a paste that was too large and is deleted no longer counts. */
+  #sendMore(session: Session): void {
+    const edits = [...this.#outbox.edits.of(session.user, this.#options.text)];
+    const known = [...session.copy.updates.values(), ...edits.filter(isWaiting).map(({ update }) => update)];
+    const refused = session.isOpen ? edits.filter((edit) => !isWaiting(edit)) : [];
+    const update = beyond(this.doc, known);
+    if (update !== undefined) this.#replace(session, refused, update);
+    this.#mayHaveMore = false;
+  }
+
+  #replace({ user }: Session, removed: readonly Edit[], update: Uint8Array | undefined): void {
+    const added = update === undefined ? [] : [this.#outbox.edit(user, this.#options.text, update, this.#fields)];
+    this.#isAdding = true;
+    this.#outbox.edits.replace(removed, added);
+    this.#isAdding = false;
+  }
+
+  readonly #editsChanged = (user: User, text: string, added: readonly Edit[]): void => {
+    const session = this.#session;
+    if (session?.user !== user || text !== this.#options.text) return;
+    if (!this.#isAdding) {
+      this.#apply(added.map(({ update }) => update));
+      const { waiting, refused } = this.#outbox.stateOf(user, text);
+      // A refusal may be dismissed, while the document keeps the edit.
+      this.#mayHaveMore ||= refused.length > 0;
+      if (waiting > 0 && refused.length > 0 && added.length > 0) this.#sendMore(session);
+    }
+    this.#report();
+  };
+
+  /** The document has what its user may read, and their edits. It cannot become another's. */
+  #meet(seen: User): void {
+    const user = this.#session?.user;
+    if (!isSomebody(seen) || seen === user) return;
+    if (isSomebody(user)) this.#abandon();
+    else this.#open(seen);
+  }
+
+  #abandon(): void {
+    const message = 'another user has signed in, so this document is no longer saved: open the text with a new Y.Doc';
+    this.#failure = new RequestError(finalErrors('UNAUTHENTICATED', message));
+    this.#loaded?.reject(this.#failure);
+    void this.destroy();
+    this.#report();
+  }
+
+  readonly #report = (): void => {
+    const { isConnected, loading, error } = this.#reading.get();
+    const writes = this.#session && this.#outbox.stateOf(this.#session.user, this.#options.text);
+    this.#status.set({ ...writes, loading, error: this.#failure ?? writes?.error ?? error ?? this.#room?.error.get() });
+    this.#status.setConnected(isConnected && !this.#destroyed.signal.aborted);
+  };
+}
+
+function check({ text, fields = {}, compactAfter = 2 }: ProviderOptions): void {
+  const taken = ['_id', '_deleted', 'text', 'update'].find((name) => name in fields);
+  const problem =
+    (typeof text !== 'string' && `text is ${String(text)}: give the id of a document, or another name`) ||
+    (taken !== undefined && `fields.${taken} is set by the provider: leave it out`) ||
+    (!(compactAfter >= 2) && `compactAfter is ${compactAfter}: give at least 2, or Infinity`);
+  if (problem) throw new RequestError(finalErrors('BAD_USER_INPUT', problem));
+}
+
+const warn = (collection: string, id: string) =>
+  console.error(`the document ${JSON.stringify(id)} of ${collection} holds no Yjs update, and is skipped: remove it`);
