@@ -8,23 +8,28 @@ const row = `{ value conflicts { path shown ${variant} retained ${variant} } }`;
 
 /** These show nothing of any document. */
 export const probes = {
-  typename: '{ __typename }',
-  viewer: '{ viewer { subject } }',
+  typename: 'query TidelineTypename { __typename }',
+  viewer: 'query TidelineViewer { viewer { subject } }',
+  stamp: 'query TidelineStamp { viewer { idempotencyStamp } }',
   /** A live query that costs little: its document need not exist. */
-  token: 'subscription ($after: CausalToken) { document(collection: "any", id: "any", after: $after) { token } }',
+  token: `subscription TidelineToken($after: CausalToken) {
+  document(collection: "any", id: "any", after: $after) { token }
+}`,
 } as const;
 
 /** Each is about the collection that its variable `collection` names. */
 export const collectionDocuments = {
-  changes: `query ($collection: String!, $where: Filter, $after: CausalToken, $first: Int) {
+  changes: `query TidelineChanges($collection: String!, $where: Filter, $after: CausalToken, $first: Int) {
   changes(collection: $collection, where: $where, after: $after, first: $first) {
     initial documents ${row} removed { _id } token hasMore
   }
 }`,
-  count: `query ($collection: String!, $where: Filter) {
+  count: `query TidelineCount($collection: String!, $where: Filter) {
   documents(collection: $collection, where: $where, first: 0) { totalCount }
 }`,
-  live: `subscription ($collection: String!, $where: Filter, $orderBy: [Order!], $first: Int, $after: CausalToken) {
+  live: `subscription TidelineRows(
+  $collection: String!, $where: Filter, $orderBy: [Order!], $first: Int, $after: CausalToken
+) {
   documents(collection: $collection, where: $where, orderBy: $orderBy, first: $first, after: $after) {
     initial inserted { node ${row} } updated { node ${row} } removed { _id } token
   }
