@@ -185,6 +185,11 @@ export class TooManySubscriptionsError extends TidelineError {
   }
 }
 
+/** A room, a connection or the server takes no more members. */
+export class PresenceFullError extends TidelineError {
+  readonly code = 'PRESENCE_FULL';
+}
+
 export class StoreUnavailableError extends TidelineError {
   readonly code = 'STORE_UNAVAILABLE';
   readonly #retry: 'same' | undefined;
@@ -430,6 +435,7 @@ export type Retry = 'never' | 'same' | 'elsewhere';
 const retryByCode: Readonly<Record<string, Retry>> = {
   TRANSACTION_CONFLICT: 'same',
   RATE_LIMITED: 'same',
+  PRESENCE_FULL: 'same',
   OUTCOME_UNKNOWN: 'same',
   REQUEST_TOO_SLOW: 'same',
   INTERNAL_SERVER_ERROR: 'same',

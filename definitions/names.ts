@@ -175,6 +175,8 @@ export const genericRootFields: readonly string[] = [
   'endSessions',
   'transactions',
   'attachmentFetch',
+  'presence',
+  'setPresence',
 ];
 
 /** `StringFilter`, `IdFilter`: the filter of fields of a GraphQL type. */
@@ -208,6 +210,7 @@ export const genericTypes: readonly string[] = [
   ...['LiveInsertion', 'LiveUpdate', 'LiveRemoval', 'LiveMove', 'LiveDocuments', 'LiveDocument', 'RemovalReason'],
   ...['ChangeKind', 'Change', 'TransactionEvent', 'Changes', 'RemovedDocument'],
   ...['Computation', 'AggregateGroup', 'Aggregate', 'LiveAggregate', 'NumberAggregate', 'DecimalAggregate'],
+  ...['Presence', 'PresenceMember'],
   ...Object.keys(testsByType).flatMap((type) => [filterType(type), listFilterType(type), mapFilterType(type)]),
   mapFilterType('JSON'),
 ];

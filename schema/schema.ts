@@ -22,6 +22,7 @@ import { addFilter } from './types/filter.ts';
 import { addLive } from './types/live.ts';
 import { addNode } from './types/node.ts';
 import { addPage } from './types/page.ts';
+import { addPresence } from './types/presence.ts';
 import { addReplica } from './types/replica.ts';
 import { addScalars } from './types/scalars.ts';
 import { addTransaction } from './types/transaction.ts';
@@ -106,4 +107,5 @@ function addGeneric(builder: Builder, names: ApiNames): void {
   addTransaction(builder);
   addChanges(builder);
   addAggregates(builder);
+  addPresence(builder);
 }

@@ -5,6 +5,7 @@ import type { GraphQLSchema } from 'graphql';
 import type { Principal } from '../access/principal.ts';
 import type { Rights } from '../access/rights.ts';
 import { limits } from '../common/limits.ts';
+import type { Presence } from '../replica/presence/presence.ts';
 import type { Collector } from '../uploads/collector.ts';
 import { attachmentsHandler } from '../uploads/http/handler.ts';
 import type { AttachmentService } from '../uploads/service.ts';
@@ -33,12 +34,14 @@ export interface ApiParts extends AttachmentParts {
   readonly attachments: AttachmentService;
   readonly collector: Collector;
   readonly sinks: Sinks;
+  readonly presence: Presence;
   readonly rightsOf: (principal: Principal) => Rights;
 }
 
 export function createApi(parts: ApiParts, jobs: JobFigures): Router {
   const { configuration, definitions, system, schema, documents, identity, audit, attachments, rightsOf, sinks } =
     parts;
+  const { presence } = parts;
   const { replica, usage } = parts.store;
   const { elapsed, processorTime, logger, timers } = system;
   const { isSchemaPublic, maximumUploadBytes, trustedDocumentsOnly: isTrustedOnly } = configuration;
@@ -64,6 +67,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures): Router {
     definitions,
     attachments,
     logger,
+    presence,
     observer: metrics,
     checkWritable: () => sinks.checkRegistered(),
     audit,
@@ -81,6 +85,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures): Router {
     definitions,
     replica,
     execution,
+    presence,
     identity,
     isSchemaPublic,
     metrics,

@@ -24,6 +24,7 @@ import { tokenIssuer } from './identity/issue-token.ts';
 import { openJobs } from './jobs.ts';
 import { AuditLog } from './operation/audit-log.ts';
 import { PersistedDocuments } from './operation/persisted-documents.ts';
+import { openPresence } from './presence.ts';
 import { readEndpoints } from './sinks/sinks.ts';
 import { reportMisfits } from './stored-values.ts';
 import type { System } from './system.ts';
@@ -63,7 +64,8 @@ async function open(configuration: Configuration, definitions: Definitions, syst
   const jobs = openJobs(parts, endpoints);
   closers.push(() => jobs.close());
   const ready = startOnceReady(parts, jobs.start, closers);
-  const http = createApi({ ...parts, sinks: jobs.sinks }, jobs.figures);
+  const presence = openPresence(store, system, closers);
+  const http = createApi({ ...parts, sinks: jobs.sinks, presence }, jobs.figures);
   closers.push(() => http.close());
   const handler: Tideline['handler'] = (request, response) => http.answer(request, response);
   const upgrade: Tideline['upgrade'] = (request, socket, head) => http.upgrade(request, socket, head);
@@ -108,7 +110,7 @@ async function openWatchedStore(
 
 /** Starts the parts that read the replica. Rejects if the server will never be ready. */
 function startOnceReady(
-  parts: Omit<ApiParts, 'sinks'>,
+  parts: Omit<ApiParts, 'sinks' | 'presence'>,
   startJobs: () => Promise<void>,
   closers: Closers,
 ): Promise<void> {

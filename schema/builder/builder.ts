@@ -3,6 +3,7 @@ import SchemaBuilder from '@pothos/core';
 import type { Principal } from '../../access/principal.ts';
 import type { FieldVariant } from '../../replica/crdt/document.ts';
 import type { WriteStrategy } from '../../replica/crdt/writes.ts';
+import type { Member, RoomEvent } from '../../replica/presence/room.ts';
 import type { RemovalReason } from '../../replica/query/live/removal-reason.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { LoggedChange, LoggedTransaction } from '../../replica/replica.ts';
@@ -79,6 +80,8 @@ export interface ApiTypes {
     TransactionEvent: LoggedTransaction;
     NumberAggregate: FieldOfGroup;
     DecimalAggregate: FieldOfGroup;
+    Presence: RoomEvent;
+    PresenceMember: Member;
   };
   Inputs: {
     Filter: FilterInput;

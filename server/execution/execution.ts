@@ -7,6 +7,7 @@ import type { Principal } from '../../access/principal.ts';
 import { ForbiddenError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { MaybePromise } from '../../replica/environment/turns.ts';
+import type { Presence } from '../../replica/presence/presence.ts';
 import { Source } from '../../resolvers/streams.ts';
 import type { AuditLog } from '../operation/audit-log.ts';
 import { tokensOf } from '../operation/causality.ts';
@@ -24,18 +25,20 @@ import { type Reader, Subscriptions } from '../subscriptions/subscriptions.ts';
 import { asksForExplain, Explainer, type ExplainerOptions } from './explainer.ts';
 import { eventExecutor } from './live-events.ts';
 import { Mutations } from './mutations.ts';
+import { PresenceOperations } from './presence-operations.ts';
 import { Runner, type RunnerOptions } from './runner.ts';
 
 /** Observes executions, for metrics. */
 export interface ExecutionObserver {
   /** @param code the code of the first error, if there is one */
-  finished(kind: OperationKind | 'invalid', code: string | undefined, milliseconds: number): void;
+  finished(kind: OperationKind | 'presence' | 'invalid', code: string | undefined, milliseconds: number): void;
   /** @param change 1 when a subscription starts, -1 when it ends */
   subscriptions(change: 1 | -1): void;
 }
 
 export interface ExecutionOptions extends RunnerOptions, ExplainerOptions {
   readonly documents: PersistedDocuments;
+  readonly presence: Presence;
   readonly observer: ExecutionObserver;
   readonly audit?: AuditLog | undefined;
   /** Throws while the server takes no mutations, although its replica does. */
@@ -47,6 +50,7 @@ export class Execution {
   readonly #operations: Operations;
   readonly #runner: Runner;
   readonly #mutations: Mutations;
+  readonly #presence: PresenceOperations;
   readonly #explainer: Explainer;
   readonly #subscriptions: Subscriptions;
   #running = 0;
@@ -59,6 +63,7 @@ export class Execution {
     this.#operations = new Operations(options.schema, { hideSuggestions: !options.isSchemaPublic });
     this.#runner = new Runner(options);
     this.#mutations = new Mutations(options, this.#runner);
+    this.#presence = new PresenceOperations(options, this.#runner);
     this.#explainer = new Explainer(options);
     this.#subscriptions = new Subscriptions({
       token: () => options.replica.token,
@@ -92,6 +97,7 @@ export class Execution {
 
   /** Runs a query or a mutation. Never rejects: errors are part of the answer. */
   run({ operation, request: asked }: Prepared): Promise<Answer> {
+    if (this.#presence.has(operation)) return this.#setPresence(operation, asked);
     const profile = this.#explainer.begin(asked);
     // In Node 20, members after a spread take ten times as long as members before it.
     const request = { profile, touched: this.#options.audit && new TouchedDocuments(), ...asked };
@@ -181,6 +187,23 @@ export class Execution {
     return this.#waitFor(tokens).then(() => this.#runner.metered(request, work));
   }
 
+  /** E6. */
+  async #setPresence(operation: Operation, request: OperationRequest): Promise<Answer> {
+    const { elapsed, observer, audit } = this.#options;
+    const begun = elapsed();
+    let result: Result;
+    try {
+      const tokens = tokensOf(request);
+      if (tokens.length > 0) await this.#waitFor(tokens);
+      result = await this.#runner.metered(request, () => this.#presence.set(operation, request));
+    } catch (error) {
+      result = this.#runner.failed([error]);
+    }
+    observer.finished('presence', codeOf(result), elapsed() - begun);
+    if (result.errors !== undefined) audit?.operation(operation, request, result);
+    return { result, token: undefined };
+  }
+
   async #waitFor(tokens: readonly string[]): Promise<void> {
     for (const token of tokens) await this.#options.replica.waitFor(token, limits.tokenWaitMilliseconds);
   }
@@ -209,11 +232,15 @@ export class Execution {
     if (tokens.length > 0) await this.#waitFor(tokens);
     using view = replica.read();
     const context = runner.contextOf(request, view);
-    const source = await runner.metered(request, () => runner.openSource(operation, request, context));
+    const root = this.#presence.has(operation) ? this.#options.presence : undefined;
+    const source = await runner.metered(request, () => runner.openSource(operation, request, context, root));
     if (!(source instanceof Source)) return runner.failed('errors' in source ? (source.errors ?? []) : []);
     using _ = source;
     if (!reader.isWaiting()) return {};
-    const execute = eventExecutor(this.#options, runner, this.#explainer, prepared, context.warnings);
+    const execute =
+      root === undefined || operation.runsCustomResolvers
+        ? eventExecutor(this.#options, runner, this.#explainer, prepared, context.warnings)
+        : this.#presence.eventExecutor(prepared);
     return runner.metered(request, () => this.#subscriptions.open({ key, source, execute }, reader));
   }
 }

@@ -119,8 +119,8 @@ export class Runner {
   }
 
   /** Calls the resolver that opens the source of a subscription's events. */
-  openSource(operation: Operation, request: RunRequest, context: Context) {
-    return createSourceEventStream(this.#argumentsOf(operation, request, context, undefined));
+  openSource(operation: Operation, request: RunRequest, context: Context, root: unknown) {
+    return createSourceEventStream(this.#argumentsOf(operation, request, context, root));
   }
 
   /** The result of an operation that failed as a whole. */

@@ -9,6 +9,7 @@ import { answerError, answerThrown } from '../../common/http/answers.ts';
 import { limits } from '../../common/limits.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import type { MaybePromise } from '../../replica/environment/turns.ts';
+import type { Presence } from '../../replica/presence/presence.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { graphiqlHandler } from '../graphiql/graphiql.ts';
 import type { AuditLog } from '../operation/audit-log.ts';
@@ -44,6 +45,7 @@ export interface RouterOptions
   readonly schema: GraphQLSchema;
   readonly definitions: Definitions;
   readonly replica: Replica;
+  readonly presence: Presence;
   /** Whether everybody may open GraphiQL; otherwise the admin alone. */
   readonly isSchemaPublic: boolean;
   readonly audit: AuditLog | undefined;

@@ -1,6 +1,7 @@
 /** A GraphQL operation as requested, and as prepared for execution. */
 import type { Principal } from '../../access/principal.ts';
 import type { Rights } from '../../access/rights.ts';
+import type { Visitor } from '../../replica/presence/visitor.ts';
 import type { Profile } from '../../resolvers/profile.ts';
 import type { Operation } from './operation-cache.ts';
 import type { TouchedDocuments } from './touched-documents.ts';
@@ -26,6 +27,8 @@ export interface OperationRequest {
   readonly client: string | undefined;
   /** False if the transport does not allow mutations: HTTP GET. */
   readonly mayWrite: boolean;
+  /** The connection as a member of rooms; undefined if it does not outlast the request. */
+  readonly visitor?: (() => Visitor) | undefined;
   /** Set while a mutation runs, if there is an audit log. */
   readonly touched?: TouchedDocuments | undefined;
   /** Set while the operation runs. */

@@ -40,8 +40,8 @@ export class Payload {
   }
 }
 
-/** Executes an event. A large one may have its JSON already. */
-export type Render = () => Result | Promise<Result | Payload>;
+/** Executes an event. A large one, or one that topics share, may have its JSON already. */
+export type Render = () => Result | Payload | Promise<Result | Payload>;
 
 /** An event for many readers. It is executed and serialised once, when the first of them takes it. */
 export class SharedEvent {

@@ -26,6 +26,8 @@ export interface WebSocketOutletOptions {
   readonly socketBuffers: SocketBuffers;
   /** Called with the id of a subscription that ended, unless its client completed it. */
   ended(id: string): void;
+  /** Called when the server closes the connection: its client may take long to agree. */
+  closing?(): void;
 }
 
 export class WebSocketOutlet implements Outlet, Line {
@@ -40,13 +42,15 @@ export class WebSocketOutlet implements Outlet, Line {
   #unfinishedBytes = 0;
   #isCorked = false;
   readonly #ended: (id: string) => void;
+  readonly #closing: (() => void) | undefined;
   /** Set once: the connection that uses this outlet. */
   connection: Connection | undefined;
 
-  constructor({ socket, stream, socketBuffers, ended }: WebSocketOutletOptions) {
+  constructor({ socket, stream, socketBuffers, ended, closing }: WebSocketOutletOptions) {
     this.#socket = socket;
     this.#stream = stream;
     this.#ended = ended;
+    this.#closing = closing;
     this.#buffer = socketBuffers.open(this, () => socket.terminate());
     this.#measure = () => this.#buffer.written();
     this.#taken = () => {
@@ -144,6 +148,7 @@ export class WebSocketOutlet implements Outlet, Line {
   /** Closes the connection; a reason that is too long for its frame is truncated. */
   close(code: number, reason: string): void {
     this.#socket.close(code, shortened(reason));
+    this.#closing?.();
   }
 
   /** Cuts the connection off if too much is unsent, as a close frame would wait behind all that. */

@@ -10,6 +10,8 @@ import { anonymous, type Principal } from '../../access/principal.ts';
 import { StoreUnavailableError, UnauthenticatedError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { Logger } from '../../common/logger.ts';
+import type { Presence } from '../../replica/presence/presence.ts';
+import type { Visitor } from '../../replica/presence/visitor.ts';
 import { checkIntegers, hasManyDigits, jsonProblem, keepDigits } from '../../replica/values/json-text.ts';
 import type { Execution } from '../execution/execution.ts';
 import type { Holder, Identity } from '../identity/identity.ts';
@@ -39,6 +41,7 @@ export interface Upgraded {
 /** What all sessions of a server use. */
 export interface SessionServices {
   readonly execution: Execution;
+  readonly presence: Presence;
   readonly identity: Identity;
   readonly audit: AuditLog | undefined;
   readonly logger: Logger;
@@ -85,6 +88,7 @@ export class WebSocketSession implements Holder {
   #characters = 0;
   /** The prepared operation of the current message, if it was parsed here. */
   #asked: Asked | undefined;
+  #visitor: Visitor | undefined;
 
   /** @param stream the stream that ws writes to */
   constructor(socket: WebSocket, stream: Socket, options: SessionOptions) {
@@ -98,6 +102,7 @@ export class WebSocketSession implements Holder {
       ended: (id) => {
         if (this.context !== undefined) delete this.context.subscriptions[id];
       },
+      closing: () => this.leaveRooms(),
     });
     this.#connection = new Connection({ outlet: this.outlet, client: clientOf(anonymous, address), elapsed });
     this.outlet.connection = this.#connection;
@@ -107,6 +112,16 @@ export class WebSocketSession implements Holder {
   /** The client to which the socket is counted: at first its address. */
   get client(): string | undefined {
     return this.#connection.client;
+  }
+
+  leaveRooms(): void {
+    this.#visitor?.[Symbol.dispose]();
+  }
+
+  #visit(): Visitor {
+    this.#visitor ??= this.#options.presence.visitor(this.principal.subject, this.client);
+    if (!this.outlet.isOpen) this.leaveRooms();
+    return this.#visitor;
   }
 
   /** Called at intervals: disconnects a client that does not read or is gone. */
@@ -334,6 +349,7 @@ export class WebSocketSession implements Holder {
       address,
       client: this.client,
       mayWrite: true,
+      visitor: () => this.#visit(),
     });
   }
 }

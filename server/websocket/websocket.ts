@@ -136,13 +136,17 @@ export class WebSockets {
     });
     socket.once('close', (code, reason) => {
       this.#sessions.delete(session);
+      session.leaveRooms();
       held[Symbol.dispose]();
       sockets(-1);
       this.#shares.change(session.client, -1);
       closed(code, String(reason)).catch((err: unknown) => logger.error({ err }, 'a WebSocket could not be left'));
     });
     // ws has closed the connection already, with the appropriate code.
-    socket.on('error', (err) => logger.info({ err }, 'a WebSocket was closed because of invalid data from its client'));
+    socket.on('error', (err) => {
+      session.leaveRooms();
+      logger.info({ err }, 'a WebSocket was closed because of invalid data from its client');
+    });
   }
 }
 

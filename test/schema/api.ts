@@ -10,11 +10,13 @@ import { checkDefinitions } from '../../definitions/check.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
 import { Turns } from '../../replica/environment/turns.ts';
+import { Presence } from '../../replica/presence/presence.ts';
 import { buildSchema } from '../../schema/schema.ts';
 import { Execution } from '../../server/execution/execution.ts';
 import { PersistedDocuments } from '../../server/operation/persisted-documents.ts';
 import type { Result } from '../../server/operation/result.ts';
 import { Subscription as OpenSubscription } from '../../server/subscriptions/subscription.ts';
+import { ClientShares } from '../../server/traffic/client-shares.ts';
 import { openFolderBlobs } from '../../uploads/blobs/folder.ts';
 import type { UploadedFile } from '../../uploads/records/attachments.ts';
 import { AttachmentService } from '../../uploads/service.ts';
@@ -111,6 +113,7 @@ export async function openApi(
     definitions,
     attachments,
     logger: quiet,
+    presence: new Presence({ timers, elapsed, random: randomBytes, shares: new ClientShares(limits.presenceMembers) }),
     observer: { finished: () => {}, subscriptions: () => {} },
     rightsOf,
     elapsed,

@@ -28,7 +28,7 @@ const contractFile = (name: string) => readFileSync(new URL(`./contract/${name}.
 
 const generic = buildASTSchema(parse(contractFile('generic')));
 const typed = extendSchema(generic, parse(contractFile('typed')));
-const contract = ['ids', 'changes', 'viewer', 'live', 'aggregates'].reduce(
+const contract = ['ids', 'changes', 'viewer', 'live', 'aggregates', 'presence'].reduce(
   (schema, name) => extendSchema(schema, parse(contractFile(name))),
   typed,
 );

@@ -20,7 +20,17 @@ export const folders: readonly Folder[] = [
   // Runs in browsers, so it shares no code with the server.
   {
     path: 'clients/',
-    packages: ['graphql', 'graphql-ws', '@tanstack/db', '@tanstack/react-query', 'rxdb', 'rxjs'],
+    packages: [
+      'graphql',
+      'graphql-ws',
+      '@tanstack/db',
+      '@tanstack/react-query',
+      'rxdb',
+      'rxjs',
+      'react',
+      'y-protocols',
+      'yjs',
+    ],
     seenBy: nothing,
   },
   // node:v8 for the limit of the heap, a constant of the process.
@@ -46,6 +56,7 @@ export const folders: readonly Folder[] = [
   { path: 'replica/log/', packages: hashing, seenBy: ['replica/', 'server/', 'uploads/', 'cli/site/'] },
   { path: 'replica/table/', packages: nothing, seenBy: ['replica/'] },
   { path: 'replica/gossip/', packages: nothing },
+  { path: 'replica/presence/', packages: nothing },
   { path: 'replica/', packages: nothing },
   { path: 'replica/history/', ...inside },
   { path: 'replica/events/', ...inside },

@@ -1,0 +1,39 @@
+/** Merges requests for some work into runs with a pause between them. The first request after a rest does not wait. */
+import type { Timers } from '../environment/timers.ts';
+
+export class Pacer implements Disposable {
+  readonly #timers: Timers;
+  readonly #work: () => number;
+  /** Undefined at rest. */
+  #timer: Disposable | undefined;
+  #isRequested = false;
+
+  /** @param work returns the milliseconds to pause after it */
+  constructor(timers: Timers, work: () => number) {
+    this.#timers = timers;
+    this.#work = work;
+  }
+
+  /** The work runs in a later turn. */
+  request(): void {
+    this.#isRequested = true;
+    this.#timer ??= this.#timers.after(0, () => this.#run());
+  }
+
+  [Symbol.dispose](): void {
+    this.#isRequested = false;
+    this.#timer?.[Symbol.dispose]();
+    this.#timer = undefined;
+  }
+
+  #run(): void {
+    if (!this.#isRequested) {
+      this.#timer = undefined;
+      return;
+    }
+    this.#isRequested = false;
+    const pause = this.#work();
+    // The work may have disposed of its pacer.
+    if (this.#timer !== undefined) this.#timer = this.#timers.after(pause, () => this.#run());
+  }
+}

@@ -1,0 +1,11 @@
+/** Wires presence: the clocks of the machine, the shares of clients, and the channel to other replicas. */
+import { limits } from '../common/limits.ts';
+import { Presence } from '../replica/presence/presence.ts';
+import type { Closers } from '../replica/store/closers.ts';
+import type { Store } from '../replica/store/store.ts';
+import type { System } from './system.ts';
+import { ClientShares } from './traffic/client-shares.ts';
+
+export function openPresence(_store: Store, { timers, elapsed, random }: System, _closers: Closers): Presence {
+  return new Presence({ timers, elapsed, random, shares: new ClientShares(limits.presenceMembers) });
+}
