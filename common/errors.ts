@@ -111,10 +111,8 @@ export class NotUniqueError extends TidelineError {
 
 export class PreconditionFailedError extends TidelineError {
   readonly code = 'PRECONDITION_FAILED';
-  constructor(collection: string, id: string) {
-    super(
-      `document ${JSON.stringify(id)} of ${JSON.stringify(collection)} has changed since the token in ifUnchangedSince: read it again`,
-    );
+  constructor(collection: string, id: string, problem = 'has changed since the token in ifUnchangedSince') {
+    super(`document ${JSON.stringify(id)} of ${JSON.stringify(collection)} ${problem}: read it again`);
   }
 }
 
