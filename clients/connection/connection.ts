@@ -35,6 +35,8 @@ export interface ConnectionOptions {
 export interface RequestOptions extends Patient {
   /** The `Idempotency-Key` of a mutation, if it may be sent again later; by default, each request has its own. */
   readonly idempotencyKey?: string;
+  /** Gives the stamp from before the first attempt with this key. Called for each attempt, after `ready`. */
+  readonly idempotencySince?: () => string | undefined;
   /** A causality token: the answer shows at least its state. */
   readonly token?: string | undefined;
   readonly signal?: AbortSignal | undefined;
@@ -143,7 +145,12 @@ export class Connection {
         if (signedIn.user !== nobody) user ??= signedIn.user;
         if (user === undefined || user === nobody || user === signedIn.user) {
           const accessToken = user === nobody ? undefined : signedIn.accessToken;
-          const headers = { 'idempotency-key': idempotencyKey, ...(token && { 'causality-token': token }) };
+          const since = options.idempotencySince?.();
+          const headers = {
+            'idempotency-key': idempotencyKey,
+            ...(since && { 'idempotency-since': since }),
+            ...(token && { 'causality-token': token }),
+          };
           isSent = true;
           return await exchange<Data>({ url, body, accessToken, headers, signal }, this.#reachability, member);
         }

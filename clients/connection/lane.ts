@@ -5,11 +5,15 @@
  * W6. A write waits for the older writes of other collections, unless these stand aside, or do not move while
  * the server answers.
  * W7. A refusal is not final if the write has passed an older one. The write then stands aside, and is tried again.
+ * W17. So may a write that this replica cannot take now, such as one that needs the order of the site.
  */
 import { type Backlog, Backlogs } from './backlogs.ts';
 import { type Connection, newKey, type RequestOptions } from './connection.ts';
+import { probes } from './documents.ts';
 import { pause } from './pause.ts';
+import { type Causality, causalityOf, isPostponed, PostponedError, type Stamping } from './pushes.ts';
 import { BlockedError, isFaultOfRows, OvertakingError, RequestError } from './request-error.ts';
+import { clockOf } from './site-clock.ts';
 import type { User } from './users.ts';
 
 /** When a write was made, in milliseconds. One that contains several has the times of the first and the last. */
@@ -18,18 +22,18 @@ export interface Made {
   readonly last: number;
 }
 
-/** What the server needs to merge a write that was made earlier. It is stored with the write. */
-export interface Causality {
-  /** A token of what the user had seen of the rows; undefined if nothing, or if that is not known. */
-  readonly basedOn: string | undefined;
-  /** By the device's clock, in milliseconds. */
-  readonly writtenAt: number;
-  /** Names a writer who has seen all that it wrote before. */
-  readonly client: string;
-}
-
 export interface PushOptions extends RequestOptions {
   readonly causality?: Causality;
+  readonly stamping?: Stamping;
+  /** Whether the caller can let other writes pass one that must wait for a replica. It then gets a PostponedError. */
+  readonly mayPostpone?: boolean;
+}
+
+interface Aside {
+  readonly made: Made;
+  /** If it was refused, though not for good: how many writes the server had taken by then. */
+  readonly refusedAt: number | undefined;
+  readonly isPostponed: boolean;
 }
 
 export interface LaneOptions {
@@ -49,7 +53,10 @@ export interface LaneOptions {
 const patience = { running: 20, other: 5 };
 
 /** Refusals that no other write can have caused. */
-const ownFaults: ReadonlySet<string> = new Set(['BAD_USER_INPUT', 'PAYLOAD_TOO_LARGE']);
+const ownFaults: ReadonlySet<string> = new Set(['BAD_USER_INPUT', 'IDEMPOTENCY_EXPIRED', 'PAYLOAD_TOO_LARGE']);
+
+/** At how many attempts, which may reach several replicas, a write that these cannot take holds the others up. */
+const attemptsInFront = 3;
 
 const shared = new WeakMap<Connection, Backlogs>();
 
@@ -78,7 +85,7 @@ export class Lane {
   readonly #place: string;
   /** In the order in which they are sent. */
   readonly #waiting = new Map<string, Made>();
-  readonly #aside = new Map<string, { readonly made: Made; readonly refusedAt: number | undefined }>();
+  readonly #aside = new Map<string, Aside>();
   /** How many writes the server had taken when the last attempt began. */
   #attemptedAt = 0;
   #oldest = Number.POSITIVE_INFINITY;
@@ -125,7 +132,7 @@ export class Lane {
   setAside(id: string, error: RequestError): void {
     const made = this.get(id);
     const refusedAt = error instanceof OvertakingError ? this.#attemptedAt : undefined;
-    if (made !== undefined) this.#aside.set(id, { made, refusedAt });
+    if (made !== undefined) this.#aside.set(id, { made, refusedAt, isPostponed: error instanceof PostponedError });
     this.#waiting.delete(id);
     this.publish();
   }
@@ -182,27 +189,53 @@ export class Lane {
    * Sends rows to the replication endpoint when it is the turn of this lane.
    * @param id of their write
    * @returns the causality token of the write
-   * @throws {OvertakingError} @throws {RequestError} the refusal is final @throws what `waiting` throws
+   * @throws {OvertakingError} @throws {PostponedError} @throws {RequestError} the refusal is final @throws what `waiting` throws
    */
-  async push(id: string, body: object, { causality, ...options }: PushOptions): Promise<string | undefined> {
+  async push(id: string, body: object, pushOptions: PushOptions): Promise<string | undefined> {
+    const { causality, stamping, mayPostpone, ...options } = pushOptions;
     const { connection, collection } = this.#options;
+    const clock = clockOf(connection);
+    let since = stamping?.since;
     const made = this.get(id) ?? { first: 0, last: 0 };
     let passed: string | undefined;
     const ready = async () => {
       await this.#turn(options);
+      if (causality !== undefined || stamping !== undefined) {
+        // W18. A write gets its stamp only once it can arrive, so one that waits offline never expires.
+        const stamp = await clock.read(options);
+        await this.#turn(options);
+        if (stamp !== undefined) since ??= await stamping?.store(stamp);
+      }
       // An older write that arrives after this one may be answered first.
       passed = this.#others().find(([, other]) => this.#mayNeed(made, other.oldest, other.refusedAt))?.[1].collection;
       this.#attemptedAt = this.#backlogs.taken;
       return this.#backlogs.newest;
     };
+    let postponed = 0;
+    const failed = (error: unknown, attempt: number) => {
+      options.failed?.(error, attempt);
+      if (!isPostponed(error)) return clock.doubt();
+      postponed += 1;
+      if (postponed < attemptsInFront && !this.#hasPostponed) return;
+      options.waiting?.(error, attempt);
+      if (mayPostpone) throw new PostponedError(error.errors, error.retryAfterSeconds);
+    };
+    const json = () => ({ ...body, causality: causality && causalityOf(causality, clock) });
     try {
       const path = `api/v1/replication/${encodeURIComponent(collection)}/push`;
-      const { token } = await connection.post(path, { ...body, causality }, { ...options, ready, member: 'conflicts' });
+      const { token } = await connection.post(path, json, {
+        ...options,
+        ready,
+        failed,
+        idempotencySince: () => since,
+        member: 'conflicts',
+      });
       this.#backlogs.newest = token ?? this.#backlogs.newest;
       this.#backlogs.taken += 1;
       return token;
     } catch (error) {
       if (!(error instanceof RequestError) || error instanceof BlockedError || isFaultOfRows(error)) throw error;
+      if (error instanceof PostponedError) throw error;
       // Nothing else has this key, so the write counted. A newer app or server only puts it in other words.
       if (error.code === 'IDEMPOTENCY_MISMATCH') return undefined;
       if (this.#hasOlder(id, made)) passed ??= collection;
@@ -215,6 +248,11 @@ export class Lane {
   get #next(): number | undefined {
     const [made] = this.#waiting.values();
     return made?.last;
+  }
+
+  get #hasPostponed(): boolean {
+    for (const { isPostponed } of this.#aside.values()) if (isPostponed) return true;
+    return false;
   }
 
   #others(): (readonly [string, Backlog])[] {
@@ -258,7 +296,7 @@ export class Lane {
 
   /** Resolves once the server has answered the user, whatever it says. */
   async #answered(options: RequestOptions): Promise<void> {
-    await this.#options.connection.request('{ __typename }', {}, options).catch((error: unknown) => {
+    await this.#options.connection.request(probes.typename, {}, options).catch((error: unknown) => {
       if (!(error instanceof RequestError) || error instanceof BlockedError) throw error;
     });
   }
@@ -274,9 +312,9 @@ export class Lane {
   /** A write at which the server fails holds no refusal of its own collection back. */
   #hasOlder(id: string, own: Made): boolean {
     let isInFront = true;
-    for (const [other, { made, refusedAt }] of this.#aside) {
+    for (const [other, { made, refusedAt, isPostponed }] of this.#aside) {
       if (other === id) isInFront = false;
-      else if (refusedAt === undefined) continue;
+      else if (refusedAt === undefined && !isPostponed) continue;
       else if (this.#mayNeed(own, made.first, refusedAt) || (isInFront && made.first === own.first)) return true;
     }
     return [...this.#waiting].some(([other, { first }]) => other !== id && first < own.last);

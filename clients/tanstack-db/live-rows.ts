@@ -11,6 +11,8 @@ export type Sink<Row extends object> = Parameters<SyncConfig<Row, string>['sync'
 
 export interface Batch extends Pick<RowChange<unknown>, 'conflicts' | 'token'> {
   readonly ids: Iterable<string>;
+  /** The token holds for all rows of this result. */
+  readonly result: object;
 }
 
 /** The rows of one live query, by id. */
@@ -51,7 +53,7 @@ export class LiveRows<Row extends Identified> {
         ids.push(id);
       }
     }
-    saw?.({ ids, conflicts, token });
+    saw?.({ ids, result, conflicts, token });
     return commit();
   }
 

@@ -27,7 +27,7 @@ export const isDevelopment = ({ loopback, publicUrl }: Pick<AccessPolicy, 'loopb
 
 const safeMethods: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD', 'OPTIONS']);
 const exposedHeaders =
-  'Causality-Token, Content-Disposition, Content-Range, ETag, Event-Cursor, Retry-After, WWW-Authenticate';
+  'Causality-Token, Content-Disposition, Content-Range, Date, ETag, Event-Cursor, Retry-After, WWW-Authenticate';
 const preflightSeconds = 7_200;
 
 /** 127.0.0.0/8 mapped to IPv6, as URL formats it. */
