@@ -13,6 +13,9 @@ export interface EarlierRequest {
 /** March 1973 in milliseconds. As seconds it is the year 5138, so it tells the two units apart. */
 const leastMilliseconds = 1e11;
 
+/** No site has this log, so the write covers only what its own client wrote (W4). */
+const nothingSeen: Token = { log: '', position: 0, mark: '', journaled: new Map(), evicted: false };
+
 /**
  * Undefined for an ordinary write.
  * @param argument the name of `causality` in errors
@@ -28,6 +31,7 @@ export function earlierIn(causality: unknown, argument: string): EarlierRequest 
 }
 
 function checkedBase(token: unknown, argument: string): Token {
+  if (token === '') return nothingSeen;
   if (typeof token === 'string') return decodeToken(token, argument);
   throw new BadUserInputError(argument, 'must be a string: the token of the response or event that the user had seen');
 }
