@@ -5,7 +5,7 @@
  * W21. Each page is handed over as it comes. But if the server begins anew, a client that has rows keeps them until the
  *      new ones are complete.
  */
-import type { Connection } from './connection.ts';
+import type { Connection, RequestOptions } from './connection.ts';
 import { collectionDocuments } from './documents.ts';
 import type { Waiting } from './endpoint.ts';
 import type { Filter } from './filter.ts';
@@ -75,6 +75,9 @@ export class Reader<Row extends Keyed> {
   #isReplacing = false;
   /** Settles once `next` has taken all that is due; undefined if it has. */
   #handing: Promise<void> | undefined;
+  /** The calls of `reached` that wait, oldest first. */
+  readonly #awaited = new Set<{ readonly token: string; readonly read: AbortController }>();
+  #hurry = new AbortController();
   #largestPage = pageSizes.most;
   #answered = () => {};
 
@@ -98,7 +101,16 @@ export class Reader<Row extends Keyed> {
     const signal = AbortSignal.any([closed, failed.signal]);
     const catchUp = async () => {
       await connecting?.();
-      return { collection, where, after: await this.#readPages(signal) };
+      this.#hurry = new AbortController();
+      const [awaited] = this.#awaited;
+      const after = await this.#readPages(signal, awaited?.token);
+      awaited?.read.abort();
+      return { collection, where, after };
+    };
+    const hurry = () => {
+      const { signal } = this.#hurry;
+      if (signal.aborted) this.#hurry = new AbortController();
+      return signal;
     };
     const received = (event: LiveEvent<Row>) => {
       const change = changeOfEvent(event);
@@ -109,7 +121,11 @@ export class Reader<Row extends Keyed> {
     this.#status.set({ loading: { loaded: this.#tokens?.loaded ?? 0 } });
     if (this.#tokens === undefined) this.#answered = expectAnswer(this.#waiting, signal);
     try {
-      await connection.follow(collectionDocuments.live, catchUp, received, signal, { user, waiting: this.#waiting });
+      await connection.follow(collectionDocuments.live, catchUp, received, signal, {
+        user,
+        waiting: this.#waiting,
+        hurry,
+      });
       failed.signal.throwIfAborted();
     } catch (error) {
       if (closed.aborted) return;
@@ -122,7 +138,12 @@ export class Reader<Row extends Keyed> {
 
   /** Resolves once `next` has taken the state of a token, such as that of a write, or the reader does not run. */
   async reached(token: string): Promise<void> {
-    await this.#source.connection.shown(token, this.#options.signal);
+    // Where no WebSocket opens, the pages before the next attempt bring it.
+    const awaited = { token, read: new AbortController() };
+    this.#awaited.add(awaited);
+    this.#hurry.abort();
+    await this.#source.connection.shown(token, AbortSignal.any([this.#options.signal, awaited.read.signal]));
+    this.#awaited.delete(awaited);
     await this.#handing;
   }
 
@@ -132,14 +153,14 @@ export class Reader<Row extends Keyed> {
     this.#options.waiting?.(error, attempt);
   };
 
-  /** @returns the token of the last page */
-  async #readPages(signal: AbortSignal): Promise<string> {
+  /** @param least a token whose state the pages must show @returns the token of the last page */
+  async #readPages(signal: AbortSignal, least: string | undefined): Promise<string> {
     let total: number | undefined;
     // Pages say nothing about a WebSocket that does not open.
     const { error } = this.#status.get();
     for (let size = pageSizes.first; ; size = pageSizes.most) {
       const former = this.#tokens;
-      const page = await this.#nextPage(size, signal);
+      const page = await this.#nextPage(size, { signal, token: least });
       signal.throwIfAborted();
       this.#answered();
       const { token, hasMore, initial } = page;
@@ -160,18 +181,19 @@ export class Reader<Row extends Keyed> {
     }
   }
 
-  async #nextPage(size: number, signal: AbortSignal): Promise<Page<Row> & { readonly hasMore: boolean }> {
+  async #nextPage(size: number, options: RequestOptions): Promise<Page<Row> & { readonly hasMore: boolean }> {
     const tokens = this.#tokens;
-    if (tokens === undefined || tokens.newest === tokens.lasting) return await this.#page(tokens?.newest, size, signal);
+    if (tokens === undefined || tokens.newest === tokens.lasting)
+      return await this.#page(tokens?.newest, size, options);
     // One row tells whether the replica knows the newest token.
-    const page = await this.#page(tokens.newest, 1, signal);
-    return page.initial ? await this.#page(tokens.lasting, size, signal) : page;
+    const page = await this.#page(tokens.newest, 1, options);
+    return page.initial ? await this.#page(tokens.lasting, size, options) : page;
   }
 
   /** Asks for fewer rows if they are too large, or cost too much, to come at once. */
-  async #page(after: string | undefined, size: number, signal: AbortSignal) {
+  async #page(after: string | undefined, size: number, given: RequestOptions) {
     const { connection, collection, where } = this.#source;
-    const options = { user: this.#options.user, signal, waiting: this.#waiting };
+    const options = { ...given, user: this.#options.user, waiting: this.#waiting };
     for (;;) {
       const first = Math.min(size, this.#largestPage);
       try {

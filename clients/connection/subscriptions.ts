@@ -23,6 +23,8 @@ export interface Patient {
 export interface FollowOptions extends Patient {
   /** Is called when the subscription has ended, and will be made again. */
   readonly lost?: () => void;
+  /** Is asked before each pause between two attempts. The signal ends the pause. */
+  readonly hurry?: () => AbortSignal;
 }
 
 export interface SubscriptionsOptions {
@@ -105,7 +107,7 @@ export class Subscriptions {
   async shown(token: string, signal?: AbortSignal): Promise<void> {
     const running = () => [...this.#followers].filter(({ user }) => !user || user === this.#users.latest?.user);
     while (running().length > 0 && !signal?.aborted) {
-      await Promise.all(running().map(({ starting }) => starting));
+      await unlessEnded(Promise.all(running().map(({ starting }) => starting)), signal);
       const seen = new AbortController();
       const ended = signal ? AbortSignal.any([signal, seen.signal]) : seen.signal;
       try {
@@ -142,7 +144,7 @@ export class Subscriptions {
     variables: () => object | Promise<object>,
     next: (data: Data) => void,
     signal: AbortSignal,
-    { user, waiting, lost }: FollowOptions = {},
+    { user, waiting, lost, hurry }: FollowOptions = {},
   ): Promise<void> {
     let attempt = 0;
     const refusals = new Refusals(this.#options.rateLimit, waiting);
@@ -176,7 +178,7 @@ export class Subscriptions {
       }
       if (signal.aborted) return;
       lost?.();
-      await pause(attempt, signal, renewed);
+      await pause(attempt, signal, renewed, hurry?.());
       attempt += 1;
     }
   }
@@ -196,3 +198,14 @@ export class Subscriptions {
 
 /** Other failures are those of the network. */
 const ifBlocked = (error: unknown): undefined => (error instanceof BlockedError ? raise(error) : undefined);
+
+function unlessEnded(promise: Promise<unknown>, signal: AbortSignal | undefined): Promise<void> {
+  return new Promise((resolve) => {
+    const end = () => {
+      signal?.removeEventListener('abort', end);
+      resolve();
+    };
+    signal?.addEventListener('abort', end);
+    void promise.then(end);
+  });
+}
