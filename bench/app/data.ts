@@ -135,6 +135,30 @@ export function issuesOfMember(count: number, issues: number): readonly string[]
   return found;
 }
 
+/** A further user, whose workspaces have a fiftieth of the issues. */
+export function syncingMember(issues: number) {
+  const sizes = new Map<number, number>();
+  for (let number = 0; number < issues; number += 1)
+    sizes.set(workspaceOfIssue(number), (sizes.get(workspaceOfIssue(number)) ?? 0) + 1);
+  const own = new Set<number>();
+  let count = 0;
+  for (let workspace = 20; workspace < workspaces; workspace += 1) {
+    const size = sizes.get(workspace) ?? 0;
+    if (count + size > issues / 50) continue;
+    own.add(workspace);
+    count += size;
+  }
+  const numbers = Array.from({ length: issues }, (_, number) => number);
+  const idsOf = (isOwn: boolean) =>
+    numbers.filter((number) => own.has(workspaceOfIssue(number)) === isOwn).map((number) => idOf('issues', number));
+  return {
+    id: idOf('users', users),
+    memberships: [...own].map((workspace) => membership(1e7 + workspace, workspace, users)),
+    ownIssues: idsOf(true),
+    otherIssues: idsOf(false),
+  };
+}
+
 /** An issue that the tracker lacks, in a workspace of the member. */
 export const newIssue = (number: number): Row => issue(1e9 + number, ofMember[number % ofMember.length]);
 

@@ -1,13 +1,15 @@
 /**
- * `npm run bench:app` measures an issue tracker in two parts, of which `--part NAME` chooses one.
+ * `npm run bench:app` measures an issue tracker in three parts, of which `--part NAME` chooses one.
  *
  * `backend` measures unique values, sequences and sinks, and needs Redis. `--with COMMIT` and `--pairs P` choose the
  * comparison for a site that uses none of them.
  *
+ * `adapters` measures how a browser loads a member's issues, and needs Redis, Chromium and the packages of test/clients.
+ *
  * `postgres` measures queries beside PostgreSQL behind PostGraphile, and needs Linux and PostgreSQL.
  * Options: `--issues N` (the other sizes follow it), `--requests N` (of each round), `--only KEY,KEY` (prints, and
  * leaves the guide alone). The keys are those of works.ts, `use`, and `workspaces` and `issues`, which repeat the chosen
- * lists on a larger site. The import always runs. Without `--part`, `--only` leaves out `backend`.
+ * lists on a larger site. The import always runs. Without `--part`, `--only` leaves out the other parts.
  */
 import { execFileSync } from 'node:child_process';
 import { chmodSync, cpSync, mkdtempSync, rmSync } from 'node:fs';
@@ -16,6 +18,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Compiled } from '../children.ts';
 import { publish } from '../publish.ts';
+import { measureAdapters } from './adapters/adapters.ts';
 import { measureBackend } from './backend/backend.ts';
 import { type Comparison, compare, type Rounds } from './comparison.ts';
 import { moreIssues, moreWorkspaces, type Rows, tracker, visits } from './data.ts';
@@ -28,7 +31,7 @@ import { lists, scansOfIssues, scansOfVisits, searches, type Work, writes } from
 
 const { values: options } = parseArgs({
   options: {
-    issues: { type: 'string', default: '200000' },
+    issues: { type: 'string' },
     requests: { type: 'string', default: '100' },
     only: { type: 'string' },
     part: { type: 'string' },
@@ -36,7 +39,7 @@ const { values: options } = parseArgs({
     pairs: { type: 'string', default: '15' },
   },
 });
-const [issues, requests] = [Number(options.issues), Number(options.requests)];
+const [issues, requests] = [Number(options.issues ?? 200_000), Number(options.requests)];
 const sizes = { issues, visits: 5 * issues, workspaces: Math.max(400, issues / 10) };
 const isChosen = (key: string): boolean => options.only?.split(',').includes(key) ?? true;
 
@@ -131,8 +134,11 @@ async function measureQueries(): Promise<void> {
 }
 
 try {
-  if (options.part !== 'backend') await measureQueries();
-  if (options.part === 'backend' || (options.part === undefined && options.only === undefined)) {
+  const isWanted = (part: string) => (options.part === undefined ? options.only === undefined : options.part === part);
+  if (options.part === undefined || options.part === 'postgres') await measureQueries();
+  if (isWanted('adapters'))
+    publish('Loading in a browser', await measureAdapters(compiled, folder, Number(options.issues ?? 100_000)));
+  if (isWanted('backend')) {
     const unused = { commit: options.with, pairs: Number(options.pairs) };
     publish('Unique values, sequences and sinks', await measureBackend(compiled, folder, unused));
   }

@@ -84,6 +84,10 @@ export class Tideline implements Server, AsyncDisposable {
     return (await this.#child.askNumber('cpu')) / 1e6;
   }
 
+  async tokenOf(subject: string): Promise<string> {
+    return `${await this.#child.ask('token', subject)}`;
+  }
+
   heapBytes(): Promise<number> {
     return this.#child.askNumber('heap');
   }

@@ -5,6 +5,8 @@ export interface Proxy extends AsyncDisposable {
   readonly port: number;
   /** How many delayed pieces are on their way. */
   readonly held: number;
+  /** The bytes that the server has sent so far, with all headers. */
+  readonly answered: { readonly http: number; readonly webSocket: number };
   /** Ends all connections, and each new one at once, until `heal`. */
   cut(): void;
   /** Keeps connections open but holds back all bytes, or only those from the server, until `heal`. */
@@ -22,6 +24,7 @@ export async function startProxy(target: { readonly port: number }): Promise<Pro
   let state: State = 'healthy';
   let delayMilliseconds = 0;
   const ways = new Set<Way>();
+  const answered = { http: 0, webSocket: 0 };
 
   const update = () => {
     for (const { client, server } of pairs) {
@@ -39,6 +42,11 @@ export async function startProxy(target: { readonly port: number }): Promise<Pro
     const server = connect(target.port, '127.0.0.1');
     const pair = { client, server };
     pairs.add(pair);
+    let protocol: keyof typeof answered = 'http';
+    server.on('data', (chunk: Buffer) => {
+      if (chunk.toString('latin1', 0, 12) === 'HTTP/1.1 101') protocol = 'webSocket';
+      answered[protocol] += chunk.length;
+    });
     for (const [from, to] of [
       [client, server],
       [server, client],
@@ -71,6 +79,9 @@ export async function startProxy(target: { readonly port: number }): Promise<Pro
     port: address.port,
     get held() {
       return [...ways].reduce((sum, { held }) => sum + held, 0);
+    },
+    get answered() {
+      return { ...answered };
     },
     cut: () => become('cut'),
     freeze: (what = 'everything') => become(what === 'answers' ? 'answers frozen' : 'frozen'),
