@@ -52,7 +52,11 @@ async function open(configuration: Configuration, definitions: Definitions, syst
   const schema = buildSchema(definitions, tokenIssuer(configuration.identity, timers.now));
   for (const warning of ruleWarnings(definitions)) logger.warn({}, warning);
   const trusted = await readTrustedDocuments(configuration.trustedDocumentFiles, schema);
-  const documents = new PersistedDocuments({ trusted, trustedOnly: configuration.trustedDocumentsOnly });
+  const documents = new PersistedDocuments({
+    trusted,
+    trustedOnly: configuration.trustedDocumentsOnly,
+    collections: configuration.trustedCollections,
+  });
   const identity = await openIdentity({ settings: configuration.identity, logger, now: timers.now, elapsed });
   closers.push(async () => identity.close());
   const audit = openAuditLog(configuration.auditFile, system, closers);

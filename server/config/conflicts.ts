@@ -9,6 +9,7 @@ const tokenVariables = [...tokenChecks, 'JWT_ROLES_CLAIM', 'JWT_CLOCK_TOLERANCE'
 interface Switches {
   readonly trustedDocumentsOnly: boolean;
   readonly trustedDocumentFiles: readonly string[];
+  readonly trustedCollections: readonly string[];
   readonly redirectsToBucket: boolean;
 }
 
@@ -25,8 +26,8 @@ export function* conflicts(source: Source, values: Switches | undefined, isExpos
   if (source.environment.DATA_DIR?.trim() === '' && !isSet(source, 'REDIS_URL')) {
     yield `${name('DATA_DIR')}: is empty, so nothing would be stored: name a folder, or set ${name('REDIS_URL')} as well`;
   }
-  if (values?.trustedDocumentsOnly && values.trustedDocumentFiles.length === 0) {
-    yield `${name('TRUSTED_DOCUMENTS_ONLY')}: no document would be accepted: name a manifest in ${name('TRUSTED_DOCUMENTS')}`;
+  if (values?.trustedDocumentsOnly && values.trustedDocumentFiles.length + values.trustedCollections.length === 0) {
+    yield `${name('TRUSTED_DOCUMENTS_ONLY')}: no document would be accepted: name collections in ${name('TRUSTED_COLLECTIONS')}, or a manifest in ${name('TRUSTED_DOCUMENTS')}`;
   }
   if (values?.redirectsToBucket && !isSet(source, 'BLOB_STORE')) {
     yield `${name('BLOB_REDIRECT')}: there is no bucket to send clients to: name one in ${name('BLOB_STORE')}`;

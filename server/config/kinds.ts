@@ -68,9 +68,14 @@ export const existingFile = (content: string) =>
     return exists(path) ? path : refuse(`the file ${path} does not exist: name ${content}`);
   });
 
+const namesIn = (text: string): readonly string[] => text.split(',').flatMap((name) => name.trim() || []);
+
+/** Separated by commas. */
+export const listOfNames = parsedBy(namesIn, listType);
+
 /** Separated by commas. */
 export const existingFiles = parsedBy((text, { folder, exists }): readonly string[] => {
-  const paths = text.split(',').flatMap((name) => (name.trim() === '' ? [] : [resolve(folder, name.trim())]));
+  const paths = namesIn(text).map((name) => resolve(folder, name));
   const faults = paths.flatMap((path) => (exists(path) ? [] : [`the file ${path} does not exist`]));
   if (faults.length > 0) throw new ConfigurationError(faults);
   return paths;

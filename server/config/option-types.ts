@@ -27,6 +27,8 @@ export interface SettingOptions {
   readonly trustedDocuments?: readonly string[] | undefined;
   /** Whether the server refuses all documents but the trusted ones. Default: `false`. */
   readonly trustedDocumentsOnly?: boolean | undefined;
+  /** A list of the collections that the adapters may read and write if the server runs only trusted documents. */
+  readonly trustedCollections?: readonly string[] | undefined;
   /**
    * Who may read the schema and open GraphiQL: `everyone` or `admin`. Default: `admin` if other machines can reach a
    * server with keys or an admin secret, otherwise `everyone`.

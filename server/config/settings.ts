@@ -17,6 +17,7 @@ import {
   existingFile,
   existingFiles,
   type Kind,
+  listOfNames,
   listType,
   oneOf,
   parsedBy,
@@ -141,6 +142,13 @@ export const commonSettings = {
     kind: trueOrFalse,
     default: 'false',
     help: 'Whether the server refuses all documents but the trusted ones.',
+  },
+  trustedCollections: {
+    variable: 'TRUSTED_COLLECTIONS',
+    kind: listOfNames,
+    default: '',
+    help: 'A list of the collections that the adapters may read and write if the server runs only trusted documents.',
+    see: 'deploy.md#trusted-documents',
   },
   introspection: {
     variable: 'INTROSPECTION',

@@ -5,6 +5,7 @@
  */
 import { createHash } from 'node:crypto';
 import { limits } from '../../common/limits.ts';
+import { adapterCollectionDocuments, adapterProbes } from './adapter-documents.ts';
 import { requestError } from './graphql-errors.ts';
 import type { OperationRequest } from './request.ts';
 import { StoredQueries } from './stored-queries.ts';
@@ -21,6 +22,8 @@ export interface PersistedDocumentsOptions {
   readonly trusted: ReadonlyMap<string, string>;
   /** Whether all others are refused, except for the admin. */
   readonly trustedOnly: boolean;
+  /** The collections that the adapters may read and write even then. */
+  readonly collections?: readonly string[];
 }
 
 export class PersistedDocuments {
@@ -43,7 +46,7 @@ export class PersistedDocuments {
     const { trusted } = this.#options;
     const trustedOnly = this.#options.trustedOnly && !principal.isAdmin;
     if (documentId == null && persisted === undefined) {
-      if (trustedOnly) throw untrusted('this server runs trusted documents only: send the documentId of one');
+      if (trustedOnly) this.#checkIsOfAdapter(request);
       return query;
     }
     const id = documentId ?? hashIn(persisted);
@@ -55,6 +58,17 @@ export class PersistedDocuments {
       throw untrusted(`no trusted document has the id ${JSON.stringify(id)}: ${remedy}`);
     }
     return this.#storedText(withoutPrefix(id), request);
+  }
+
+  /** W27. @throws {GraphQLError} */
+  #checkIsOfAdapter({ query, variables, replicated }: OperationRequest): void {
+    if (adapterProbes.has(query)) return;
+    const collection = replicated ?? (adapterCollectionDocuments.has(query) ? variables?.collection : undefined);
+    const problem = 'this server runs trusted documents only';
+    if (typeof collection !== 'string') throw untrusted(`${problem}: send the documentId of one`);
+    if (this.#options.collections?.includes(collection)) return;
+    const name = JSON.stringify(collection.slice(0, limits.collectionCharacters));
+    throw untrusted(`${problem}: to let the adapters use ${name}, add it to the setting TRUSTED_COLLECTIONS`);
   }
 
   #storedText(hash: string, { query, principal, address = '' }: OperationRequest): string {

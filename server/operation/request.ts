@@ -12,6 +12,8 @@ export interface OperationRequest {
   readonly query: string;
   /** The id of a trusted document, as the client sent it. */
   readonly documentId?: unknown;
+  /** The collection, if the server has made the query from a request to its replication endpoint. */
+  readonly replicated?: string | undefined;
   readonly operationName?: string | null | undefined;
   readonly variables?: Readonly<Record<string, unknown>> | null | undefined;
   readonly extensions?: Readonly<Record<string, unknown>> | null | undefined;

@@ -73,7 +73,10 @@ async function answerPost(
     }
     const body = await readJson(request, response, roomFor(options, response, sender));
     operation = endpoint.operationFor(body, collection);
-    const prepared = execution.prepare(requestOf(operation, request, sender));
+    const prepared = execution.prepare({
+      replicated: collection || undefined,
+      ...requestOf(operation, request, sender),
+    });
     return prepared instanceof Prepared ? execution.run(prepared) : { result: { errors: prepared }, token: undefined };
   };
   const { result, token, hasWritten } = await run().catch(

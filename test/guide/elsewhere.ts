@@ -28,6 +28,7 @@ export const elsewhere: readonly (readonly [part: string, reason: string])[] = [
   ['preset: client', 'test/clients/typed.test.ts generates with the same preset and scalars'],
   ['"documentId": "sha256:', 'test/server/operation/persisted-documents.test.ts sends such requests'],
   ['TRUSTED_DOCUMENTS=', 'test/clients/persisted.test.ts serves the manifests of both compilers'],
+  ['TRUSTED_COLLECTIONS=', 'test/clients/adapters/trusted.test.ts runs the adapters with such a server'],
   ['Bearer $ADMIN_SECRET', 'test/server/introspection.test.ts reads the schema so'],
   ['async rewrites()', 'Next is not among the packages of the tests'],
   ['npm install /tmp/tideline', 'test/package/serve.test.ts installs the package and starts it'],
