@@ -41,9 +41,9 @@ export class PastVerdicts extends Verdicts {
   }
 }
 
-/** Default data has no time (M15), so its place in the log decides. */
+/** Default data has no time (M15), and a client may give any (W2). Then the place in the log decides. */
 function isAfter(creation: Stamp, { time, stamp }: Moment): boolean {
-  if (!creation.isDefault) return millisecondsOf(creation.time) > time;
+  if (!creation.isDefault && !creation.isEarlier) return millisecondsOf(creation.time) > time;
   return creation.log === undefined || (creation.log === stamp.log && creation.position > stamp.position);
 }
 

@@ -48,6 +48,11 @@ export const limits = {
    * merged. All replicas of a site need the same value.
    */
   voidsInCell: 32,
+  /**
+   * Concurrent writes of one field, beside which a write that was made earlier is refused (M34). Each write copies
+   * them, and a client that never takes a newer token would add one for ever.
+   */
+  siblings: 256,
   /** Idempotency keys: clients that were offline resend within a day. All replicas of a site need the same values. */
   keyMilliseconds: 24 * 60 * 60 * 1_000,
   /** Keys take 64 MiB at most, in blocks that are written to the disk while they fill up. */

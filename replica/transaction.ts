@@ -28,10 +28,17 @@ export interface EarlierWrite {
   readonly isDefaultClient: boolean;
 }
 
+export interface RemoveOptions {
+  /** R1. Whatever stays is a remnant, even if the client had not seen the creation of the document. */
+  readonly endsCreation?: boolean;
+}
+
 /** Reads and writes the transaction's private view. Reads include its own writes. */
 export interface DocumentWriter extends DocumentReader {
   /** The time of this run. Its writes get it, unless they were made earlier. */
   readonly time: Time;
+  /** Whether the transaction was made earlier. */
+  readonly isEarlier: boolean;
   /**
    * W4. Makes ordinary writes, even in a transaction that was made earlier: they cover all that is here, and get
    * `time`. Writes to system collections always do.
@@ -84,8 +91,13 @@ export interface DocumentWriter extends DocumentReader {
     operations: readonly UpdateOperation[],
     isCounter: CounterPaths,
   ): StoredDocument;
-  /** False if the document does not exist. @throws {TransactionConflictError} this transaction has upserted it */
-  remove(collection: string, id: string): boolean;
+  /**
+   * W3. In a transaction that was made earlier, what the client had not seen stays.
+   * @returns false if the document does not exist @throws {TransactionConflictError} this transaction has upserted it
+   */
+  remove(collection: string, id: string, options?: RemoveOptions): boolean;
+  /** Whether this run has removed the document, whatever is left of it. */
+  isRemoved(collection: string, id: string): boolean;
   /** Takes effect after commit, on this replica only. False if the document does not exist. */
   evict(collection: string, id: string): boolean;
 }
@@ -101,7 +113,10 @@ export interface DocumentChange {
  * Judges each change of a transaction just before the commit. Whatever it throws refuses the transaction.
  * @param reader shows all writes of the transaction
  */
-export type CommitCheck = (change: DocumentChange, reader: DocumentReader) => void;
+export type CommitCheck = (
+  change: DocumentChange,
+  reader: DocumentReader & Pick<DocumentWriter, 'asIfWon' | 'isRemoved'>,
+) => void;
 
 /** The requests of a transaction. */
 export type Requests = Pick<Transaction, 'requestInSteps' | 'requestMany'>;

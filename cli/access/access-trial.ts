@@ -101,6 +101,7 @@ function withRules(definitions: Definitions, collection: string, access: AccessR
 
 /** Documents to try actions on: a write returns what would come to be, and changes nothing. */
 export class SampleDocuments implements DocumentWriter {
+  readonly isEarlier = false;
   readonly time = 0;
   readonly #byCollection = new Map<string, Map<string, StoredDocument>>();
 
@@ -139,6 +140,10 @@ export class SampleDocuments implements DocumentWriter {
   }
 
   asIfWon(): undefined {}
+
+  isRemoved(): boolean {
+    return false;
+  }
 
   documentsWith(): Iterable<never> {
     return [];

@@ -10,6 +10,8 @@ import { StringTable } from './strings.ts';
 const chunkFormat = 2;
 /** Like 2, but cells may have void amounts. Written only if a cell has some. */
 const voidedChunkFormat = 3;
+/** Like 3, but stamps may be of transactions that were made earlier. Written only if one is. */
+const earlierChunkFormat = 4;
 /** Like 2, except that a last writer may have no position. */
 const chunkFormat1 = 1;
 
@@ -31,7 +33,8 @@ export function encodeChunk(records: readonly ChunkRecord[]): Uint8Array {
     writeDocument(writer, stamps, state);
   }
   const bytes = writer.take();
-  if (stamps.hasVoided) bytes[0] = voidedChunkFormat;
+  if (stamps.hasAuthorship) bytes[0] = earlierChunkFormat;
+  else if (stamps.hasVoided) bytes[0] = voidedChunkFormat;
   return bytes;
 }
 
@@ -41,9 +44,11 @@ export function encodeChunk(records: readonly ChunkRecord[]): Uint8Array {
  */
 export function decodeChunk(bytes: Uint8Array): ChunkRecord[] {
   const [format] = bytes;
-  if (format !== chunkFormat1 && format !== voidedChunkFormat) checkFormat(bytes, 'a chunk', chunkFormat);
+  const isEarlier = format === earlierChunkFormat;
+  const mayBeVoided = isEarlier || format === voidedChunkFormat;
+  if (format !== chunkFormat1 && !mayBeVoided) checkFormat(bytes, 'a chunk', chunkFormat);
   const reader = new ByteReader(bytes, 'a chunk', 1, 'FIRST_USE');
-  const stamps = new StampReader(format !== chunkFormat1, format === voidedChunkFormat);
+  const stamps = new StampReader(format !== chunkFormat1, mayBeVoided, isEarlier);
   const records = reader.list(6, (): ChunkRecord => {
     const collection = reader.string();
     const id = reader.rareText();

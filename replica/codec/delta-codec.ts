@@ -2,7 +2,7 @@
  * Encodes and decodes deltas. A single delta is encoded in full. Deltas that are appended together share a table of
  * strings, and leave out everything that their log entry says. docs/internals/codec.md, section "Deltas".
  */
-import type { Delta, DocumentOperations } from '../crdt/delta.ts';
+import type { Delta } from '../crdt/delta.ts';
 import {
   type Context,
   type LogId,
@@ -15,10 +15,10 @@ import {
 import type { Steps } from '../environment/turns.ts';
 import { ByteReader, checkFormat } from './byte-reader.ts';
 import { ByteWriter } from './byte-writer.ts';
-import { hasFields, noFields, readFields, writeFields } from './frame-fields.ts';
+import { checkOrdinary, hasFields, noFields, readFields, writeFields } from './frame-fields.ts';
 import { readIdempotency, writeIdempotency } from './idempotency-codec.ts';
 import { transactionRoomBytes } from './memory-room.ts';
-import { readDocument, writeDocument } from './operation-codec.ts';
+import { readDocuments, writeDocument } from './operation-codec.ts';
 import { sharedName } from './shared-names.ts';
 import { StringTable } from './strings.ts';
 import { readOrigin } from './value-codec.ts';
@@ -26,7 +26,7 @@ import { readOrigin } from './value-codec.ts';
 const format = 2;
 /** Like 2, but a delta may have an idempotency key and an author. */
 const keyedFormat = 3;
-/** Like 3, but a delta may have conditions and a subject. */
+/** Like 3, but a delta may have conditions and a subject, and may have been made earlier. */
 const fieldsFormat = 4;
 export type BatchFormat = typeof format | typeof keyedFormat | typeof fieldsFormat;
 
@@ -293,7 +293,7 @@ function* writeFrame(frames: ByteWriter, delta: Delta, log: LogId, base: Base): 
   if (operations.length !== 1) frames.varint(operations.length);
   for (const touched of operations) {
     if (touched !== operations[0]) yield;
-    writeDocument(frames, touched);
+    writeDocument(frames, touched, delta.origin);
   }
   if (idempotency !== undefined) writeIdempotency(frames, idempotency);
   if (author !== undefined) frames.hex(author);
@@ -332,10 +332,11 @@ function readFrame(
   const contextLog = has & flags.log ? sharedName(reader.string()) : log;
   const others = has & flags.origins ? readOthers(reader, origin) : noOthers;
   const placed = has & flags.placed ? readPlaced(reader) : undefined;
-  const operations = readDocuments(reader, has & flags.documents ? reader.count(3) : 1);
+  const operations = readDocuments(reader, has & flags.documents ? reader.count(3) : 1, origin);
   const idempotency = has & flags.idempotency ? readIdempotency(reader) : undefined;
   const author = has & flags.author ? reader.hex(authorBytes) : undefined;
-  const { conditions, subject } = base.format === fieldsFormat ? readFields(reader) : noFields;
+  const { conditions, subject, earlier } = base.format === fieldsFormat ? readFields(reader, time) : noFields;
+  if (earlier === undefined) checkOrdinary(reader, operations);
   reader.leave(outer);
   return {
     origin,
@@ -348,6 +349,7 @@ function readFrame(
     author,
     subject,
     conditions,
+    earlier,
   };
 }
 
@@ -368,24 +370,6 @@ function readPlaced(reader: ByteReader): Placed {
   const position = reader.varint();
   if (position === 0) throw reader.malformed('a delta has no position');
   return { log, position };
-}
-
-function readDocuments(reader: ByteReader, count: number): readonly DocumentOperations[] {
-  if (count === 1) return [readDocument(reader)];
-  const documents: DocumentOperations[] = [];
-  for (let left = count; left > 0; left--) documents.push(readDocument(reader));
-  if (hasTwice(documents)) throw reader.malformed('a document is touched twice');
-  return documents;
-}
-
-function hasTwice(operations: readonly DocumentOperations[]): boolean {
-  const idsByCollection = new Map<string, Set<string>>();
-  for (const { collection, id } of operations) {
-    const ids = idsByCollection.get(collection) ?? new Set();
-    if (ids.has(id)) return true;
-    idsByCollection.set(collection, ids.add(id));
-  }
-  return false;
 }
 
 function sum(reader: ByteReader, base: number, more: number): number {

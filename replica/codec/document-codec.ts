@@ -18,11 +18,18 @@ import { readKey, readNumber, readValue, writeNumber, writeValue } from './value
 
 const documentFormat = 3;
 /** Like 3, but cells may have void amounts. Written only if a cell has some. */
-export const voidedDocumentFormat = 4;
+const voidedDocumentFormat = 4;
+/** Like 3 and 4, but stamps may be of transactions that were made earlier. Written only if one is. */
+const earlierDocumentFormat = 5;
+const earlierVoidedDocumentFormat = 6;
 /** Like 3, except that a last writer may have no position. */
 const documentFormat2 = 2;
 /** The newest one that this version writes and reads. */
-export const newestDocumentFormat = voidedDocumentFormat;
+export const newestDocumentFormat = earlierVoidedDocumentFormat;
+
+/** Whether the cells of a document in this format may have void amounts. */
+export const mayBeVoided = (format: number | undefined): boolean =>
+  format === voidedDocumentFormat || format === earlierVoidedDocumentFormat;
 
 /** The parts of a node that follow. Each is a list that is not empty. */
 export const parts = { registers: 1, presence: 2, children: 4, counterPresence: 8, bases: 16, cells: 32 } as const;
@@ -51,7 +58,8 @@ export function encodeDocument(state: DocumentState): Uint8Array {
   whole.byte(documentFormat);
   writeDocument(whole, stamps, state);
   const bytes = whole.take();
-  if (stamps.hasVoided) bytes[0] = voidedDocumentFormat;
+  if (stamps.hasAuthorship) bytes[0] = stamps.hasVoided ? earlierVoidedDocumentFormat : earlierDocumentFormat;
+  else if (stamps.hasVoided) bytes[0] = voidedDocumentFormat;
   return bytes;
 }
 
@@ -60,16 +68,16 @@ export function encodeDocument(state: DocumentState): Uint8Array {
  * @throws {MalformedBytesError} @throws {UnknownFormatError}
  */
 export function checkDocumentFormat(bytes: Uint8Array): void {
-  const format = bytes[0];
-  if (format !== documentFormat2 && format !== voidedDocumentFormat) checkFormat(bytes, 'a document', documentFormat);
+  const format = bytes[0] ?? 0;
+  if (format < documentFormat2 || format > newestDocumentFormat) checkFormat(bytes, 'a document', documentFormat);
 }
 
 /** @throws {MalformedBytesError} @throws {UnknownFormatError} */
 export function decodeDocument(bytes: Uint8Array): DocumentState {
   checkDocumentFormat(bytes);
-  const format = bytes[0];
+  const format = bytes[0] ?? 0;
   const reader = new ByteReader(bytes, 'a document', 1, 'FIRST_USE');
-  const stamps = new StampReader(format !== documentFormat2, format === voidedDocumentFormat);
+  const stamps = new StampReader(format !== documentFormat2, mayBeVoided(format), format >= earlierDocumentFormat);
   const state = readDocument(reader, stamps);
   reader.fieldsToEnd();
   return state;

@@ -1,28 +1,53 @@
 /** The fields at the end of a delta's frame, from format 4 on. docs/internals/codec.md, section "Deltas". */
-import type { Condition, Delta } from '../crdt/delta.ts';
+import type { Condition, Delta, DocumentOperations } from '../crdt/delta.ts';
+import type { Earlier, Time } from '../crdt/version.ts';
 import type { ByteReader } from './byte-reader.ts';
 import type { ByteWriter } from './byte-writer.ts';
 import { sharedName } from './shared-names.ts';
 import { readOrigin } from './value-codec.ts';
 
-export type FrameFields = Pick<Delta, 'conditions' | 'subject'>;
+export type FrameFields = Pick<Delta, 'conditions' | 'subject' | 'earlier'>;
 
-const tags = { conditions: 1, subject: 2 } as const;
+const tags = { conditions: 1, subject: 2, earlier: 3 } as const;
+const clientBytes = 8;
 
 export const noFields: FrameFields = {};
 
-export const hasFields = ({ conditions, subject }: FrameFields): boolean =>
-  conditions !== undefined || subject !== undefined;
+export const hasFields = ({ conditions, subject, earlier }: FrameFields): boolean =>
+  conditions !== undefined || subject !== undefined || earlier !== undefined;
 
-export function writeFields(frames: ByteWriter, { conditions, subject }: FrameFields): void {
+export function writeFields(frames: ByteWriter, { conditions, subject, earlier, time }: Delta): void {
   if (conditions !== undefined) writeField(frames, tags.conditions, () => writeConditions(frames, conditions));
   if (subject !== undefined) writeField(frames, tags.subject, () => frames.string(subject));
+  if (earlier !== undefined) writeField(frames, tags.earlier, () => writeEarlier(frames, earlier, time));
 }
 
-/** @throws {MalformedBytesError} */
-export function readFields(reader: ByteReader): FrameFields {
+/** @param time that of the transaction @throws {MalformedBytesError} */
+export function readFields(reader: ByteReader, time: Time): FrameFields {
   const conditions = readField(reader, tags.conditions, () => reader.list(3, () => readCondition(reader)));
-  return { conditions, subject: readField(reader, tags.subject, () => reader.string()) };
+  const subject = readField(reader, tags.subject, () => reader.string());
+  return { conditions, subject, earlier: readField(reader, tags.earlier, () => readEarlier(reader, time)) };
+}
+
+/** Call it for a transaction that was not made earlier. @throws {MalformedBytesError} */
+export function checkOrdinary(reader: ByteReader, documents: readonly DocumentOperations[]): void {
+  for (const { operations } of documents)
+    for (const { observed } of operations)
+      if (observed !== undefined) throw reader.malformed('an operation of an ordinary transaction names dots');
+}
+
+function writeEarlier(frames: ByteWriter, { time, client }: Earlier, now: Time): void {
+  frames.varint(now - time);
+  frames.byte(client === undefined ? 0 : 1);
+  if (client !== undefined) frames.hex(client);
+}
+
+function readEarlier(reader: ByteReader, now: Time): Earlier {
+  const time = now - reader.varint();
+  if (time <= 0) throw reader.malformed('a transaction was made before all time');
+  const clients = reader.byte();
+  if (clients > 1) throw reader.malformed('a transaction has several clients');
+  return { time, client: clients === 0 ? undefined : reader.hex(clientBytes) };
 }
 
 function writeField(frames: ByteWriter, tag: number, write: () => void): void {

@@ -1,6 +1,8 @@
 /** Encodes and decodes the operations of a transaction on documents. docs/internals/codec.md, section "Operations". */
 import { limits } from '../../common/limits.ts';
-import type { DocumentOperations, Floor, Totals, WireOperation } from '../crdt/delta.ts';
+import type { DocumentOperations, DotName, Floor, Totals, WireOperation } from '../crdt/delta.ts';
+import { compareDots } from '../crdt/observed.ts';
+import type { Origin } from '../crdt/version.ts';
 import type { Path } from '../values/keypath.ts';
 import { memoryOf } from '../values/memory-costs.ts';
 import type { ByteReader } from './byte-reader.ts';
@@ -23,24 +25,75 @@ const pathScale = 8;
 const manyKeys = 3;
 /** Rare data follows: floors, a base, or earlier totals that are not zero. */
 const moreFlag = 0x20;
-const unusedFlag = 0x40;
+/** The dots that the operation names follow it. */
+const observedFlag = 0x40;
 /** The operation writes default data. */
 const defaultFlag = 0x80;
 
 const zero: Totals = { up: 0, down: 0 };
 const root: Path = [];
 
-export function writeDocument(writer: ByteWriter, { collection, id, operations }: DocumentOperations): void {
+/** @param own the origin of the transaction */
+export function writeDocument(writer: ByteWriter, touched: DocumentOperations, own: Origin): void {
+  const { collection, id, operations } = touched;
   writer.string(collection);
   writer.string(id);
   writer.varint(operations.length);
-  for (const operation of operations) writeOperation(writer, operation);
+  for (const operation of operations) {
+    writeOperation(writer, operation);
+    if (operation.observed !== undefined) writeObserved(writer, operation.observed, own);
+  }
 }
 
-export function readDocument(reader: ByteReader): DocumentOperations {
+/** @param own the origin of the transaction */
+export function readDocuments(reader: ByteReader, count: number, own: Origin): readonly DocumentOperations[] {
+  if (count === 1) return [readDocument(reader, own)];
+  const documents: DocumentOperations[] = [];
+  for (let left = count; left > 0; left--) documents.push(readDocument(reader, own));
+  if (hasTwice(documents)) throw reader.malformed('a document is touched twice');
+  return documents;
+}
+
+function hasTwice(operations: readonly DocumentOperations[]): boolean {
+  const idsByCollection = new Map<string, Set<string>>();
+  for (const { collection, id } of operations) {
+    const ids = idsByCollection.get(collection) ?? new Set();
+    if (ids.has(id)) return true;
+    idsByCollection.set(collection, ids.add(id));
+  }
+  return false;
+}
+
+function readDocument(reader: ByteReader, own: Origin): DocumentOperations {
   const collection = reader.string();
   const id = reader.rareString();
-  return { collection, id, operations: reader.list(1, () => readOperation(reader)) };
+  const operations = reader.list(1, () => {
+    const tag = reader.byte();
+    const operation = readOperation(reader, tag);
+    return tag & observedFlag ? { ...operation, observed: readObserved(reader, own) } : operation;
+  });
+  return { collection, id, operations };
+}
+
+/** Most dots are of the transaction's own origin, which is written as an empty string. */
+function writeObserved(writer: ByteWriter, observed: readonly DotName[], own: Origin): void {
+  writer.varint(observed.length);
+  for (const { origin, number } of observed) {
+    writer.string(origin === own ? '' : origin);
+    writer.varint(number);
+  }
+}
+
+function readObserved(reader: ByteReader, own: Origin): readonly DotName[] {
+  let last: DotName | undefined;
+  const readDot = (): DotName => {
+    const name = reader.string();
+    const dot = { origin: name === '' ? own : readOrigin(reader, name), number: reader.varint() };
+    if (last && compareDots(last, dot) >= 0) throw reader.malformed('dots are out of order');
+    last = dot;
+    return dot;
+  };
+  return reader.list(2, readDot, memoryOf.array, memoryOf.entry);
 }
 
 function writeOperation(writer: ByteWriter, operation: WireOperation): void {
@@ -50,6 +103,7 @@ function writeOperation(writer: ByteWriter, operation: WireOperation): void {
     kinds[kind] +
       Math.min(path.length, manyKeys) * pathScale +
       (hasMore(operation) ? moreFlag : 0) +
+      (operation.observed === undefined ? 0 : observedFlag) +
       (isDefault ? defaultFlag : 0),
   );
   if (path.length >= manyKeys) writer.varint(path.length);
@@ -89,10 +143,8 @@ function hasMore(operation: WireOperation): boolean {
   }
 }
 
-function readOperation(reader: ByteReader): WireOperation {
+function readOperation(reader: ByteReader, byte: number): WireOperation {
   reader.spend(memoryOf.operation);
-  const byte = reader.byte();
-  if ((byte & unusedFlag) !== 0) throw reader.malformed(`an operation has the unknown tag ${byte}`);
   const isDefault = byte >= defaultFlag;
   const more = (byte & moreFlag) !== 0;
   const kind = byte & kindMask;

@@ -9,14 +9,7 @@ import { MapNode } from '../crdt/map-node.ts';
 import { makeStamp } from '../crdt/stamp.ts';
 import { emptyObject, type Value } from '../values/value.ts';
 import { skipCell } from './cell-codec.ts';
-import {
-  allParts,
-  checkDocumentFormat,
-  loneRegister,
-  parts,
-  partsOfMaps,
-  voidedDocumentFormat,
-} from './document-codec.ts';
+import { allParts, checkDocumentFormat, loneRegister, mayBeVoided, parts, partsOfMaps } from './document-codec.ts';
 import { documentRoomBytes } from './memory-room.ts';
 import { SkippingReader } from './skipping-reader.ts';
 import { skipStamp } from './stamp-codec.ts';
@@ -48,7 +41,7 @@ export class PartialDecoder {
    */
   decode(bytes: Uint8Array): DocumentState | undefined {
     checkDocumentFormat(bytes);
-    if (bytes[0] === voidedDocumentFormat) return undefined;
+    if (mayBeVoided(bytes[0])) return undefined;
     const reader = this.#reader;
     reader.begin(bytes, 1);
     const has = reader.byte();

@@ -4,7 +4,7 @@
  * "Documents".
  */
 
-import { equalStamps, isSameWriter, makeStamp, type Stamp } from '../crdt/stamp.ts';
+import { type Authorship, equalStamps, isSameWriter, makeStamp, type Stamp } from '../crdt/stamp.ts';
 import type { ByteReader } from './byte-reader.ts';
 import type { ByteWriter } from './byte-writer.ts';
 import { sharedName } from './shared-names.ts';
@@ -19,8 +19,13 @@ const flags = {
   lowerPosition: 16,
   lowerNumber: 32,
   lowerTime: 64,
+  authorship: 128,
 } as const;
-const allFlags = 127;
+
+/** M30. The flags of the byte that follows the flags in a stamp of a transaction that was made earlier. */
+const authorshipFlags = { isEarlier: 1, client: 2 } as const;
+const allAuthorshipFlags = 3;
+const clientDigits = 16;
 
 /** From this number of stamps on, an index is faster than a search. */
 const indexedStamps = 16;
@@ -50,8 +55,11 @@ export class StampWriter {
   #before = nothingBefore();
   /** Whether a cell with void amounts was written, which the format number must say. */
   hasVoided = false;
+  /** Likewise, for a stamp of a transaction that was made earlier. */
+  hasAuthorship = false;
 
   clear(): void {
+    this.hasAuthorship = false;
     this.hasVoided = false;
     this.#stamps = [];
     this.#lastByNumber = undefined;
@@ -92,7 +100,9 @@ export class StampWriter {
   /** Writes a new stamp, after the reference 0. */
   writeNew(writer: ByteWriter, stamp: Stamp): void {
     this.#remember(stamp);
-    const { log, position, origin, number, time, isDefault } = stamp;
+    const { log, position, origin, number, time, isDefault, client, isEarlier } = stamp;
+    const authorship =
+      (isEarlier ? authorshipFlags.isEarlier : 0) + (client === undefined ? 0 : authorshipFlags.client);
     const before = this.#before;
     const sameOrigin = origin === before.origin;
     const sameLog = log === before.log;
@@ -104,8 +114,14 @@ export class StampWriter {
         (inLog && sameLog ? flags.sameLog : 0) +
         (inLog && position < before.position ? flags.lowerPosition : 0) +
         (number < before.number ? flags.lowerNumber : 0) +
-        (!isDefault && time < before.time ? flags.lowerTime : 0),
+        (!isDefault && time < before.time ? flags.lowerTime : 0) +
+        (authorship === 0 ? 0 : flags.authorship),
     );
+    if (authorship !== 0) {
+      this.hasAuthorship = true;
+      writer.byte(authorship);
+      if (client !== undefined) writer.string(client);
+    }
     if (inLog) {
       if (!sameLog) writer.string(log);
       writer.varint(Math.abs(position - before.position));
@@ -156,8 +172,10 @@ export class StampReader {
   readonly #hasPlaces: boolean;
   /** Whether cells may have void amounts in this format. */
   readonly mayBeVoided: boolean;
+  readonly #mayHaveAuthorship: boolean;
 
-  constructor(hasPlaces: boolean, mayBeVoided: boolean) {
+  constructor(hasPlaces: boolean, mayBeVoided: boolean, mayHaveAuthorship: boolean) {
+    this.#mayHaveAuthorship = mayHaveAuthorship;
     this.#hasPlaces = hasPlaces;
     this.mayBeVoided = mayBeVoided;
   }
@@ -186,7 +204,9 @@ export class StampReader {
 
   #readNew(reader: ByteReader): Stamp {
     const has = reader.byte();
-    if (has > allFlags) throw reader.malformed(`a stamp has the unknown flags ${has}`);
+    if (has & flags.authorship && !this.#mayHaveAuthorship)
+      throw reader.malformed(`a stamp has the unknown flags ${has}`);
+    const by = has & flags.authorship ? readAuthorship(reader) : undefined;
     const before = this.#before;
     const isDefault = (has & flags.isDefault) !== 0;
     const inLog = (has & flags.inLog) !== 0;
@@ -207,16 +227,26 @@ export class StampReader {
       number,
       time,
       isDefault,
+      by,
     );
     this.#stamps.push(stamp);
     return stamp;
   }
 }
 
+function readAuthorship(reader: ByteReader): Authorship {
+  const has = reader.byte();
+  if (has === 0 || has > allAuthorshipFlags) throw reader.malformed(`a stamp has the unknown authorship ${has}`);
+  const client = has & authorshipFlags.client ? reader.string() : undefined;
+  if (client !== undefined && client.length !== clientDigits) throw reader.malformed('a client is no hash');
+  return { client, isEarlier: (has & authorshipFlags.isEarlier) !== 0 };
+}
+
 /** Passes a stamp without making it. @param reference the reference, which was read before */
 export function skipStamp(reader: SkippingReader, reference: number): void {
   if (reference > 0) return;
   const has = reader.byte();
+  if (has & flags.authorship && reader.byte() & authorshipFlags.client) reader.skipString();
   if (has & flags.inLog) {
     if (!(has & flags.sameLog)) reader.skipString();
     reader.skipVarint();

@@ -10,6 +10,7 @@ import type { DocumentNode } from './document-node.ts';
 import type { Edit } from './map.ts';
 import { MapNode } from './map-node.ts';
 import { emptyNode, livenessOf, nodeOf } from './node.ts';
+import { isAmong } from './observed.ts';
 import { dropEntries, dropStamps, replaceEntries, replaceStamps } from './stamp.ts';
 import { CounterNode, RegisterNode } from './tree.ts';
 import { hasReached } from './voided.ts';
@@ -21,6 +22,20 @@ type Change = (node: DocumentNode) => DocumentNode | undefined;
  * end.
  */
 export function applyOperation(
+  root: DocumentNode | undefined,
+  operation: WireOperation,
+  edit: Edit,
+): DocumentNode | undefined {
+  const { observed } = operation;
+  if (observed === undefined) return applyEffect(root, operation, edit);
+  return edit.narrowed(
+    (dot) => isAmong(observed, dot),
+    () => applyEffect(root, operation, edit),
+  );
+}
+
+/** Like `applyOperation`, whatever dots the operation names: it covers what the edit's writer covers. */
+export function applyEffect(
   root: DocumentNode | undefined,
   operation: WireOperation,
   edit: Edit,

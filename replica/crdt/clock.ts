@@ -9,6 +9,9 @@ const counterRange = 1024;
 
 export const millisecondsOf = (time: Time): number => Math.floor(time / counterRange);
 
+/** The first time of a millisecond. */
+export const timeAt = (milliseconds: number): Time => Math.floor(milliseconds) * counterRange;
+
 export class HybridClock {
   readonly #now: () => number;
   readonly #maximumDriftMilliseconds: number;

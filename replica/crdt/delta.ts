@@ -5,7 +5,7 @@
 
 import type { Path } from '../values/keypath.ts';
 import type { Value } from '../values/value.ts';
-import type { Context, Origin, Placed, Time } from './version.ts';
+import type { Context, Earlier, Origin, Placed, Time } from './version.ts';
 
 /** The totals of one counter cell that an `assign` or `remove` had seen; the write resets the cell to them. */
 export interface Floor extends Totals {
@@ -27,8 +27,22 @@ export interface CellTotals extends Totals {
   readonly downFloor: number;
 }
 
+/** Names a transaction for ever, in whichever log it is. */
+export interface DotName {
+  readonly origin: Origin;
+  readonly number: number;
+}
+
+export type WireOperation = Effect & {
+  /**
+   * M29. The operation covers these dots and its own, whatever its context says. Sorted by origin, then number.
+   * Undefined for an ordinary operation.
+   */
+  readonly observed?: readonly DotName[] | undefined;
+};
+
 /** `isDefault` marks default data, whose entries have time 0. */
-export type WireOperation =
+type Effect =
   | {
       readonly kind: 'assign';
       readonly path: Path;
@@ -107,4 +121,6 @@ export interface Delta {
   readonly subject?: string | undefined;
   /** Undefined for an ordinary transaction. */
   readonly conditions?: readonly Condition[] | undefined;
+  /** Undefined for an ordinary transaction. */
+  readonly earlier?: Earlier | undefined;
 }

@@ -13,10 +13,13 @@ import { livenessOf, nodeOf } from './node.ts';
 import { dropStamps, makeStamp, type Stamp } from './stamp.ts';
 import { CounterNode, RegisterNode } from './tree.ts';
 import type { Writer } from './version.ts';
+import { NarrowWriter } from './writers.ts';
 
 /** One run of operations by one writer. No other code may hold a node that it created until end() is called. */
 export class Edit {
-  readonly writer: Writer;
+  /** The writer of the operation that is being applied. */
+  writer: Writer;
+  readonly #transaction: Writer;
   /** The map copied or created last; it may be written into. */
   #own: MapNode | undefined;
   /** The maps copied or created before. */
@@ -27,18 +30,40 @@ export class Edit {
   #entry: Stamp | undefined;
   #stamp: Stamp | undefined;
   #defaultStamp: Stamp | undefined;
+  #earlierStamp: Stamp | undefined;
 
   constructor(writer: Writer) {
     this.writer = writer;
+    this.#transaction = writer;
   }
 
   stamp(isDefault: boolean): Stamp {
+    if (this.writer !== this.#transaction) {
+      if (isDefault) return this.#make(true);
+      this.#earlierStamp ??= this.#make(false);
+      return this.#earlierStamp;
+    }
     if (!isDefault) {
       this.#stamp ??= this.#make(false);
       return this.#stamp;
     }
     this.#defaultStamp ??= this.#make(true);
     return this.#defaultStamp;
+  }
+
+  /** M29, M30. Applies an operation that covers only some dots and its own. Its entries get the earlier time. */
+  narrowed<Result>(covers: Writer['covers'], apply: () => Result): Result {
+    const transaction = this.#transaction;
+    const { origin, number } = transaction;
+    this.writer = new NarrowWriter(
+      transaction,
+      (dot) => (dot.number === number && dot.origin === origin) || covers(dot),
+    );
+    const result = apply();
+    this.writer = transaction;
+    // The last touch has the transaction's own time: P28 takes the newest time in the log from it.
+    this.#entry = undefined;
+    return result;
   }
 
   /** @param stamp the stamp of its presence */
@@ -146,13 +171,16 @@ export class Edit {
     return (
       (child instanceof RegisterNode || child instanceof CounterNode) &&
       child.number === this.writer.number &&
+      !child.isEarlier &&
       child.origin === this.writer.origin
     );
   }
 
   #make(isDefault: boolean): Stamp {
-    const { log, position, origin, number, time } = this.writer;
-    return makeStamp(log, position, origin, number, time, isDefault);
+    const { log, position, origin, number, time, earlier } = this.#transaction;
+    if (earlier === undefined) return makeStamp(log, position, origin, number, time, isDefault);
+    const by = { client: earlier.client, isEarlier: this.writer !== this.#transaction };
+    return makeStamp(log, position, origin, number, by.isEarlier ? earlier.time : time, isDefault, by);
   }
 
   #ownMap(map: MapNode): MapNode {

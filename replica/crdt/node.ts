@@ -4,6 +4,7 @@
  * Invariant: a tree contains no empty part and no empty node.
  */
 
+import type { Path } from '../values/keypath.ts';
 import { equalValues, type Value } from '../values/value.ts';
 import { type Counter, sameCounter } from './counter.ts';
 import type { DocumentNode, FieldType, Liveness } from './document-node.ts';
@@ -38,6 +39,12 @@ function counterNodeOf(counter: Counter): CounterNode | MixedNode {
   if (stamp === undefined || cell === undefined || presence.length > 1 || cells.length > 1 || cell.voided)
     return new MixedNode([], undefined, counter);
   return new CounterNode(stamp, bases, cell);
+}
+
+export function nodeAt(root: DocumentNode | undefined, path: Path): DocumentNode | undefined {
+  let node = root;
+  for (const key of path) node = node?.map?.get(key);
+  return node;
 }
 
 const isEmptyCounter = ({ presence, bases, cells }: Counter): boolean =>

@@ -15,33 +15,50 @@ const timeRange = 2 ** 31;
 /** The size of the cache of sources, a power of two. Each slot holds the last source that hashed to it. */
 const placesForSources = 1024;
 
+/** M30. What the entries of a transaction that was made earlier say about it. */
+export interface Authorship {
+  /** A hash of the client that wrote the entry, if it has named itself. */
+  readonly client: string | undefined;
+  /** Whether the entry's time comes from the client. */
+  readonly isEarlier: boolean;
+}
+
+const ordinary: Authorship = { client: undefined, isEarlier: false };
+
 /** The parts that many stamps share, as one object. Equal sources may be different objects. */
-class Source {
+class Source implements Authorship {
   static readonly #met: (Source | undefined)[] = Array.from({ length: placesForSources });
 
   readonly log: LogId | undefined;
   readonly origin: Origin;
   readonly isDefault: boolean;
   readonly timeAbove: number;
+  readonly client: string | undefined;
+  readonly isEarlier: boolean;
 
-  private constructor(log: LogId | undefined, origin: Origin, isDefault: boolean, timeAbove: number) {
+  private constructor(log: LogId | undefined, origin: Origin, isDefault: boolean, timeAbove: number, by: Authorship) {
     this.log = log;
     this.origin = origin;
     this.isDefault = isDefault;
     this.timeAbove = timeAbove;
+    this.client = by.client;
+    this.isEarlier = by.isEarlier;
   }
 
-  static of(log: LogId | undefined, origin: Origin, isDefault: boolean, timeAbove: number): Source {
+  static of(log: LogId | undefined, origin: Origin, isDefault: boolean, timeAbove: number, by: Authorship): Source {
     const letters = origin.charCodeAt(origin.length - 1) * 31 + origin.charCodeAt(origin.length - 2);
-    const place = (timeAbove * 7 + letters + (log === undefined ? 0 : 1)) & (placesForSources - 1);
+    const author =
+      by === ordinary ? 0 : Number.parseInt(by.client?.slice(0, 3) ?? '0', 16) * 4 + (by.isEarlier ? 2 : 0);
+    const place = (timeAbove * 7 + letters + author + (log === undefined ? 0 : 1)) & (placesForSources - 1);
     const known = Source.#met[place];
-    if (known?.isOf(log, origin, isDefault, timeAbove)) return known;
-    const made = new Source(log, origin, isDefault, timeAbove);
+    if (known?.isOf(log, origin, isDefault, timeAbove, by)) return known;
+    const made = new Source(log, origin, isDefault, timeAbove, by);
     Source.#met[place] = made;
     return made;
   }
 
-  isOf(log: LogId | undefined, origin: Origin, isDefault: boolean, timeAbove: number): boolean {
+  isOf(log: LogId | undefined, origin: Origin, isDefault: boolean, timeAbove: number, by: Authorship): boolean {
+    if (this.client !== by.client || this.isEarlier !== by.isEarlier) return false;
     return this.timeAbove === timeAbove && this.isDefault === isDefault && this.origin === origin && this.log === log;
   }
 }
@@ -50,7 +67,7 @@ class Source {
  * The dot and time of an entry. M15. Default data has time 0.
  * The usual registers, maps and counters extend Stamp, so each is a single object in memory.
  */
-export class Stamp implements Dot {
+export class Stamp implements Dot, Authorship {
   readonly source: Source;
   readonly position: Position;
   readonly number: number;
@@ -79,6 +96,14 @@ export class Stamp implements Dot {
     return this.source.isDefault;
   }
 
+  get client(): string | undefined {
+    return this.source.client;
+  }
+
+  get isEarlier(): boolean {
+    return this.source.isEarlier;
+  }
+
   /** A plain stamp, without the register, map or counter that this object may also be. */
   alone(): Stamp {
     return new Stamp(this.source, this.position, this.number, this.timeBelow);
@@ -92,10 +117,11 @@ export function makeStamp(
   number: number,
   time: Time,
   isDefault: boolean,
+  by = ordinary,
 ): Stamp {
   const timeAbove = isDefault ? 0 : Math.floor(time / timeRange);
   const timeBelow = isDefault ? 0 : time - timeAbove * timeRange;
-  return new Stamp(Source.of(log, origin, isDefault, timeAbove), position, number, timeBelow);
+  return new Stamp(Source.of(log, origin, isDefault, timeAbove, by), position, number, timeBelow);
 }
 
 /** M11. Sorts latest first: by time, then origin, then number. Two entries of one part never compare equal. */
@@ -118,12 +144,16 @@ export function sameStamp(a: Stamp, b: Stamp): boolean {
 export function equalStamps(a: Stamp, b: Stamp): boolean {
   if (a.number !== b.number || a.position !== b.position || a.timeBelow !== b.timeBelow) return false;
   const { log, origin, isDefault, timeAbove } = b.source;
-  return a.source === b.source || a.source.isOf(log, origin, isDefault, timeAbove);
+  return a.source === b.source || a.source.isOf(log, origin, isDefault, timeAbove, b.source);
 }
 
-/** Whether both belong to one transaction at one position. */
+/** Whether both belong to one transaction at one position. A time from a client never stands for that of a touch. */
 export const isSameWriter = (a: Stamp, b: Stamp): boolean =>
-  a.number === b.number && a.position === b.position && a.origin === b.origin && a.log === b.log;
+  a.number === b.number &&
+  a.position === b.position &&
+  a.origin === b.origin &&
+  a.log === b.log &&
+  a.isEarlier === b.isEarlier;
 
 /** A stamped value, one in a list of siblings sorted latest first. */
 export interface Entry<Content> {

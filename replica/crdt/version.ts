@@ -57,6 +57,14 @@ export const noOthers: Context['others'] = new Map();
 /** For each log: its ancestors, and the position up to which it continues each. */
 export type Ancestry = ReadonlyMap<LogId, ReadonlyMap<LogId, Position>>;
 
+/** M30. What a transaction that was made earlier gives its entries. */
+export interface Earlier {
+  /** For the entries of operations that name their dots. Above 0, and not after the transaction's time. */
+  readonly time: Time;
+  /** For all entries. 16 hex digits: a hash of the client. */
+  readonly client: string | undefined;
+}
+
 /** A transaction as the merge rules see it while its operations are applied. */
 export interface Writer {
   readonly origin: Origin;
@@ -70,6 +78,8 @@ export interface Writer {
   readonly position: Position;
   /** M27. Whether other writers may have seen the transaction as void, although it counts here. */
   readonly mayHaveBeenVoid?: boolean;
+  /** Undefined for an ordinary transaction. */
+  readonly earlier?: Earlier | undefined;
   /** Whether the transaction had seen the dot, or wrote it itself. */
   covers(dot: Dot): boolean;
 }

@@ -4,6 +4,7 @@ import {
   type Ancestry,
   covers,
   type Dot,
+  type Earlier,
   type LogId,
   type Origin,
   type Placed,
@@ -19,8 +20,10 @@ export class DraftWriter implements Writer {
   readonly time: Time;
   readonly log = undefined;
   readonly position = 0;
+  readonly earlier: Earlier | undefined;
 
-  constructor(origin: Origin, number: number, time: Time) {
+  constructor(origin: Origin, number: number, time: Time, earlier?: Earlier) {
+    this.earlier = earlier;
     this.origin = origin;
     this.number = number;
     this.time = time;
@@ -58,7 +61,32 @@ export class DeltaWriter implements Writer {
     return (idempotency !== undefined || conditions !== undefined) && context.log !== this.log;
   }
 
+  get earlier(): Earlier | undefined {
+    return this.#delta.earlier;
+  }
+
   covers(dot: Dot): boolean {
     return covers(this.#delta.context, this.#delta, this.#ancestry, dot);
+  }
+}
+
+/** A transaction that covers other dots than its context says. */
+export class NarrowWriter implements Writer {
+  readonly origin: Origin;
+  readonly number: number;
+  readonly time: Time;
+  readonly log: LogId | undefined;
+  readonly position: Position;
+  readonly mayHaveBeenVoid: boolean;
+  readonly covers: Writer['covers'];
+
+  constructor(writer: Writer, covers: Writer['covers']) {
+    this.origin = writer.origin;
+    this.number = writer.number;
+    this.time = writer.time;
+    this.log = writer.log;
+    this.position = writer.position;
+    this.mayHaveBeenVoid = writer.mayHaveBeenVoid ?? false;
+    this.covers = covers;
   }
 }

@@ -7,12 +7,13 @@ import { limits } from '../../common/limits.ts';
 import type { Path } from '../values/keypath.ts';
 import { formatKeypath } from '../values/keypath.ts';
 import { equalValues, isValueObject, levelsOf, type Value, type ValueObject } from '../values/value.ts';
-import { applyOperation } from './apply.ts';
-import { aboveFloors, ownCell } from './counter.ts';
+import { applyEffect, applyOperation } from './apply.ts';
+import { aboveFloors, counterValue, ownCell } from './counter.ts';
 import type { Floor, Totals, WireOperation } from './delta.ts';
 import type { DocumentNode, DocumentState, FieldType } from './document-node.ts';
 import { Edit } from './map.ts';
-import { counterIsLive, isLive, shownType } from './node.ts';
+import { counterIsLive, isLive, nodeAt, shownType } from './node.ts';
+import { SeenPart, type Sight } from './seen-part.ts';
 import { shownValue } from './shown.ts';
 import { CounterNode, RegisterNode } from './tree.ts';
 import type { Writer } from './version.ts';
@@ -51,9 +52,19 @@ export class DocumentDraft {
   #state: DocumentState | undefined;
   #root: DocumentNode | undefined;
   #edit: Edit;
+  /** Undefined in an ordinary transaction. */
+  readonly #seen: SeenPart | undefined;
+  /** The state with so many operations, each as if it had covered everything. */
+  #won: { readonly state: DocumentState | undefined; readonly operations: number } | undefined;
+  /** W4. While this is set, the writes of a transaction that was made earlier are ordinary ones. */
+  isAsOfNow = false;
 
-  /** @param writer covers everything, as a transaction has seen all that its staging sees */
-  constructor(state: DocumentState | undefined, writer: Writer) {
+  /**
+   * @param writer covers everything, as a transaction has seen all that its staging sees
+   * @param sight what the client had seen, if the transaction was made earlier
+   */
+  constructor(state: DocumentState | undefined, writer: Writer, sight?: Sight) {
+    this.#seen = sight && new SeenPart(state, writer, sight);
     this.writer = writer;
     this.former = state;
     this.#state = state;
@@ -74,6 +85,26 @@ export class DocumentDraft {
     return this.#state;
   }
 
+  /** W4. The state if each write had covered everything; undefined if each has. */
+  get stateIfWon(): DocumentState | undefined {
+    if (this.#seen?.isWhole !== false) return undefined;
+    const { state, operations } = this.#won ?? { state: this.former, operations: 0 };
+    const edit = new Edit(this.writer);
+    const root = this.operations.slice(operations).reduce((at, one) => applyEffect(at, one, edit), state?.root);
+    this.#won = { state: edit.end(root), operations: this.operations.length };
+    return this.#won.state;
+  }
+
+  /** Undefined if the next write sees the whole document, and covers it. */
+  get #earlier(): SeenPart | undefined {
+    return this.isAsOfNow ? undefined : this.#seen;
+  }
+
+  /** M32. The tree against which the next write is drafted. */
+  get #seenRoot(): DocumentNode | undefined {
+    return this.#earlier ? this.#earlier.rootIn(this.#root) : this.#root;
+  }
+
   /** @returns what takes back all later writes */
   savepoint(): () => void {
     const [{ state }, { length }] = [this, this.operations];
@@ -82,6 +113,8 @@ export class DocumentDraft {
       this.#state = state;
       this.#root = state?.root;
       this.#edit = new Edit(this.writer);
+      this.#seen?.restart(state);
+      this.#won = undefined;
     };
   }
 
@@ -128,8 +161,16 @@ export class DocumentDraft {
     else this.#increment(path, operation.by);
   }
 
-  /** Removes the whole document. */
-  remove(): void {
+  /**
+   * Removes the whole document.
+   * @param endsCreation R1. What an earlier removal leaves is a remnant, even if the client had not seen the creation
+   */
+  remove(endsCreation = false): void {
+    if (endsCreation && this.#earlier?.isWhole === false) {
+      this.isAsOfNow = true;
+      this.#apply({ kind: 'makeMap', path: [], isDefault: false });
+      this.isAsOfNow = false;
+    }
     this.#remove([]);
   }
 
@@ -155,6 +196,13 @@ export class DocumentDraft {
     const node = this.#nodeAt(path);
     const type = node && shownType(node);
     if (options.keeps === 'SHOWN' && type !== undefined) return;
+    const counted = this.#earlier?.countedUnseen(this.#root, path);
+    if (counted) {
+      // M33. The client may have read another number than the counter has now. If that is in doubt, both are kept.
+      const read = [counterValue(counted), this.#earlier?.valueThen(counted, path)];
+      if (!read.some((number) => equalValues(number, value))) this.#assign(path, node, value, options.isDefault);
+      return;
+    }
     if (type === 'COUNTER') {
       if (equalValues(node && shownValue(node), value)) return;
       throw mismatch(path, 'is a counter: change it with increment, or replace it by a number with set');
@@ -174,10 +222,11 @@ export class DocumentDraft {
     if (as === 'MAP' && !isMap) throw new BadUserInputError('set.value', 'must be an object to be stored as a map');
     this.#makeAncestors(path);
     const node = this.#nodeAt(path);
+    const isEmpty = !isLive(node) && !this.#earlier?.countedUnseen(this.#root, path);
     if (isMap && as !== 'REGISTER') {
       if (node) this.#reset(path, node);
       this.#upsertObject(path, value, { isCounter, isDefault: false, keeps: 'NOTHING' });
-    } else if (isNumber(value) && as === undefined && !isLive(node) && isCounter(path)) {
+    } else if (isNumber(value) && as === undefined && isEmpty && isCounter(path)) {
       this.#makeCounter(path, value, false);
     } else {
       this.#assign(path, node, value, false);
@@ -194,7 +243,8 @@ export class DocumentDraft {
   /** M21. Turns a number into a counter, or brings back a hidden one. */
   #replaceWithCounter(path: Path): void {
     this.#makeAncestors(path);
-    const node = this.#nodeAt(path);
+    // M32. If the number that the client saw is gone, its successor becomes the base.
+    const node = isLive(this.#nodeAt(path)) ? this.#nodeAt(path) : nodeAt(this.#root, path);
     const type = node && shownType(node);
     if (type === 'COUNTER') return;
     const shown = node && shownValue(node);
@@ -215,7 +265,8 @@ export class DocumentDraft {
     if (type !== undefined && type !== 'COUNTER') {
       throw mismatch(path, `is ${nameOf(type)} and not a counter: use replaceWithCounter, or set`);
     }
-    const own = node instanceof CounterNode ? node.cellOf(origin) : ownCell(node?.counter?.cells ?? [], origin);
+    const whole = this.#earlier ? nodeAt(this.#root, path) : node;
+    const own = whole instanceof CounterNode ? whole.cellOf(origin) : ownCell(whole?.counter?.cells ?? [], origin);
     const before: Totals = { up: own?.up ?? 0, down: own?.down ?? 0 };
     const after: Totals =
       by >= 0 ? { up: before.up + by, down: before.down } : { up: before.up, down: before.down - by };
@@ -228,7 +279,7 @@ export class DocumentDraft {
 
   /** M17. Creates the maps above the written path, wherever nothing or null is shown. */
   #makeAncestors(path: Path): void {
-    let node = this.#root;
+    let node = this.#seenRoot;
     for (let depth = 0; depth < path.length; depth++) {
       const key = depth === 0 ? undefined : path[depth - 1];
       if (key !== undefined) node = node?.map?.get(key);
@@ -274,15 +325,17 @@ export class DocumentDraft {
   }
 
   #nodeAt(path: Path): DocumentNode | undefined {
-    let node = this.#root;
-    for (const key of path) node = node?.map?.get(key);
-    return node;
+    return nodeAt(this.#seenRoot, path);
   }
 
   #apply(operation: WireOperation): void {
-    this.#root = applyOperation(this.#root, operation, this.#edit);
-    if (this.#operations === undefined) this.#operations = [operation];
-    else this.#operations.push(operation);
+    const earlier = this.#earlier;
+    const narrowed = earlier?.apply(this.#root, operation, this.#edit);
+    this.#root = narrowed ? narrowed.root : applyOperation(this.#root, operation, this.#edit);
+    if (!narrowed) this.#seen?.follow(operation);
+    if (this.#operations === undefined) this.#operations = [narrowed?.operation ?? operation];
+    else this.#operations.push(narrowed?.operation ?? operation);
+    if (operation.kind !== 'remove') earlier?.checkSiblings(this.#root, operation.path);
   }
 }
 

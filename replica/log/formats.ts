@@ -6,8 +6,8 @@
  * 1             2                   as docs/internals/codec.md and protocol.md say
  * 2             3                   the same, with idempotency keys in chunks, snapshots by ranges of keys, and
  *                                   checksums in the chunks of attachments
- * 3             4                   the same, with conditions and subjects in deltas, and with rulings and events in
- *                                   snapshots. A site gets it only if something needs it (C6)
+ * 3             4                   the same, with conditions, subjects and earlier writes in deltas, and with their
+ *                                   traces in snapshots. A site gets it only if something needs it (C6)
  */
 import { UnknownFormatError } from '../../common/errors.ts';
 import { type BatchFormat, formatFor } from '../codec/delta-codec.ts';

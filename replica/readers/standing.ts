@@ -5,6 +5,7 @@ import { TokenUnreachableError } from '../../common/errors.ts';
 import type { Mark } from '../crdt/version.ts';
 import { mayBeOf } from '../history/closed-logs.ts';
 import { markAtStart } from '../log/entry.ts';
+import { noNumbers } from '../state/journaled-numbers.ts';
 import type { ReplicaState } from '../state/state.ts';
 import type { Link } from '../sync/link.ts';
 import { type Token, tokenMarkDigits } from '../token.ts';
@@ -45,8 +46,17 @@ export class Standing {
 
   /** Whether a token is of the log that this replica follows, and everything that it shows is shown here. */
   isReached(token: Token): boolean {
+    return token.log === this.#state.prefix.head.log && this.#isShown(token);
+  }
+
+  /** W4. Whether a token's position is in the history that this replica has. Journaled numbers hold in any history. */
+  places(token: Token): boolean {
+    return this.#isShown(token.journaled.size === 0 ? token : { ...token, journaled: noNumbers });
+  }
+
+  #isShown(token: Token): boolean {
     try {
-      return token.log === this.#state.prefix.head.log && this.shows(token);
+      return this.shows(token);
     } catch (error) {
       if (error instanceof TokenUnreachableError) return false;
       throw error;

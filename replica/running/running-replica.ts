@@ -29,7 +29,7 @@ import { Link } from '../sync/link.ts';
 import { chooseOrigin, openPrefix, StartAborted, type StartOptions, unsentOf } from '../sync/start/start.ts';
 import { TableWriter } from '../sync/table-writer.ts';
 import { decodeToken } from '../token.ts';
-import type { CommitCheck, Transaction } from '../transaction.ts';
+import type { CommitCheck, EarlierWrite, Transaction } from '../transaction.ts';
 import { isSystemCollection } from '../values/collections.ts';
 import type { View } from '../view.ts';
 import { Participation } from './participation.ts';
@@ -174,12 +174,12 @@ class RunningReplica implements Replica {
     return state.durableViews.open(state.token);
   }
 
-  begin(): Transaction {
-    return this.#checkWrite().transactions.begin();
+  begin(earlier?: EarlierWrite): Transaction {
+    return this.#checkWrite().transactions.begin(earlier);
   }
 
-  async beginOnce(key: IdempotencyKey): Promise<Transaction | Committed> {
-    return this.#checkWrite().transactions.beginOnce(key);
+  async beginOnce(key: IdempotencyKey, earlier?: EarlierWrite): Promise<Transaction | Committed> {
+    return this.#checkWrite().transactions.beginOnce(key, earlier);
   }
 
   commit(transaction: Transaction, author?: string, check?: CommitCheck, subject?: string): Promise<Committed> {

@@ -93,6 +93,7 @@ export function putTogether(given: WiringOptions): Parts {
   link.watch(format);
   const order = new SiteOrder({ state, link, format, timers, newOrigin: () => newOrigin(options.name, random) });
   const idempotent = new IdempotentRequests({ state, log, waiters, hidden: unsent });
+  const standing = new Standing(state, link);
   const transactions = new Transactions({
     ...{
       state,
@@ -104,6 +105,7 @@ export function putTogether(given: WiringOptions): Parts {
       idempotent,
       order,
       format,
+      standing,
       timers,
       turns,
       appliedDocuments,
@@ -111,7 +113,6 @@ export function putTogether(given: WiringOptions): Parts {
     queue: outbox,
   });
 
-  const standing = new Standing(state, link);
   const changes = new Changes(state, standing, random);
   const events = new ReplicaEvents({ replica, state, format, timers, logger, signal });
   state.watch(events);

@@ -52,10 +52,7 @@ export class SiteFormat implements LinkWatcher {
   askForOrder(): Promise<void> | undefined {
     if (this.isOrdered) return undefined;
     this.#wanted = orderedFormat;
-    if (this.#options.reads[1] < orderedFormat || !this.#options.peers.allRead(orderedFormat))
-      throw new StoreUnavailableError(
-        `this write needs site format ${orderedFormat} (unique, sequence, ifUnchangedSince, expires, sinks), and a replica of the site does not read it: upgrade all replicas`,
-      );
+    this.#checkReaders();
     if (this.#refusals > limits.wantedFormatHeartbeats)
       throw new StoreUnavailableError(
         `this write needs site format ${orderedFormat}, and the log does not take that format`,
@@ -63,6 +60,25 @@ export class SiteFormat implements LinkWatcher {
     const looked = new Promise<void>((resolve) => this.#waiting.push(resolve));
     this.#raise();
     return looked;
+  }
+
+  /**
+   * W7. Like `askForOrder`, for a transaction that was made earlier. A replica that is cut off cannot ask: it decides for
+   * the format, unless it had heard a replica that does not read it, and raises the site's when it is back.
+   */
+  askForEarlier(): Promise<void> | undefined {
+    if (this.isOrdered || this.#options.link.kind === 'attached') return this.askForOrder();
+    this.#checkReaders();
+    this.#highest = orderedFormat;
+    this.#keep();
+    return undefined;
+  }
+
+  #checkReaders(): void {
+    if (this.#options.reads[1] >= orderedFormat && this.#options.peers.allRead(orderedFormat)) return;
+    throw new StoreUnavailableError(
+      `this write needs site format ${orderedFormat} (basedOn, writtenAt, unique, sequence, ifUnchangedSince, expires, sinks), and a replica of the site does not read it: upgrade all replicas`,
+    );
   }
 
   /** Call it at each heartbeat. */

@@ -3,7 +3,7 @@ import { DocumentNotFoundError, PreconditionFailedError, TransactionConflictErro
 import { seenState } from '../crdt/conditions.ts';
 import type { Condition, DocumentOperations } from '../crdt/delta.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
-import type { Origin, Time, Writer } from '../crdt/version.ts';
+import type { Earlier, Origin, Time, Writer } from '../crdt/version.ts';
 import { DraftWriter } from '../crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation, type WriteStrategy } from '../crdt/writes.ts';
 import { each, type Steps } from '../environment/turns.ts';
@@ -19,24 +19,13 @@ import { DocumentMap } from '../state/prefix/document-map.ts';
 import type { Undecided } from '../state/undecided.ts';
 import { type FormerState, type OpenView, shown } from '../state/views.ts';
 import type { Token } from '../token.ts';
-import {
-  type CommitCheck,
-  type CounterPaths,
-  checkDocumentCount,
-  type DocumentChange,
-  type DocumentWriter,
-} from '../transaction.ts';
+import type { CommitCheck, CounterPaths, DocumentWriter, RemoveOptions } from '../transaction.ts';
 import { isSystemCollection } from '../values/collections.ts';
 import type { Path } from '../values/keypath.ts';
 import type { ValueObject } from '../values/value.ts';
+import type { ClientSight } from './client-sight.ts';
+import { type Draft, Drafts } from './drafts.ts';
 import type { LoggedState } from './logged-state.ts';
-import { SizeCheck } from './size-check.ts';
-
-interface Draft {
-  readonly draft: DocumentDraft;
-  upserted: boolean;
-  removed: boolean;
-}
 
 /** C10. The undecided transactions beside staging, and whether documents that are required show their writes. */
 export interface Beside {
@@ -47,7 +36,7 @@ export interface Beside {
 export class PrivateView implements DocumentWriter {
   readonly #base: OpenView;
   readonly #writer: Writer;
-  readonly #drafts = new DocumentMap<Draft>();
+  readonly #drafts = new Drafts();
   readonly #indexes: OverlaidIndexes;
   #evictions: DocumentMap<Eviction> | undefined;
   #checks: (() => void)[] | undefined;
@@ -59,12 +48,13 @@ export class PrivateView implements DocumentWriter {
   /** Undefined if nothing was undecided when it was opened. */
   readonly #beside: Beside | undefined;
   readonly #logged: LoggedState | undefined;
+  /** Undefined for an ordinary transaction. */
+  readonly #sight: ClientSight | undefined;
+  #isAsOfNow = false;
   /** Whether it has read or written something that an undecided transaction writes, without seeing that write. */
   hasMissed = false;
   /** Whether it has seen an undecided write. */
   hasBuiltOn = false;
-  #documentCount = 0;
-  #systemDocumentCount = 0;
   /** The document that was last read from the base: requests read the one that they write several times. */
   #lastCollection: string | undefined;
   #lastId: string | undefined;
@@ -76,16 +66,26 @@ export class PrivateView implements DocumentWriter {
     name: { readonly origin: string; readonly number: number; readonly time: Time },
     beside?: Beside,
     logged?: LoggedState,
+    sight?: ClientSight,
   ) {
+    this.#sight = sight;
     this.#logged = logged;
     this.#beside = beside;
     this.#base = base;
     this.#indexes = new OverlaidIndexes(base, this, (collection) => this.#drafts.idsOf(collection));
-    this.#writer = new DraftWriter(name.origin, name.number, name.time);
+    this.#writer = new DraftWriter(name.origin, name.number, name.time, sight?.earlierAt(name.time));
   }
 
   get time(): Time {
     return this.#writer.time;
+  }
+
+  get earlier(): Earlier | undefined {
+    return this.#writer.earlier;
+  }
+
+  get isEarlier(): boolean {
+    return this.#sight !== undefined;
   }
 
   get origin(): Origin {
@@ -98,25 +98,12 @@ export class PrivateView implements DocumentWriter {
 
   /** The number of documents that it writes to or evicts. */
   get documentCount(): number {
-    return this.#documentCount;
+    return this.#drafts.documentCount;
   }
 
-  /**
-   * Checks each document that the transaction changes.
-   * @returns the operations of the transaction, as its delta has them
-   * @throws {PayloadTooLargeError} the transaction, or a document that it changes, is too large
-   */
-  *checkedOperations(): Steps<readonly DocumentOperations[]> {
-    const sizes = new SizeCheck();
-    const touched: DocumentOperations[] = [];
-    for (const collection of this.#drafts.collections())
-      for (const [id, { draft }] of this.#drafts.ofCollection(collection)) {
-        if (draft.operations.length === 0) continue;
-        if (touched.length > 0) yield;
-        sizes.add(collection, id, draft);
-        touched.push({ collection, id, operations: draft.operations });
-      }
-    return touched;
+  /** @see Drafts.checkedOperations */
+  checkedOperations(): Steps<readonly DocumentOperations[]> {
+    return this.#drafts.checkedOperations();
   }
 
   /** Whether its operations or evictions hold only for its origin. */
@@ -175,10 +162,18 @@ export class PrivateView implements DocumentWriter {
   }
 
   asOfNow<Result>(write: () => Result): Result {
-    return write();
+    const outer = this.#isAsOfNow;
+    this.#isAsOfNow = true;
+    try {
+      return write();
+    } finally {
+      this.#isAsOfNow = outer;
+    }
   }
 
-  asIfWon(): undefined {}
+  asIfWon(collection: string, id: string): StoredDocument | undefined {
+    return storedDocument(collection, id, this.#drafts.get(collection, id)?.draft.stateIfWon);
+  }
 
   atEnd(work: () => Steps<void>): void {
     this.#ends ??= [];
@@ -198,17 +193,7 @@ export class PrivateView implements DocumentWriter {
   /** Runs the checks that its requests have left, and then `check` on each change. */
   *judged(check: CommitCheck | undefined): Steps<void> {
     if (this.#checks) yield* each(this.#checks, (left) => left());
-    if (check) yield* each(this.changes(), (change) => check(change, this));
-  }
-
-  *changes(): Generator<DocumentChange> {
-    for (const collection of this.#drafts.collections())
-      for (const [id, { draft }] of this.#drafts.ofCollection(collection)) {
-        const { operations, former, state } = draft;
-        if (operations.length === 0) continue;
-        const [before, after] = [former, state].map((each) => storedDocument(collection, id, each));
-        yield { collection, before, after };
-      }
+    if (check) yield* each(this.#drafts.changes(), (change) => check(change, this));
   }
 
   evictions(): readonly Eviction[] {
@@ -311,23 +296,29 @@ export class PrivateView implements DocumentWriter {
   #draft(collection: string, id: string): Draft {
     this.#indexes.markStale(collection, id);
     const existing = this.#drafts.get(collection, id);
-    this.#undos?.push(this.#savepoint(collection, id, existing));
-    if (existing) return existing;
-    this.#countDocument(collection);
-    const { state } = this.#former(collection, id);
-    const made: Draft = { draft: new DocumentDraft(state, this.#writer), upserted: false, removed: false };
+    this.#undos?.push(this.#savepoint(collection, id));
+    const draft = existing ?? this.#newDraft(collection, id);
+    draft.draft.isAsOfNow = this.#isAsOfNow;
+    return draft;
+  }
+
+  #newDraft(collection: string, id: string): Draft {
+    this.#drafts.countDocument(collection);
+    const former = this.#former(collection, id);
+    const sight = this.#sight && !isSystemCollection(collection) ? this.#sight.of(collection, id, former) : undefined;
+    const made: Draft = {
+      draft: new DocumentDraft(former.state, this.#writer, sight),
+      upserted: false,
+      removed: false,
+    };
     this.#drafts.set(collection, id, made);
     return made;
   }
 
-  #savepoint(collection: string, id: string, existing: Draft | undefined): () => void {
-    const [former, restore] = [existing && { ...existing }, existing?.draft.savepoint()];
-    const counts = [this.#documentCount, this.#systemDocumentCount] as const;
+  #savepoint(collection: string, id: string): () => void {
+    const restore = this.#drafts.savepoint(collection, id);
     return () => {
-      restore?.();
-      if (former) this.#drafts.set(collection, id, former);
-      else this.#drafts.delete(collection, id);
-      [this.#documentCount, this.#systemDocumentCount] = counts;
+      restore();
       this.#indexes.markStale(collection, id);
     };
   }
@@ -361,29 +352,26 @@ export class PrivateView implements DocumentWriter {
     return this.#written(collection, id);
   }
 
-  remove(collection: string, id: string): boolean {
+  remove(collection: string, id: string, options?: RemoveOptions): boolean {
     if (!this.get(collection, id)) return false;
     const draft = this.#draft(collection, id);
     if (draft.upserted) throw conflict(collection, id);
     draft.removed = true;
-    draft.draft.remove();
+    draft.draft.remove(options?.endsCreation);
     return true;
+  }
+
+  isRemoved(collection: string, id: string): boolean {
+    return this.#drafts.get(collection, id)?.removed ?? false;
   }
 
   evict(collection: string, id: string): boolean {
     const document = this.get(collection, id);
     if (!document) return false;
     this.#evictions ??= new DocumentMap();
-    if (!this.#evictions.has(collection, id)) this.#countDocument(collection);
+    if (!this.#evictions.has(collection, id)) this.#drafts.countDocument(collection);
     this.#evictions.set(collection, id, { collection, id, lastWriter: document.state.lastWriter });
     return true;
-  }
-
-  /** @throws {PayloadTooLargeError} */
-  #countDocument(collection: string): void {
-    this.#documentCount += 1;
-    if (isSystemCollection(collection)) this.#systemDocumentCount += 1;
-    checkDocumentCount(this.#documentCount - this.#systemDocumentCount);
   }
 
   #written(collection: string, id: string): StoredDocument {

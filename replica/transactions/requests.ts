@@ -17,6 +17,7 @@ import type { OpenView } from '../state/views.ts';
 import {
   checkDocumentCount,
   type DocumentWriter,
+  type EarlierWrite,
   type FilterOfMany,
   type Request,
   type RequestInSteps,
@@ -48,6 +49,8 @@ export class RequestTransaction implements Transaction {
   readonly #close: () => void;
   /** Undefined for a request without an idempotency key. */
   readonly claim: Claim | undefined;
+  /** Undefined for an ordinary transaction. */
+  readonly earlier: EarlierWrite | undefined;
   #committed = false;
 
   constructor(
@@ -56,7 +59,9 @@ export class RequestTransaction implements Transaction {
     makeId: () => string,
     close: () => void,
     claim: Claim | undefined,
+    earlier: EarlierWrite | undefined,
   ) {
+    this.earlier = earlier;
     this.view = view;
     this.stagingVersion = stagingVersion;
     this.#makeId = makeId;

@@ -31,6 +31,7 @@ export class SizeCheck {
   ): void {
     for (const operation of operations) {
       this.#tally.memoryBytes += memoryOf.operation;
+      if (operation.observed) this.#tally.memoryBytes += memoryOf.array + memoryOf.entry * operation.observed.length;
       if (operation.kind === 'assign') this.#tally.addValue(operation.value);
     }
     if (state !== undefined) {

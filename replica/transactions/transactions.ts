@@ -7,7 +7,7 @@ import { limits } from '../../common/limits.ts';
 import { encodeDelta } from '../codec/delta-codec.ts';
 import type { KeyedTransaction } from '../codec/idempotency-codec.ts';
 import type { HybridClock } from '../crdt/clock.ts';
-import type { Condition, Delta } from '../crdt/delta.ts';
+import type { Condition } from '../crdt/delta.ts';
 import { type Context, type Head, noOthers, type Origin } from '../crdt/version.ts';
 import type { Random } from '../environment/random.ts';
 import type { Timers } from '../environment/timers.ts';
@@ -19,7 +19,9 @@ import { UnbuiltIndexError } from '../query/indexes/unbuilt-index.ts';
 import type { Committed, IdempotencyKey } from '../replica.ts';
 import type { ReplicaState } from '../state/state.ts';
 import type { OpenView } from '../state/views.ts';
-import type { CommitCheck, Transaction } from '../transaction.ts';
+import type { SiteFormat } from '../sync/site-format.ts';
+import type { CommitCheck, EarlierWrite, Transaction } from '../transaction.ts';
+import { ClientSight, type TokenPlacer } from './client-sight.ts';
 import { CommitLine } from './commit-line.ts';
 import type { Claim, IdempotentRequests } from './idempotent-requests.ts';
 import { LoggedState } from './logged-state.ts';
@@ -89,7 +91,8 @@ export interface TransactionsOptions {
   readonly lastNumber: number;
   readonly idempotent: IdempotentRequests;
   readonly order: SiteOrder;
-  readonly format: { readonly isOrdered: boolean };
+  readonly format: Pick<SiteFormat, 'isOrdered' | 'askForEarlier'>;
+  readonly standing: TokenPlacer;
   readonly timers: Timers;
   readonly turns: Turns;
   /** The most documents that a commit checks and encodes without a pause. */
@@ -110,23 +113,24 @@ export class Transactions {
   }
 
   /** @param claim of a request with an idempotency key */
-  begin(claim?: Claim): Transaction {
+  begin(earlier?: EarlierWrite, claim?: Claim): Transaction {
     const { state, origin, random } = this.#options;
     let ids = 0;
     const base = state.staging.views.open(state.token);
     return new RequestTransaction(
-      this.#viewOf(base, origin, false),
+      this.#viewOf(base, origin, false, earlier),
       this.#version,
       () => (claim ? repeatableDocumentId(claim.key, claim.fingerprint, ids++) : newDocumentId(random)),
       () => base.close(),
       claim,
+      earlier,
     );
   }
 
   /** P89. Begins a transaction, or returns the results of the one that counts for the key. */
-  async beginOnce(key: IdempotencyKey): Promise<Transaction | Committed> {
+  async beginOnce(key: IdempotencyKey, earlier?: EarlierWrite): Promise<Transaction | Committed> {
     const claimed = await this.#options.idempotent.claim(key);
-    return 'release' in claimed ? this.begin(claimed) : this.#replay(claimed);
+    return 'release' in claimed ? this.begin(earlier, claimed) : this.#replay(claimed);
   }
 
   /**
@@ -205,9 +209,12 @@ export class Transactions {
    * @returns undefined if something that the transaction saw was taken back or decided meanwhile
    */
   *#tryToPrepare(commit: Commit): Steps<Attempt> {
-    const { state, queue, order } = this.#options;
+    const { state, queue, order, format } = this.#options;
     queue.checkOpen();
-    const waited = (commit.conditions && order.waitToStage(commit.conditions)) ?? this.#waitForIndex(commit);
+    const waited =
+      (commit.conditions && order.waitToStage(commit.conditions)) ??
+      (commit.transaction.earlier && format.askForEarlier()) ??
+      this.#waitForIndex(commit);
     if (waited) return waited;
     const [{ prefix }, { withdrawnCount }, number] = [state, queue, this.#nextNumber()];
     const { version } = state.undecided;
@@ -239,11 +246,11 @@ export class Transactions {
     const { state, order } = this.#options;
     const { transaction } = commit;
     const { head } = state.prefix;
-    const first = transaction.view;
+    const { view: first, earlier } = transaction;
     const isCurrent = !commit.hasRun && !first.hasMissed && transaction.stagingVersion === this.#version;
     commit.hasRun = true;
     const base = isCurrent ? undefined : state.staging.views.open('');
-    const view = base ? this.#viewOf(base, this.#originFor(commit.conditions !== undefined), true) : first;
+    const view = base ? this.#viewOf(base, this.#originFor(commit.conditions !== undefined), true, earlier) : first;
     let context = this.#contextOf(view.origin);
     let prepared: Prepared | undefined;
     try {
@@ -291,8 +298,8 @@ export class Transactions {
     if (operations.length === 0 && idempotency === undefined) return undefined;
     const author = idempotent.hasKeys ? principal : undefined;
     const subject = commit.subject !== undefined && format.isOrdered ? commit.subject : undefined;
-    const { number, time } = view;
-    const delta: Delta = { origin, number, context, time, operations, idempotency, author, subject, conditions };
+    const { number, time, earlier } = view;
+    const delta = { origin, number, context, time, operations, idempotency, author, subject, conditions, earlier };
     const bytes = yield* this.#paced(view, encodeDelta(delta));
     if (bytes.length > limits.transactionBytes)
       throw new PayloadTooLargeError('what this operation writes', bytes.length, limits.transactionBytes);
@@ -310,11 +317,13 @@ export class Transactions {
   }
 
   /** @param mayBuildOn false for a first run: the caller would see what it throws, before anything is decided */
-  #viewOf(base: OpenView, origin: Origin, mayBuildOn: boolean): PrivateView {
-    const { state, clock } = this.#options;
+  #viewOf(base: OpenView, origin: Origin, mayBuildOn: boolean, earlier: EarlierWrite | undefined): PrivateView {
+    const { state, clock, standing } = this.#options;
     const { undecided } = state;
     const beside = undecided.isEmpty ? undefined : { undecided, mayBuildOn };
-    return new PrivateView(base, { origin, number: this.#nextNumber(), time: clock.tick() }, beside, this.#logged);
+    const sight = earlier && new ClientSight(earlier, state.prefix, standing);
+    const name = { origin, number: this.#nextNumber(), time: clock.tick() };
+    return new PrivateView(base, name, beside, this.#logged, sight);
   }
 
   #contextOf(origin: Origin): Context {

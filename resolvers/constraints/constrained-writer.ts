@@ -44,13 +44,15 @@ const constrainedWriter = (writer: DocumentWriter, constraints: Constraints): Do
     return constraints.wrote(before, after, (path) => operations.some((operation) => gives(operation, path)));
   },
 
-  remove(collection, id) {
+  remove(collection, id, options) {
     const before = constraints.keysOf(collection) && writer.get(collection, id);
     if (before) constraints.removed(before);
-    return writer.remove(collection, id);
+    return writer.remove(collection, id, options);
   },
 
   time: writer.time,
+  isEarlier: writer.isEarlier,
+  isRemoved: (collection, id) => writer.isRemoved(collection, id),
   evict: (collection, id) => writer.evict(collection, id),
   require: (collection, id) => writer.require(collection, id),
   atomically: (write) => writer.atomically(write),

@@ -2,7 +2,7 @@
 import { conflictsOf, documentValue } from '../../replica/crdt/document.ts';
 import { type FormatRange, readableFormats } from '../../replica/log/formats.ts';
 import type { Replica } from '../../replica/replica.ts';
-import type { DocumentWriter, RequestResult } from '../../replica/transaction.ts';
+import type { DocumentWriter, EarlierWrite, RequestResult } from '../../replica/transaction.ts';
 import { jsonFromValue, objectFromJson } from '../../replica/values/json.ts';
 import type { Machine } from './machine.ts';
 import { type SnapshotTiming, World } from './world.ts';
@@ -11,6 +11,8 @@ interface Document {
   readonly _id: string;
   readonly [field: string]: unknown;
 }
+
+export type Request = (writer: DocumentWriter) => RequestResult;
 
 const noCounters = () => false;
 
@@ -31,8 +33,12 @@ export class SimulatedReplica {
   }
 
   /** Sends a mutation; no time passes. @returns its token */
-  async send(...requests: readonly ((writer: DocumentWriter) => RequestResult)[]): Promise<string> {
-    const transaction = this.replica.begin();
+  send(...requests: readonly Request[]): Promise<string> {
+    return this.sendEarlier(undefined, ...requests);
+  }
+
+  async sendEarlier(earlier: EarlierWrite | undefined, ...requests: readonly Request[]): Promise<string> {
+    const transaction = this.replica.begin(earlier);
     try {
       for (const request of requests) transaction.request(request);
       return (await this.replica.commit(transaction)).token;

@@ -1,0 +1,25 @@
+/** M29. Operations that name the dots which they drop. docs/internals/data-model.md, "Writes that were made earlier". */
+import { partitionPoint } from '../values/binary-search.ts';
+import type { DotName } from './delta.ts';
+
+/** By origin, then by number. */
+export function compareDots(a: DotName, b: DotName): number {
+  if (a.origin !== b.origin) return a.origin < b.origin ? -1 : 1;
+  return a.number - b.number;
+}
+
+/** @param dots in the order of `compareDots` */
+export function isAmong(dots: readonly DotName[], dot: DotName): boolean {
+  const found = dots[partitionPoint(0, dots.length, (index) => compareDots(dots[index] ?? dot, dot) < 0)];
+  return found !== undefined && compareDots(found, dot) === 0;
+}
+
+/** In the order of `compareDots`, each once. Keeps nothing of the entries that the dots may be part of. */
+export function distinctDots(dots: readonly DotName[]): readonly DotName[] {
+  const distinct: DotName[] = [];
+  for (const dot of dots.toSorted(compareDots)) {
+    const last = distinct.at(-1);
+    if (last === undefined || compareDots(last, dot) !== 0) distinct.push({ origin: dot.origin, number: dot.number });
+  }
+  return distinct;
+}

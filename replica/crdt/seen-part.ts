@@ -1,0 +1,146 @@
+/**
+ * The part of a document that the client of an earlier write had seen. Its writes are drafted against this part, as on
+ * a replica that was cut off, and drop nothing else. docs/internals/data-model.md, M31 to M34.
+ */
+import { TransactionConflictError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
+import { formatKeypath, type Path } from '../values/keypath.ts';
+import { applyEffect } from './apply.ts';
+import { type Cell, type Counter, compareCells, counterValue } from './counter.ts';
+import type { DotName, Floor, WireOperation } from './delta.ts';
+import type { DocumentNode, DocumentState } from './document-node.ts';
+import { Edit } from './map.ts';
+import { isLive, nodeAt } from './node.ts';
+import { distinctDots, isAmong } from './observed.ts';
+import type { Stamp } from './stamp.ts';
+import { RegisterNode } from './tree.ts';
+import type { Writer } from './version.ts';
+import { NarrowWriter } from './writers.ts';
+
+/** What a client had seen of one document. */
+export interface Sight {
+  /** True if that is the whole document, as far as this is known without a look at its entries. */
+  readonly isWhole: boolean;
+  /** Whether the client had seen an entry, or has written it. */
+  has(stamp: Stamp): boolean;
+  /** The document as the client's token shows it; undefined if that is not known any more. */
+  stateThen(): DocumentState | undefined;
+}
+
+const presentRoot: WireOperation = { kind: 'makeMap', path: [], isDefault: false };
+
+export class SeenPart {
+  readonly #writer: Writer;
+  readonly #sight: Sight;
+  /** M31. The dots of which the client had not seen every entry: an operation drops a dot's entries, or none of them. */
+  readonly #unseen: readonly DotName[];
+  /** Undefined while the client had seen the whole document. */
+  #part: { root: DocumentNode | undefined; readonly edit: Edit } | undefined;
+
+  constructor(state: DocumentState | undefined, writer: Writer, sight: Sight) {
+    this.#writer = writer;
+    this.#sight = sight;
+    const unseen: DotName[] = [];
+    if (state !== undefined && !sight.isWhole)
+      forEachStamp(state.root, (stamp) => {
+        if (!sight.has(stamp)) unseen.push(stamp);
+      });
+    this.#unseen = distinctDots(unseen);
+    this.restart(state);
+  }
+
+  get isWhole(): boolean {
+    return this.#unseen.length === 0;
+  }
+
+  /** Begins again with a state that the transaction had before. */
+  restart(state: DocumentState | undefined): void {
+    if (this.isWhole || state === undefined) return;
+    const unseen = new NarrowWriter(this.#writer, (dot) => isAmong(this.#unseen, dot));
+    const root = new Edit(unseen).dropNode(state.root);
+    const edit = new Edit(this.#writer);
+    // R2. A document that is here is not created a second time, even if the client had seen nothing of it.
+    this.#part = { root: isLive(state.root) ? applyEffect(root, presentRoot, edit) : root, edit };
+  }
+
+  /** @param whole the root of the whole document */
+  rootIn(whole: DocumentNode | undefined): DocumentNode | undefined {
+    return this.#part ? this.#part.root : whole;
+  }
+
+  /** Applies an operation that the whole document has got as of now. */
+  follow(operation: WireOperation): void {
+    if (this.#part) this.#part.root = applyEffect(this.#part.root, operation, this.#part.edit);
+  }
+
+  /**
+   * Applies an operation to the whole document, so that it drops only what the client had seen.
+   * @returns the new root, and the operation as it travels
+   */
+  apply(whole: DocumentNode | undefined, drafted: WireOperation, edit: Edit) {
+    const isReset = !this.isWhole && 'floors' in drafted;
+    const operation = isReset ? { ...drafted, floors: this.#seenFloors(whole, drafted.floors) } : drafted;
+    const dropped: DotName[] = [];
+    const drops = (dot: DotName) => !isAmong(this.#unseen, dot) && dropped.push(dot) > 0;
+    const root = edit.narrowed(drops, () => applyEffect(whole, operation, edit));
+    this.follow(operation);
+    return { root, operation: { ...operation, observed: distinctDots(dropped) } };
+  }
+
+  /** M34. @throws {TransactionConflictError} a part of the node has too many concurrent entries */
+  checkSiblings(whole: DocumentNode | undefined, path: Path): void {
+    const { registers = [], map, counter } = (!this.isWhole && nodeAt(whole, path)) || {};
+    const most = Math.max(registers.length, map?.presence.length ?? 0, counter?.presence.length ?? 0);
+    if (most <= limits.siblings) return;
+    const field = path.length === 0 ? 'the document' : JSON.stringify(formatKeypath(path));
+    throw new TransactionConflictError(
+      `${field} has ${limits.siblings} writes that this one had not seen: base it on a newer token, and name its client`,
+      { isLasting: true },
+    );
+  }
+
+  /** The counter at a path, if it has counted something that the client had not seen. */
+  countedUnseen(whole: DocumentNode | undefined, path: Path): Counter | undefined {
+    const counter = this.isWhole ? undefined : nodeAt(whole, path)?.counter;
+    const isUnseen = counter?.cells.length && counter.presence.some((stamp) => isAmong(this.#unseen, stamp));
+    return isUnseen ? counter : undefined;
+  }
+
+  /** The value of a counter without the increments after the client's token. */
+  valueThen(counter: Counter, path: Path): number {
+    const cells = counter.cells.map((cell) => {
+      const { up = 0, down = 0 } = this.#cellThen(path, cell) ?? {};
+      return { ...cell, up: Math.max(up, cell.upFloor), down: Math.max(down, cell.downFloor) };
+    });
+    return counterValue({ ...counter, cells });
+  }
+
+  /** M33. A cell has the increments of all clients of its replica, so only its former totals tell them apart. */
+  #seenFloors(whole: DocumentNode | undefined, floors: readonly Floor[]): readonly Floor[] {
+    return floors.flatMap((floor) => {
+      if (this.countedUnseen(whole, floor.path) === undefined) return floor;
+      const then = this.#cellThen(floor.path, floor);
+      return then ? { ...floor, up: then.up, down: then.down } : [];
+    });
+  }
+
+  #cellThen(path: Path, cell: Pick<Cell, 'origin' | 'birth'>): Cell | undefined {
+    return nodeAt(this.#sight.stateThen()?.root, path)?.counter?.cells.find((then) => compareCells(then, cell) === 0);
+  }
+}
+
+/** Visits every stamp that an operation may be asked about: those of hidden bases and of void resets, too. */
+function forEachStamp(node: DocumentNode, visit: (stamp: Stamp) => void): void {
+  if (node instanceof RegisterNode) {
+    visit(node);
+    return;
+  }
+  const { registers, map, counter } = node;
+  for (const { stamp } of registers) visit(stamp);
+  map?.presence.forEach(visit);
+  for (const [, child] of map ?? []) forEachStamp(child, visit);
+  if (counter === undefined) return;
+  counter.presence.forEach(visit);
+  for (const { stamp } of counter.bases) visit(stamp);
+  for (const { voided } of counter.cells) for (const { stamp } of voided?.resets ?? []) visit(stamp);
+}

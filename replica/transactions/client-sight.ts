@@ -1,0 +1,97 @@
+/** Tells what the client of an earlier write had seen. docs/internals/protocol.md, "Writes that were made earlier". */
+import { millisecondsOf, timeAt } from '../crdt/clock.ts';
+import { touchPosition } from '../crdt/document.ts';
+import type { DocumentState } from '../crdt/document-node.ts';
+import type { Sight } from '../crdt/seen-part.ts';
+import type { Stamp } from '../crdt/stamp.ts';
+import { type Context, covers, type Earlier, type Position, type Time } from '../crdt/version.ts';
+import type { Prefix } from '../state/prefix/prefix.ts';
+import type { Formers } from '../state/prefix/recent-history.ts';
+import type { FormerState } from '../state/views.ts';
+import type { Token } from '../token.ts';
+import type { EarlierWrite } from '../transaction.ts';
+import { compareStrings } from '../values/value.ts';
+
+/** A token has no transaction of its own. */
+const nobody = { origin: '', number: 0 };
+
+export interface TokenPlacer {
+  /** Whether a token names a position in the history that this replica has. */
+  places(token: Token): boolean;
+}
+
+/** Serves one run of a transaction. */
+export class ClientSight {
+  readonly #write: EarlierWrite;
+  readonly #prefix: Prefix;
+  /** Undefined if there is none, or if the site cannot place it. */
+  readonly #token: Token | undefined;
+  #formers: Map<string, Formers | undefined> | undefined;
+
+  constructor(write: EarlierWrite, prefix: Prefix, standing: TokenPlacer) {
+    this.#write = write;
+    this.#prefix = prefix;
+    this.#token = write.basedOn && standing.places(write.basedOn) ? write.basedOn : undefined;
+  }
+
+  /** W2. The time and the client of the entries. The time 0 would make them default data. */
+  earlierAt(now: Time): Earlier {
+    const { writtenAt, client } = this.#write;
+    return { time: writtenAt === undefined ? now : Math.max(1, Math.min(timeAt(writtenAt), now)), client };
+  }
+
+  /** W1. The client had seen what its token shows, and what it has written itself. */
+  of(collection: string, id: string, { state, hidden }: FormerState): Sight {
+    const token = this.#token;
+    // W4. A token shows no evicted document.
+    if (token === undefined || state === undefined || (hidden && token.evicted)) {
+      const has = (stamp: Stamp) => this.#isOwn(stamp) || (this.#write.basedOn === undefined && this.#isOlder(stamp));
+      return { isWhole: false, has, stateThen: () => undefined };
+    }
+    const position = seenPosition(token, id, state);
+    const context: Context = { log: token.log, position, numberBefore: 0, others: token.journaled };
+    const { ancestry } = this.#prefix;
+    const { lastStamp } = state;
+    return {
+      isWhole: lastStamp.log === token.log && lastStamp.position <= position,
+      has: (stamp) => covers(context, nobody, ancestry, stamp) || this.#isOwn(stamp),
+      stateThen: () => this.#stateAt(context, collection, id),
+    };
+  }
+
+  /** M30. Values that the server set for the client have the time of their arrival, which says nothing of its order. */
+  #isOwn(stamp: Stamp): boolean {
+    const { client, isDefaultClient } = this.#write;
+    if (client === undefined || stamp.client !== client) return false;
+    return !isDefaultClient || !stamp.isEarlier || this.#isOlder(stamp);
+  }
+
+  #isOlder({ time }: Stamp): boolean {
+    return millisecondsOf(time) <= (this.#write.writtenAt ?? Number.POSITIVE_INFINITY);
+  }
+
+  /** M33. Undefined if recent history does not reach back. A run asks with one position for nearly all documents. */
+  #stateAt({ log, position }: Context, collection: string, id: string): DocumentState | undefined {
+    const { head, recent } = this.#prefix;
+    if (log !== head.log) return undefined;
+    this.#formers ??= new Map();
+    const key = `${position} ${collection}`;
+    if (!this.#formers.has(key)) this.#formers.set(key, recent.since(collection, position));
+    const [former] = this.#formers.get(key)?.get(id) ?? [];
+    if (former) return former.state;
+    const state = this.#prefix.state(collection, id);
+    return state?.lastStamp.log === log && state.lastStamp.position <= position ? state : undefined;
+  }
+}
+
+/**
+ * W6. The position up to which a token's holder had seen a document. Between two pages of `changes`, it has the
+ * documents up to the place as they are, and the others as they were when these pages began, or later (L51).
+ */
+function seenPosition({ log, position, progress }: Token, id: string, state: DocumentState): Position {
+  if (progress?.place === undefined) return position;
+  const { place, begun, since = 0 } = progress;
+  const touched = state.lastStamp.log === undefined ? Number.POSITIVE_INFINITY : touchPosition(state, log);
+  const wasSent = touched < place.position || (touched === place.position && compareStrings(id, place.id) <= 0);
+  return Math.min(position, Math.max(begun, since, wasSent ? place.position : 0));
+}

@@ -1,0 +1,69 @@
+/** The drafts of the documents that one run of a transaction writes to. */
+import type { DocumentOperations } from '../crdt/delta.ts';
+import type { DocumentDraft } from '../crdt/writes.ts';
+import type { Steps } from '../environment/turns.ts';
+import { storedDocument } from '../query/stored-document.ts';
+import { DocumentMap } from '../state/prefix/document-map.ts';
+import { checkDocumentCount, type DocumentChange } from '../transaction.ts';
+import { isSystemCollection } from '../values/collections.ts';
+import { SizeCheck } from './size-check.ts';
+
+export interface Draft {
+  readonly draft: DocumentDraft;
+  upserted: boolean;
+  removed: boolean;
+}
+
+export class Drafts extends DocumentMap<Draft> {
+  /** The number of documents that the run writes to or evicts. */
+  documentCount = 0;
+  #systemDocumentCount = 0;
+
+  /** @throws {PayloadTooLargeError} */
+  countDocument(collection: string): void {
+    this.documentCount += 1;
+    if (isSystemCollection(collection)) this.#systemDocumentCount += 1;
+    checkDocumentCount(this.documentCount - this.#systemDocumentCount);
+  }
+
+  /** @returns what takes back all later writes to the document */
+  savepoint(collection: string, id: string): () => void {
+    const existing = this.get(collection, id);
+    const [former, restore] = [existing && { ...existing }, existing?.draft.savepoint()];
+    const counts = [this.documentCount, this.#systemDocumentCount] as const;
+    return () => {
+      restore?.();
+      if (former) this.set(collection, id, former);
+      else this.delete(collection, id);
+      [this.documentCount, this.#systemDocumentCount] = counts;
+    };
+  }
+
+  /**
+   * Checks each document that the transaction changes.
+   * @returns the operations of the transaction, as its delta has them
+   * @throws {PayloadTooLargeError} the transaction, or a document that it changes, is too large
+   */
+  *checkedOperations(): Steps<readonly DocumentOperations[]> {
+    const sizes = new SizeCheck();
+    const touched: DocumentOperations[] = [];
+    for (const collection of this.collections())
+      for (const [id, { draft }] of this.ofCollection(collection)) {
+        if (draft.operations.length === 0) continue;
+        if (touched.length > 0) yield;
+        sizes.add(collection, id, draft);
+        touched.push({ collection, id, operations: draft.operations });
+      }
+    return touched;
+  }
+
+  *changes(): Generator<DocumentChange> {
+    for (const collection of this.collections())
+      for (const [id, { draft }] of this.ofCollection(collection)) {
+        const { operations, former, state } = draft;
+        if (operations.length === 0) continue;
+        const [before, after] = [former, state].map((each) => storedDocument(collection, id, each));
+        yield { collection, before, after };
+      }
+  }
+}
