@@ -105,3 +105,8 @@ function notes(): (readonly [string, Backlog])[] {
     return [];
   }
 }
+
+/** The writes of these places are gone. */
+export function forgetNotes(isGone: (place: string) => boolean): void {
+  for (const [key, { place }] of notes()) if (isGone(place)) note(key, undefined);
+}

@@ -1,4 +1,5 @@
 /** IndexedDB with promises. */
+import { forgetNotes } from './backlogs.ts';
 
 export function resultOf<Result>(request: IDBRequest<Result>): Promise<Result> {
   return new Promise((resolve, reject) => {
@@ -15,3 +16,20 @@ export function committed(transaction: IDBTransaction): Promise<void> {
     transaction.commit();
   });
 }
+
+/**
+ * Deletes all that this browser stores under an `offline` name: rows, texts, refused writes, and unsent writes, too.
+ * Collections of other tabs go on without storing.
+ */
+export async function clearStored(offline: string): Promise<void> {
+  // A place is the name of a collection, a space, and the app's name.
+  const isNamed = (place: string) => place.slice(place.indexOf(' ') + 1) === offline;
+  forgetNotes(isNamed);
+  if (typeof indexedDB === 'undefined') return;
+  const names = (await indexedDB.databases()).map(({ name = '' }) => name);
+  const own = names.filter((name) => name.startsWith('tideline ') && isNamed(placeOf(name.slice('tideline '.length))));
+  await Promise.all(own.map((name) => resultOf(indexedDB.deleteDatabase(name))));
+}
+
+/** A second user of one name has a database whose name is JSON: the place, then the user. */
+const placeOf = (name: string): string => (name.startsWith('["') ? String(JSON.parse(name)[0]) : name);

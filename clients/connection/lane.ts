@@ -188,6 +188,7 @@ export class Lane {
   /**
    * Sends rows to the replication endpoint when it is the turn of this lane.
    * @param id of their write
+   * @param pushOptions `token` is that of an earlier page's write. It is given up if no replica has that write.
    * @returns the causality token of the write
    * @throws {OvertakingError} @throws {PostponedError} @throws {RequestError} the refusal is final @throws what `waiting` throws
    */
@@ -198,6 +199,7 @@ export class Lane {
     let since = stamping?.since;
     const made = this.get(id) ?? { first: 0, last: 0 };
     let passed: string | undefined;
+    let behind = 0;
     const ready = async () => {
       await this.#turn(options);
       if (causality !== undefined || stamping !== undefined) {
@@ -209,11 +211,12 @@ export class Lane {
       // An older write that arrives after this one may be answered first.
       passed = this.#others().find(([, other]) => this.#mayNeed(made, other.oldest, other.refusedAt))?.[1].collection;
       this.#attemptedAt = this.#backlogs.taken;
-      return this.#backlogs.newest;
+      return this.#backlogs.newest ?? (behind < attemptsInFront ? options.token : undefined);
     };
     let postponed = 0;
     const failed = (error: unknown, attempt: number) => {
       options.failed?.(error, attempt);
+      if (error instanceof RequestError && error.code === 'REPLICA_BEHIND') behind += 1;
       if (!isPostponed(error)) return clock.doubt();
       postponed += 1;
       if (postponed < attemptsInFront && !this.#hasPostponed) return;

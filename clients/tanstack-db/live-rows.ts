@@ -6,13 +6,13 @@ import type { Identified } from './write.ts';
 /** What `sync` of a collection is called with. */
 export type Sink<Row extends object> = Parameters<SyncConfig<Row, string>['sync']>[0] & {
   /** Is told before a commit which rows it writes or deletes. */
-  readonly saw?: (batch: Batch) => void;
+  readonly saw: (batch: Batch) => void;
 };
 
 export interface Batch extends Pick<RowChange<unknown>, 'conflicts' | 'token'> {
   readonly ids: Iterable<string>;
   /** The token holds for all rows of this result. */
-  readonly result: object;
+  readonly result: ReadonlyMap<string, unknown>;
 }
 
 /** The rows of one live query, by id. */
@@ -53,7 +53,7 @@ export class LiveRows<Row extends Identified> {
         ids.push(id);
       }
     }
-    saw?.({ ids, result, conflicts, token });
+    saw({ ids, result, conflicts, token });
     return commit();
   }
 

@@ -1,28 +1,36 @@
 /** The unsent writes that a collection shows over the server's rows while their TanStack DB transactions are open. */
 import type { Collection, Transaction } from '@tanstack/db';
-import type { Unsent } from './outbox.ts';
-import { type Identified, repeat } from './write.ts';
+import { repeat, rowOf } from './changes.ts';
+import type { Unsent } from './queue.ts';
+import type { Seen } from './seen.ts';
+import type { Identified } from './write.ts';
 
 export class Overlay<Row extends Identified> {
-  /** Each has the write that it shows, once that is in the outbox, and a subscription to keep its collection in use. */
-  readonly #open = new Map<Transaction<Row>, { unsent: Unsent<Row> | undefined; readonly release: () => void }>();
+  /** Each has the write that it shows, and a subscription to keep its collection in use. */
+  readonly #open = new Map<Transaction<Row>, { readonly unsent: Unsent<Row>; readonly release: () => void }>();
   /** By the metadata of their mutations. */
   readonly #repeated = new WeakMap<object, Unsent<Row>>();
+  readonly #seen: Seen;
+  readonly #counters: readonly string[];
+
+  constructor(seen: Seen, counters: readonly string[] = []) {
+    this.#seen = seen;
+    this.#counters = counters;
+  }
 
   /**
    * Shows a transaction until the server has answered it.
    * @param add puts a new write into the outbox
    */
-  async hold(transaction: Transaction<Row>, add: () => Promise<Unsent<Row>>) {
+  async hold(transaction: Transaction<Row>, add: () => Unsent<Row>) {
     const [mutation] = transaction.mutations;
-    const repeated = this.#repeated.get(Object(mutation?.metadata));
+    const unsent = this.#repeated.get(Object(mutation?.metadata)) ?? add();
     // TanStack DB cleans up a collection that nobody has used for some minutes, which would stop its outbox.
     const use = mutation?.collection.subscribeChanges(() => undefined);
-    const shown = { unsent: repeated, release: () => use?.unsubscribe() };
+    const shown = { unsent, release: () => use?.unsubscribe() };
     this.#open.set(transaction, shown);
     try {
-      shown.unsent ??= await add();
-      await shown.unsent.sent;
+      await unsent.sent;
       if (!this.#open.has(transaction)) {
         transaction.setState('completed');
         transaction.isPersisted.resolve(transaction);
@@ -32,18 +40,21 @@ export class Overlay<Row extends Identified> {
       throw error;
     } finally {
       if (this.#open.delete(transaction)) shown.release();
+      if (this.#open.size === 0) this.#seen.uncover();
     }
   }
 
   /** Shows those of the writes that it does not show yet. */
   show(collection: Collection<Row, string>, writes: readonly Unsent<Row>[]): void {
-    const shown = new Set([...this.#open.values()].map(({ unsent }) => unsent));
+    const shown = new Set([...this.#open.values()].map(({ unsent }) => unsent.write.key));
     for (const unsent of writes) {
-      if (shown.has(unsent)) continue;
+      if (shown.has(unsent.write.key)) continue;
+      this.#seen.cover(unsent.write, (id) => rowOf(collection, id));
+      this.#seen.settling(unsent.write, unsent.sent);
       const metadata = {};
       this.#repeated.set(metadata, unsent);
       try {
-        repeat(collection, unsent.write, metadata);
+        repeat(collection, unsent.write, this.#counters, metadata);
       } catch {
         // The collection is in error, or the app's schema refuses the row. The write is sent all the same.
       }
@@ -53,15 +64,16 @@ export class Overlay<Row extends Identified> {
   /** TanStack DB holds back the server's changes during a transaction. Writes that stand aside let them through. */
   letThrough(collection: Collection<Row, string>): void {
     const shown = [...this.#open.values()];
-    if (!shown.every(({ unsent }) => unsent?.isAside())) return;
+    if (!shown.every(({ unsent }) => unsent.isAside())) return;
     this.clear();
-    this.show(collection, [...new Set(shown.flatMap(({ unsent }) => unsent ?? []))]);
+    this.show(collection, [...new Set(shown.map(({ unsent }) => unsent))]);
   }
 
   /** Shows none of the writes any more. Their `isPersisted` still settles with the server's answer. */
   clear(): void {
     const open = [...this.#open];
     this.#open.clear();
+    this.#seen.uncover();
     for (const [transaction, { release }] of open) {
       const { isPersisted } = transaction;
       transaction.isPersisted = { ...isPersisted, reject: () => undefined };

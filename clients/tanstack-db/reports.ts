@@ -3,7 +3,7 @@ import type { Waiting } from '../connection/endpoint.ts';
 import { isServerFault, type RequestError } from '../connection/request-error.ts';
 import { type RefusedRow, Status } from '../connection/status.ts';
 import { guarded } from '../connection/store.ts';
-import type { ChangedRow, Identified } from './write.ts';
+import type { Identified } from './write.ts';
 
 export interface Listeners<Row> {
   /**
@@ -38,12 +38,7 @@ export class Reports<Row extends Identified> {
     };
   }
 
-  refused(changed: readonly ChangedRow<Row>[], error: RequestError): void {
-    const rows = changed.map(({ assumedMasterState: before, newDocumentState: after }) => ({
-      _id: after._id,
-      before,
-      after: '_deleted' in after ? undefined : after,
-    }));
+  refused(rows: readonly RefusedRow<Row>[], error: RequestError): void {
     if (this.#listeners.onRefused) guarded(() => this.#listeners.onRefused?.(rows, error));
     else console.error(`a write to ${this.#collection} was refused:`, error, rows);
   }

@@ -1,58 +1,76 @@
 /** Whose rows and writes a collection shows. When another user signs in, the session ends and a new one begins. */
-import type { SyncConfigRes, Transaction } from '@tanstack/db';
+import type { Collection, SyncConfigRes, Transaction } from '@tanstack/db';
 import type { Connection } from '../connection/connection.ts';
+import { withValueAt } from '../connection/keypath.ts';
 import { announce, backlogsOf } from '../connection/lane.ts';
+import { finalErrors, RequestError } from '../connection/request-error.ts';
+import { type Status, statusOf } from '../connection/status.ts';
 import { isSomebody, nobody, type User } from '../connection/users.ts';
+import { rowOf } from './changes.ts';
 import type { Copies } from './copies.ts';
-import type { Sink } from './live-rows.ts';
+import type { Batch, Sink } from './live-rows.ts';
 import type { Outbox } from './outbox.ts';
 import { Overlay } from './overlay.ts';
+import type { Unsent } from './queue.ts';
+import type { Seen } from './seen.ts';
 import type { Sync } from './sync.ts';
-import { changedRow, type Identified } from './write.ts';
+import { type Basis, type ChangedRow, changedRow, type Identified, pinned, sendableRow } from './write.ts';
 
 export interface SessionsOptions<Row extends Identified> {
   readonly connection: Connection;
   readonly collection: string;
   readonly copies: Copies<Row>;
   readonly outbox: Outbox<Row>;
+  readonly seen: Seen;
+  readonly status: Status<Row>;
+  readonly counters: readonly string[] | undefined;
   /** Whether the collection stays with its user while there is no token: an app stores data under a user's name. */
   readonly keepsUser: boolean;
   sync(sink: Sink<Row>): Sync;
 }
 
 /** From the start of a collection to its cleanup. */
-interface Run {
+interface Run<Row extends Identified> {
+  readonly collection: Collection<Row, string>;
   /** Resolves with the newest session's user, once there is a session; undefined until the collection has a user. */
   user: Promise<User | undefined>;
+  /** How many have ended. */
+  sessions: number;
   showWrites(): Promise<void>;
   letThrough(): void;
 }
 
 export class Sessions<Row extends Identified> {
   readonly #options: SessionsOptions<Row>;
-  readonly #overlay = new Overlay<Row>();
-  #run: Run | undefined;
+  readonly #overlay: Overlay<Row>;
+  #run: Run<Row> | undefined;
   /** Each resolves once a new write is stored. */
   readonly #storing = new Set<Promise<unknown>>();
-  /** Writes enter the outbox in the order in which they were made, however long it takes to learn their user. */
-  #added: Promise<unknown> = Promise.resolve();
   /** When the writes were made that are not in the outbox yet. Other collections are told of the oldest. */
   readonly #adding = new Set<number>();
   #withdraw: (() => void) | undefined;
 
   constructor(options: SessionsOptions<Row>) {
     this.#options = options;
+    this.#overlay = new Overlay(options.seen, options.counters);
   }
 
-  start(sink: Sink<Row>): SyncConfigRes {
-    const { connection, collection, copies, outbox } = this.#options;
+  start(sink: Omit<Sink<Row>, 'saw'>): SyncConfigRes {
+    const { connection, collection, copies, outbox, seen, status } = this.#options;
+    statusOf(connection).add(status);
     const letThrough = () => this.#overlay.letThrough(sink.collection);
+    let batch: Batch | undefined;
+    const saw = (next: Batch) => {
+      batch = next;
+    };
     const commit: Sink<Row>['commit'] = (signal) => {
-      const receipt = sink.commit(signal);
+      const told = batch;
+      batch = undefined;
+      const receipt = told ? seen.commit(told, () => sink.commit(signal)) : sink.commit(signal);
       if (receipt !== true) queueMicrotask(letThrough);
       return receipt;
     };
-    const { begin, ...loading } = this.#options.sync({ ...sink, commit });
+    const { begin, ...loading } = this.#options.sync({ ...sink, saw, commit });
     const ended = new AbortController();
     let closed: AbortController | undefined;
     let present: User | undefined;
@@ -60,7 +78,12 @@ export class Sessions<Row extends Identified> {
     const open = (user: User | undefined, isSignedIn: boolean) => {
       if (ended.signal.aborted) return;
       if (user !== undefined && isSignedIn && present === undefined) outbox.adopt(user);
-      if (closed !== undefined) this.#overlay.clear();
+      if (closed !== undefined) {
+        run.sessions += 1;
+        this.#overlay.clear();
+      }
+      seen.clear();
+      outbox.present(user, isSignedIn);
       closed?.abort();
       closed = new AbortController();
       const { signal } = closed;
@@ -69,25 +92,27 @@ export class Sessions<Row extends Identified> {
       const resumed = announce(connection, collection);
       signal.addEventListener('abort', resumed);
       run.showWrites = async () => {
-        const writes = await outbox.resume(user, isSignedIn).finally(resumed);
+        const writes = await outbox.resume(user).finally(resumed);
         if (!signal.aborted) this.#overlay.show(sink.collection, writes);
       };
       begin({ user: user ?? nobody, signal, showWrites: run.showWrites });
     };
-    const meet = (seen: User) => {
-      const user = this.#userAfter(present, seen);
-      if (user !== present) open(user, isSomebody(seen));
+    const meet = (met: User) => {
+      const user = this.#userAfter(present, met);
+      if (user !== present) open(user, isSomebody(met));
     };
     const first = async () => {
-      const [seen, resident] = await Promise.all([connection.user(), copies.resident().catch(() => undefined)]);
-      const user = isSomebody(seen) ? seen : resident;
-      open(user, isSomebody(seen));
+      const [met, resident] = await Promise.all([connection.user(), copies.resident().catch(() => undefined)]);
+      const user = isSomebody(met) ? met : resident;
+      open(user, isSomebody(met));
       connection.onUser(meet, ended.signal);
       // The user may have changed while the storage was read.
       void connection.user();
       return user;
     };
-    const run: Run = {
+    const run: Run<Row> = {
+      collection: sink.collection,
+      sessions: 0,
       user: first().finally(announce(connection, collection)),
       showWrites: async () => undefined,
       letThrough,
@@ -104,6 +129,8 @@ export class Sessions<Row extends Identified> {
       ended.abort();
       closed?.abort();
       this.#overlay.clear();
+      seen.clear();
+      status.close();
       // An app may leave the page after a cleanup. A collection cannot restart during one, so it waits only if needed.
       return this.#storing.size > 0 ? Promise.all(this.#storing).then(() => undefined) : undefined;
     };
@@ -112,30 +139,49 @@ export class Sessions<Row extends Identified> {
 
   /** Resolves once the server has the write, and live queries show it. @throws {RequestError} it is refused */
   write(transaction: Transaction<Row>): Promise<void> {
-    const { connection, outbox } = this.#options;
-    const run = this.#run;
+    const { seen } = this.#options;
     const letThrough = () => this.letThrough();
     transaction.isPersisted.promise.then(letThrough, letThrough);
     return this.#overlay.hold(transaction, () => {
       const rows = transaction.mutations.map((mutation) => changedRow(mutation));
-      const time = backlogsOf(connection).now();
-      const added = this.#announce(time);
-      const adding = Promise.all([run?.user, connection.user(), this.#added]).then(async ([shown, seen]) => {
-        const unsent = outbox.add(rows, time, this.#userAfter(shown, seen) ?? (await run?.user));
-        // The collection has changed its user since the write was made, perhaps to the one who made it.
-        if (transaction.state !== 'persisting') run?.showWrites().catch(() => undefined);
-        return unsent;
-      });
-      this.#added = adding.then(added, added);
-      const storing: Promise<unknown> = adding
-        .then(
-          ({ stored }) => stored,
-          () => undefined,
-        )
-        .then(() => this.#storing.delete(storing));
-      this.#storing.add(storing);
-      return adding;
+      const { basedOn } = Object(transaction.mutations[0]?.metadata);
+      const isGiven = typeof basedOn === 'string';
+      const unsent = this.#add(rows, isGiven ? pinned(basedOn) : seen.basisOfWrite(rows));
+      if (isGiven) seen.cover(unsent.write, () => undefined);
+      return unsent;
     });
+  }
+
+  /** W16. Resolves once the write is stored. @throws {RequestError} there is no such row, or no such path */
+  async settle(id: string, path: string, value: unknown): Promise<void> {
+    const collection = this.#run?.collection;
+    const row = collection && rowOf(collection, id);
+    if (collection === undefined || row === undefined) {
+      const problem = `the collection ${this.#options.collection} shows no row ${JSON.stringify(id)}`;
+      throw new RequestError(finalErrors('DOCUMENT_NOT_FOUND', `${problem}: settle a conflict that it lists`));
+    }
+    const settled = { assumedMasterState: row, newDocumentState: withValueAt(row, path, value), settles: [path] };
+    const unsent = this.#add([sendableRow(settled)], this.#options.seen.basisOfListed(id));
+    this.#overlay.show(collection, [unsent]);
+    await unsent.stored;
+  }
+
+  #add(rows: readonly ChangedRow<Row>[], basis: Basis): Unsent<Row> {
+    const { connection, outbox } = this.#options;
+    const run = this.#run;
+    const [sessions, time] = [run?.sessions, backlogsOf(connection).now()];
+    const announced = this.#announce(time);
+    const user = Promise.all([run?.user, connection.user()]).then(
+      async ([shown, seen]) => this.#userAfter(shown, seen) ?? (await run?.user),
+    );
+    const unsent = outbox.add({ rows, basis, time }, user, () => {
+      announced();
+      // The collection has changed its user since the write was made, perhaps to the one who made it.
+      if (run?.sessions !== sessions) run?.showWrites().catch(() => undefined);
+    });
+    const storing: Promise<unknown> = unsent.stored.catch(() => undefined).then(() => this.#storing.delete(storing));
+    this.#storing.add(storing);
+    return unsent;
   }
 
   /** Shows the changes of the server that wait only for writes which stand aside. */

@@ -48,6 +48,10 @@ export class StoredCopy<Row extends Identified> {
     const keep = () => {
       this.#keeps = true;
     };
+    // The app deletes the database, in this tab or another.
+    const deleted = new Promise<void>((resolve) => {
+      database.onversionchange = () => resolve(database.close());
+    });
     // Browsers have locks only on pages that came over HTTPS. Without them, tabs take turns.
     if (typeof navigator === 'undefined' || !navigator.locks) this.isKeeper = Promise.resolve().then(keep);
     else {
@@ -55,8 +59,8 @@ export class StoredCopy<Row extends Identified> {
         void navigator.locks.request(database.name, () => {
           keep();
           resolve();
-          // Until the tab is closed.
-          return new Promise(() => {});
+          // Or until the tab is closed.
+          return deleted;
         });
       });
     }

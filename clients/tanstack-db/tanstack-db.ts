@@ -5,15 +5,19 @@
 import { BasicIndex, type CollectionConfig } from '@tanstack/db';
 import type { Connection } from '../connection/connection.ts';
 import type { Filter } from '../connection/filter.ts';
+import { backlogsOf } from '../connection/lane.ts';
+import type { Synced } from '../connection/status.ts';
 import { Copies } from './copies.ts';
 import { Outbox } from './outbox.ts';
 import { type Listeners, Reports } from './reports.ts';
+import { Seen } from './seen.ts';
 import { Sessions } from './sessions.ts';
 import { syncAll, syncOnDemand } from './sync.ts';
-import type { Identified } from './write.ts';
+import { type Identified, noBasis } from './write.ts';
 
 export { Connection, type ConnectionOptions } from '../connection/connection.ts';
 export type { Filter } from '../connection/filter.ts';
+export { clearStored } from '../connection/indexed-db.ts';
 export { RequestError } from '../connection/request-error.ts';
 export { membersOf, type StoredSet, withMembers, withoutMembers } from '../connection/sets.ts';
 export type { Conflict, RefusedRow, RefusedWrite, Synced, SyncStatus, Variant } from '../connection/status.ts';
@@ -37,24 +41,37 @@ export interface TidelineCollection<Row = Identified> extends Listeners<Row> {
   readonly counters?: readonly string[];
 }
 
+/** What a collection has as its `utils`. */
+export interface TidelineUtils<Row = Identified> extends Synced<Row> {
+  /**
+   * The token of a row as it is shown now. A form keeps it, and saves with `{ metadata: { basedOn } }`: a value that
+   * arrives while the user types then becomes a conflict.
+   */
+  readonly basedOn: (id: string) => string;
+}
+
 /** Options for `createCollection`. The server knows documents by `_id`, so each row has one, also before it is sent. */
 export function tidelineCollectionOptions<Row extends Identified>(
   source: TidelineCollection<NoInfer<Row>>,
-): CollectionConfig<Row, string> {
+): CollectionConfig<Row, string, never, TidelineUtils<Row>> & { readonly utils: TidelineUtils<Row> } {
   const { connection, collection, offline, syncMode = 'eager', counters } = source;
   const place = offline === undefined ? undefined : `${collection} ${offline}`;
   const copies = new Copies<Row>(place);
   const reports = new Reports<Row>(collection, source);
+  const seen = new Seen(() => backlogsOf(connection).now());
   const sessions: Sessions<Row> = new Sessions<Row>({
     connection,
     collection,
     copies,
+    seen,
+    status: reports.status,
+    counters,
     outbox: new Outbox({
       connection,
       collection,
       counters,
       place,
-      copy: copies.first.then((copy) => copy?.writes),
+      storage: copies.first.then((copy) => copy?.writes),
       reports,
       steppedAside: () => sessions.letThrough(),
     }),
@@ -69,6 +86,12 @@ export function tidelineCollectionOptions<Row extends Identified>(
     autoIndex: 'eager',
     defaultIndexType: BasicIndex,
     sync: { rowUpdateMode: 'full', sync: (sink) => sessions.start(sink) },
+    utils: {
+      status: reports.status,
+      conflicts: seen.conflicts,
+      settle: (id, path, value) => sessions.settle(id, path, value),
+      basedOn: (id) => (seen.basisOf(id) ?? noBasis).token,
+    },
     onInsert: ({ transaction }) => sessions.write(transaction),
     onUpdate: ({ transaction }) => sessions.write(transaction),
     onDelete: ({ transaction }) => sessions.write(transaction),

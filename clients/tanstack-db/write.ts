@@ -1,7 +1,9 @@
 /** Writes as the replication endpoint takes them: two states of each document, whose difference the server merges. */
-import { type Collection, deepEquals, type PendingMutation } from '@tanstack/db';
+import { deepEquals, type PendingMutation } from '@tanstack/db';
 import { documentJson } from '../connection/json.ts';
 import type { Made } from '../connection/lane.ts';
+import { nothingSeen } from '../connection/pushes.ts';
+import type { RefusedRow } from '../connection/status.ts';
 import type { User } from '../connection/users.ts';
 
 export interface Identified {
@@ -14,9 +16,28 @@ interface Removed extends Identified {
 
 export interface ChangedRow<Row> {
   /** Undefined for a new document. */
-  readonly assumedMasterState?: Row;
+  readonly assumedMasterState?: Row | undefined;
   readonly newDocumentState: Row | Removed;
+  /** Keypaths that are written even if they are unchanged. */
+  readonly settles?: readonly string[];
 }
+
+/** A state that the user has seen. */
+export interface Basis {
+  readonly token: string;
+  /** When it arrived, by the device's clock. Tokens do not say which is older. */
+  readonly seenAt: number;
+}
+
+export const noBasis: Basis = { token: nothingSeen, seenAt: -1 };
+
+/** W13. A token that the app has kept, and that may be of any age. */
+export const pinned = (token: string): Basis => (token === nothingSeen ? noBasis : { token, seenAt: 0 });
+
+export const isPinned = ({ seenAt }: Basis): boolean => seenAt === 0;
+
+export const oldestOf = ([first = noBasis, ...others]: readonly Basis[]): Basis =>
+  others.reduce((oldest, basis) => (basis.seenAt < oldest.seenAt ? basis : oldest), first);
 
 /** What one transaction of an app writes into a collection. */
 export interface Write<Row> {
@@ -27,6 +48,14 @@ export interface Write<Row> {
   readonly user?: User | null;
   /** Missing in the first format, too. */
   readonly made?: Made;
+  /** W8. Missing in writes of the second format, whose time says what they replace. */
+  readonly basis?: Basis;
+  /** The key of the last write that its page had made or found. Missing in both former formats. */
+  readonly follows?: string | null;
+  /** It gets one at its first turn. */
+  readonly client?: string;
+  /** Its idempotency stamp. It gets one just before it is first sent. */
+  readonly since?: string;
 }
 
 export function changedRow<Row extends Identified>({
@@ -58,61 +87,35 @@ export function sendableRow<Row extends Identified>(row: ChangedRow<Row>): Chang
     return jsonOf(Object.fromEntries(Object.entries(state).filter(isKept)));
   };
   return JSON.parse(
-    JSON.stringify({ assumedMasterState: before && stateOf(before), newDocumentState: stateOf(after) }),
+    JSON.stringify({ ...row, assumedMasterState: before && stateOf(before), newDocumentState: stateOf(after) }),
   );
 }
 
-/** The rows of several writes as those of one. The server does not remove and write a document in one transaction. */
-export function joined<Row extends Identified>(rows: readonly ChangedRow<Row>[]): readonly ChangedRow<Row>[] {
+/**
+ * A write that contains earlier ones. The server does not remove and write a document in one transaction. None of them
+ * may replace more than its user had seen.
+ */
+export function joined<Row extends Identified>(formers: readonly Write<Row>[], write: Write<Row>): Write<Row> {
+  const writes = [...formers, write];
   const byId = new Map<string, readonly ChangedRow<Row>[]>();
-  for (const row of rows) {
+  for (const row of writes.flatMap(({ rows }) => rows)) {
     const { newDocumentState } = row;
     const former = byId.get(newDocumentState._id) ?? [];
     const [first] = former;
     const isAnew = first !== undefined && ('_deleted' in newDocumentState || '_deleted' in first.newDocumentState);
-    byId.set(newDocumentState._id, isAnew ? [{ ...first, newDocumentState }] : [...former, row]);
+    const anew = { assumedMasterState: first?.assumedMasterState, newDocumentState };
+    byId.set(newDocumentState._id, isAnew ? [anew] : [...former, row]);
   }
-  return [...byId.values()].flat();
+  const basis = oldestOf(writes.map((each) => each.basis ?? noBasis));
+  return { ...write, rows: [...byId.values()].flat(), basis };
 }
 
-/**
- * Makes the changes of a write in a collection again.
- * @param metadata of the mutations, by which their handlers know them
- */
-export function repeat<Row extends Identified>(
-  collection: Collection<Row, string>,
-  { rows }: Write<Row>,
-  metadata: Record<string, unknown>,
-): void {
-  const removed: string[] = [];
-  const inserted: Row[] = [];
-  const updated: ChangedRow<Row>[] = [];
-  for (const row of rows) {
-    const { assumedMasterState: before, newDocumentState: after } = row;
-    const isThere = collection.has(after._id);
-    if ('_deleted' in after) {
-      if (isThere) removed.push(after._id);
-    } else if (isThere) updated.push(row);
-    // Somebody has removed the document of an update. The server will say so.
-    else if (before === undefined) inserted.push(after);
-  }
-  if (removed.length > 0) collection.delete(removed, { metadata });
-  if (inserted.length > 0) collection.insert(inserted, { metadata });
-  if (updated.length === 0) return;
-  const ids = updated.map(({ newDocumentState }) => newDocumentState._id);
-  collection.update(ids, { metadata }, (drafts) => {
-    for (const [index, row] of updated.entries()) change(Object(drafts[index]), row);
-  });
-}
+export const idsOf = ({ rows }: Write<Identified>): readonly string[] =>
+  rows.map(({ newDocumentState }) => newDocumentState._id);
 
-function change(draft: object, { assumedMasterState: before, newDocumentState: after }: ChangedRow<Identified>): void {
-  for (const name of Object.keys({ ...before, ...after })) {
-    const [was, is, shown]: unknown[] = [before, after, draft].map((row) => row && Reflect.get(row, name));
-    if (deepEquals(was, is)) continue;
-    if (is === undefined) Reflect.deleteProperty(draft, name);
-    // It may be a counter, to which others have added.
-    else if (typeof is === 'number' && typeof was === 'number' && typeof shown === 'number') {
-      Reflect.set(draft, name, shown + is - was);
-    } else Reflect.set(draft, name, is);
-  }
-}
+export const refusedRows = <Row extends Identified>(rows: readonly ChangedRow<Row>[]): readonly RefusedRow<Row>[] =>
+  rows.map(({ assumedMasterState: before, newDocumentState: after }) => ({
+    _id: after._id,
+    before,
+    after: '_deleted' in after ? undefined : after,
+  }));
