@@ -5,7 +5,7 @@
 import { type Connection, newKey } from '../connection/connection.ts';
 import { RequestError } from '../connection/request-error.ts';
 import type { User } from '../connection/users.ts';
-import { collected, merged, toBase64 } from './updates.ts';
+import { collected, deletedLength, merged, toBase64 } from './updates.ts';
 
 /** A push has at most 250 rows. */
 const mostRemoved = 249;
@@ -15,6 +15,9 @@ const smallText = 32 * 1024;
 
 /** Who has not written waits up to so many milliseconds, and then looks whether somebody else has compacted. */
 const longestIdleWait = 20_000;
+
+/** An update that deletes so many characters is followed by a compaction, however few documents there are. */
+const largeDeletion = 16_384;
 
 export interface Plan {
   readonly removed: readonly string[];
@@ -75,28 +78,29 @@ export class Compactor {
     options.signal.addEventListener('abort', () => clearTimeout(this.#timer));
   }
 
-  /** This client has deleted so much that a compaction pays, however few documents there are. */
-  deletedMuch(): void {
-    this.#isWasteful = Number.isFinite(this.#options.after);
+  /** Must be called when the documents have changed. @param own the new ones that this page has sent */
+  changed(own: readonly Uint8Array[]): void {
+    const { documents, after } = this.#options;
+    if (this.#isDenied || after === Number.POSITIVE_INFINITY) return;
+    this.#isWasteful ||= own.some((update) => deletedLength(update) >= largeDeletion);
+    if (this.#isBusy) return;
+    const hasShrunk = this.#attempted.some((id) => !documents.has(id));
+    if (hasShrunk) [this.#attempted, this.#threshold] = [[], this.#drawn()];
+    // There may have been more than one transaction takes.
+    const isTurn = own.length > 0 || hasShrunk;
+    if (this.#isWasteful || (isTurn && documents.size >= this.#threshold)) void this.#compact();
+    else if (this.#isOverdue) this.#wait();
   }
 
-  /** Must be called when the documents have changed. @param isOwn whether one of this client is among the new ones */
-  changed(isOwn: boolean): void {
-    const { documents, after } = this.#options;
-    if (this.#isBusy || this.#isDenied) return;
-    const isOverdue = () => documents.size >= Math.max(2 * after, this.#threshold);
-    if (this.#attempted.some((id) => !documents.has(id))) {
-      this.#attempted = [];
-      this.#threshold = this.#drawn();
-      // There were more than one transaction takes.
-      if (isOverdue()) return void this.#compact();
-    }
-    if (isOwn && (this.#isWasteful || documents.size >= this.#threshold)) return void this.#compact();
-    // Those who write may lack the right to remove, or leave before their edit comes back.
-    if (!isOverdue() || this.#timer !== undefined) return;
-    this.#timer = setTimeout(() => {
+  get #isOverdue(): boolean {
+    return this.#options.documents.size >= Math.max(2 * this.#options.after, this.#threshold);
+  }
+
+  /** Those who write may lack the right to remove, or leave before their edit comes back. */
+  #wait(): void {
+    this.#timer ??= setTimeout(() => {
       this.#timer = undefined;
-      if (isOverdue()) this.changed(true);
+      if (this.#isOverdue && !this.#isBusy && !this.#isDenied) void this.#compact();
     }, Math.random() * longestIdleWait);
     this.#timer.unref?.();
   }
@@ -125,6 +129,6 @@ export class Compactor {
       this.#isDenied = error instanceof RequestError && error.code === 'FORBIDDEN';
     }
     this.#isBusy = false;
-    if (!signal.aborted) this.changed(false);
+    if (!signal.aborted) this.changed([]);
   }
 }

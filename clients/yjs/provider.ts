@@ -18,7 +18,7 @@ import { isWaiting } from './sender.ts';
 import type { Edit } from './stored-texts.ts';
 import { type TextChange, TextCopy } from './text-copy.ts';
 import { type RefusedUpdate, TextOutbox, type Texts } from './text-outbox.ts';
-import { beyond, deletedLength, initialUpdate, isEmpty, onlyTidiesFormats } from './updates.ts';
+import { beyond, initialUpdate, isEmpty, onlyTidiesFormats } from './updates.ts';
 
 export interface ProviderOptions extends Texts {
   /** The value of the field `text`: the id of the document to which the text belongs, or any other name. */
@@ -43,9 +43,6 @@ interface Session {
   /** Whether the document has what the browser had stored. */
   isOpen: boolean;
 }
-
-/** An edit that deletes so many characters is followed by a compaction. */
-const largeDeletion = 16_384;
 
 export class TidelineProvider {
   readonly doc: Y.Doc;
@@ -188,7 +185,7 @@ export class TidelineProvider {
       if (update !== undefined) Y.applyUpdate(this.doc, update, this);
     }
     this.#loaded?.resolve();
-    session.compactor.changed([...added.keys()].some((id) => id.startsWith(this.#outbox.writer)));
+    session.compactor.changed([...added].flatMap(([id, update]) => (id.startsWith(this.#outbox.writer) ? [update] : [])));
   }
 
   #apply(updates: readonly Uint8Array[]): void {
@@ -207,15 +204,12 @@ export class TidelineProvider {
     this.#isTidying = this.#isApplying && onlyTidiesFormats(transaction);
   };
 
-  readonly #updated = (update: Uint8Array, origin: unknown, _: Y.Doc, transaction: Y.Transaction): void => {
+  readonly #updated = (update: Uint8Array, origin: unknown): void => {
     if (origin === this && this.#isApplying) return;
     // Neither is an edit of the user, who may not be allowed to write.
     if (origin === this || this.#isTidying) this.#mayHaveMore = true;
     else if (this.#session === undefined) this.#early.push(update);
-    else {
-      if (deletedLength(transaction) >= largeDeletion) this.#session.compactor.deletedMuch();
-      this.#add(this.#session, update);
-    }
+    else this.#add(this.#session, update);
   };
 
   #add(session: Session, update: Uint8Array): void {

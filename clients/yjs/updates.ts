@@ -109,8 +109,8 @@ export function typedIn(update: Uint8Array): string {
   return pieces.join('');
 }
 
-export const deletedLength = ({ deleteSet }: Y.Transaction): number =>
-  [...deleteSet.clients.values()].flat().reduce((sum, { len }) => sum + len, 0);
+export const deletedLength = (update: Uint8Array): number =>
+  [...Y.decodeUpdate(update).ds.clients.values()].flat().reduce((sum, { len }) => sum + len, 0);
 
 /** After a remote change, Yjs deletes marks of rich text that have no effect, in a transaction of its own. */
 export function onlyTidiesFormats(transaction: Y.Transaction): boolean {

@@ -38,7 +38,7 @@ function updatesOf(...pieces: readonly string[]): Uint8Array[] {
 
 async function store(updates: readonly Uint8Array[]): Promise<void> {
   const documents = updates.map((update) => ({ text: team.id, update: toBase64(update) }));
-  const mutation = 'mutation ($d: [JSON!]!) { upsertMany(collection: "textUpdates", documents: $d) { ids } }';
+  const mutation = 'mutation ($d: [JSON!]!) { upsertMany(collection: "textUpdates", documents: $d) { __typename } }';
   await asAdmin(server, mutation, { d: documents });
 }
 

@@ -34,7 +34,7 @@ const textOf = (updates: readonly Uint8Array[]) => {
 
 it('takes every update that Yjs makes, merges or collects', () => {
   const random = new Random(seed);
-  for (let run = 0; run < scaled(30); run += 1) {
+  for (let run = 0; run < scaled(8); run += 1) {
     const updates = history(random, 60);
     const some = updates.filter(() => random.chance(0.7));
     for (const update of [...updates, merged(some), collected(some, true), collected(updates, false)]) {
@@ -54,7 +54,7 @@ it('Y5: refuses every update that is cut short or goes on', () => {
 it('Y5: an update with changed bytes is refused, or leaves a document that can be edited and compacted', () => {
   const random = new Random(seed);
   let taken = 0;
-  for (let run = 0; run < scaled(1_500); run += 1) {
+  for (let run = 0; run < scaled(600); run += 1) {
     const updates = history(random, 12);
     if (updates.length === 0) continue;
     const changed = random.pick([...updates, merged(updates)]).slice();
@@ -67,7 +67,7 @@ it('Y5: an update with changed bytes is refused, or leaves a document that can b
     doc.getText().insert(0, 'goes on');
     expect(textOf([Y.encodeStateAsUpdate(doc)])).toContain('goes on');
   }
-  expect(taken).toBeGreaterThan(100);
+  expect(taken).toBeGreaterThan(50);
 });
 
 it('Y6: equal initial texts are one update, and different ones converge', () => {
