@@ -8,7 +8,7 @@ import { type Store, WritableStore } from '../connection/store.ts';
 import { joinRoom, type Room, type RoomAddress } from '../presence/room.ts';
 import { type Member, noMembers } from '../presence/seat.ts';
 
-export type { Conflict, RefusedWrite, SyncStatus, Variant } from '../connection/status.ts';
+export type { Conflict, RefusedWrite, Synced, SyncStatus, Variant } from '../connection/status.ts';
 export type { RoomAddress } from '../presence/room.ts';
 export type { Member } from '../presence/seat.ts';
 

@@ -185,7 +185,9 @@ export class TidelineProvider {
       if (update !== undefined) Y.applyUpdate(this.doc, update, this);
     }
     this.#loaded?.resolve();
-    session.compactor.changed([...added].flatMap(([id, update]) => (id.startsWith(this.#outbox.writer) ? [update] : [])));
+    session.compactor.changed(
+      [...added].flatMap(([id, update]) => (id.startsWith(this.#outbox.writer) ? [update] : [])),
+    );
   }
 
   #apply(updates: readonly Uint8Array[]): void {

@@ -11,7 +11,12 @@ export default defineCollections({
   workspaces: collection('Workspace', { name: string() }, { access: { read: signedIn } }),
   memberships: collection(
     'Membership',
-    { workspace: reference('workspaces', { reverse: 'memberships' }), userId: id(), edits: boolean(), tidies: boolean() },
+    {
+      workspace: reference('workspaces', { reverse: 'memberships' }),
+      userId: id(),
+      edits: boolean(),
+      tidies: boolean(),
+    },
     { access: { read: signedIn } },
   ),
   issues: collection(

@@ -30,7 +30,7 @@ beforeEach(async () => {
 afterEach(() => team[Symbol.asyncDispose]());
 
 function updatesOf(...pieces: readonly string[]): Uint8Array[] {
-  const [doc, updates] = [new Y.Doc(), new Array<Uint8Array>()];
+  const [doc, updates] = [new Y.Doc(), [] as Uint8Array[]];
   doc.on('update', (update) => updates.push(update));
   for (const piece of pieces) doc.getText().insert(doc.getText().length, piece);
   return updates;
@@ -47,7 +47,10 @@ const bytes = async () => (await team.documents()).reduce((sum, { update = '' })
 
 it('Y4: by default, the writer compacts at 150 documents at the latest, and those who watch do not', async () => {
   await store(updatesOf(...'x'.repeat(149)));
-  const [writer, watcher] = [await team.tab(await team.add('ann')).load(), await team.tab(await team.add('bob')).load()];
+  const [writer, watcher] = [
+    await team.tab(await team.add('ann')).load(),
+    await team.tab(await team.add('bob')).load(),
+  ];
   await writer.send('!');
 
   await expect.poll(count).toBe(1);

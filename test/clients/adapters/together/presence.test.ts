@@ -13,7 +13,7 @@ let ann: Person;
 let bob: Person;
 const rooms: Room<unknown>[] = [];
 beforeAll(async () => {
-  server = await openServer(teamSite);
+  server = await openServer({ ...teamSite, JWT_CLOCK_TOLERANCE: '0' });
 });
 afterAll(() => server[Symbol.asyncDispose]());
 beforeEach(async () => {
@@ -133,7 +133,10 @@ describe('a room', () => {
     room.set('x'.repeat(3_000));
     await expect.poll(codeOf(room)).toBe('PAYLOAD_TOO_LARGE');
     room.set({ x: Number.NaN });
-    expect([room.error.get()?.message, valuesOf(room)()]).toEqual([expect.stringContaining('value.x is NaN'), ['small']]);
+    expect([room.error.get()?.message, valuesOf(room)()]).toEqual([
+      expect.stringContaining('value.x is NaN'),
+      ['small'],
+    ]);
 
     room.set('good');
     await expect.poll(valuesOf(room)).toEqual(['good']);
@@ -163,7 +166,9 @@ describe('the parts of a room', () => {
     const tab = team.tab(ann);
     const [invalid, viewer] = [join(tab, { $x: 1 }, { part: 'a' }), join(tab, 'a longer value')];
     const large = join(tab, 'x'.repeat(3_000), { part: 'b' });
-    await expect.poll(() => [invalid, viewer, large].map((room) => codeOf(room)())).toEqual(['BAD_USER_INPUT', undefined, 'PAYLOAD_TOO_LARGE']);
+    await expect
+      .poll(() => [invalid, viewer, large].map((room) => codeOf(room)()))
+      .toEqual(['BAD_USER_INPUT', undefined, 'PAYLOAD_TOO_LARGE']);
     await expect.poll(valuesOf(viewer)).toEqual(['a longer value']);
   });
 
@@ -177,7 +182,10 @@ describe('the parts of a room', () => {
 });
 
 describe('awareness', () => {
-  const statesOf = ({ awareness }: Editor) => () => Object.fromEntries(awareness.getStates());
+  const statesOf =
+    ({ awareness }: Editor) =>
+    () =>
+      Object.fromEntries(awareness.getStates());
 
   it('shows the states of others under their client ids, beside viewers, until they go', async () => {
     const tab = team.tab(ann);
@@ -211,7 +219,11 @@ describe('awareness', () => {
     for (const editor of [one, other]) await expect.poll(subjectsOf(editor)).toMatchObject(both);
     const third = await late.load({ room: team.room });
     await expect.poll(subjectsOf(third)).toMatchObject(both);
-    expect([one, other, third].map((editor) => statesOf(editor)()[id])).toEqual([{ name: 'Ann' }, { name: 'Ann' }, undefined]);
+    expect([one, other, third].map((editor) => statesOf(editor)()[id])).toEqual([
+      { name: 'Ann' },
+      { name: 'Ann' },
+      undefined,
+    ]);
 
     copying.set({ clientID: id, clock: 2e9, state: null });
     await expect.poll(() => other.awareness.getStates().size).toBe(3);

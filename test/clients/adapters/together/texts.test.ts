@@ -164,7 +164,9 @@ describe('without a network', () => {
     expect([next.shown(), await team.text()]).toEqual(['by Bob', 'by Bob']);
     ann.token = own;
     await tab.connection.user();
-    await expect.poll(async () => (await team.documents()).map(({ author }) => author).sort()).toEqual([ann.name, bob.name]);
+    await expect
+      .poll(async () => (await team.documents()).map(({ author }) => author).sort())
+      .toEqual([ann.name, bob.name]);
   });
 
   it('W6: sends a text after the issue that was created offline, across a reload', async () => {
@@ -246,7 +248,8 @@ describe('what the server has lost or cannot be read', () => {
     foreign.getText().insert(0, 'second format');
     const values = ['not base64!', 'AQID', toBase64(Y.encodeStateAsUpdateV2(foreign)), undefined];
     const ids = values.map((_, at) => `${team.id} damaged ${at}`);
-    for (const [at, update] of values.entries()) await upsert(server, 'textUpdates', { _id: ids[at], text: team.id, update });
+    for (const [at, update] of values.entries())
+      await upsert(server, 'textUpdates', { _id: ids[at], text: team.id, update });
     const damaged: string[] = [];
     const editor = await team.tab(ann).load({ compactAfter: 2, onDamaged: (id) => damaged.push(id) });
     for (const character of 'abc') await editor.send(character);

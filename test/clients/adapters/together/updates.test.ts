@@ -82,7 +82,7 @@ it('Y6: equal initial texts are one update, and different ones converge', () => 
 });
 
 it('tells what was typed, place by place', () => {
-  const [doc, updates] = [new Y.Doc(), new Array<Uint8Array>()];
+  const [doc, updates] = [new Y.Doc(), [] as Uint8Array[]];
   doc.getText().insert(0, 'old');
   doc.on('update', (update) => updates.push(update));
   for (const [at, character] of [...'end'].entries()) doc.getText().insert(3 + at, character);

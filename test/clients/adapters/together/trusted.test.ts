@@ -1,0 +1,34 @@
+/** Texts and presence on a server that runs only trusted documents. */
+import { expect, it } from 'vitest';
+import { joinRoom } from '../../../../clients/presence/presence.ts';
+import { openServer } from '../../../servers/tideline.ts';
+import { Team, teamSite } from './team.ts';
+
+const trustedOnly = { ...teamSite, TRUSTED_DOCUMENTS_ONLY: 'true' };
+
+it('a text is read, written and compacted, with awareness, if its collections are named', async () => {
+  await using server = await openServer({ ...trustedOnly, TRUSTED_COLLECTIONS: 'issues,textUpdates' });
+  await using team = await Team.open(server);
+  const options = { room: team.room, compactAfter: 2 };
+  const [one, other] = [
+    await team.tab(await team.add('ann')).load(options),
+    await team.tab(await team.add('bob')).load(options),
+  ];
+  for (const character of 'abcd') await one.send(character);
+
+  await expect.poll(() => [other.shown(), other.awareness.getStates().size]).toEqual(['abcd', 2]);
+  await expect.poll(async () => (await team.documents()).length).toBeLessThan(4);
+});
+
+it('a room and a text say which setting lacks their collection, and the edit is kept', async () => {
+  await using server = await openServer({ ...trustedOnly, TRUSTED_COLLECTIONS: 'workspaces' });
+  await using team = await Team.open(server);
+  const tab = team.tab(await team.add('ann'));
+  const [room, editor] = [joinRoom(tab.connection, team.room, 'here'), tab.open()];
+  editor.type('kept');
+
+  const error = { code: 'UNTRUSTED_DOCUMENT', message: expect.stringContaining('TRUSTED_COLLECTIONS') };
+  await expect.poll(room.error.get).toMatchObject(error);
+  await expect.poll(editor.status.get).toMatchObject({ error, waiting: 1, refused: [] });
+  room.leave();
+});
