@@ -79,6 +79,7 @@ export class SharedRoom {
       this.#user = user;
       if (former === undefined) return;
       this.#readError = undefined;
+      this.#keys = [];
       this.#forget();
       this.#woken.abort();
     }, signal);

@@ -14,7 +14,7 @@ import { isSomebody, type User } from '../connection/users.ts';
 import { joinRoom, type Room } from '../presence/room.ts';
 import { SharedAwareness } from './awareness.ts';
 import { Compactor } from './compaction.ts';
-import { isWaiting } from './sender.ts';
+import { isRefused, isWaiting } from './sender.ts';
 import type { Edit } from './stored-texts.ts';
 import { type TextChange, TextCopy } from './text-copy.ts';
 import { type RefusedUpdate, TextOutbox, type Texts } from './text-outbox.ts';
@@ -150,7 +150,10 @@ export class TidelineProvider {
     for (const update of this.#early.splice(0)) this.#add(session, update);
     this.#report();
     if (signal.aborted) return;
-    this.#read(session, signal).catch((error: unknown) => this.#loaded?.reject(error));
+    this.#read(session, signal).catch((error: unknown) => {
+      this.#reading.set({ loading: undefined });
+      this.#loaded?.reject(error);
+    });
   }
 
   async #read(session: Session, signal: AbortSignal): Promise<void> {
@@ -158,9 +161,11 @@ export class TidelineProvider {
     const { text, initial } = this.#options;
     // In this order: an edit that is sent meanwhile moves from the outbox to the copy.
     const unsent = Array.from(this.#outbox.edits.of(user, text), ({ update }) => update);
+    const hadRefusals = this.#outbox.edits.refused(user, text).length > 0;
     const stored = await copy.open();
     if (signal.aborted) return;
     this.#take(session, stored, unsent);
+    this.#mayHaveMore ||= hadRefusals;
     session.isOpen = true;
     // An empty copy may be outdated, so only the server can say that the text needs its initial content.
     const isUsable = isEmpty(this.doc) ? initial === undefined || initialUpdate(initial) === undefined : true;
@@ -171,11 +176,11 @@ export class TidelineProvider {
     await following;
   }
 
-  #take(session: Session, { added, damaged, hasShrunk, isCaughtUp }: TextChange, unsent: Uint8Array[] = []): void {
+  #take(session: Session, { added, damaged, mayLack, isCaughtUp }: TextChange, unsent: Uint8Array[] = []): void {
     const { initial, collection, onDamaged = (id) => warn(collection, id) } = this.#options;
     this.#apply([...added.values(), ...unsent]);
     for (const id of damaged) guarded(() => onDamaged(id));
-    this.#mayHaveMore ||= hasShrunk || damaged.length > 0;
+    this.#mayHaveMore ||= mayLack || damaged.length > 0;
     if (!isCaughtUp) return;
     if (this.#isPrefilled) this.#sendMore(session);
     this.#isPrefilled = false;
@@ -216,26 +221,29 @@ export class TidelineProvider {
 
   #add(session: Session, update: Uint8Array): void {
     this.#replace(session, [], update);
-    if (this.#mayHaveMore || this.#outbox.edits.refused(session.user, this.#options.text).length > 0) {
-      this.#sendMore(session);
-    }
+    if (this.#mayHaveMore) this.#sendMore(session);
   }
 
   /** Refused edits are made anew from the document, so a paste that was too large and is deleted no longer counts. */
   #sendMore(session: Session): void {
     const edits = [...this.#outbox.edits.of(session.user, this.#options.text)];
     const known = [...session.copy.updates.values(), ...edits.filter(isWaiting).map(({ update }) => update)];
-    const refused = session.isOpen ? edits.filter((edit) => !isWaiting(edit)) : [];
     const update = beyond(this.doc, known);
-    if (update !== undefined) this.#replace(session, refused, update);
     this.#mayHaveMore = false;
+    if (update !== undefined) this.#replace(session, session.isOpen ? edits.filter(isRefused) : [], update);
+    this.#noteRefusals(session);
   }
 
-  #replace({ user }: Session, removed: readonly Edit[], update: Uint8Array | undefined): void {
-    const added = update === undefined ? [] : [this.#outbox.edit(user, this.#options.text, update, this.#fields)];
+  #replace({ user }: Session, removed: readonly Edit[], update: Uint8Array): void {
+    const added = [this.#outbox.edit(user, this.#options.text, update, this.#fields)];
     this.#isAdding = true;
     this.#outbox.edits.replace(removed, added);
     this.#isAdding = false;
+  }
+
+  /** A refusal may be dismissed, while the document keeps the edit. */
+  #noteRefusals({ user }: Session): void {
+    this.#mayHaveMore ||= this.#outbox.edits.refused(user, this.#options.text).length > 0;
   }
 
   readonly #editsChanged = (user: User, text: string, added: readonly Edit[]): void => {
@@ -243,10 +251,7 @@ export class TidelineProvider {
     if (session?.user !== user || text !== this.#options.text) return;
     if (!this.#isAdding) {
       this.#apply(added.map(({ update }) => update));
-      const { waiting, refused } = this.#outbox.stateOf(user, text);
-      // A refusal may be dismissed, while the document keeps the edit.
-      this.#mayHaveMore ||= refused.length > 0;
-      if (waiting > 0 && refused.length > 0 && added.length > 0) this.#sendMore(session);
+      this.#noteRefusals(session);
     }
     this.#report();
   };

@@ -39,6 +39,8 @@ const attemptsInFront = 3;
 
 export const isWaiting = ({ errors }: Edit): boolean => errors === undefined;
 
+export const isRefused = (edit: Edit): boolean => !isWaiting(edit);
+
 export function firstWaiting(edits: Iterable<Edit>): Edit | undefined {
   for (const edit of edits) if (isWaiting(edit)) return edit;
   return undefined;
@@ -154,7 +156,10 @@ export class Sender {
       if (!(error instanceof RequestError)) throw error;
       if (isUndecided(error)) return this.#setAside(text, error);
       this.#settle(text);
-      edits.replace(parts, [{ ...batch, errors: error.errors }]);
+      // Another tab may have been refused the same edits.
+      const others = edits.refused(user, text).filter((edit) => !parts.includes(edit));
+      const all = merged([update, ...others.map((edit) => edit.update)]);
+      edits.replace([...parts, ...others], [{ ...batch, update: all, errors: error.errors }]);
     } finally {
       this.#sending = undefined;
     }

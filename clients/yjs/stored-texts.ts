@@ -43,20 +43,25 @@ const allOf = (user: User, text: string) => IDBKeyRange.bound([user, text], [use
 export class StoredTexts {
   readonly #database: IDBDatabase;
 
-  private constructor(database: IDBDatabase) {
+  private constructor(database: IDBDatabase, deleted: () => void) {
     this.#database = database;
-    // An app may delete it when its user signs out.
-    database.onversionchange = () => database.close();
+    database.onversionchange = () => {
+      database.close();
+      deleted();
+    };
   }
 
-  /** @returns undefined outside browsers, and where a browser refuses to store anything */
-  static async open(name: string): Promise<StoredTexts | undefined> {
+  /**
+   * @param deleted is called if the app deletes the database, as it may when its user signs out
+   * @returns undefined outside browsers, and where a browser refuses to store anything
+   */
+  static async open(name: string, deleted: () => void): Promise<StoredTexts | undefined> {
     try {
       const request = indexedDB.open(name, 1);
       request.onupgradeneeded = () => {
         for (const store of ['edits', 'sent', 'documents', 'state']) request.result.createObjectStore(store);
       };
-      return new StoredTexts(await resultOf(request));
+      return new StoredTexts(await resultOf(request), deleted);
     } catch {
       return undefined;
     }

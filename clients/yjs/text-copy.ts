@@ -17,8 +17,8 @@ export interface TextChange {
   readonly added: ReadonlyMap<string, Uint8Array>;
   /** The ids of new documents whose field `update` is no update. */
   readonly damaged: readonly string[];
-  /** Whether documents have gone or changed. Unless they were compacted, the server has lost a part of the text. */
-  readonly hasShrunk: boolean;
+  /** Whether the server may lack something that it had taken. Documents that go have usually been compacted. */
+  readonly mayLack: boolean;
   /** Whether the server has just said that there are no more. */
   readonly isCaughtUp: boolean;
 }
@@ -59,7 +59,8 @@ export class TextCopy {
     this.#tokens = copy?.position;
     this.#sent = new Set(copy?.sent.keys());
     const change = this.#take(Array.from(copy?.documents ?? [], ([_id, update]) => [_id, { _id, update }]));
-    return { ...change, added: new Map([...change.added, ...(copy?.sent ?? [])]), isCaughtUp: false };
+    const added = new Map([...change.added, ...(copy?.sent ?? [])]);
+    return { ...change, added, mayLack: this.#sent.size > 0, isCaughtUp: false };
   }
 
   /** Reads until the signal ends. @throws {RequestError} the server refuses the collection for good */
@@ -73,7 +74,7 @@ export class TextCopy {
       const [state, delivered] = [{ position: tokens, documents: new Map(this.#documents) }, this.#sent];
       // What a full disk does not take is in the next state, or is loaded again.
       stored?.save(user, text, state, new Set(rows.keys()), this.isComplete ? delivered : new Set()).catch(() => {});
-      changed({ ...change, isCaughtUp: this.isComplete });
+      changed({ ...change, mayLack: change.mayLack || isWhole, isCaughtUp: this.isComplete });
     };
     const source = { connection, collection, where: { path: 'text', eq: text } };
     await new Reader<Row>(source, { tokens: this.#tokens, user, signal, status, next }).run();
@@ -81,11 +82,11 @@ export class TextCopy {
 
   #take(rows: readonly (readonly [string, Row | undefined])[]): Omit<TextChange, 'isCaughtUp'> {
     const [added, damaged] = [new Map<string, Uint8Array>(), [] as string[]];
-    let hasShrunk = false;
+    let mayLack = false;
     for (const [id, row] of rows) {
       if (row !== undefined && this.#documents.has(id) && this.#documents.get(id) === row.update) continue;
       this.#documents.delete(id);
-      if (this.updates.delete(id)) hasShrunk = true;
+      if (this.updates.delete(id)) mayLack = true;
       if (row === undefined) continue;
       this.#documents.set(id, row.update);
       const update = updateIn(row.update);
@@ -95,6 +96,6 @@ export class TextCopy {
         added.set(id, update);
       }
     }
-    return { added, damaged, hasShrunk };
+    return { added, damaged, mayLack };
   }
 }

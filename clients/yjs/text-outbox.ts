@@ -62,15 +62,16 @@ export class TextOutbox {
   static of(texts: Texts): TextOutbox {
     const byName = outboxes.get(texts.connection) ?? new Map<string, TextOutbox>();
     const name = JSON.stringify([texts.collection, texts.offline]);
-    const outbox = byName.get(name) ?? new TextOutbox(texts);
+    const outbox = byName.get(name) ?? new TextOutbox(texts, () => byName.delete(name));
     outboxes.set(texts.connection, byName.set(name, outbox));
     return outbox;
   }
 
-  private constructor({ connection, collection, offline }: Texts) {
+  /** @param retired is called if its storage is deleted. Open texts go on without one, and later ones get a new outbox. */
+  private constructor({ connection, collection, offline }: Texts, retired: () => void) {
     this.#texts = { connection, collection, offline };
-    this.#place = offline === undefined ? undefined : `texts ${JSON.stringify([collection, offline])}`;
-    this.stored = this.#start().finally(announce(connection, collection));
+    this.#place = offline === undefined ? undefined : `texts:${encodeURIComponent(collection)} ${offline}`;
+    this.stored = this.#start(retired).finally(announce(connection, collection));
   }
 
   /** To whom new edits belong. With stored texts, that is the last user while there is no token. */
@@ -93,10 +94,14 @@ export class TextOutbox {
     };
   }
 
-  async #start(): Promise<StoredTexts | undefined> {
+  async #start(retired: () => void): Promise<StoredTexts | undefined> {
     const { connection } = this.#texts;
     const name = `tideline ${this.#place}`;
-    const stored = this.#place === undefined ? undefined : await StoredTexts.open(name);
+    const deleted = () => {
+      this.edits.stopKeeping();
+      retired();
+    };
+    const stored = this.#place === undefined ? undefined : await StoredTexts.open(name, deleted);
     this.#user = (await stored?.resident().catch(() => undefined)) ?? nobody;
     if (stored !== undefined) await this.edits.keepIn(stored, name).catch(() => undefined);
     connection.onUser((seen) => {

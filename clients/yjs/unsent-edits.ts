@@ -30,6 +30,11 @@ export class UnsentEdits {
     this.#apply({ removed: [], added: await stored.edits() }, true);
   }
 
+  stopKeeping(): void {
+    this.#tabs?.close();
+    [this.#stored, this.#tabs] = [undefined, undefined];
+  }
+
   texts(user: User): readonly string[] {
     return [...(this.#byUser.get(user)?.keys() ?? [])];
   }

@@ -1,5 +1,6 @@
 /** The entry `tideline/yjs`: texts that several people edit at once, also offline. */
 export { Connection, type ConnectionOptions } from '../connection/connection.ts';
+export { clearStored } from '../connection/indexed-db.ts';
 export { RequestError } from '../connection/request-error.ts';
 export type { SyncStatus } from '../connection/status.ts';
 export { type ProviderOptions, TidelineProvider } from './provider.ts';

@@ -3,8 +3,11 @@ import { createCollection } from '@tanstack/db';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { joinRoom, type Room } from '../../../../clients/presence/presence.ts';
 import { tidelineCollectionOptions } from '../../../../clients/tanstack-db/tanstack-db.ts';
+import { limits } from '../../../../common/limits.ts';
 import { tokenOf } from '../../../server/identity/tokens.ts';
 import { type EmbeddedServer, openServer } from '../../../servers/tideline.ts';
+import { upsert } from '../members.ts';
+import { announceOnline } from '../network.ts';
 import { type Editor, type Person, type Tab, Team, teamSite } from './team.ts';
 
 let server: EmbeddedServer;
@@ -125,6 +128,23 @@ describe('a room', () => {
     await team.allow(ann);
     await expect.poll(valuesOf(room)).toEqual(['here']);
     expect(room.error.get()).toBeUndefined();
+  });
+
+  it('reports that its connection is in too many rooms, and is joined once another is left', async () => {
+    const tab = team.tab(ann);
+    const ids = Array.from({ length: limits.presenceRoomsPerSocket + 1 }, (_, at) => `${team.id} ${at}`);
+    await Promise.all(ids.map((_id) => upsert(server, 'issues', { _id, workspace: team.id })));
+    const all = ids.map((id) => join(tab, 'here', { id }));
+    const outside = () => all.filter((room) => valuesOf(room)().length === 0);
+    await expect.poll(() => outside().map((room) => codeOf(room)())).toEqual(['PRESENCE_FULL']);
+
+    const [last] = outside();
+    all.find((room) => room !== last)?.leave();
+    const stateOfLast = () => {
+      announceOnline();
+      return [last?.members.get().length, last?.error.get()];
+    };
+    await expect.poll(stateOfLast).toEqual([1, undefined]);
   });
 
   it('reports a value that is too large or no JSON, and keeps the former one', async () => {

@@ -10,16 +10,17 @@ import { Connection } from '../../../../clients/presence/presence.ts';
 import { usePresence, useSyncStatus } from '../../../../clients/react/react.ts';
 import { root } from '../../../tidy/source-files.ts';
 
+function Page({ connection }: { readonly connection: Connection }) {
+  const { members } = usePresence(connection, { collection: 'issues', id: 'i' }, { name: 'Ann' });
+  return `${members.length} viewers, ${useSyncStatus(connection).waiting} waiting`;
+}
+
 it('a server renders the state before anything is known, and asks nobody', () => {
   const [url, accessToken] = [vi.fn(() => '/graphql'), vi.fn(() => undefined)];
   const connection = new Connection({ url, accessToken });
   statusOf(connection).set({ waiting: 3 });
-  const Page = () => {
-    const { members } = usePresence(connection, { collection: 'issues', id: 'i' }, { name: 'Ann' });
-    return `${members.length} viewers, ${useSyncStatus(connection).waiting} waiting`;
-  };
 
-  expect(renderToString(createElement(Page))).toBe('0 viewers, 0 waiting');
+  expect(renderToString(createElement(Page, { connection }))).toBe('0 viewers, 0 waiting');
   expect([url.mock.calls, accessToken.mock.calls]).toEqual([[], []]);
 });
 

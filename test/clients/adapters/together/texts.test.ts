@@ -4,7 +4,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import * as Y from 'yjs';
 import { tidelineCollectionOptions } from '../../../../clients/tanstack-db/tanstack-db.ts';
 import { toBase64 } from '../../../../clients/yjs/updates.ts';
-import { initialUpdate, sendStoredTexts } from '../../../../clients/yjs/yjs.ts';
+import { clearStored, initialUpdate, sendStoredTexts } from '../../../../clients/yjs/yjs.ts';
 import { type EmbeddedServer, openServer } from '../../../servers/tideline.ts';
 import { upsert } from '../members.ts';
 import { received } from '../page.ts';
@@ -148,6 +148,19 @@ describe('without a network', () => {
     expect(await team.text()).toBe('typed here');
   });
 
+  it('clearStored deletes the texts, and the page stores those that it opens afterwards', async () => {
+    const tab = team.tab(ann);
+    const editor = await tab.load();
+    await editor.send('cleared');
+    await editor.destroy();
+    await clearStored(ann.name);
+    ann.device.goOffline();
+    tab.open().type('stored');
+    await close(tab);
+
+    expect((await team.tab(ann).load()).shown()).toBe('stored');
+  });
+
   it('W5: keeps the edits of a user from the next one, and sends them when their user is back', async () => {
     const tab = team.tab(ann);
     const [editor, own] = [await tab.load(), ann.token];
@@ -228,6 +241,35 @@ describe('a refused edit', () => {
     expect(await team.text()).toBe('one two');
   });
 
+  it('Y2: of an earlier page that is dismissed still goes along with an edit that builds on it', async () => {
+    const first = team.tab(ann);
+    const editor = await first.load();
+    await team.allow(ann, { edits: false });
+    await editor.send('one ');
+    await close(first);
+    await team.allow(ann);
+
+    const again = await team.tab(ann).load();
+    await again.refused()[0]?.dismiss();
+    await again.send('two');
+    expect(await team.text()).toBe('one two');
+  });
+
+  it('Y3: that two tabs are refused comes to rest', async () => {
+    const editors = [await team.tab(ann).load(), await team.tab(ann).load()];
+    await team.allow(ann, { edits: false });
+    for (const character of 'abc') {
+      for (const editor of editors) editor.type(character);
+      await expect.poll(() => editors.every(({ refused }) => refused().length > 0)).toBe(true);
+    }
+    await expect
+      .poll(() => editors.map(({ waiting, shown }) => [waiting(), shown().length]))
+      .toEqual([
+        [0, 6],
+        [0, 6],
+      ]);
+  });
+
   it('Y3: of a paste past the limits blocks the text only until the paste is deleted', async () => {
     const editor = await team.tab(ann).load();
     const undoing = new Y.UndoManager(editor.doc.getText());
@@ -302,10 +344,10 @@ it('a reader writes nothing when Yjs tidies the formats of others', async () => 
   const [one, other] = [await team.tab(ann).load(), await team.tab(bob).load()];
   await one.send('bold');
   await expect.poll(other.shown).toBe('bold');
-  let tidied = 0;
-  reader.doc.on('update', (_, origin) => void (tidied += origin === null ? 1 : 0));
+  const origins: unknown[] = [];
+  reader.doc.on('update', (_, origin) => origins.push(origin));
 
   for (const { doc } of [one, other]) doc.getText().format(0, 4, { bold: true });
-  await expect.poll(() => tidied).toBeGreaterThan(0);
+  await expect.poll(() => origins).toContain(null);
   expect(reader.status.get()).toMatchObject({ waiting: 0, refused: [] });
 });

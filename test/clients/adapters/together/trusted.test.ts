@@ -1,13 +1,21 @@
 /** Texts and presence on a server that runs only trusted documents. */
-import { expect, it } from 'vitest';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
 import { joinRoom } from '../../../../clients/presence/presence.ts';
+import { blockOf } from '../../../guide/pages.ts';
 import { openServer } from '../../../servers/tideline.ts';
 import { Team, teamSite } from './team.ts';
 
 const trustedOnly = { ...teamSite, TRUSTED_DOCUMENTS_ONLY: 'true' };
 
-it('a text is read, written and compacted, with awareness, if its collections are named', async () => {
-  await using server = await openServer({ ...trustedOnly, TRUSTED_COLLECTIONS: 'issues,textUpdates' });
+it('members read, write and compact a text under the definitions of the guide, if its collections are named', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'tideline-texts-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const COLLECTIONS = join(folder, 'collections.ts');
+  await writeFile(COLLECTIONS, blockOf('docs/clients/yjs.md', 'ts', 'collections').text);
+  await using server = await openServer({ ...trustedOnly, COLLECTIONS, TRUSTED_COLLECTIONS: 'issues,textUpdates' });
   await using team = await Team.open(server);
   const options = { room: team.room, compactAfter: 2 };
   const [one, other] = [
