@@ -292,6 +292,8 @@ export const limits = {
   presenceRoomShare: 1 / 10,
   /** A message to another replica takes no further room once it has this size. */
   presenceMessageCharacters: 256 * kibibyte,
+  /** Larger ones are not parsed: this leaves space for a full room with long subjects. */
+  presenceMessageBytes: 16 * mebibyte,
   /** How long other replicas get to make themselves known, and to send a room, before its first event goes out. */
   presenceGreetingMilliseconds: 250,
   presenceAnswerMilliseconds: 1_000,

@@ -34,12 +34,13 @@ export function setPresence(
   return visitor.key;
 }
 
-export function presence(root: unknown, args: DocumentArguments, context: Context): Source<RoomEvent> {
+export async function presence(root: unknown, args: DocumentArguments, context: Context): Promise<Source<RoomEvent>> {
   invariant(root instanceof Presence, 'the server gives this subscription its presence');
   const { replica, reader } = context;
   const document = documentOf(args, context);
   if (reader.get(document.collection, document.id) === undefined) throw notFound(document);
-  return new Source(undefined, (listener) => new OpenRoom(root, replica, document, listener));
+  const prepared = await root.prepare(roomName(document.collection, document.id));
+  return new Source(undefined, (listener) => new OpenRoom(root, replica, document, listener), prepared);
 }
 
 /** Not an array, which would be completed in several turns: a room measures the time of its readers (E4). */

@@ -52,6 +52,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures): Router {
     parts.collector.counters,
     () => sinks.statuses(),
     jobs,
+    () => presence.figures,
   );
   const { costs, time, uploads } = clientBudgets(configuration, usage, system, metrics.limited);
   const budget = system.budget ?? new ByteBudget(limits.inFlightBytes);

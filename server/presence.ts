@@ -6,6 +6,9 @@ import type { Store } from '../replica/store/store.ts';
 import type { System } from './system.ts';
 import { ClientShares } from './traffic/client-shares.ts';
 
-export function openPresence(_store: Store, { timers, elapsed, random }: System, _closers: Closers): Presence {
-  return new Presence({ timers, elapsed, random, shares: new ClientShares(limits.presenceMembers) });
+export function openPresence(store: Store, { timers, elapsed, random }: System, closers: Closers): Presence {
+  const shares = new ClientShares(limits.presenceMembers);
+  const presence = new Presence({ timers, elapsed, random, shares, openChannel: store.openPresenceChannel });
+  closers.push(() => presence.close());
+  return presence;
 }

@@ -19,6 +19,8 @@ export interface Keys {
   readonly heartbeats: string;
   /** The channel to all replicas; transferTo is the channel to one. */
   readonly transfer: string;
+  /** The same for presence, with presenceTo. */
+  readonly presence: string;
   stream(log: LogId): string;
   lease(name: string): string;
   /** The count of what a client has used. */
@@ -26,6 +28,7 @@ export interface Keys {
   /** Without braces, so that a cluster distributes the chunks. */
   chunk(generation: GenerationName, index: number): string;
   transferTo(replicaId: string): string;
+  presenceTo(name: string): string;
 }
 
 /**
@@ -48,10 +51,12 @@ export function keysOf(namespace: string, database: number): Keys {
     deltas: `${channel}:deltas`,
     heartbeats: `${channel}:heartbeats`,
     transfer: `${channel}:transfer`,
+    presence: `${channel}:presence`,
     lease: (name) => `${key}:lease:${name}`,
     usage: (kind, client) => `${key}:usage:${kind}:${client}`,
     chunk: (generation, index) => `${namespace}:snapshot:${generation}:${index}`,
     stream: (log) => `${key}:log:${log}`,
     transferTo: (replicaId) => `${channel}:transfer:${replicaId}`,
+    presenceTo: (name) => `${channel}:presence:${name}`,
   };
 }

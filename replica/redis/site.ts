@@ -6,6 +6,7 @@ import { limits } from '../../common/limits.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Channel } from '../gossip/channel.ts';
 import type { Gossip } from '../gossip/gossip.ts';
+import type { OpenPresenceChannel } from '../gossip/presence-channel.ts';
 import type { Leases } from '../log/leases.ts';
 import type { Log } from '../log/log.ts';
 import type { Snapshots } from '../log/snapshots.ts';
@@ -19,6 +20,7 @@ import { Subscriber } from './connection/subscriber.ts';
 import { redisGossip } from './gossip.ts';
 import { keysOf } from './keys.ts';
 import { RedisLog } from './log.ts';
+import { RedisPresenceChannel } from './presence-channel.ts';
 import { defineScripts } from './scripts/run.ts';
 import { type ChunkServers, RedisSnapshots } from './snapshots.ts';
 import { RedisUsage } from './usage.ts';
@@ -37,6 +39,8 @@ export interface RedisSite {
   readonly gossip: Gossip;
   /** @param replicaId the id by which others address this replica */
   channel(replicaId: string): Channel;
+  /** Its caller closes it. */
+  readonly openPresenceChannel: OpenPresenceChannel;
   readonly usage: RedisUsage;
   /** Idempotent. Pending commands fail with an unknown outcome. */
   close(): Promise<void>;
@@ -94,6 +98,11 @@ export function openRedisSite({ url, namespace, logger }: RedisSiteOptions): Red
     leases: snapshots,
     gossip: redisGossip(keys, writer, followed),
     channel: (replicaId) => redisChannel(keys, replicaId, reader, transferred),
+    openPresenceChannel(name, handlers) {
+      const sender = connect('presence-sender', limits.appendDeadlineMilliseconds);
+      const listener = connect('presence-listener', limits.appendDeadlineMilliseconds);
+      return new RedisPresenceChannel({ keys, sender, listener, logger }, name, handlers);
+    },
     usage: new RedisUsage(keys, writer),
     async close() {
       reachability.close();

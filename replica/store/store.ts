@@ -4,6 +4,7 @@ import { heapBytes } from '../../common/heap.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Channel } from '../gossip/channel.ts';
 import { inProcessGossip } from '../gossip/in-process.ts';
+import type { OpenPresenceChannel } from '../gossip/presence-channel.ts';
 import { type DataFolder, openDataFolder } from '../lmdb/folder.ts';
 import { networkWarning } from '../lmdb/holder.ts';
 import type { Leases } from '../log/leases.ts';
@@ -45,6 +46,7 @@ export interface Store {
   readonly replica: Replica;
   /** Messages to other replicas; undefined, as `usage` and `leases` are, if there are none. */
   readonly channel: ((replicaId: string) => Channel) | undefined;
+  readonly openPresenceChannel?: OpenPresenceChannel | undefined;
   readonly usage: Usage | undefined;
   readonly leases?: Leases | undefined;
   /** Finishes running work, and releases everything. Idempotent. */
@@ -81,7 +83,8 @@ export function openStore(options: StoreOptions): Promise<Store> {
       tables: folder?.tables ?? memoryTables,
     });
     closers.push(() => replica.close());
-    return { replica, channel: site?.channel, usage: site?.usage, leases: site?.leases };
+    const { channel, openPresenceChannel, usage, leases } = site ?? {};
+    return { replica, channel, openPresenceChannel, usage, leases };
   });
 }
 

@@ -9,12 +9,14 @@ import {
   type LabelValues,
   Registry,
 } from 'prom-client';
+import type { PresenceFigures } from '../../replica/presence/presence.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { ReplicaCounters } from '../../replica/status.ts';
 import type { CollectorCounters } from '../../uploads/collector.ts';
 import type { TransferCounters } from '../../uploads/transfer/ports.ts';
 import type { ExecutionObserver } from '../execution/execution.ts';
 import { addJobMetrics, type JobFigures } from './job-metrics.ts';
+import { addPresenceMetrics } from './presence-metrics.ts';
 import { addSinkMetrics, type SinkFigures } from './sink-metrics.ts';
 
 export interface Metrics extends ExecutionObserver {
@@ -99,6 +101,7 @@ export function createMetrics(
   collected: Readonly<CollectorCounters>,
   sinks: () => readonly SinkFigures[],
   jobs: JobFigures,
+  presence: () => PresenceFigures,
 ): Metrics {
   const registry = Registry.merge([metricsOfProcess()]);
   const registers = [registry];
@@ -106,6 +109,7 @@ export function createMetrics(
   addReplicaMetrics(registers, replica, transfers, collected);
   addSinkMetrics(registers, sinks);
   addJobMetrics(registers, jobs);
+  addPresenceMetrics(registers, presence);
 
   const requests = observedTogether({
     name: 'tideline_http_request_seconds',

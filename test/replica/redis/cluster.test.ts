@@ -10,6 +10,7 @@ import {
   connectedSite,
   hearing,
   positionsAtLast,
+  presenceEcho,
   recordingLogger,
   replicated,
   siteAt,
@@ -50,8 +51,12 @@ describe.concurrent('a cluster', () => {
     await appendAtLast(one.log, head, 1, 2);
     await expect.poll(() => heard).toEqual(['a.x 1-2']);
 
+    await using echo = presenceEcho(one);
+    await echo.comes('before');
+
     const before = await cluster.ownerOf(key);
     await cluster.moveSlot(key);
+    await echo.comes('after');
     await appendAtLast(one.log, head, 3, 3);
     await eventually('the new place is subscribed to', async () => {
       one.gossip.sendHeartbeat(Buffer.from('alive'));

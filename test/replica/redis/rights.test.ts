@@ -11,7 +11,7 @@ import { openRedisSite, type RedisSite } from '../../../replica/redis/site.ts';
 import { type RedisServer, startRedis } from '../../servers/redis.ts';
 import { startRedisCluster } from '../../servers/redis-cluster.ts';
 import { logUnderTest, type Place, snapshotsUnderTest } from '../log/redis-under-test.ts';
-import { connected, documentedRights, quiet } from './sites.ts';
+import { connected, documentedRights, presenceEcho, quiet } from './sites.ts';
 
 const documentation = readFileSync(new URL('../../../docs/guide/redis.md', import.meta.url), 'utf8');
 const rules = documentedRights('tideline');
@@ -47,6 +47,8 @@ async function useAll(url: string): Promise<void> {
   await one.channel('a.1').send('b.1', Buffer.from('to b'));
   await expect.poll(() => [...heard, ...messages].toSorted()).toEqual(['a.x 1-2', 'heartbeat alive', 'to b']);
   await subscription[Symbol.asyncDispose]();
+  await using echo = presenceEcho(one);
+  await echo.comes('a member');
   const chunks = { name: 'a'.repeat(32), chunks: 9 };
   for (let index = 0; index < chunks.chunks; index += 1)
     await one.snapshots.putChunk(chunks.name, index, Buffer.from('chunk'), 60_000);

@@ -10,6 +10,7 @@ import {
   connectedSite,
   hearing,
   positionsAtLast,
+  presenceEcho,
   recordingLogger,
   replicated,
   siteAt,
@@ -32,6 +33,8 @@ describe.concurrent('a master that sentinels watch', () => {
       const head = await site.log.create('log');
       await appendAtLast(site.log, head, 1, 2);
       await replicated(master);
+      await using echo = presenceEcho(site);
+      await echo.comes('before');
       const lost = connected(site.log, false);
 
       await master[fault]();
@@ -43,6 +46,7 @@ describe.concurrent('a master that sentinels watch', () => {
       expect(await replica.client.hget('{test}:log', 'position')).toBe('3');
       expect(await positionsAtLast(site.log)).toEqual([2, 3]);
       await hearing(site, heard);
+      await echo.comes('after');
       expect(heard).toContain('interrupted');
     },
   );

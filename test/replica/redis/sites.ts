@@ -65,6 +65,21 @@ export async function hearing({ gossip }: RedisSite, heard: readonly string[]): 
   });
 }
 
+/** A channel of presence that sends to itself. */
+export function presenceEcho({ openPresenceChannel }: RedisSite) {
+  const heard = new Set<string>();
+  const channel = openPresenceChannel('a', { received: (bytes) => heard.add(`${Buffer.from(bytes)}`), connected() {} });
+  return {
+    /** Resolves when a message to all, and one to this replica, have arrived. */
+    comes: (text: string) =>
+      eventually('messages of presence are heard', () => {
+        for (const to of [undefined, 'a']) channel.send(to, Buffer.from(`${text} to ${to ?? 'all'}`));
+        return heard.has(`${text} to all`) && heard.has(`${text} to a`);
+      }),
+    [Symbol.asyncDispose]: () => channel.close(),
+  };
+}
+
 /** The rules of the user in docs/guide/redis.md, for a namespace. */
 export function documentedRights(namespace: string): readonly string[] {
   const rules = /^user tideline (on .*)$/m.exec(readPage('docs/guide/redis.md'))?.[1] ?? '';
