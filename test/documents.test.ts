@@ -25,7 +25,9 @@ it('docs/guide/command-line.md lists exactly the commands of tideline', () => {
 
 it('docs/guide/monitoring.md lists exactly the metrics of the server', () => {
   const measured = allMatches(
-    ['metrics', 'sink-metrics', 'job-metrics'].map((name) => read(`server/telemetry/${name}.ts`)).join(''),
+    ['metrics', 'sink-metrics', 'job-metrics', 'presence-metrics']
+      .map((name) => read(`server/telemetry/${name}.ts`))
+      .join(''),
     /'(tideline_\w+)'/g,
   );
   expect(measured).toContain('tideline_ready');

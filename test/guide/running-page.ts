@@ -45,7 +45,7 @@ export class RunningPage implements AsyncDisposable {
     } else if (language === 'yaml') {
       expect(checkTable(text, await loadDefinitions(this.#collections)).faults).toEqual([]);
     } else if (language === 'graphql') {
-      await this.#runOperation(text);
+      await this.#runOperation(text, tag === 'socket');
     } else if (language === 'json' && tag === 'event') {
       const { value } = await (this.#events ?? fail('no subscription stands before it')).next();
       expect(value).toMatchObject(JSON.parse(text));
@@ -62,12 +62,15 @@ export class RunningPage implements AsyncDisposable {
     }
   }
 
-  async #runOperation(text: string): Promise<void> {
+  /** @param isOverSocket whether a mutation is sent over the WebSocket */
+  async #runOperation(text: string, isOverSocket: boolean): Promise<void> {
     const server = this.#server ?? (await this.open());
-    if (getOperationAST(parse(text))?.operation === 'subscription') {
+    const isSubscription = getOperationAST(parse(text))?.operation === 'subscription';
+    if (isSubscription || isOverSocket) {
       this.#client ??= createClient({ url: server.socketUrl, webSocketImpl: WebSocket });
-      this.#events = this.#client.iterate({ query: text });
-      const { value } = await this.#events.next();
+      const results = this.#client.iterate({ query: text });
+      if (isSubscription) this.#events = results;
+      const { value } = await results.next();
       this.#answer = value;
     } else {
       const { data, errors }: Answer = await server.ask(text);
