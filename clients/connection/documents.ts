@@ -27,6 +27,9 @@ export const collectionDocuments = {
   count: `query TidelineCount($collection: String!, $where: Filter) {
   documents(collection: $collection, where: $where, first: 0) { totalCount }
 }`,
+  find: `query TidelineFind($collection: String!, $where: Filter, $first: Int) {
+  documents(collection: $collection, where: $where, first: $first) { nodes ${row} }
+}`,
   live: `subscription TidelineRows(
   $collection: String!, $where: Filter, $orderBy: [Order!], $first: Int, $after: CausalToken
 ) {

@@ -4,7 +4,7 @@ import { finalErrors, RequestError } from './request-error.ts';
 const keyHere = /(?:^|(?<!^)\.)([^.[\]"]+)|\[("(?:[^"\\]|\\.)*")\]/gsy;
 
 /** @throws {RequestError} it is malformed */
-function keysOf(keypath: string): readonly string[] {
+export function keysOf(keypath: string): readonly string[] {
   const parts = [...keypath.matchAll(keyHere)];
   const keys = parts.map(([, bare, quoted = '""']) => bare ?? String(JSON.parse(quoted)));
   const isWhole = parts.map(([part]) => part).join('') === keypath;

@@ -14,25 +14,12 @@ import {
 } from 'rxdb';
 import { filter, map, type Observable } from 'rxjs';
 import { documentJson } from '../connection/json.ts';
+import { withValueAt } from '../connection/keypath.ts';
 import type { Made } from '../connection/lane.ts';
-import { RequestError } from '../connection/request-error.ts';
-import type { Fields, State } from './merge.ts';
-
-/** What the copy knows of the server's document. */
-interface Known {
-  readonly fields: Fields;
-  /** The load in which the document was seen last. */
-  readonly load: string;
-}
-
-export interface Local {
-  /** As the server's JSON, unless there is a fault. */
-  readonly fields: State;
-  /** Undefined if the server has no such document, as far as this copy knows. */
-  readonly known: Known | undefined;
-  /** Says which of the fields JSON cannot hold. */
-  readonly fault?: RequestError;
-}
+import { finalErrors, RequestError } from '../connection/request-error.ts';
+import { isEdited, type Known, type Local, withEdit, withSettlement } from './edits.ts';
+import type { Fields } from './merge.ts';
+import { differing } from './paths.ts';
 
 export interface Found extends Local {
   /** When its unsent edits were made, if it has any. */
@@ -45,9 +32,6 @@ type Row = RxDocumentData<{ readonly _id: string }>;
 const context = 'tideline';
 
 const documentsAtOnce = 1_000;
-
-export const isEdited = ({ fields, known, fault }: Local): boolean =>
-  fault !== undefined || !deepEqual(fields, known?.fields ?? null);
 
 export class LocalCopy {
   readonly #collection: RxCollection;
@@ -66,6 +50,15 @@ export class LocalCopy {
     );
   }
 
+  /** The documents that the app or the replication writes, in any tab. */
+  get writes(): Observable<ReadonlyMap<string, Local>> {
+    return this.#collection.storageInstance
+      .changeStream()
+      .pipe(
+        map(({ events }) => new Map(events.map(({ documentId, documentData }) => [documentId, localOf(documentData)]))),
+      );
+  }
+
   /**
    * Puts each edit into the server's JSON before it is stored, or lets it throw, until the signal ends. Afterwards it
    * may be too late: the storage for Dexie turns a `Date` or a `Set` into `{}`.
@@ -79,18 +72,39 @@ export class LocalCopy {
     this.#collection.preSave(convert, false);
   }
 
-  /** Keeps the time of the first unsent edit in each document. */
-  timeEdits(): void {
-    this.#collection.preSave((row: Row) => {
+  /** Notes in each document when it was edited, and where. */
+  recordEdits(): void {
+    const record = (row: Row, before: object) => {
       const times: Times = row._meta;
-      const editedSince = times.editedSince === null ? now() : madeOf(times).first;
-      Object.assign(row, { _meta: { ...row._meta, editedSince } });
-    }, false);
+      const at = now();
+      const editedSince = times.editedSince === null ? at : madeOf(times).first;
+      const known = knownIn(row._meta);
+      const tideline = known && withEdit(known, { paths: differing(fieldsOf(before), fieldsOf(row)), at, settles: [] });
+      Object.assign(row, { _meta: { ...row._meta, editedSince, ...(tideline && { tideline }) } });
+    };
+    // Parallel hooks run after the others, which may change the document.
+    this.#collection.preSave(record, true);
   }
 
-  async read(ids: readonly string[]): Promise<ReadonlyMap<string, Local>> {
-    const rows: readonly Row[] = await this.#collection.storageInstance.findDocumentsById([...ids], true);
-    return new Map(rows.map((row) => [row._id, localOf(row)]));
+  /** Writes a value as the app would, and notes that it is sent even if the document has it already. */
+  async settle(id: string, keypath: string, value: unknown): Promise<void> {
+    const { storageInstance, incrementalWriteQueue } = this.#collection;
+    const gone = () =>
+      new RequestError(finalErrors('DOCUMENT_NOT_FOUND', `there is no document ${JSON.stringify(id)} to settle`));
+    const [stored] = await storageInstance.findDocumentsById([id], false);
+    if (stored === undefined) throw gone();
+    await incrementalWriteQueue.addWrite(stored, (row: Row) => {
+      if (row._deleted) throw gone();
+      const known = knownIn(row._meta);
+      const _meta = { ...row._meta, ...(known && { tideline: withSettlement(known, keypath, now()) }) };
+      return { ...withValueAt(row, keypath, value), _meta };
+    });
+  }
+
+  async read(ids: readonly string[]): Promise<ReadonlyMap<string, Found>> {
+    return ids.length === 0
+      ? new Map()
+      : foundIn(await this.#collection.storageInstance.findDocumentsById([...ids], true));
   }
 
   /** Reads all documents that changed since a place of the storage, in steps. @returns the last place */
@@ -98,10 +112,9 @@ export class LocalCopy {
     for (let place = since; ; ) {
       const { storageInstance } = this.#collection;
       const { documents, checkpoint } = await getChangedDocumentsSince(storageInstance, documentsAtOnce, place);
-      const rows: readonly Row[] = documents;
-      await look(new Map(rows.map((row) => [row._id, { ...localOf(row), made: madeOf(row._meta) }])));
+      await look(foundIn(documents));
       place = checkpoint;
-      if (rows.length < documentsAtOnce) return place;
+      if (documents.length < documentsAtOnce) return place;
     }
   }
 
@@ -146,9 +159,14 @@ export class LocalCopy {
 
 const nothing: Local = { fields: null, known: undefined };
 
+const foundIn = (rows: readonly Row[]): ReadonlyMap<string, Found> =>
+  new Map(rows.map((row) => [row._id, { ...localOf(row), made: madeOf(row._meta) }]));
+
+const fieldsOf = ({ _id, _deleted, _rev, _attachments, _meta, ...fields }: Partial<Row>): Fields => fields;
+
 function localOf({ _id, _deleted, _rev, _attachments, _meta, ...fields }: Row): Local {
   // RxDB drops `_meta` if the app inserts a document again. The server may have the one that was there before.
-  const unknown = _deleted ? { fields: {}, load: '' } : undefined;
+  const unknown = _deleted ? { fields: {} } : undefined;
   const known = isKnown(_meta) ? (_meta.tideline ?? undefined) : unknown;
   if (_deleted) return { fields: null, known };
   try {
@@ -180,3 +198,5 @@ function timesOf(made: Made | undefined): Times {
 }
 
 const isKnown = (meta: object): meta is { readonly tideline: Known | null } => 'tideline' in meta;
+
+const knownIn = (meta: object): Known | undefined => (isKnown(meta) ? (meta.tideline ?? undefined) : undefined);

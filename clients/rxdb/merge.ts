@@ -1,5 +1,6 @@
 /** Merges the unsent edits of a document with the server's newest state of it, field by field, as the server will. */
 import { deepEqual } from 'rxdb';
+import { isMap } from '../connection/keypath.ts';
 
 /** The fields of a document without `_id`. */
 export type Fields = Readonly<Record<string, unknown>>;
@@ -42,7 +43,3 @@ function mergedFields(
 }
 
 const numberOf = (value: unknown): number => (typeof value === 'number' ? value : 0);
-
-/** Values such as {"$attachment": …} are no maps. */
-const isMap = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) && !/^\$/.test(Object.keys(value)[0] ?? '');

@@ -3,11 +3,13 @@
  * so it never has the documents or edits of two users. A replication that starts for another user takes the collection
  * over, unless edits of the former one are unsent. A replication that runs stays with its user.
  */
-import { createRevision, getPrimaryKeyOfInternalDocument, getSingleDocument, now, type RxCollection } from 'rxdb';
+import type { RxCollection } from 'rxdb';
 import type { Connection } from '../connection/connection.ts';
 import { BlockedError, finalErrors } from '../connection/request-error.ts';
 import { isSomebody, type User } from '../connection/users.ts';
-import { isEdited, type LocalCopy } from './local-copy.ts';
+import { isEdited } from './edits.ts';
+import type { LocalCopy } from './local-copy.ts';
+import { Records } from './records.ts';
 
 export interface OwnerOptions {
   readonly collection: RxCollection;
@@ -29,11 +31,12 @@ interface Stored {
 /** How many milliseconds an edit waits to learn who makes it. */
 const longestLook = 100;
 
-const context = 'OTHER';
+export const ownerKeyOf = ({ name }: RxCollection): string => `tideline owner ${name}`;
 
 export class Owner {
   readonly #options: OwnerOptions;
   readonly #key: string;
+  readonly #records: Records<Stored>;
   /** The first user whom this replication has seen. */
   #first: User | undefined;
   #claimed: Promise<void> = Promise.resolve();
@@ -43,7 +46,8 @@ export class Owner {
   constructor(options: OwnerOptions) {
     const { collection, connection, closed } = options;
     this.#options = options;
-    this.#key = `tideline owner ${collection.name}`;
+    this.#key = ownerKeyOf(collection);
+    this.#records = new Records(collection.database);
     const meet = (user: User) => {
       if (!isSomebody(user) || this.#first !== undefined || closed.aborted) return;
       this.#first = user;
@@ -79,7 +83,7 @@ export class Owner {
 
   /** Another tab may have taken the collection over. */
   async load(): Promise<void> {
-    this.#stored = (await this.#read())?.data;
+    this.#stored = await this.#records.read(this.#key);
   }
 
   async #claim(user: User): Promise<void> {
@@ -110,26 +114,10 @@ export class Owner {
 
   /** If another tab writes at the same time, one of the two counts. */
   async #write(user: User | null): Promise<void> {
-    const { internalStore, token } = this.#options.collection.database;
-    const previous = await this.#read();
-    const former: Stored | undefined = previous?.data;
-    const isTakeover = former?.user != null && former.user !== user;
-    const document = {
-      id: getPrimaryKeyOfInternalDocument(this.#key, context),
-      key: this.#key,
-      context,
-      data: { user, takeovers: (former?.takeovers ?? 0) + Number(isTakeover) } satisfies Stored,
-      _deleted: false,
-      _attachments: {},
-      _meta: { lwt: now() },
-      _rev: createRevision(token, previous),
-    };
-    await internalStore.bulkWrite([{ previous, document }], 'tideline');
+    await this.#records.write(this.#key, (former) => {
+      const isTakeover = former?.user != null && former.user !== user;
+      return { user, takeovers: (former?.takeovers ?? 0) + Number(isTakeover) };
+    });
     await this.load();
-  }
-
-  #read() {
-    const id = getPrimaryKeyOfInternalDocument(this.#key, context);
-    return getSingleDocument(this.#options.collection.database.internalStore, id);
   }
 }

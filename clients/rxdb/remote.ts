@@ -1,19 +1,14 @@
-/** The server's replication endpoint of one collection. */
-import type { Answer, Connection, RequestOptions } from '../connection/connection.ts';
+/** The requests of one collection's replication. */
+import type { RequestOptions } from '../connection/connection.ts';
+import { collectionDocuments } from '../connection/documents.ts';
 import type { Waiting } from '../connection/endpoint.ts';
 import type { Lane } from '../connection/lane.ts';
-import { pause } from '../connection/pause.ts';
-import { BlockedError, isFaultOfRows } from '../connection/request-error.ts';
+import type { Causality, Stamping } from '../connection/pushes.ts';
+import type { Source } from '../connection/reader.ts';
+import { BlockedError, isFaultOfRows, type RequestError } from '../connection/request-error.ts';
+import { changeOfPage, type Keyed, type Page, type RowChange } from '../connection/row-change.ts';
 import type { User } from '../connection/users.ts';
 import type { Fields } from './merge.ts';
-
-export interface RemoteOptions {
-  readonly connection: Connection;
-  /** The name of the collection on the server. */
-  readonly name: string;
-  /** Only documents that match are replicated: a `Filter` of the GraphQL schema. */
-  readonly where?: object | undefined;
-}
 
 export interface Surroundings {
   /** Ends all requests. */
@@ -23,98 +18,75 @@ export interface Surroundings {
   /** Is told why a request has to wait. */
   readonly waiting: Waiting;
   readonly lane: Lane;
+  /** Keypaths, such as `stats.visits`. */
+  readonly counters: readonly string[];
 }
 
-export type DocumentState = Fields & { readonly _id: string; readonly _deleted: boolean };
+export type Document = Fields & Keyed;
+
+export type DocumentState = Document & { readonly _deleted: boolean };
 
 export interface PushedRow {
   readonly assumedMasterState: DocumentState | null;
   readonly newDocumentState: DocumentState;
+  readonly settles?: readonly string[];
 }
 
-export interface PulledPage {
-  readonly documents: readonly DocumentState[];
-  readonly checkpoint: { readonly token: string };
-  readonly initial: boolean;
-  readonly hasMore: boolean;
+interface Pushing {
+  readonly idempotencyKey: string;
+  readonly causality: Causality;
+  readonly stamping: Stamping;
+  /** The causality token of the push before. */
+  readonly token: string | undefined;
 }
 
-const changes = `subscription ($collection: String!, $where: Filter) {
-  documents(collection: $collection, where: $where) { token }
-}`;
+/** It ends a step of the replication, so that another user can take the collection over. */
+export const lacksUser = (error: RequestError): boolean =>
+  error instanceof BlockedError && error.code === 'UNAUTHENTICATED';
 
 /** Its requests wait for an answer. They throw a RequestError if refused, and a BlockedError if the token is wrong. */
 export class Remote {
-  readonly #options: RemoteOptions;
+  readonly #source: Source;
   readonly #around: Surroundings;
 
-  constructor(options: RemoteOptions, around: Surroundings) {
-    this.#options = options;
+  constructor(source: Source, around: Surroundings) {
+    this.#source = source;
     this.#around = around;
   }
 
   /** Whether requests go without a token, though the app has users. */
   get isSignedOut(): boolean {
-    return this.#options.connection.hasUsers && this.#around.user() === undefined;
-  }
-
-  /** @param seen a causality token: the answer shows at least what it names */
-  async pull(checkpoint: object | null, limit: number, seen: string | undefined): Promise<PulledPage> {
-    const { name, where } = this.#options;
-    const { data } = await this.#post<PulledPage>(
-      `api/v1/replication/${encodeURIComponent(name)}/pull`,
-      { checkpoint, limit, where },
-      { token: seen, member: 'checkpoint' },
-    );
-    return data;
+    return this.#source.connection.hasUsers && this.#around.user() === undefined;
   }
 
   /** Counts once for each key. @returns the causality token of the write @throws also a fault of its rows */
-  push(rows: readonly PushedRow[], counters: readonly string[], idempotencyKey: string): Promise<string | undefined> {
-    const id = rows[0]?.newDocumentState._id ?? '';
-    return this.#around.lane.push(id, { rows, counters }, { ...this.#requestOptions, idempotencyKey });
+  push(rows: readonly PushedRow[], pushing: Pushing): Promise<string | undefined> {
+    const { lane, counters } = this.#around;
+    const options = { ...this.#requestOptions, ...pushing, mayPostpone: true };
+    return lane.push(rows[0]?.newDocumentState._id ?? '', { rows, counters }, options);
   }
 
-  /** The fields of each document; null if this copy may not have it. */
-  async find(ids: readonly string[]): Promise<ReadonlyMap<string, Fields | null>> {
-    const { name: collection, where } = this.#options;
-    const isIt = { path: '_id', in: ids };
-    const request = { collection, where: where === undefined ? isIt : { and: [isIt, where] } };
-    const { data } = await this.#post<{ readonly documents: readonly (Fields & { readonly _id: string })[] }>(
-      'api/v1/store/find',
-      request,
-      {
-        member: 'documents',
-      },
-    );
-    const found = new Map(data.documents.map(({ _id, ...fields }) => [_id, fields]));
-    return new Map(ids.map((id) => [id, found.get(id) ?? null]));
-  }
-
-  /**
-   * @param changed called whenever there may be something to pull
-   * @param failed is told why the server sends no changes
-   */
-  async follow(changed: () => void, failed: (error: unknown) => void): Promise<void> {
-    const { connection, name: collection, where } = this.#options;
-    const { closed, waiting } = this.#around;
-    for (let attempt = 0; !closed.aborted; attempt += 1) {
-      // Its events have no documents, so it does not matter who is signed in.
-      await connection.follow(changes, () => ({ collection, where }), changed, closed, { waiting }).catch(failed);
-      await pause(attempt, closed);
-      changed();
-    }
-  }
-
-  #post<Data>(path: string, body: object, options: RequestOptions): Promise<Answer<Data>> {
-    return this.#options.connection.post<Data>(path, body, { ...options, ...this.#requestOptions });
+  /** Those of the copy's documents that match a filter. @param token the answer shows at least what it names */
+  async find(filter: object, first: number, token: string | undefined): Promise<RowChange<Document>> {
+    const { connection, collection, where } = this.#source;
+    type Data = { readonly documents: { readonly nodes: Page<Document>['documents'] } };
+    const variables = { collection, where: where === undefined ? filter : { and: [filter, where] }, first };
+    const answer = await connection.request<Data>(collectionDocuments.find, variables, {
+      ...this.#requestOptions,
+      token,
+    });
+    return changeOfPage({
+      initial: false,
+      documents: answer.data.documents.nodes,
+      removed: [],
+      token: answer.token ?? '',
+    });
   }
 
   get #requestOptions(): RequestOptions {
     const { closed: signal, user } = this.#around;
     const waiting: Waiting = (error, attempt) => {
-      // The step ends, so that another user can take the collection over.
-      if (isFaultOfRows(error) || (error instanceof BlockedError && error.code === 'UNAUTHENTICATED')) throw error;
+      if (isFaultOfRows(error) || lacksUser(error)) throw error;
       this.#around.waiting(error, attempt);
     };
     return { waiting, user: user(), signal };

@@ -26,6 +26,9 @@ export const adapterCollectionDocuments: ReadonlySet<string> = new Set([
   `query TidelineCount($collection: String!, $where: Filter) {
   documents(collection: $collection, where: $where, first: 0) { totalCount }
 }`,
+  `query TidelineFind($collection: String!, $where: Filter, $first: Int) {
+  documents(collection: $collection, where: $where, first: $first) { nodes ${row} }
+}`,
   `subscription TidelineRows(
   $collection: String!, $where: Filter, $orderBy: [Order!], $first: Int, $after: CausalToken
 ) {

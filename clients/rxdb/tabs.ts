@@ -1,0 +1,48 @@
+/** Only the tab that replicates talks to the server. It tells the others how that goes. */
+import type { RxCollection } from 'rxdb';
+import type { Connection } from '../connection/connection.ts';
+import { type GraphQLAnswerError, RequestError } from '../connection/request-error.ts';
+import { type Status, type SyncStatus, statusOf } from '../connection/status.ts';
+
+interface Report extends Pick<SyncStatus, 'isConnected' | 'loading'> {
+  readonly errors: readonly GraphQLAnswerError[] | undefined;
+}
+
+export interface TabsOptions {
+  readonly database: RxCollection['database'];
+  readonly connection: Connection;
+  /** The same in all tabs. */
+  readonly name: string;
+  readonly status: Status;
+  readonly closed: AbortSignal;
+}
+
+export function shareStatus({ database, connection, name, status, closed }: TabsOptions): void {
+  if (!database.multiInstance || typeof BroadcastChannel === 'undefined') return;
+  const channel = new BroadcastChannel(name);
+  const told = status.part();
+  let isLeader = false;
+  let last = '';
+  const tell = (isAsked = false) => {
+    if (!isLeader || closed.aborted) return;
+    const { isConnected, loading, error } = status.get();
+    const report: Report = { isConnected, loading, errors: error?.errors };
+    const text = JSON.stringify(report);
+    if (isAsked || text !== last) channel.postMessage(report);
+    last = text;
+  };
+  channel.onmessage = ({ data }: MessageEvent<Report | 'ask'>) => {
+    if (data === 'ask') return tell(true);
+    if (isLeader) return;
+    told.set({ loading: data.loading, error: data.errors && new RequestError(data.errors) });
+    statusOf(connection).setConnected(data.isConnected);
+  };
+  channel.postMessage('ask');
+  status.subscribe(tell);
+  void database.waitForLeadership().then(() => {
+    isLeader = true;
+    told.close();
+    tell();
+  });
+  closed.addEventListener('abort', () => channel.close());
+}
