@@ -71,8 +71,11 @@ describe('a room', () => {
 
   it('Y8: is joined again after a lost connection, and after its token has expired', async () => {
     ann.token = await tokenOf({ sub: ann.name, exp: Math.ceil(Date.now() / 1_000) + 2 });
-    const [room, watcher] = [join(team.tab(ann), 'first'), join(team.tab(bob))];
-    await expect.poll(() => room.error.get()?.code).toBe('UNAUTHENTICATED');
+    const tab = team.tab(ann);
+    const [room, watcher] = [join(tab, 'first'), join(team.tab(bob))];
+    const sockets = () => tab.sent.filter((message) => message.includes('connection_init')).length;
+    await expect.poll(sockets).toBeGreaterThan(1);
+    await expect.poll(valuesOf(watcher)).toEqual([]);
     ann.token = await tokenOf({ sub: ann.name });
     await expect.poll(valuesOf(watcher)).toEqual(['first']);
     expect(room.error.get()).toBeUndefined();
