@@ -16,6 +16,7 @@ import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { checkDocumentCount, type DocumentWriter } from '../replica/transaction.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import { keyOfMember } from '../replica/values/sets.ts';
+import { removeDependent } from './remnants.ts';
 
 /**
  * It pauses after each batch of a search and after each write (L65).
@@ -25,7 +26,7 @@ import { keyOfMember } from '../replica/values/sets.ts';
  */
 export function* followRemoval(
   writer: DocumentWriter,
-  definitions: Pick<Definitions, 'get'>,
+  definitions: Definitions,
   removed: DocumentKey,
   onWritten: (document: DocumentKey) => void,
 ): Steps<void> {
@@ -42,8 +43,14 @@ export function* followRemoval(
       }
       for (const document of found) {
         const { id } = document;
-        if (onRemove === 'clear') writer.update(collection, id, clearing(document, path, value), () => false);
-        else if (writer.remove(collection, id)) left.push({ collection, id });
+        // A remnant may keep its reference.
+        if (writer.isRemoved(collection, id)) continue;
+        if (onRemove === 'clear') {
+          writer.asOfNow(() => writer.update(collection, id, clearing(document, path, value), () => false));
+        } else {
+          removeDependent(writer, definitions, document);
+          left.push({ collection, id });
+        }
         onWritten({ collection, id });
         yield;
       }

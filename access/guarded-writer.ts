@@ -11,31 +11,26 @@ import { dividedMapsWritten } from '../replica/crdt/unsettled.ts';
 import type { Time } from '../replica/crdt/version.ts';
 import { DraftWriter } from '../replica/crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation, type WriteStrategy } from '../replica/crdt/writes.ts';
-import { atOnce, done, type Steps } from '../replica/environment/turns.ts';
+import type { Steps } from '../replica/environment/turns.ts';
 import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Token } from '../replica/token.ts';
-import type {
-  CounterPaths,
-  DocumentWriter,
-  FilterOfMany,
-  RequestOfMany,
-  RequestResult,
-  Requests,
-} from '../replica/transaction.ts';
+import type { CounterPaths, DocumentWriter } from '../replica/transaction.ts';
 import { isSystemCollection } from '../replica/values/collections.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import { attachmentsIn, type Value, type ValueObject } from '../replica/values/value.ts';
 import { checkUploader, uploadId, uploadsCollection } from './attachments.ts';
+import { type Completed, updateCompleted, upsertCompleted } from './completed-writes.ts';
 import { followRemoval } from './dependents.ts';
 import { GuardedReader } from './guarded-reader.ts';
 import { withLeaves } from './judged-fields.ts';
 import { isNamedByHidden } from './named-ids.ts';
 import { type Refusal, refusalIn, takenId } from './refusals.ts';
+import { removeNamed } from './remnants.ts';
 import type { Rights } from './rights.ts';
 import { nobody, ServerValues } from './server-values.ts';
-import { checkFields, checkOperations, isVisible, shownPart } from './sight.ts';
-import { unusedCollection, unusedMark, useAttachment } from './unused.ts';
+import { checkFields, checkOperations, isVisible, seen, shownPart } from './sight.ts';
+import { markAsUsed, unusedCollection, unusedMark } from './unused.ts';
 import type { Referred, Written } from './verdicts.ts';
 import { leavesOf } from './writes.ts';
 
@@ -51,9 +46,13 @@ export interface Completion {
   readonly values: ServerValues;
   /** The members of sets that an upsert removes. Rules judge these like given fields. */
   readonly discarded?: readonly Path[] | undefined;
-  /** Learns of a write that the rules have allowed. The documents have their hidden fields. */
+  /** Learns of each outcome of a write that the rules have allowed (A22). The documents have their hidden fields. */
   written(before: StoredDocument | undefined, after: StoredDocument): void;
 }
+
+type Check = (outcome: StoredDocument, referred: Referred) => void;
+
+const noPaths: readonly Path[] = [];
 
 export class GuardedWriter extends GuardedReader {
   readonly #writer: DocumentWriter;
@@ -86,12 +85,30 @@ export class GuardedWriter extends GuardedReader {
     }
   }
 
-  /** @param check gets the document as the transaction leaves it, with hidden fields @see DocumentWriter.atCommit */
+  /**
+   * @param check gets the document as the transaction leaves it, with hidden fields, and also as if it had won (A22)
+   * @see DocumentWriter.atCommit
+   */
   atCommit({ collection, id }: DocumentKey, check: (document: StoredDocument | undefined) => void): void {
     // Later requests have writers of their own, and may change what rules find.
     if (!this.#hasCommitChecks) this.#writer.atCommit(() => this.forgetSearches());
     this.#hasCommitChecks = true;
-    this.#writer.atCommit(() => check(this.#writer.get(collection, id)));
+    this.#writer.atCommit(() => {
+      const won = this.#writer.asIfWon(collection, id);
+      if (won !== undefined) check(won);
+      check(this.#writer.get(collection, id));
+    });
+  }
+
+  /** The part of it that the principal would see. @see DocumentWriter.asIfWon */
+  asIfWon(collection: string, id: string): StoredDocument | undefined {
+    const won = this.#writer.asIfWon(collection, id);
+    return won && this.#shown(won);
+  }
+
+  /** Whether the principal sees a document, and this transaction has not removed it. */
+  has(collection: string, id: string): boolean {
+    return !this.#writer.isRemoved(collection, id) && this.get(collection, id) !== undefined;
   }
 
   /**
@@ -145,10 +162,12 @@ export class GuardedWriter extends GuardedReader {
     const how = isIdle ? 'INSERT_IF_ABSENT' : strategy;
     const removals = discarded.map((path) => ({ kind: 'remove', path }) as const);
     if (removals.length > 0) this.#writer.update(collection, id, removals, isCounter);
-    const after = this.#united(before, this.#writer.upsert(collection, id, completed, how, isCounter, defaults));
+    const write = this.#completed({ collection, id }, isCounter, completion);
+    const after = this.#united(before, upsertCompleted(write, completed, how, defaults));
     const judged = withLeaves(fields, discarded);
-    this.#judge({ collection, id, before }, (referred) => rights.checkUpsert(former, after, judged, referred));
-    completion?.written(before, after);
+    this.#judge(before, after, completion, (outcome, referred) =>
+      rights.checkUpsert(former, outcome, judged, referred),
+    );
     return this.#shown(after);
   }
 
@@ -175,30 +194,32 @@ export class GuardedWriter extends GuardedReader {
     const written = () => operations.map(({ path }) => path);
     const former = this.#noting(() => this.rights.former(before, written, this.referred));
     const completed = this.#noting(() => completion?.values.operations(operations, before)) ?? operations;
-    const after = this.#united(before, this.#writer.update(collection, id, completed, isCounter));
-    this.#judge({ collection, id, before }, (referred) => this.rights.checkUpdate(former, after, operations, referred));
-    completion?.written(before, after);
+    const after = this.#united(before, updateCompleted(this.#completed(before, isCounter, completion), completed));
+    this.#judge(before, after, completion, (outcome, referred) =>
+      this.rights.checkUpdate(former, outcome, operations, referred),
+    );
     return this.#shown(after);
   }
 
   /**
-   * False if the principal does not see the document.
+   * False if the principal does not see the document, or if it stays for writes that its client had not seen (A23).
    * @param definitions say what happens to the documents that refer to it
    * @throws {ForbiddenError} @throws {TransactionConflictError} this transaction has upserted it
    * @throws {PayloadTooLargeError} too many documents refer to it
    */
-  *remove(collection: string, id: string, definitions: Pick<Definitions, 'get'>): Steps<boolean> {
+  *remove(collection: string, id: string, definitions: Definitions): Steps<boolean> {
     this.#touched?.add(collection, id);
     const before = this.#visible(collection, id);
     if (before === undefined) return false;
     this.#noting(() => this.rights.checkRemove(before, this.referred));
-    const isRemoved = this.#writer.remove(collection, id);
+    // Verdicts from before the removal do not hold for what it leaves.
+    if (!removeNamed(this.#writer, definitions, before, (one) => seen(this.rights, one, this.#writer))) return false;
     yield* followRemoval(this.#writer, definitions, { collection, id }, (written) => {
       this.#touched?.add(written.collection, written.id);
       this.#stamp(written, definitions.get(written.collection));
     });
     this.forgetSearches();
-    return isRemoved;
+    return true;
   }
 
   /** Needs the right to remove: others do not see the document here any more. @throws {ForbiddenError} */
@@ -231,20 +252,37 @@ export class GuardedWriter extends GuardedReader {
   /** D5. Gives the time to a document whose reference a removal has cleared. */
   #stamp({ collection, id }: DocumentKey, definition: CollectionDefinition | undefined): void {
     const document = this.#writer.get(collection, id);
-    if (document === undefined || definition === undefined) return;
+    if (document === undefined || definition === undefined || this.#writer.isRemoved(collection, id)) return;
     const stamps = new ServerValues(definition, nobody, this.time).stampsOf(document);
-    if (stamps.length > 0) this.#writer.update(collection, id, stamps, () => false);
+    if (stamps.length > 0) this.#writer.asOfNow(() => this.#writer.update(collection, id, stamps, () => false));
   }
 
-  /** Judges a write that has been made. */
-  #judge(written: Written, check: (referred: Referred) => void): void {
+  #completed({ collection, id }: DocumentKey, isCounter: CounterPaths, completion: Completion | undefined): Completed {
+    const writer = this.#writer;
+    const serverPaths = (writer.isEarlier && completion?.values.paths) || noPaths;
+    return { writer, collection, id, isCounter, serverPaths };
+  }
+
+  /**
+   * Judges a write that has been made.
+   * A22. A value that loses may be shown later, so an earlier write is judged as if it had won, and as it has merged.
+   */
+  #judge(before: StoredDocument | undefined, after: StoredDocument, completion: Completion | undefined, check: Check) {
+    const won = this.#writer.asIfWon(after.collection, after.id);
+    if (won !== undefined) this.#judgeOutcome({ before, after: won }, check);
+    this.#judgeOutcome({ before, after }, check);
+    if (won !== undefined) completion?.written(before, won);
+    completion?.written(before, after);
+  }
+
+  #judgeOutcome(written: Written, check: Check): void {
     if (!this.rights.followsReferences) {
-      this.#noting(() => check(this.#writer));
+      this.#noting(() => check(written.after, this.#writer));
       return;
     }
     const { verdicts } = this.plans;
     this.forgetSearches(verdicts);
-    verdicts.afterWrite(written, () => this.#noting(() => check(verdicts)));
+    verdicts.afterWrite(written, () => this.#noting(() => check(written.after, verdicts)));
   }
 
   /** Runs a check of the rules. Own code may catch its error, so a refusal is noted here. */
@@ -267,7 +305,7 @@ export class GuardedWriter extends GuardedReader {
       kept ??= new Set(this.attachmentsOf(document));
       if (kept.has(attachment)) continue;
       if (this.accessTo(attachment) === undefined) throw new AttachmentNotFoundError(attachment);
-      if (someAreUnused) useAttachment(this.#writer, attachment);
+      if (someAreUnused) markAsUsed(this.#writer, attachment);
     }
   }
 
@@ -280,7 +318,7 @@ export class GuardedWriter extends GuardedReader {
   }
 
   #visible(collection: string, id: string): StoredDocument | undefined {
-    const document = this.#writer.get(collection, id);
+    const document = this.#writer.isRemoved(collection, id) ? undefined : this.#writer.get(collection, id);
     if (document === undefined || isVisible(this.rights, document, this.referred)) return document;
     const refusal = this.#touched && this.rights.whyHidden(document, this.referred);
     if (refusal !== undefined) this.#touched?.refused(refusal);
@@ -310,55 +348,4 @@ function createdDocument(
   const { state } = draft;
   invariant(state !== undefined, 'an upsert leaves a document');
   return { collection, id, state };
-}
-
-/** Must only read and write through the writer, as it runs again at commit. */
-export type GuardedRequest<Result extends RequestResult> = (writer: GuardedWriter, newId: () => string) => Result;
-
-/** The requests of a mutation, each judged by the rules. */
-export class GuardedTransaction {
-  readonly #transaction: Requests;
-  readonly #rights: Rights;
-  readonly #subject: string | undefined;
-  readonly #touched: Touched | undefined;
-
-  /** @param subject that of the principal */
-  constructor(transaction: Requests, rights: Rights, subject: string | undefined, touched?: Touched) {
-    this.#transaction = transaction;
-    this.#rights = rights;
-    this.#subject = subject;
-    this.#touched = touched;
-  }
-
-  /** @see Transaction.request */
-  request<Result extends RequestResult>(run: GuardedRequest<Result>): Result {
-    return atOnce(this.#transaction.requestInSteps((writer, newId) => done(run(this.#guarded(writer), newId))));
-  }
-
-  /** @see Transaction.requestInSteps */
-  requestInSteps<Result extends RequestResult>(
-    run: (writer: GuardedWriter, newId: () => string) => Steps<Result>,
-  ): Steps<Result> {
-    return this.#transaction.requestInSteps((writer, newId) => run(this.#guarded(writer), newId));
-  }
-
-  /** @see Transaction.requestMany @throws {BadUserInputError} the filter names a hidden field */
-  requestMany<Item extends StoredDocument | string>(
-    collection: string,
-    filterIn: FilterOfMany<GuardedReader>,
-    run: RequestOfMany<Item, GuardedWriter>,
-  ): Steps<readonly Item[]> {
-    const visibleFilterIn: FilterOfMany<GuardedReader> = function* (reader, changedIds) {
-      return yield* reader.visibleFilter(collection, yield* filterIn(reader, changedIds));
-    };
-    return this.#transaction.requestMany(
-      collection,
-      (writer, changedIds) => visibleFilterIn(this.#guarded(writer), changedIds),
-      (writer, ids) => run(this.#guarded(writer), ids),
-    );
-  }
-
-  #guarded(writer: DocumentWriter): GuardedWriter {
-    return new GuardedWriter(writer, this.#rights, this.#subject, this.#touched);
-  }
 }

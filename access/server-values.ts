@@ -86,6 +86,10 @@ export class ServerValues {
     this.#time = time;
   }
 
+  get paths(): readonly Path[] {
+    return this.#fields.map(({ path }) => path);
+  }
+
   /**
    * D1. The fields to store for those that an upsert gives.
    * @param before with its hidden fields; undefined if the upsert creates the document

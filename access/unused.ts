@@ -26,7 +26,7 @@ export function unusedMark(reader: DocumentReader, attachment: string): UnusedMa
  * U2. A write that puts an attachment into a document ends its mark.
  * @throws {AttachmentNotFoundError} U3. it has expired
  */
-export function useAttachment(writer: DocumentWriter, attachment: string): void {
+export function markAsUsed(writer: DocumentWriter, attachment: string): void {
   const mark = unusedMark(writer, attachment);
   if (mark?.hasExpired) throw new AttachmentNotFoundError(attachment);
   if (mark !== undefined) writer.remove(unusedCollection, attachment);

@@ -8,7 +8,7 @@ import { limits } from '../common/limits.ts';
 import { memoized } from '../common/memoized.ts';
 import { refersTo } from '../definitions/reference-paths.ts';
 import { compileFilter, type Filter, type Predicate } from '../replica/query/filters/filter.ts';
-import type { DocumentKey, DocumentReader } from '../replica/query/indexes/document-reader.ts';
+import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
 import { matching } from '../replica/query/plans/matching.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { unsettled } from './judgement.ts';
@@ -36,8 +36,10 @@ export function compileRule(rule: RuleFilter): RulePredicate {
 }
 
 /** A document that has just been written. */
-export interface Written extends DocumentKey {
+export interface Written {
   readonly before: StoredDocument | undefined;
+  /** A22. It may differ from what the reader has. */
+  readonly after: StoredDocument;
 }
 
 /** Equal for joins that ask the same, as the rules of several collections do. */
@@ -88,13 +90,13 @@ export class Verdicts {
 
   /** Q33. While `judge` runs, `some` and `none` see the written document as it was: it cannot vouch for itself. */
   afterWrite(written: Written, judge: () => void): void {
-    this.forget(written.collection);
+    this.forget(written.after.collection);
     this.#written = written;
     try {
       judge();
     } finally {
       this.#written = undefined;
-      this.forget(written.collection);
+      this.forget(written.after.collection);
     }
   }
 
@@ -109,21 +111,22 @@ export class Verdicts {
 
   /** The document to which a reference leads. */
   protected target(collection: string, id: string): StoredDocument | undefined {
-    return this.#reader.get(collection, id);
+    const written = this.#written?.after;
+    return written?.id === id && written.collection === collection ? written : this.#reader.get(collection, id);
   }
 
   /** Whether `some` holds for a document. @param except the ids of matches that do not count */
   hasSome(some: Some, id: string, except?: ReadonlySet<string>): boolean {
     const { collection, reference, filter, countsDoubtful } = some;
     const counts = (match: StoredDocument) => !except?.has(match.id) && joinedIds(some, match).includes(id);
-    const written = this.#written?.collection === collection ? this.#written : undefined;
+    const written = this.#written?.after.collection === collection ? this.#written : undefined;
     if (written?.before !== undefined && counts(written.before) && this.allows(filter, written.before)) return true;
     const refers = refersTo(reference, id);
     // R2. An index has a document with two creators only under the reference of one.
     const mayRefer: Filter = countsDoubtful ? { kind: 'or', filters: [refers, unsettled] } : refers;
     const wanted: Filter = { kind: 'and', filters: [mayRefer, this.#tested(filter)] };
     for (const matches of matching(this.#reader, collection, wanted))
-      if (matches.some((match) => match.id !== written?.id && counts(match))) return true;
+      if (matches.some((match) => match.id !== written?.after.id && counts(match))) return true;
     return false;
   }
 }

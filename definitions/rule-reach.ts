@@ -5,10 +5,10 @@ import type { IndexField } from '../replica/query/indexes/index-fields.ts';
 import type { IndexDefinition } from '../replica/query/indexes/index-shape.ts';
 import { isMembersPath, withoutMembers } from '../replica/query/members.ts';
 import type { Path } from '../replica/values/keypath.ts';
-import type { CollectionDefinition } from './definitions.ts';
+import type { CollectionDefinition, Definitions } from './definitions.ts';
 import { comparedPath, sortedPath } from './field-comparison.ts';
 import { indexOfReference } from './reference-paths.ts';
-import { ClaimReference, type Comparison, type Condition, hasClaims, noRules } from './rules.ts';
+import { ClaimReference, type Comparison, type Condition, hasClaims, noRules, type RulePath } from './rules.ts';
 import { fieldBelow, hasItems, rootOf } from './values.ts';
 
 /** A reference of the documents of a collection. */
@@ -66,6 +66,16 @@ const ofAll = (ruled: Ruled) => [...ofReads(ruled), ...ofFieldReads(ruled), ...o
 /** The conditions of single fields in all the rules. */
 export const conditionsIn = (ruled: Ruled): readonly Reached['condition'][] =>
   reachedIn('', ofAll(ruled)).map(({ condition }) => condition);
+
+/** @param name of a collection; '' for those without a definition @returns the keypaths that any rule tests there */
+export function testedPaths({ collections, otherRules }: Definitions, name: string): readonly RulePath[] {
+  return [...collections, { name: '', access: otherRules }]
+    .flatMap((ruled) => reachedIn(ruled.name, ofAll(ruled)))
+    .flatMap(({ collection, condition }) => {
+      if (condition.kind === 'some') return condition.collection === name ? [condition.reference] : [];
+      return collection === name ? [condition.path] : [];
+    });
+}
 
 /** The references by which any rule finds documents that name the user, as memberships do. */
 export const membershipsIn = (collections: readonly CollectionDefinition[]): readonly Link[] =>

@@ -2,7 +2,7 @@
 import type { GraphQLResolveInfo } from 'graphql';
 import type { GuardedReader } from '../access/guarded-reader.ts';
 import type { GuardedReplica } from '../access/guarded-replica.ts';
-import type { GuardedTransaction } from '../access/guarded-writer.ts';
+import type { GuardedTransaction } from '../access/guarded-transaction.ts';
 import type { Principal } from '../access/principal.ts';
 import type { Definitions } from '../definitions/definitions.ts';
 import type { Attachments } from '../uploads/records/attachments.ts';
@@ -24,6 +24,8 @@ export interface Context {
   readonly memory: RequestMemory;
   /** Set in mutations only. */
   readonly transaction: GuardedTransaction | undefined;
+  /** A23. Whether `remove` fails if its document stays: the answer to a push has no ids that would tell. */
+  readonly mustRemove?: boolean | undefined;
   /** Undefined if warnings are off. */
   readonly warnings: Warnings | undefined;
   /** Set in events that record their reads (L64): the context for the field at a place of the response. */

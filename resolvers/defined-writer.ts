@@ -103,7 +103,8 @@ export class DefinedWriter {
   #checked(before: StoredDocument | undefined, after: StoredDocument, argumentOf: ArgumentOf): StoredDocument {
     const definition = this.#definition;
     if (definition === undefined) return after;
-    const overfull = overfullField(definition, before, after);
+    const won = this.#writer.asIfWon(after.collection, after.id);
+    const overfull = overfullField(definition, before, after) ?? (won && overfullField(definition, before, won));
     if (overfull !== undefined) {
       const { path, kind, most, count } = overfull;
       throw new BadUserInputError(

@@ -4,9 +4,10 @@
  */
 
 import type { GuardedReader } from '../access/guarded-reader.ts';
-import type { GuardedTransaction, GuardedWriter } from '../access/guarded-writer.ts';
+import type { GuardedTransaction } from '../access/guarded-transaction.ts';
+import type { GuardedWriter } from '../access/guarded-writer.ts';
 import { givenFields } from '../access/server-values.ts';
-import { ForbiddenError, TypeMismatchError } from '../common/errors.ts';
+import { ForbiddenError, PreconditionFailedError, TypeMismatchError } from '../common/errors.ts';
 import { takesDigitsIn } from '../definitions/kinds.ts';
 import { rootOf } from '../definitions/values.ts';
 import type { UpdateOperation, WriteStrategy } from '../replica/crdt/writes.ts';
@@ -273,7 +274,11 @@ export function takeAway(
   const takeOne = waysOut(collection, context)[how];
   const taken = transactionOf(context).requestInSteps((writer) => {
     const id = unchanged(writer, namedId(writer, name));
-    return converted(takeOne(writer, id), (wasThere): readonly string[] => (wasThere ? [id] : []));
+    return converted(takeOne(writer, id), (isTaken): readonly string[] => {
+      if (!isTaken && context.mustRemove && writer.has(collection, id))
+        throw new PreconditionFailedError(collection, id, 'has writes that you had not seen, and was not removed');
+      return isTaken ? [id] : [];
+    });
   });
   return context.turns.run(converted(taken, (ids) => ({ view, collection, ids })));
 }
@@ -287,12 +292,13 @@ export function takeAwayMany(
   const { collection, filterIn } = selection;
   const takeOne = waysOut(collection, context)[how];
   const taken = transactionOf(context).requestMany(collection, filterIn, function* (writer, ids) {
+    const kept = new Set<string>();
     for (const [index, id] of ids.entries()) {
       if (index > 0 && index % writtenAtOnce === 0) yield;
-      // False if the document referred to another one of them, and went with it.
-      yield* takeOne(writer, id);
+      if (!(yield* takeOne(writer, id))) kept.add(id);
     }
-    return ids;
+    // A document that refers to another one of them may have gone with it.
+    return kept.size === 0 ? ids : ids.filter((id) => !kept.has(id) || !writer.has(collection, id));
   });
   return context.turns.run(converted(taken, (ids) => ({ view, collection, ids })));
 }

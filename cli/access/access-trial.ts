@@ -8,6 +8,7 @@ import { rightsByRules } from '../../access/rules.ts';
 import { givenFields, givenOperations, ServerValues } from '../../access/server-values.ts';
 import { BadUserInputError, ForbiddenError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
+import { checkDefinitions } from '../../definitions/check.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { defaultsFor } from '../../definitions/required.ts';
 import type { AccessRules } from '../../definitions/rules.ts';
@@ -34,7 +35,7 @@ export interface Trial {
 }
 
 /** The rules do not decide about what else a removal changes. */
-const withoutDependents = { get: () => undefined };
+const withoutDependents = checkDefinitions({});
 
 /** Why the rules refuse an action; undefined if they allow it. @throws {TypeMismatchError} the action cannot be done */
 export function refusalOf(trial: Trial, definitions: Definitions, documents: SampleDocuments): string | undefined {

@@ -14,6 +14,7 @@ import type { DocumentWriter } from '../../replica/transaction.ts';
 import type { Path } from '../../replica/values/keypath.ts';
 import { equalValues } from '../../replica/values/value.ts';
 import { checkFree, claim, type Holding, release } from './claims.ts';
+import { checkUndisputed } from './disputed-values.ts';
 import { KeyIndex, scannedIndex, shapeFor } from './key-index.ts';
 import { heldValues, isAssigned, type KeyValues } from './key-values.ts';
 import { OneSequence, partsOf } from './sequences.ts';
@@ -59,6 +60,7 @@ export class Constraints {
   wrote(before: StoredDocument | undefined, written: StoredDocument, isGiven: (path: Path) => boolean): StoredDocument {
     const { collection, id } = written;
     const keys = this.keysOf(collection) ?? [];
+    if (this.#writer.isEarlier) for (const key of keys) checkUndisputed(key, before, written);
     let after = written;
     for (const key of keys) if (key.isSequence) after = this.#numbered(key, before, after, isGiven);
     for (const key of keys) {
@@ -99,7 +101,7 @@ export class Constraints {
     }
     if (equalValues(per, heldValues(perFields, before))) return after;
     const set = { kind: 'set', path, value: sequence().take(), as: undefined } as const;
-    return this.#writer.update(after.collection, after.id, [set], () => false);
+    return this.#writer.asOfNow(() => this.#writer.update(after.collection, after.id, [set], () => false));
   }
 
   #note(key: UniqueKey, id: string, before: StoredDocument | undefined): Written {

@@ -3,8 +3,9 @@ import { GraphQLError } from 'graphql';
 import type { Principal } from '../../access/principal.ts';
 import { memoized } from '../../common/memoized.ts';
 import type { CollectionDefinition, Definitions } from '../../definitions/definitions.ts';
+import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
-import type { CommitCheck } from '../../replica/transaction.ts';
+import type { CommitCheck, DocumentChange } from '../../replica/transaction.ts';
 import { isTypedInput } from './filters.ts';
 import { resolverDocument } from './resolver-documents.ts';
 
@@ -13,7 +14,7 @@ const hasJudges = memoized(({ collections }: Definitions) => collections.some(({
 /** Undefined if no definition judges changes. */
 export function commitCheck(definitions: Definitions, principal: Principal): CommitCheck | undefined {
   if (!hasJudges(definitions)) return undefined;
-  return ({ collection, before, after }, reader) => {
+  const judge = ({ collection, before, after }: DocumentChange, read: DocumentReader['get']) => {
     const definition = definitions.get(collection);
     if (definition?.beforeCommit === undefined) return;
     const own = (document: StoredDocument | undefined) => document && resolverDocument({ definition, document });
@@ -22,11 +23,18 @@ export function commitCheck(definitions: Definitions, principal: Principal): Com
       const other = definitions.get(name);
       if (other === undefined)
         throw new Error(`beforeCommit of ${collection} names the collection ${name}, which is not defined`);
-      const document = typeof id === 'string' ? reader.get(name, id) : undefined;
+      const document = typeof id === 'string' ? read(name, id) : undefined;
       return document && resolverDocument({ definition: other, document });
     };
     const refusal = definition.beforeCommit({ before: own(before), after: own(after), principal, get });
     if (refusal !== undefined) throw errorFor(refusal, definition);
+  };
+  // D28. A removal is judged as one, whatever it leaves. Any other earlier write is also judged as if it had won.
+  return ({ collection, before, after }, reader) => {
+    const merged = (name: string, id: string) => (reader.isRemoved(name, id) ? undefined : reader.get(name, id));
+    const won = after && reader.asIfWon(collection, after.id);
+    if (won) judge({ collection, before, after: won }, (name, id) => reader.asIfWon(name, id) ?? merged(name, id));
+    judge({ collection, before, after: after && reader.isRemoved(collection, after.id) ? undefined : after }, merged);
   };
 }
 

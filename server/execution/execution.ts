@@ -11,7 +11,7 @@ import type { Presence } from '../../replica/presence/presence.ts';
 import { Source } from '../../resolvers/streams.ts';
 import type { AuditLog } from '../operation/audit-log.ts';
 import { tokensOf } from '../operation/causality.ts';
-import { earlierIn } from '../operation/earlier.ts';
+import { earlierIn, earlierWriteOf } from '../operation/earlier.ts';
 import { withExactVariables } from '../operation/exact-variables.ts';
 import { publicError, requestError } from '../operation/graphql-errors.ts';
 import { type Operation, Operations } from '../operation/operation-cache.ts';
@@ -22,6 +22,7 @@ import { TouchedDocuments } from '../operation/touched-documents.ts';
 import { sharingKey } from '../subscriptions/sharing-key.ts';
 import { Subscription } from '../subscriptions/subscription.ts';
 import { type Reader, Subscriptions } from '../subscriptions/subscriptions.ts';
+import { runAfterBase } from './base-token.ts';
 import { asksForExplain, Explainer, type ExplainerOptions } from './explainer.ts';
 import { eventExecutor } from './live-events.ts';
 import { Mutations } from './mutations.ts';
@@ -179,12 +180,17 @@ export class Execution {
       throw requestError('a mutation must be sent by POST, not by GET', 'METHOD_NOT_ALLOWED');
     }
     if (isMutation) this.#options.checkWritable?.();
-    if (isMutation) earlierIn(request.extensions?.causality, 'extensions.causality');
+    const earlier = isMutation ? earlierIn(request.extensions?.causality, 'extensions.causality') : undefined;
     this.#options.spending?.admit(operation, request);
-    const work = () => (isMutation ? this.#mutations.run(operation, request) : this.#query(operation, request));
+    const write = earlier && earlierWriteOf(earlier, request.principal);
+    const work = () =>
+      this.#runner.metered(request, () =>
+        isMutation ? this.#mutations.run(operation, request, write) : this.#query(operation, request),
+      );
+    const basedOn = earlier?.basedOn;
+    const based = basedOn === undefined ? work : () => runAfterBase(this.#options.replica, basedOn, work);
     const tokens = operation.isIntrospection ? [] : tokensOf(request);
-    if (tokens.length === 0) return this.#runner.metered(request, work);
-    return this.#waitFor(tokens).then(() => this.#runner.metered(request, work));
+    return tokens.length === 0 ? based() : this.#waitFor(tokens).then(based);
   }
 
   /** E6. */

@@ -6,7 +6,7 @@ import { tokenFor } from '../../access/token-tags.ts';
 import { IdempotencyExpiredError, IdempotencyMismatchError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
 import type { Committed, IdempotencyKey, Replay } from '../../replica/replica.ts';
-import type { Transaction } from '../../replica/transaction.ts';
+import type { EarlierWrite, Transaction } from '../../replica/transaction.ts';
 import { commitCheck } from '../../resolvers/typed/commit-check.ts';
 import type { Warnings } from '../../resolvers/warnings.ts';
 import { idempotencyKeyOf } from '../operation/idempotency.ts';
@@ -28,24 +28,29 @@ export class Mutations {
    * Not async: while the commit is awaited, this keeps nothing alive that most mutations no longer need.
    * @throws {BadUserInputError} the idempotency key is not one @throws {StoreUnavailableError}
    */
-  run(operation: Operation, request: OperationRequest): Promise<Result> {
+  run(operation: Operation, request: OperationRequest, earlier: EarlierWrite | undefined): Promise<Result> {
     const key = idempotencyKeyOf(request);
-    if (key !== undefined) return this.#runOnce(key, operation, request);
+    if (key !== undefined) return this.#runOnce(key, earlier, operation, request);
     const { replica } = this.#options;
-    if (!operation.repetition.isPlanned) return this.#runIn(replica.begin(), operation, request);
-    const transaction = replica.begin();
+    if (!operation.repetition.isPlanned) return this.#runIn(replica.begin(earlier), operation, request);
+    const transaction = replica.begin(earlier);
     const context = this.#runner.contextOf(request, transaction.reader, transaction);
     const data = operation.repetition.execute(request.variables, context, undefined);
     invariant(!(data instanceof Promise), 'plans leave mutations with promises to graphql-js');
     if (data !== undefined) return this.#commit(transaction, { data }, operation, request, context.warnings);
     // Unlike a query, a mutation cannot start over in the same context: the failed plan has written.
     transaction.close();
-    return this.#runIn(replica.begin(), operation, request);
+    return this.#runIn(replica.begin(earlier), operation, request);
   }
 
-  async #runOnce(key: IdempotencyKey, operation: Operation, request: OperationRequest): Promise<Result> {
+  async #runOnce(
+    key: IdempotencyKey,
+    earlier: EarlierWrite | undefined,
+    operation: Operation,
+    request: OperationRequest,
+  ): Promise<Result> {
     try {
-      const begun = await this.#options.replica.beginOnce(key);
+      const begun = await this.#options.replica.beginOnce(key, earlier);
       if ('token' in begun) return await this.#answer(begun, {}, operation, request, undefined);
       return await this.#runIn(begun, operation, request);
     } catch (error) {

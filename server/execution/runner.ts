@@ -2,7 +2,7 @@
 import { createSourceEventStream, type ExecutionResult, execute, type GraphQLError, type GraphQLSchema } from 'graphql';
 import { GuardedReader, TransactionReader } from '../../access/guarded-reader.ts';
 import { GuardedReplica } from '../../access/guarded-replica.ts';
-import { GuardedTransaction } from '../../access/guarded-writer.ts';
+import { GuardedTransaction } from '../../access/guarded-transaction.ts';
 import type { Principal } from '../../access/principal.ts';
 import type { Rights } from '../../access/rights.ts';
 import type { Logger } from '../../common/logger.ts';
@@ -42,7 +42,7 @@ export interface RunnerOptions {
 /** The parts of a request that an execution needs: an open subscription keeps only these. */
 type RunRequest = Pick<
   OperationRequest,
-  'operationName' | 'principal' | 'extensions' | 'variables' | 'client' | 'touched' | 'profile'
+  'operationName' | 'principal' | 'extensions' | 'variables' | 'client' | 'touched' | 'profile' | 'mustRemove'
 >;
 
 /** An operation that selects only the schema needs no more of a context. */
@@ -85,6 +85,7 @@ export class Runner {
       memory: new RequestMemory(),
       transaction:
         transaction && new GuardedTransaction(this.#constrained(transaction), rights, principal.subject, touched),
+      mustRemove: request.mustRemove,
       warnings: warns ? new Warnings(shown, definitions) : undefined,
       asAdmin: () => this.contextOf({ ...request, principal: { ...principal, isAdmin: true } }, reader, transaction),
     };

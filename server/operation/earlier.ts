@@ -1,7 +1,11 @@
 /** What a mutation says about when it was made, and by which client. docs/guide/offline-writes.md */
+import { hash } from 'node:crypto';
+import { authorOf } from '../../access/author.ts';
+import type { Principal } from '../../access/principal.ts';
 import { BadUserInputError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import { decodeToken, type Token } from '../../replica/token.ts';
+import type { EarlierWrite } from '../../replica/transaction.ts';
 
 export interface EarlierRequest {
   readonly basedOn: Token | undefined;
@@ -14,7 +18,9 @@ export interface EarlierRequest {
 const leastMilliseconds = 1e11;
 
 /** No site has this log, so the write covers only what its own client wrote (W4). */
-const nothingSeen: Token = { log: '', position: 0, mark: '', journaled: new Map(), evicted: false };
+export const nothingSeen: Token = { log: '', position: 0, mark: '', journaled: new Map(), evicted: false };
+
+const clientDigits = 16;
 
 /**
  * Undefined for an ordinary write.
@@ -28,6 +34,18 @@ export function earlierIn(causality: unknown, argument: string): EarlierRequest 
   const writtenAt = given.writtenAt == null ? undefined : checkedTime(given.writtenAt, `${argument}.writtenAt`);
   const client = given.client == null ? undefined : checkedClient(given.client, `${argument}.client`);
   return basedOn === undefined && writtenAt === undefined ? undefined : { basedOn, writtenAt, client };
+}
+
+/** Nobody can write as a client of another principal. Without a name, only a subject is a client. */
+export function earlierWriteOf({ basedOn, writtenAt, client }: EarlierRequest, principal: Principal): EarlierWrite {
+  const author = authorOf(principal);
+  const ofSubject = principal.subject === undefined || principal.isAdmin ? undefined : author;
+  return {
+    basedOn,
+    writtenAt,
+    client: client === undefined ? ofSubject : hash('sha256', JSON.stringify([author, client])).slice(0, clientDigits),
+    isDefaultClient: client === undefined,
+  };
 }
 
 function checkedBase(token: unknown, argument: string): Token {

@@ -31,6 +31,8 @@ export interface OperationRequest {
   readonly mayWrite: boolean;
   /** The connection as a member of rooms; undefined if it does not outlast the request. */
   readonly visitor?: (() => Visitor) | undefined;
+  /** @see Context.mustRemove */
+  readonly mustRemove?: boolean | undefined;
   /** Set while a mutation runs, if there is an audit log. */
   readonly touched?: TouchedDocuments | undefined;
   /** Set while the operation runs. */

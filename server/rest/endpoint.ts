@@ -14,6 +14,8 @@ export interface PostEndpoint {
   answerFor(data: unknown, operation: GraphQLOperation): object;
   /** Whether a repeated request is answered even if its results are not known any more. */
   readonly isDoneOnceReplayed?: boolean;
+  /** @see Context.mustRemove */
+  readonly mustRemove?: boolean;
 }
 
 export interface GetEndpoint {

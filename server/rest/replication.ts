@@ -102,6 +102,7 @@ export const push = (definitions: Definitions): PostEndpoint => ({
   answerFor: () => ({ conflicts: [] }),
   // What a repeated push gave the first time does not matter: it counted.
   isDoneOnceReplayed: true,
+  mustRemove: true,
 });
 
 /** @param where the text of a filter, as JSON @throws {BadUserInputError} */

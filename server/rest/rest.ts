@@ -75,6 +75,7 @@ async function answerPost(
     operation = endpoint.operationFor(body, collection);
     const prepared = execution.prepare({
       replicated: collection || undefined,
+      mustRemove: endpoint.mustRemove,
       ...requestOf(operation, request, sender),
     });
     return prepared instanceof Prepared ? execution.run(prepared) : { result: { errors: prepared }, token: undefined };

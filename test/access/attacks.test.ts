@@ -1,6 +1,6 @@
 /** The attacks of docs/internals/access.md, each tried on a running server. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { GuardedTransaction } from '../../access/guarded-writer.ts';
+import { GuardedTransaction } from '../../access/guarded-transaction.ts';
 import { cursorOf } from '../../replica/query/pages/cursor.ts';
 import { openEmbedded, temporaryFolder } from '../replica/replicas.ts';
 import { writtenDocument } from '../resolvers/written-document.ts';

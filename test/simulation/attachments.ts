@@ -3,7 +3,8 @@
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { GuardedReader } from '../../access/guarded-reader.ts';
-import { GuardedTransaction, type GuardedWriter } from '../../access/guarded-writer.ts';
+import { GuardedTransaction } from '../../access/guarded-transaction.ts';
+import type { GuardedWriter } from '../../access/guarded-writer.ts';
 import { anonymous } from '../../access/principal.ts';
 import { allRights } from '../../access/rights.ts';
 import { AttachmentNotFoundError } from '../../common/errors.ts';

@@ -1,7 +1,7 @@
 /** Uploads over plain HTTP: POST /attachments, and what all uploads have in common. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { checkUploader } from '../../access/attachments.ts';
-import { GuardedTransaction } from '../../access/guarded-writer.ts';
+import { GuardedTransaction } from '../../access/guarded-transaction.ts';
 import type { Principal } from '../../access/principal.ts';
 import { BadUserInputError, OutcomeUnknownError } from '../../common/errors.ts';
 import { answerJson } from '../../common/http/answers.ts';

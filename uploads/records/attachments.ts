@@ -5,7 +5,7 @@ import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import type { AttachmentAccess } from '../../access/attachments.ts';
 import type { GuardedReader } from '../../access/guarded-reader.ts';
-import type { GuardedTransaction } from '../../access/guarded-writer.ts';
+import type { GuardedTransaction } from '../../access/guarded-transaction.ts';
 import type { Principal } from '../../access/principal.ts';
 import { BadUserInputError, PayloadTooLargeError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';

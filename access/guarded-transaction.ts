@@ -1,0 +1,58 @@
+/** Gives each request of a mutation a writer that holds it to the rules. */
+import { atOnce, done, type Steps } from '../replica/environment/turns.ts';
+import type { StoredDocument } from '../replica/query/stored-document.ts';
+import type { DocumentWriter, FilterOfMany, RequestOfMany, RequestResult, Requests } from '../replica/transaction.ts';
+import type { GuardedReader } from './guarded-reader.ts';
+import { GuardedWriter, type Touched } from './guarded-writer.ts';
+import type { Rights } from './rights.ts';
+
+/** Must only read and write through the writer, as it runs again at commit. */
+export type GuardedRequest<Result extends RequestResult> = (writer: GuardedWriter, newId: () => string) => Result;
+
+/** The requests of a mutation, each judged by the rules. */
+export class GuardedTransaction {
+  readonly #transaction: Requests;
+  readonly #rights: Rights;
+  readonly #subject: string | undefined;
+  readonly #touched: Touched | undefined;
+
+  /** @param subject that of the principal */
+  constructor(transaction: Requests, rights: Rights, subject: string | undefined, touched?: Touched) {
+    this.#transaction = transaction;
+    this.#rights = rights;
+    this.#subject = subject;
+    this.#touched = touched;
+  }
+
+  /** @see Transaction.request */
+  request<Result extends RequestResult>(run: GuardedRequest<Result>): Result {
+    return atOnce(this.#transaction.requestInSteps((writer, newId) => done(run(this.#guarded(writer), newId))));
+  }
+
+  /** @see Transaction.requestInSteps */
+  requestInSteps<Result extends RequestResult>(
+    run: (writer: GuardedWriter, newId: () => string) => Steps<Result>,
+  ): Steps<Result> {
+    return this.#transaction.requestInSteps((writer, newId) => run(this.#guarded(writer), newId));
+  }
+
+  /** @see Transaction.requestMany @throws {BadUserInputError} the filter names a hidden field */
+  requestMany<Item extends StoredDocument | string>(
+    collection: string,
+    filterIn: FilterOfMany<GuardedReader>,
+    run: RequestOfMany<Item, GuardedWriter>,
+  ): Steps<readonly Item[]> {
+    const visibleFilterIn: FilterOfMany<GuardedReader> = function* (reader, changedIds) {
+      return yield* reader.visibleFilter(collection, yield* filterIn(reader, changedIds));
+    };
+    return this.#transaction.requestMany(
+      collection,
+      (writer, changedIds) => visibleFilterIn(this.#guarded(writer), changedIds),
+      (writer, ids) => run(this.#guarded(writer), ids),
+    );
+  }
+
+  #guarded(writer: DocumentWriter): GuardedWriter {
+    return new GuardedWriter(writer, this.#rights, this.#subject, this.#touched);
+  }
+}

@@ -1,0 +1,45 @@
+/**
+ * W4. A mutation waits for the token on which it is based, and then runs whether or not the token has come. It covers
+ * less then, and so loses nothing.
+ */
+import { ReplicaBehindError, TokenUnreachableError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
+import type { MaybePromise } from '../../replica/environment/turns.ts';
+import type { Replica } from '../../replica/replica.ts';
+import { encodeToken, type Token } from '../../replica/token.ts';
+import { nothingSeen } from '../operation/earlier.ts';
+import { codeOf, type Result } from '../operation/result.ts';
+
+/** Refusals that a document may cause which the client has seen, and the replica lacks. */
+const causedByLack: ReadonlySet<string | undefined> = new Set([
+  'DOCUMENT_NOT_FOUND',
+  'ATTACHMENT_NOT_FOUND',
+  'FORBIDDEN',
+  'PRECONDITION_FAILED',
+]);
+
+/** @throws {ReplicaBehindError} a replica that is cut off has refused the write, and may take it once it is back */
+export async function runAfterBase(
+  replica: Replica,
+  basedOn: Token,
+  mutate: () => MaybePromise<Result>,
+): Promise<Result> {
+  const behind = basedOn === nothingSeen ? undefined : await waitFor(replica, encodeToken(basedOn));
+  const result = await mutate();
+  if (behind !== undefined && causedByLack.has(codeOf(result)) && !replica.status.connected) throw behind;
+  return result;
+}
+
+/** @returns the error of a replica that is still behind the token */
+async function waitFor(replica: Replica, token: string, milliseconds = 0): Promise<ReplicaBehindError | undefined> {
+  try {
+    await replica.waitFor(token, milliseconds);
+    return undefined;
+  } catch (error) {
+    if (error instanceof TokenUnreachableError) return undefined;
+    if (!(error instanceof ReplicaBehindError)) throw error;
+    // Nothing reaches a replica that is cut off, and each write of an outbox would wait in vain.
+    const mayCome = milliseconds === 0 && replica.status.connected;
+    return mayCome ? waitFor(replica, token, limits.tokenWaitMilliseconds) : error;
+  }
+}
