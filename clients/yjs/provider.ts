@@ -1,5 +1,5 @@
 /**
- * Connects a Yjs document to a text, which is the documents `{ text, update }` of a collection with one value of `text`.
+ * Connects a Yjs document to a text: the documents `{ text, update }` of a collection with one value of `text`.
  *
  * Y2. Yjs shows an update only with all that it builds on. If the document may have something that the server has not,
  * for whatever reason, the next edit takes that along.

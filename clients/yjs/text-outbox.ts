@@ -19,8 +19,8 @@ export interface Texts {
   /** The name of the collection of updates on the server. */
   readonly collection: string;
   /**
-   * Stores texts and unsent edits in IndexedDB under this name, for pages that start or end without a network. Give each
-   * user a name of their own: a page without a token shows the texts of the name's user.
+   * Stores texts and unsent edits in IndexedDB under this name, for pages that start or end without a network. Give
+   * each user a name of their own: a page without a token shows the texts of the name's user.
    */
   readonly offline?: string | undefined;
 }
@@ -67,7 +67,7 @@ export class TextOutbox {
     return outbox;
   }
 
-  /** @param retired is called if its storage is deleted. Open texts go on without one, and later ones get a new outbox. */
+  /** @param retired is called if its storage is deleted: texts that are opened later get a new outbox */
   private constructor({ connection, collection, offline }: Texts, retired: () => void) {
     this.#texts = { connection, collection, offline };
     this.#place = offline === undefined ? undefined : `texts:${encodeURIComponent(collection)} ${offline}`;

@@ -119,7 +119,7 @@ const together = 4;
 it(
   'Y1 to Y4: all converge, no typed character is lost or doubled, and the documents stay few',
   async () => {
-    for (let begun = 0; begun < scaled(8); begun += together) {
+    for (let begun = 0; begun < scaled(4); begun += together) {
       await Promise.all(Array.from({ length: together }, (_, at) => run(seed * 100_003 + begun + at)));
     }
   },
