@@ -11,7 +11,7 @@ import {
 } from '../../common/errors.ts';
 import type { RecordedResult } from '../../replica/crdt/delta.ts';
 import type { IdempotencyKey } from '../../replica/replica.ts';
-import type { Request, RequestResult, Transaction } from '../../replica/transaction.ts';
+import type { EarlierWrite, Request, RequestResult, Transaction } from '../../replica/transaction.ts';
 import { objectFromJson } from '../../replica/values/json.ts';
 import type { Operation } from './ledger.ts';
 import type { Machine, Running } from './machine.ts';
@@ -23,6 +23,7 @@ interface Keyed {
   readonly operation: Operation;
   readonly key: IdempotencyKey;
   readonly requests: readonly Request<RequestResult>[];
+  readonly earlier?: EarlierWrite | undefined;
   /** The names of the documents in the first answer. Every other one must have the same. */
   answer: string | undefined;
 }
@@ -30,9 +31,16 @@ interface Keyed {
 const noCounters = () => false;
 
 /** @param first the machine to which it is sent first */
-export async function writeUntilAnswered(world: World, first: Machine): Promise<void> {
+export const writeUntilAnswered = (world: World, first: Machine): Promise<void> =>
+  sendUntilAnswered(world, first, keyedWrite(world));
+
+export const keyOf = ({ id }: Operation): IdempotencyKey => ({
+  key: id.slice(1).padStart(32, '0'),
+  fingerprint: '00000000',
+});
+
+export async function sendUntilAnswered(world: World, first: Machine, keyed: Keyed): Promise<void> {
   const { random, scheduler } = world;
-  const keyed = keyedWrite(world);
   const pause = (milliseconds: number) =>
     new Promise<'late'>((resolve) => scheduler.after(milliseconds, () => resolve('late')));
   let machine = first;
@@ -53,7 +61,7 @@ function keyedWrite({ random, ledger }: World): Keyed {
   const order = objectFromJson({ of: operation.id }, 'order');
   return {
     operation,
-    key: { key: operation.id.slice(1).padStart(32, '0'), fingerprint: '00000000' },
+    key: keyOf(operation),
     requests: [
       (writer) => writeEvent(writer, operation.id, { counter, by }, salt),
       (writer) => count(writer, counter, by),
@@ -69,7 +77,7 @@ async function send(world: World, machine: Machine, running: Running, keyed: Key
   const { operation, key, requests } = keyed;
   let transaction: Transaction | undefined;
   try {
-    const begun = await replica.beginOnce(key);
+    const begun = await replica.beginOnce(key, keyed.earlier);
     let results: readonly RequestResult[] = [];
     let committed = 'token' in begun ? begun : undefined;
     if (!('token' in begun)) {

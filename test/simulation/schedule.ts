@@ -9,6 +9,7 @@ import { Faults, type Weights } from './faults.ts';
 import { writeUntilAnswered } from './keyed-writes.ts';
 import type { Outcome } from './ledger.ts';
 import type { Machine, Running } from './machine.ts';
+import { OfflineEditors } from './offline-editors.ts';
 import type { Span } from './random.ts';
 import { comeBack, leave } from './returning-reader.ts';
 import { problemOfStored } from './stored.ts';
@@ -204,7 +205,8 @@ async function run(world: World, kind: Kind, seed: number): Promise<void> {
   }
   // The other schedules keep their site in format 2.
   const office = seed % 5 === 0 ? new TicketOffice(world) : undefined;
-  const work = new Work(world, random.pick([40, 80, 160]), office);
+  const editors = seed % 3 === 0 ? new OfflineEditors(world) : undefined;
+  const work = new Work(world, random.pick([40, 80, 160]), office, editors);
   // Some clients have waited for the replica, and write at once.
   world.onReady = (machine) => {
     for (let left = random.chance(0.3) ? 2 : 0; left > 0; left -= 1) act(world, machine);
@@ -215,6 +217,7 @@ async function run(world: World, kind: Kind, seed: number): Promise<void> {
   await comeToRest(world, work);
   await checkAtRest(world);
   office?.checkAtRest();
+  editors?.checkAtRest();
   await world.run(() => true, 0);
 }
 
@@ -223,9 +226,16 @@ class Work {
   readonly #world: World;
   readonly #milliseconds: number;
   readonly #office: TicketOffice | undefined;
+  readonly #editors: OfflineEditors | undefined;
 
   /** @param milliseconds the approximate time between two actions */
-  constructor(world: World, milliseconds: number, office: TicketOffice | undefined) {
+  constructor(
+    world: World,
+    milliseconds: number,
+    office: TicketOffice | undefined,
+    editors: OfflineEditors | undefined,
+  ) {
+    this.#editors = editors;
     this.#office = office;
     this.#world = world;
     this.#milliseconds = milliseconds;
@@ -241,6 +251,7 @@ class Work {
       // At several replicas at once, so that their conditions compete.
       for (let left = this.#office ? random.below(4) : 0; this.#office && left > 0; left -= 1)
         pursue(this.#world, this.#office.act(random.pick(machines)));
+      if (this.#editors) pursue(this.#world, this.#editors.act(random.pick(machines)));
       this.begin();
     });
   }

@@ -273,7 +273,7 @@ function pairOf(pair: string, stamp: string): Request {
   };
 }
 
-function chaosOf(random: Random): Request {
+export function chaosOf(random: Random): Request {
   const id = `d${random.below(4)}`;
   const kind = random.below(10);
   if (kind === 0) return (writer) => (writer.remove(chaosCollection, id) ? ['removed'] : []);

@@ -114,7 +114,7 @@ describe('documents', () => {
   });
 
   it('of an unknown format are refused as such', () => {
-    for (const format of [1, 5]) expect(() => decodeDocument(new Uint8Array([format, 0]))).toThrow(UnknownFormatError);
+    for (const format of [1, 7]) expect(() => decodeDocument(new Uint8Array([format, 0]))).toThrow(UnknownFormatError);
     expect(() => decodeDocument(new Uint8Array([0]))).toThrow(MalformedBytesError);
   });
 

@@ -24,6 +24,22 @@ const worlds = [
     hasKeys: false,
   },
   {
+    name: 'one site with earlier writes whose log is rolled back',
+    sizes: [[1], [2], [3]],
+    hasBridges: false,
+    rollsBack: true,
+    hasKeys: false,
+    hasClients: true,
+  },
+  {
+    name: 'two sites with earlier writes',
+    sizes: [[1, 1]],
+    hasBridges: true,
+    rollsBack: false,
+    hasKeys: false,
+    hasClients: true,
+  },
+  {
     name: 'two sites',
     sizes: [
       [1, 1],

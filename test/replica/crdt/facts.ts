@@ -12,7 +12,7 @@ import type { Stamp } from '../../../replica/crdt/stamp.ts';
 import { jsonFromValue } from '../../../replica/values/json.ts';
 import type { Path } from '../../../replica/values/keypath.ts';
 import type { Value } from '../../../replica/values/value.ts';
-import { type Judged, liveEntries, type Made, type Shown, showEntries } from './model.ts';
+import { type Judged, liveEntries, type Made, type Shown, showEntries, timeOf } from './model.ts';
 
 export function factsOfState(state: DocumentState | undefined): readonly string[] {
   const facts: string[] = [];
@@ -49,10 +49,11 @@ function collect({ registers, map, counter }: DocumentNode, path: Path, into: st
 
 const nameOf = ({ origin, number, time }: Stamp): string => `${origin}#${number}@${time}`;
 
-function factOfEntry({ kind, path, made, value, amount, isDefault }: Judged): string {
+function factOfEntry(entry: Judged): string {
+  const { kind, path, made, value, amount } = entry;
   const what = kind === 'register' ? ` ${spell(value)}` : kind === 'base' ? ` ${amount}` : '';
-  const { origin, number, time } = made.delta;
-  return `${path.join('.')} ${kind}${what} ${origin}#${number}@${isDefault ? 0 : time}`;
+  const { origin, number } = made.delta;
+  return `${path.join('.')} ${kind}${what} ${origin}#${number}@${timeOf(entry)}`;
 }
 
 function factsOfShown(shown: Shown | undefined): readonly string[] {

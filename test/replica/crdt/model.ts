@@ -14,6 +14,14 @@ import { equalValues, isValueObject, type Value, type ValueObject } from '../../
 export interface Made {
   readonly delta: Delta;
   readonly seen: ReadonlySet<Made>;
+  /** Undefined unless it was made earlier. */
+  readonly knowledge?: ClientKnowledge | undefined;
+}
+
+/** W1. The transactions that a client had seen. They are among those of the replica that takes its write. */
+export interface ClientKnowledge {
+  readonly read: ReadonlySet<Made>;
+  readonly own: ReadonlySet<Made>;
 }
 
 export interface Judged {
@@ -23,6 +31,8 @@ export interface Judged {
   /** The index of the operation in its transaction. */
   readonly index: number;
   readonly isDefault: boolean;
+  /** Whether its operation was made earlier. The model never looks at the dots that this names. */
+  readonly isEarlier: boolean;
   /** The value, if the entry is of a register. */
   readonly value: Value;
   /** The base of a counter, or the amount of an increment. */
@@ -38,13 +48,13 @@ export function liveEntries(history: ReadonlySet<Made>, id: string): readonly Ju
   const entries = all.flatMap((made) =>
     operationsOf(made, id).flatMap((operation, index) => entriesOf(made, index, operation)),
   );
-  return entries.filter((entry) => !all.some((made) => dropsInTransaction(made, operationsOf(made, id), entry)));
+  return entries.filter((entry) => !all.some((made) => dropsInTransaction(made, id, entry)));
 }
 
 function entriesOf(made: Made, index: number, operation: WireOperation): readonly Judged[] {
   if (operation.kind === 'remove') return [];
   const { path, isDefault } = operation;
-  const entry = { path, made, index, isDefault, value: null, amount: 0 };
+  const entry = { path, made, index, isDefault, isEarlier: operation.observed !== undefined, value: null, amount: 0 };
   switch (operation.kind) {
     case 'assign':
       return [{ ...entry, kind: 'register', value: operation.value }];
@@ -65,9 +75,33 @@ function entriesOf(made: Made, index: number, operation: WireOperation): readonl
   }
 }
 
-function dropsInTransaction(made: Made, operations: readonly WireOperation[], entry: Judged): boolean {
+function dropsInTransaction(made: Made, id: string, entry: Judged): boolean {
   if (made !== entry.made && !made.seen.has(entry.made)) return false;
-  return operations.some((operation, index) => (made !== entry.made || index > entry.index) && drops(operation, entry));
+  return operationsOf(made, id).some(
+    (operation, index) =>
+      (made !== entry.made || index > entry.index) &&
+      drops(operation, entry) &&
+      (operation.observed === undefined || clientHadSeen(made, id, entry)),
+  );
+}
+
+/** W1, M33. A reset takes what its client had read, and all else only if the counter shows no unseen write. */
+function clientHadSeen(made: Made, id: string, entry: Judged): boolean {
+  const knows = (other: Made) => other === made || made.knowledge?.read.has(other) || made.knowledge?.own.has(other);
+  if (entry.kind !== 'count') return knows(entry.made) === true;
+  if (made.knowledge?.read.has(entry.made)) return true;
+  const isOfCounter = ({ kind, path }: Judged) => kind === 'counter' && samePath(path, entry.path);
+  return entriesBefore(made, id).every((other) => !isOfCounter(other) || knows(other.made));
+}
+
+const known = new WeakMap<Made, Map<string, readonly Judged[]>>();
+
+/** The live entries at the replica that made a transaction. */
+function entriesBefore(made: Made, id: string): readonly Judged[] {
+  const byId = known.get(made) ?? new Map<string, readonly Judged[]>();
+  const entries = byId.get(id) ?? liveEntries(made.seen, id);
+  known.set(made, byId.set(id, entries));
+  return entries;
 }
 
 function drops(operation: WireOperation, { kind, path }: Judged): boolean {
@@ -112,7 +146,8 @@ export function showEntries(entries: readonly Judged[]): Shown | undefined {
 
 const samePath = (a: Path, b: Path): boolean => a.length === b.length && isBeginning(a, b);
 
-const timeOf = ({ made, isDefault }: Judged): number => (isDefault ? 0 : made.delta.time);
+export const timeOf = ({ made: { delta }, isDefault, isEarlier }: Judged): number =>
+  isDefault ? 0 : ((isEarlier ? delta.earlier?.time : undefined) ?? delta.time);
 
 /** Sorts later entries first. */
 export function byTime(a: Judged, b: Judged): number {

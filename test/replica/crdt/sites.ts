@@ -14,6 +14,7 @@ import { DeltaWriter, DraftWriter } from '../../../replica/crdt/writers.ts';
 import { DocumentDraft } from '../../../replica/crdt/writes.ts';
 import { encodeDelta } from '../encoders.ts';
 import { isCounter, type Request } from './arbitraries.ts';
+import { Client, type ClientWrite } from './clients.ts';
 import type { Made } from './model.ts';
 
 export const ids = ['a', 'b', 'c'] as const;
@@ -35,6 +36,8 @@ interface Chunk {
 export interface Write {
   readonly id: Id;
   readonly request: Request;
+  /** Within a transaction that was made earlier. */
+  readonly isAsOfNow?: boolean;
 }
 
 /** A transaction in a log, or on its way into one. Its context is cut anew for each log that it is handed on to. */
@@ -139,27 +142,31 @@ export class Replica {
     return { states, history: new Set([...this.applied.keys(), ...this.pending.map(({ made }) => made)]), counted };
   }
 
-  write(writes: readonly Write[], time: number, key: number | undefined): void {
+  /** @returns the drafts, by id */
+  write(writes: readonly Write[], time: number, key: number | undefined, client?: ClientWrite) {
     const { states, history } = this.view();
     const number = this.number + 1;
-    const writer = new DraftWriter(this.origin, number, time);
+    const { earlier, knowledge } = client ?? {};
+    const writer = new DraftWriter(this.origin, number, time, earlier);
     const drafts = new Map<string, DocumentDraft>();
-    for (const { id, request } of writes) {
-      const draft = drafts.get(id) ?? new DocumentDraft(states.get(id), writer);
+    for (const { id, request, isAsOfNow = false } of writes) {
+      const draft = drafts.get(id) ?? new DocumentDraft(states.get(id), writer, client?.sightOf(id));
+      draft.isAsOfNow = isAsOfNow;
       ask(draft, request);
       drafts.set(id, draft);
     }
     const operations = [...drafts].flatMap(([id, draft]) =>
       draft.operations.length === 0 ? [] : [{ collection, id, operations: draft.operations }],
     );
-    if (operations.length === 0) return;
+    if (operations.length === 0) return drafts;
     const idempotency = key === undefined ? undefined : idempotencyOf(key);
-    const delta = { origin: this.origin, number, context: this.#context(), time, operations, idempotency };
+    const delta = { origin: this.origin, number, context: this.#context(), time, operations, idempotency, earlier };
     this.number = number;
     // Peers receive the delta as bytes.
     const travelled = decodeDelta(encodeDelta(delta));
-    const made = { delta: travelled, seen: history };
+    const made = { delta: travelled, seen: history, knowledge };
     this.pending.push({ made, delta: travelled, placed: undefined, handedOn: false, key });
+    return drafts;
   }
 
   /** Its oldest transaction that the log lacks. */
@@ -306,6 +313,7 @@ function cut(carried: Carried, closed: LogId, closedAt: Position, old: readonly 
 export class World {
   readonly sites: readonly Site[];
   readonly replicas: readonly Replica[];
+  readonly clients = [new Client('a'.repeat(16)), new Client('b'.repeat(16)), new Client(undefined)] as const;
 
   constructor(replicasBySite: readonly number[]) {
     const ancestry = new Map<LogId, ReadonlyMap<LogId, Position>>();

@@ -26,6 +26,11 @@ const plainFloors = (floors: readonly Floor[]) =>
   floors.map(({ path, origin, birth, up, down }) => [path, origin, birth, up, down]);
 
 function plainOperation(operation: WireOperation) {
+  const observed = operation.observed?.map(({ origin, number }) => [origin, number]);
+  return observed ? [...plainEffect(operation), observed] : plainEffect(operation);
+}
+
+function plainEffect(operation: WireOperation) {
   const { path } = operation;
   switch (operation.kind) {
     case 'assign':
@@ -53,8 +58,8 @@ const plainIdempotency = ({ key, fingerprint, results }: Idempotency) => [
   ),
 ];
 
-function formatOf({ idempotency, author, conditions, subject }: Delta): number {
-  if (conditions !== undefined || subject !== undefined) return 4;
+function formatOf({ idempotency, author, conditions, subject, earlier }: Delta): number {
+  if (conditions !== undefined || subject !== undefined || earlier !== undefined) return 4;
   return idempotency !== undefined || author !== undefined ? 3 : 2;
 }
 
@@ -69,13 +74,15 @@ const plainDelta = ({ origin, number, time, context, placed, operations, idempot
   ...more,
 });
 
-const plainStamp = ({ log, position, origin, number, time, isDefault }: StampOfTree): Stamp => [
+const plainStamp = ({ log, position, origin, number, time, isDefault, isEarlier, client }: StampOfTree): Stamp => [
   log,
   position,
   origin,
   number,
   time,
   isDefault,
+  isEarlier,
+  client,
 ];
 
 const some = <Item>(list: readonly Item[]) => (list.length === 0 ? undefined : list);
@@ -104,6 +111,15 @@ function plainCell({ origin, birth, up, down, upFloor, downFloor, voided }: Cell
 const hasVoids = ({ map, counter }: DocumentNode): boolean =>
   (counter?.cells ?? []).some(({ voided }) => voided !== undefined) ||
   [...(map ?? [])].some(([, child]) => hasVoids(child));
+
+function stampsIn({ registers, map, counter = noCounter }: DocumentNode): readonly StampOfTree[] {
+  const entries = [...registers, ...counter.bases, ...counter.cells.flatMap(({ voided }) => voided?.resets ?? [])];
+  const below = [...(map ?? [])].flatMap(([, child]) => stampsIn(child));
+  return [...entries.map(({ stamp }) => stamp), ...(map?.presence ?? []), ...counter.presence, ...below];
+}
+
+const hasAuthorship = ({ root, lastStamp }: DocumentState): boolean =>
+  [...stampsIn(root), lastStamp].some(({ isEarlier, client }) => isEarlier || client !== undefined);
 
 const plainState = ({ root, lastStamp }: DocumentState) => ({
   root: plainNode(root),
@@ -140,7 +156,8 @@ it('it decodes documents', () => {
   fc.assert(
     fc.property(states, (state) => {
       const reader = new Specified(encodeDocument(state), 'DOCUMENTS');
-      expect(reader.documentAlone()).toEqual({ format: hasVoids(state.root) ? 4 : 3, ...plainState(state) });
+      const format = (hasVoids(state.root) ? 4 : 3) + (hasAuthorship(state) ? 2 : 0);
+      expect(reader.documentAlone()).toEqual({ format, ...plainState(state) });
       expect(reader.isAtEnd).toBe(true);
     }),
     { numRuns: scaled(300) },
@@ -154,7 +171,8 @@ it('it decodes chunks', () => {
       const chunk = written.map(({ id, state }) => ({ collection: 'cars', id, state }));
       const reader = new Specified(encodeChunk(chunk), 'DOCUMENTS');
       const expected = chunk.map(({ collection, id, state }) => ({ collection, id, ...plainState(state) }));
-      const format = written.some(({ state }) => hasVoids(state.root)) ? 3 : 2;
+      const former = written.some(({ state }) => hasVoids(state.root)) ? 3 : 2;
+      const format = written.some(({ state }) => hasAuthorship(state)) ? 4 : former;
       expect(reader.chunk()).toEqual({ format, records: expected });
       expect(reader.isAtEnd).toBe(true);
     }),

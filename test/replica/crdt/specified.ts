@@ -121,16 +121,20 @@ export class Specified {
     const others = flags & 8 ? this.list(() => [this.string(), this.varint()]) : [];
     const placed = flags & 16 ? [this.string(), this.varint()] : undefined;
     const documents = this.list(
-      () => ({ collection: this.string(), id: this.string(), operations: this.list(() => this.operation()) }),
+      () => ({ collection: this.string(), id: this.string(), operations: this.list(() => this.operation(origin)) }),
       flags & 32 ? this.varint() : 1,
     );
     const idempotency = flags & 64 ? this.idempotency() : undefined;
     const author = flags & 128 ? this.hex(8) : undefined;
     const conditions = this.field(1, end, () => this.list(() => this.condition()));
     const subject = this.field(2, end, () => this.string());
+    const earlier = this.field(3, end, () => ({
+      time: time - this.varint(),
+      client: this.byte() ? this.hex(8) : undefined,
+    }));
     this.#at = end;
     const context = { log: contextLog, position, numberBefore: number - gap, others };
-    return { origin, number, time, context, placed, documents, idempotency, author, conditions, subject };
+    return { origin, number, time, context, placed, documents, idempotency, author, conditions, subject, earlier };
   }
 
   field<Field>(tag: number, end: number, read: () => Field): Field | undefined {
@@ -170,8 +174,13 @@ export class Specified {
     return [key, fingerprint, count === 0 ? undefined : results];
   }
 
-  operation() {
+  operation(own: string) {
     const tag = this.byte();
+    const effect = this.effect(tag);
+    return tag & 64 ? [...effect, this.list(() => [this.string() || own, this.varint()])] : effect;
+  }
+
+  effect(tag: number) {
     const keys = Math.floor(tag / 8) % 4;
     const path = this.list(() => this.string(), keys === 3 ? this.varint() : keys);
     const more = (tag & 32) !== 0;
@@ -243,6 +252,8 @@ export class Specified {
     const known = this.#stamps.at(-reference);
     if (reference > 0 && known) return known;
     const flags = this.byte();
+    const authorship = flags & 128 ? this.byte() : 0;
+    const client = authorship & 2 ? this.string() : undefined;
     const before = this.#before;
     const inLog = (flags & 2) !== 0;
     const different = (from: number, lower: number) => from + (flags & lower ? -1 : 1) * this.varint();
@@ -260,11 +271,13 @@ export class Specified {
       before.number,
       flags & 1 ? 0 : before.time,
       (flags & 1) !== 0,
+      (authorship & 1) !== 0,
+      client,
     ];
     this.#stamps.push(stamp);
     return stamp;
   }
 }
 
-/** Log, position, origin, number, time, and whether it is default data. */
-export type Stamp = readonly [string | undefined, number, string, number, number, boolean];
+/** Log, position, origin, number, time, whether it is default data, whether it was written earlier, and its client. */
+export type Stamp = readonly [string | undefined, number, string, number, number, boolean, boolean, string | undefined];

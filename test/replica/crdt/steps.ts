@@ -53,6 +53,43 @@ const writes = (request: fc.Arbitrary<Request>, hasKeys: boolean): fc.Arbitrary<
       ),
     );
 
+const clients = fc.constantFrom(0, 1, 2);
+
+const reads = fc.tuple(clients, replicas).map(([client, at]) =>
+  step(
+    `read(${client}, ${at})`,
+    () => true,
+    (world) => {
+      world.clients[client].copy = world.replicaOf(at).view();
+      return undefined;
+    },
+  ),
+);
+
+/** Writes as of now come last, as those of values that the server sets do. */
+const earlierWrites = (request: fc.Arbitrary<Request>): fc.Arbitrary<Step> => {
+  const write = (isAsOfNow: boolean) =>
+    fc.record({ id: fc.constantFrom(...ids), request, isAsOfNow: fc.constant(isAsOfNow) });
+  const lists = fc.tuple(
+    fc.array(write(false), { minLength: 1, maxLength: 3 }),
+    fc.array(write(true), { maxLength: 1 }),
+  );
+  return fc.tuple(clients, replicas, fc.integer({ min: 1, max: 5 }), lists).map(([client, at, time, written]) =>
+    step(
+      `writeEarlier(${client}, ${at}, ${time}, ${spell(written.flat())})`,
+      () => true,
+      (world) => {
+        const replica = world.replicaOf(at);
+        const made = world.clients[client].write(replica.view().history, time);
+        const drafts = replica.write(written.flat(), 5, undefined, made);
+        const { states } = replica.view();
+        for (const [id, draft] of drafts) expect(showsSame(draft.state, states.get(id))).toBe(true);
+        return replica;
+      },
+    ),
+  );
+};
+
 const spell = (written: readonly Write[]): string =>
   JSON.stringify(written, (_, value: unknown) => (typeof value === 'bigint' ? `${value}n` : value));
 
@@ -151,12 +188,15 @@ export interface Happenings {
   readonly rollsBack: boolean;
   /** Whether some transactions have an idempotency key. */
   readonly hasKeys: boolean;
+  /** Whether some transactions were made earlier. The model does not know what they do over void ones. */
+  readonly hasClients?: boolean;
 }
 
-export const histories = ({ request, hasBridges, rollsBack, hasKeys }: Happenings) =>
+export const histories = ({ request, hasBridges, rollsBack, hasKeys, hasClients }: Happenings) =>
   fc.commands(
     [
-      ...times(12, writes(request, hasKeys)),
+      ...times(hasClients ? 4 : 12, writes(request, hasKeys)),
+      ...(hasClients ? [...times(8, earlierWrites(request)), ...times(4, reads)] : []),
       fc.oneof(often(1, restarts), often(3, saves)),
       fc.oneof(often(6, restarts), often(1, quiescences)),
       ...times(3, appends),

@@ -3,7 +3,8 @@ import fc from 'fast-check';
 import type { Delta, RecordedResult, WireOperation } from '../../../replica/crdt/delta.ts';
 import { applyOperations, applyVoid } from '../../../replica/crdt/document.ts';
 import type { DocumentState } from '../../../replica/crdt/document-node.ts';
-import type { Context } from '../../../replica/crdt/version.ts';
+import { distinctDots } from '../../../replica/crdt/observed.ts';
+import type { Context, Earlier } from '../../../replica/crdt/version.ts';
 import { paths, values } from './arbitraries.ts';
 
 const writtenPaths = paths.filter(([key]) => key !== '_id');
@@ -32,7 +33,7 @@ const floorsAt = (path: readonly string[]) =>
     { maxLength: 2 },
   );
 
-const operation: fc.Arbitrary<WireOperation> = writtenPaths.chain((path) =>
+const effect: fc.Arbitrary<WireOperation> = writtenPaths.chain((path) =>
   fc.oneof<fc.Arbitrary<WireOperation>[]>(
     fc.record({
       kind: fc.constant('assign'),
@@ -59,6 +60,14 @@ const operation: fc.Arbitrary<WireOperation> = writtenPaths.chain((path) =>
     fc.record({ kind: fc.constant('remove'), path: fc.constant(path), floors: floorsAt(path) }),
   ),
 );
+
+const dots = fc.array(fc.record({ origin: origins, number: numbers }), { maxLength: 3 }).map(distinctDots);
+const operation: fc.Arbitrary<WireOperation> = fc
+  .tuple(effect, fc.option(dots, { nil: undefined, freq: 2 }))
+  .map(([plain, observed]) => (observed ? { ...plain, observed } : plain));
+
+/** Only a transaction that was made earlier names dots. */
+const ordinary = (all: readonly WireOperation[]) => all.map(({ observed: _, ...plain }) => plain);
 
 const gaps = fc.oneof(
   { weight: 4, arbitrary: fc.constant(1) },
@@ -116,6 +125,22 @@ const conditions = fc.option(
   { nil: undefined, freq: 2 },
 );
 
+/** Mostly undefined. The time is how much earlier. */
+const earlier = fc.oneof(
+  { weight: 2, arbitrary: fc.constant(undefined) },
+  { weight: 1, arbitrary: fc.record({ time, client: fc.constantFrom(undefined, 'a'.repeat(16), '0123456789abcdef') }) },
+);
+
+const earlierThan = (now: number, by: Earlier | undefined): Earlier | undefined =>
+  by && now > 0 ? { ...by, time: Math.max(1, now - by.time) } : undefined;
+
+function consistent<Parts extends Pick<Delta, 'time' | 'earlier' | 'operations'>>(delta: Parts): Parts {
+  const made = earlierThan(delta.time, delta.earlier);
+  if (made) return { ...delta, earlier: made };
+  const plain = delta.operations.map((touched) => ({ ...touched, operations: ordinary(touched.operations) }));
+  return { ...delta, earlier: undefined, operations: plain };
+}
+
 /** Any delta. */
 export const deltas: fc.Arbitrary<Delta> = fc
   .record({
@@ -130,7 +155,9 @@ export const deltas: fc.Arbitrary<Delta> = fc
     author,
     subject,
     conditions,
+    earlier,
   })
+  .map(consistent)
   .map(({ gap, number, ...delta }) => {
     const own = Math.max(number, gap);
     return { ...delta, number: own, context: seeing(delta.context, delta.origin, own - gap) };
@@ -141,7 +168,9 @@ export const batches: fc.Arbitrary<readonly Delta[]> = fc
   .record({
     origin: origins,
     steps: fc.array(
-      fc.record({ gap: gaps, time, context, operations, placed, idempotency, author, subject, conditions }),
+      fc
+        .record({ gap: gaps, time, context, operations, placed, idempotency, author, subject, conditions, earlier })
+        .map(consistent),
       {
         minLength: 1,
         maxLength: 5,
@@ -173,6 +202,7 @@ export const states: fc.Arbitrary<DocumentState> = fc
       position: numbers,
       seen: fc.nat({ max: 3 }),
       isVoid: fc.boolean(),
+      earlier,
     }),
     { minLength: 1, maxLength: 5 },
   )
@@ -182,7 +212,9 @@ export const states: fc.Arbitrary<DocumentState> = fc
       const covers = (dot: { number: number; origin: string }) =>
         dot.number < seen || (dot.origin === writer.origin && dot.number === writer.number);
       const apply = isVoid ? applyVoid : applyOperations;
-      state = apply(state, written, { ...writer, position: writer.log ? position : 0, covers });
+      const made = earlierThan(writer.time, writer.earlier);
+      const placed = { ...writer, earlier: made, position: writer.log ? position : 0, covers };
+      state = apply(state, made ? written : ordinary(written), placed);
     }
     return state;
   })

@@ -9,7 +9,7 @@ import { decodeBatch, decodeDelta } from '../../../replica/codec/delta-codec.ts'
 import { decodeDocument, encodeDocument } from '../../../replica/codec/document-codec.ts';
 import { decodeKeyBlock } from '../../../replica/codec/idempotency-codec.ts';
 import { decodeIndexRecord, encodeIndexRecord } from '../../../replica/codec/index-codec.ts';
-import { conflictsOf, documentValue, touchPosition } from '../../../replica/crdt/document.ts';
+import { conflictsOf, documentValue, stampsInNode, touchPosition } from '../../../replica/crdt/document.ts';
 import type { DocumentState } from '../../../replica/crdt/document-node.ts';
 import { decodeStoredChunk, encodeStoredChunk } from '../../../replica/log/chunk.ts';
 import { decodeEntry, encodeEntry } from '../../../replica/log/entry.ts';
@@ -19,6 +19,7 @@ import { decodeHeartbeat, encodeHeartbeat } from '../../../replica/sync/heartbea
 import { decodeToken, encodeToken } from '../../../replica/token.ts';
 import { decodeMessage, encodeMessage } from '../../../uploads/transfer/messages.ts';
 import { encodeDelta } from '../encoders.ts';
+import { earlierDelta, earlierState, earlierVoidedState } from './earlier-values.ts';
 import { golden } from './golden.ts';
 import {
   authoredDelta,
@@ -79,6 +80,21 @@ const ofEntry = (format: number, delta = first) => {
   };
 };
 
+const earlierFacts = (document: DocumentState) => ({
+  ...factsOf(document),
+  cells: cellsIn(document),
+  stamps: [document.lastStamp, ...stampsInNode(document.root)].map(({ time, client, isEarlier }) => [
+    time,
+    client,
+    isEarlier,
+  ]),
+});
+const ofEarlier = (document: DocumentState): Format => ({
+  write: () => encodeDocument(document),
+  read: (bytes) => earlierFacts(decodeDocument(bytes)),
+  value: earlierFacts(document),
+});
+
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
 const formats: Readonly<Record<string, Format>> = {
@@ -103,6 +119,7 @@ const formats: Readonly<Record<string, Format>> = {
     read: decodeDelta,
     value: conditionalDelta,
   },
+  'delta 4, made earlier': { write: () => encodeDelta(earlierDelta), read: decodeDelta, value: earlierDelta },
   'entry 2 of batch 4': ofEntry(3, keyedDelta),
   'block of idempotency keys 1': { write: () => keyBlock, read: decodeKeyBlock, value: decodeKeyBlock(keyBlock) },
   ...Object.fromEntries(
@@ -132,6 +149,8 @@ const formats: Readonly<Record<string, Format>> = {
     read: (bytes) => [factsOf(decodeDocument(bytes)), cellsIn(decodeDocument(bytes))],
     value: [factsOf(voidedState), cellsIn(voidedState)],
   },
+  'document 5, with an earlier write': ofEarlier(earlierState),
+  'document 6, with an earlier write and voids': ofEarlier(earlierVoidedState),
   'document 2': { read: (bytes) => factsOf(decodeDocument(bytes)), value: formerFacts },
   'chunk 2': {
     write: () => encodeChunk(storedChunk.records),
@@ -142,6 +161,11 @@ const formats: Readonly<Record<string, Format>> = {
     write: () => encodeChunk([{ collection: 'cars', id: 'vw', state: voidedState }]),
     read: (bytes) => chunkFacts(decodeChunk(bytes)),
     value: chunkFacts([{ collection: 'cars', id: 'vw', state: voidedState }]),
+  },
+  'chunk 4, with an earlier write': {
+    write: () => encodeChunk([{ collection: 'cars', id: 'vw', state: earlierVoidedState }]),
+    read: (bytes) => decodeChunk(bytes).map((record) => earlierFacts(record.state)),
+    value: [earlierFacts(earlierVoidedState)],
   },
   'chunk 1': {
     read: (bytes) => chunkFacts(decodeChunk(bytes)),
