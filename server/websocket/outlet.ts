@@ -109,7 +109,7 @@ export class WebSocketOutlet implements Outlet, Line {
   /** @param id the beginning of the message, from `messageHead` */
   write(id: string, payload: Payload): void {
     if (!this.isOpen) return;
-    if ((this.connection?.size ?? 0) > 1) this.#cork();
+    if ((this.connection?.size ?? 0) > 1) this.cork();
     const { webSocketFrames: frames } = payload;
     frames.write(this.#stream, id, frames.shared && this.#buffer.share(frames.shared));
     this.#measure();
@@ -164,8 +164,8 @@ export class WebSocketOutlet implements Outlet, Line {
     return false;
   }
 
-  /** Collects what one turn writes to several subscriptions into one system call. */
-  #cork(): void {
+  /** Collects what one turn writes into one system call. */
+  cork(): void {
     if (this.#isCorked) return;
     this.#isCorked = true;
     this.#stream.cork();

@@ -121,6 +121,8 @@ export class WebSocketSession implements Holder {
   #visit(): Visitor {
     this.#visitor ??= this.#options.presence.visitor(this.principal.subject, this.client);
     if (!this.outlet.isOpen) this.leaveRooms();
+    // The answer is two messages, and a system call costs more than the move itself.
+    this.outlet.cork();
     return this.#visitor;
   }
 
