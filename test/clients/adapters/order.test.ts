@@ -15,8 +15,6 @@ const all = ['projects', 'notes', 'comments'] as const;
 type Name = (typeof all)[number];
 /** How many requests have asked whether the server answers: only a write that waits for its turn does. */
 let probes = 0;
-/** Pulls of RxDB wait for it. */
-let pulling: (() => Promise<void>) | undefined;
 
 beforeAll(async () => {
   server = await openServer(closedSite);
@@ -29,7 +27,6 @@ beforeEach(() => {
     const isProbe = String(init.body).includes('{ __typename }');
     if (cut.has(collection) || (isProbe && cut.size === all.length)) throw new TypeError('the network is away');
     probes += Number(isProbe);
-    if (String(url).endsWith('notes/pull')) await pulling?.();
     return await fetch(url, init);
   });
   const items: Record<string, string> = Object.create({
@@ -43,7 +40,6 @@ afterEach(() => {
   vi.unstubAllGlobals();
   vi.unstubAllEnvs();
   cut.clear();
-  pulling = undefined;
 });
 
 const soon = <Value>(read: () => Value | Promise<Value>) =>
@@ -136,20 +132,11 @@ describe.each(openers)('%s', (adapter, openCollection) => {
 
   it('keeps the place of an edit with which a change of the server is merged', async () => {
     await using app = await begin();
-    let edited: Promise<void> | undefined;
-    const edit = async () => {
-      await app.of('notes').change(app.own, { text: 'edited' });
-      await app.of('projects').change(app.own, { members: { [app.own]: false } });
-      await upsert(server, 'notes', { _id: app.own, n: 1 });
-      await upsert(server, 'notes', { _id: app.id, project: app.own });
-    };
-    const editOnce = () => (edited ??= edit());
-    if (adapter === 'RxDB') {
-      pulling = editOnce;
-      await upsert(server, 'notes', { _id: app.own, n: 0 });
-      await soon(() => app.of('notes').has(app.id)).toBe(true);
-    }
-    await editOnce();
+    await app.of('notes').change(app.own, { text: 'edited' });
+    await app.of('projects').change(app.own, { members: { [app.own]: false } });
+    await upsert(server, 'notes', { _id: app.own, n: 1 });
+    await upsert(server, 'notes', { _id: app.id, project: app.own });
+    if (adapter === 'RxDB') await soon(() => app.of('notes').has(app.id)).toBe(true);
     await app.close();
     await app.open('projects', 'notes');
     await returnFor('projects');

@@ -198,7 +198,7 @@ export function connectBrowsers(): void {
 }
 
 /** A storage that keeps its data under one name, and does nothing any more once its session is over. */
-function mortal<Internals, Options>(
+export function mortal<Internals, Options>(
   storage: RxStorage<Internals, Options>,
   name: string,
   session: { readonly isAlive: boolean },

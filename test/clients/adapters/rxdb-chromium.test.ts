@@ -76,3 +76,42 @@ it('keeps edits while the server is away, also over a reload, and merges them in
   await everywhere('"visits":14');
   expect([await shownIn(left), await shownIn(right)]).toEqual([documents, documents]);
 });
+
+it('keeps a newer edit, and shows the conflict and a refused edit in a tab that does not replicate', async () => {
+  await using server = await openServer();
+  const upsert = (_id: string, text: string) =>
+    server.run('mutation ($d: JSON!) { upsert(collection: "notes", document: $d) { __typename } }', {
+      d: { _id, text },
+    });
+  for (const id of ['a', 'b']) await upsert(id, 'begun');
+  await using profile = await openBrowser();
+  const { context } = profile;
+  const openTab = async () => {
+    const page = await context.newPage();
+    await page.goto(`${served.url}/?server=${encodeURIComponent(`${server.url}/graphql`)}`);
+    await expect.poll(() => shownIn(page)).toHaveLength(2);
+    return page;
+  };
+  const [leader, other] = [await openTab(), await openTab()];
+  const statusIn = (page: Page) => expect.poll(() => page.evaluate(async () => (await app).status()));
+  const conflictsIn = (page: Page) => expect.poll(() => page.evaluate(async () => (await app).conflicts()));
+  await statusIn(other).toMatchObject({ isConnected: true, waiting: 0, loading: undefined });
+
+  await context.setOffline(true);
+  for (const id of ['a', 'b']) await other.evaluate(async (id) => void (await (await app).edit(id, 'old')), id);
+  for (const page of [leader, other]) await statusIn(page).toMatchObject({ isConnected: false, waiting: 2 });
+  await upsert('a', 'newer');
+  await server.run('mutation { remove(collection: "notes", id: "b") { ids } }');
+  await context.setOffline(false);
+
+  await conflictsIn(other).toMatchObject({ a: [{ shown: { value: 'newer' }, retained: [{ value: 'old' }] }] });
+  await statusIn(other).toMatchObject({ isConnected: true, waiting: 0, refused: [[{ after: { text: 'old' } }]] });
+  await expect.poll(() => shownIn(other)).toEqual([{ _id: 'a', text: 'newer' }]);
+
+  await other.evaluate(async () => (await app).settle('a', 'text', 'old'));
+  await other.evaluate(async () => (await app).dismiss());
+  await statusIn(leader).toMatchObject({ waiting: 0, refused: [] });
+  const stored = () => server.run('{ document(collection: "notes", id: "a") { value conflicts { path } } }');
+  await expect.poll(stored).toEqual({ document: { value: { _id: 'a', text: 'old' }, conflicts: [] } });
+  await conflictsIn(leader).toEqual({});
+});

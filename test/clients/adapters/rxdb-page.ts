@@ -14,8 +14,14 @@ async function start() {
   } as const;
   const schema = { version: 0, primaryKey: '_id', type: 'object', properties, required: ['_id'] } as const;
   const { notes } = await database.addCollections<{ notes: RxCollection<Note> }>({ notes: { schema } });
-  replicateTideline({ collection: notes, connection: new Connection({ url }), retryTime: 200 });
+  const connection = new Connection({ url });
+  const { status, conflicts, settle } = replicateTideline({ collection: notes, connection, retryTime: 200 });
   return {
+    status: () => ({ ...status.get(), refused: status.get().refused.map(({ rows }) => rows) }),
+    conflicts: () => Object.fromEntries(conflicts.get()),
+    settle,
+    dismiss: async () => await status.get().refused[0]?.dismiss(),
+    edit: async (_id: string, text: string) => (await notes.findOne(_id).exec(true)).incrementalPatch({ text }),
     all: async () => (await notes.find({ sort: [{ _id: 'asc' }] }).exec()).map((note) => note.toJSON()),
     write: (_id: string, text: string) => notes.incrementalUpsert({ _id, text, visits: 0 }),
     visit: async (_id: string) => {

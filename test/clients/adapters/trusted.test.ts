@@ -7,11 +7,13 @@ import { bearer } from '../../server/identity/tokens.ts';
 import { answerOf, openServer, type TestServer } from '../../servers/tideline.ts';
 import { adapters } from './apps.ts';
 import { addMember, closedSite, notesOf, upsert } from './members.ts';
+import { connectBrowsers } from './rxdb-browser.ts';
 
 const trustedOnly = { ...closedSite, TRUSTED_DOCUMENTS_ONLY: 'true' };
 let withNotes: TestServer;
 let withoutNotes: TestServer;
 beforeAll(async () => {
+  connectBrowsers();
   withNotes = await openServer({ ...trustedOnly, TRUSTED_COLLECTIONS: 'notes' });
   withoutNotes = await openServer({ ...trustedOnly, TRUSTED_COLLECTIONS: 'comments' });
 });

@@ -1,0 +1,251 @@
+/** `tideline/rxdb`: how the offline edits of two members merge, and what their apps are shown. */
+import { createRevision, now } from 'rxdb';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { atOnce } from '../../../clients/rxdb/edits.ts';
+import { adminSecret, bearer, tokenOf } from '../../server/identity/tokens.ts';
+import { outliveKeys } from '../../servers/expired-keys.ts';
+import { announceOnline } from './network.ts';
+import type { Card } from './schedules/app.ts';
+import { openRxDbApp } from './schedules/rxdb-app.ts';
+import { addBoard, type Board, cardsAt, connect, openSite, type Site } from './schedules/site.ts';
+
+let site: Site;
+beforeAll(async () => {
+  site = await openSite();
+});
+afterAll(() => site?.[Symbol.asyncDispose]());
+afterEach(() => void vi.restoreAllMocks());
+
+const soon = <Value>(read: () => Value | Promise<Value>) =>
+  expect.poll(() => {
+    announceOnline();
+    return read();
+  });
+
+/** Edits that follow each other closely count as made at once. */
+async function later(): Promise<void> {
+  const end = Date.now() + 2 * atOnce;
+  await expect.poll(() => Date.now()).toBeGreaterThan(end);
+}
+
+/** Ann uses the first replica, and Bob the second. */
+async function seat(board: Board, index: 0 | 1) {
+  const [device, { name }, id] = [site.devices[index], board.members[index], `${board.id} 0`];
+  const token = await tokenOf({ sub: name, exp: 2 ** 32 });
+  const open = async () => {
+    const [connection, end] = connect(
+      () => device.url,
+      () => token,
+    );
+    const app = await openRxDbApp(connection, name);
+    const close = () => {
+      end();
+      return app.close();
+    };
+    onTestFinished(close);
+    return { ...app, close };
+  };
+  device.goOnline(index);
+  const user = {
+    device,
+    app: await open(),
+    status: () => user.app.replication.status.get(),
+    conflicts: () => user.app.replication.conflicts.get().get(id) ?? [],
+    card: async () => (await user.app.rows()).find(({ _id }) => _id === id),
+    write: (change: Partial<Card>) => user.app.edit(id, (shown) => shown && { ...shown, ...change }),
+    async reload() {
+      await user.app.close();
+      user.app = await open();
+    },
+    async sync() {
+      device.goOnline(index);
+      await soon(user.status).toMatchObject({ waiting: 0, isConnected: true, loading: undefined });
+      await user.app.replication.awaitInSync();
+    },
+  };
+  await soon(user.card).toBeDefined();
+  return user;
+}
+
+async function begin(cards: readonly object[] = [{ title: 'first', text: 'first' }]) {
+  const board = await addBoard(site.replicas[0], cards);
+  const stored = async () => (await cardsAt(site.replicas[0], board)).find(({ value }) => value._id === id);
+  const id = `${board.id} 0`;
+  return { board, id, stored, ann: await seat(board, 0), bob: await seat(board, 1) };
+}
+
+const conflict = (path: string, shown: string, retained: string) => ({
+  path,
+  shown: { value: shown },
+  retained: [{ value: retained }],
+});
+
+function pushes(): () => number {
+  const { mock } = vi.spyOn(globalThis, 'fetch');
+  return () => mock.calls.filter(([url]) => String(url).endsWith('/push')).length;
+}
+
+describe('an offline edit in RxDB', () => {
+  it('W32: loses to a later one, whatever else its user edits afterwards, and is settled offline', async () => {
+    const { id, ann, bob, stored } = await begin();
+    ann.device.goOffline();
+    await ann.write({ title: 'old' });
+    await later();
+    await bob.write({ title: 'newer', text: 'of bob' });
+    await soon(stored).toMatchObject({ value: { title: 'newer' } });
+    await later();
+    await ann.write({ text: 'of ann' });
+    await ann.reload();
+    await soon(ann.status).toMatchObject({ waiting: 1, isConnected: false });
+    await ann.sync();
+    const both = [conflict('text', 'of ann', 'of bob'), conflict('title', 'newer', 'old')];
+    await soon(bob.conflicts).toMatchObject(both);
+
+    ann.device.goOffline();
+    await ann.reload();
+    await soon(ann.conflicts).toMatchObject(both);
+    await ann.app.replication.settle(id, 'title', 'newer');
+    expect([ann.conflicts(), ann.status().waiting]).toMatchObject([both.slice(0, 1), 1]);
+    await ann.sync();
+    await soon(bob.conflicts).toMatchObject(both.slice(0, 1));
+    expect(await ann.card()).toMatchObject({ title: 'newer', text: 'of ann' });
+  });
+
+  it('W31: does not replace a value that was stored under it, but one that its user saw meanwhile', async () => {
+    const { board, ann, bob, stored } = await begin();
+    const { fetch } = globalThis;
+    const isOfAnn = (url: unknown) => String(url).startsWith(new URL('/api', ann.device.url).href);
+    const cut = vi.spyOn(globalThis, 'fetch');
+    cut.mockImplementation((url, init) => (isOfAnn(url) ? Promise.reject(new TypeError('cut')) : fetch(url, init)));
+    await ann.app.edit(`${board.id} all`, (shown) => shown && { ...shown, title: 'in front' });
+    await soon(() => cut.mock.calls.some(([url]) => isOfAnn(url))).toBe(true);
+    await ann.write({ title: 'of ann' });
+    await bob.write({ title: 'unseen', text: 'seen' });
+    await soon(ann.card).toMatchObject({ title: 'of ann', text: 'seen' });
+    await ann.write({ title: 'of ann again' });
+    await ann.write({ text: 'of ann' });
+    cut.mockRestore();
+    await ann.sync();
+
+    const conflicts = [conflict('title', 'of ann again', 'unseen')];
+    expect(await stored()).toMatchObject({ value: { text: 'of ann' }, conflicts });
+  });
+
+  it('W34: is not taken off the screen, and its document can be removed before the server has shown it', async () => {
+    const { board, ann } = await begin();
+    const _id = `${board.id} 2`;
+    const shown: unknown[] = [];
+    ann.app.cards.$.subscribe(({ documentData }) => shown.push(documentData.votes));
+    await ann.app.edit(_id, () => ({ _id, board: board.id, votes: 0 }));
+    for (let votes = 1; votes <= 20; votes++) await ann.app.edit(_id, (card) => card && { ...card, votes });
+    await ann.app.edit(_id, () => undefined);
+    await ann.sync();
+
+    expect([...new Set(shown)]).toEqual(shown.filter((votes, at) => votes !== shown[at - 1]));
+    expect((await cardsAt(site.replicas[0], board)).filter(({ value }) => value._id === _id)).toEqual([]);
+  });
+
+  it('W15: of a removed document is kept with its values, until it is dismissed', async () => {
+    const { id, ann, bob, stored } = await begin();
+    ann.device.goOffline();
+    await ann.write({ title: 'in vain' });
+    await bob.app.edit(id, () => undefined);
+    await soon(stored).toBeUndefined();
+    await ann.sync();
+    await ann.reload();
+
+    const rows = [{ _id: id, before: { title: 'first' }, after: { title: 'in vain' } }];
+    await soon(() => ann.status().refused).toMatchObject([{ rows, error: { code: 'DOCUMENT_NOT_FOUND' } }]);
+    expect(await ann.card()).toBeUndefined();
+    await ann.status().refused[0]?.dismiss();
+    await ann.reload();
+    await ann.sync();
+    expect(ann.status().refused).toEqual([]);
+  });
+
+  it('of many documents at once takes a request for each hundred, though they came one by one', async () => {
+    const { board, ann, bob } = await begin(Array.from({ length: 290 }, () => ({})));
+    for (let index = 0; index < 20; index++) {
+      await bob.app.edit(`${board.id} ${index * 10}`, (shown) => shown && { ...shown, title: 'of bob' });
+      await bob.app.replication.awaitInSync();
+    }
+    await soon(async () => (await ann.app.rows()).filter(({ title }) => title).length).toBe(20);
+    const count = pushes();
+    await ann.app.cards.bulkRemove((await ann.app.rows()).map(({ _id }) => _id));
+    await soon(() => bob.app.rows()).toEqual([]);
+    expect(count()).toBe(3);
+  });
+
+  it('W33: that a former release has stored erases no newer one', async () => {
+    const { id, ann, bob, stored } = await begin();
+    await later();
+    const editedAt = now();
+    await later();
+    await bob.write({ title: 'newer' });
+    await soon(ann.card).toMatchObject({ title: 'newer' });
+    await ann.app.replication.awaitInSync();
+    ann.device.goOffline();
+    // As that release leaves it: the newer title is stored under the edit, and its checkpoint is past it.
+    const { metaInstance, internalReplicationState: state } = ann.app.replication;
+    const [previous, progress] = [(await ann.app.cards.findOne(id).exec(true))._data, state?.lastCheckpointDoc.down];
+    if (progress === undefined) return expect.unreachable();
+    const checkpoint = { token: progress.checkpointData.tokens.newest };
+    const checkpointData = { checkpoint, push: null, created: [], refused: null, load: 'a', isLoading: false };
+    const former = { ...progress, checkpointData, _rev: createRevision('former', progress) };
+    await ann.app.replication.pause();
+    await metaInstance?.bulkWrite([{ previous: progress, document: former }], 'former');
+    const _meta = { lwt: editedAt, tideline: { fields: Object(previous._meta).tideline.fields, load: 'a' } };
+    const document = { ...previous, title: 'old', text: 'edited', _meta, _rev: createRevision('former', previous) };
+    await ann.app.cards.storageInstance.originalStorageInstance.bulkWrite([{ previous, document }], 'tideline');
+    await ann.reload();
+    await ann.sync();
+
+    const conflicts = [conflict('title', 'newer', 'old')];
+    await soon(stored).toMatchObject({ value: { text: 'edited' }, conflicts });
+  });
+
+  it('W17: of a unique value waits while its replica is cut off, and lets others pass', async () => {
+    const { board, ann, stored } = await begin();
+    site.links[0].cut();
+    onTestFinished(() => site.links[0].heal());
+    await ann.write({ code: board.id, votes: 1 });
+    await soon(ann.status).toMatchObject({ waiting: 1, error: { code: expect.stringMatching(/STORE_UN|OUTCOME/) } });
+    await ann.write({ votes: 2 });
+    await ann.app.edit(`${board.id} all`, (shown) => shown && { ...shown, title: 'passes' });
+    await soon(async () => (await cardsAt(site.replicas[0], board)).at(-1)?.value.title).toBe('passes');
+    await ann.reload();
+    site.links[0].heal();
+    await ann.sync();
+
+    expect(await stored()).toMatchObject({ value: { code: board.id, votes: 2 } });
+    expect(ann.status()).toMatchObject({ error: undefined, refused: [] });
+  });
+
+  // The last one, as it leaves the site's clock ahead.
+  it('W18: is handed back if it may have counted under an expired key, and sent if it only waited', async () => {
+    const { board, ann, bob, stored } = await begin();
+    await ann.write({ text: 'online' });
+    await ann.sync();
+    const { fetch } = globalThis;
+    vi.spyOn(globalThis, 'fetch').mockImplementationOnce(async (url, init) => {
+      const answer = await fetch(url, init);
+      if (!String(url).endsWith('/push')) return answer;
+      ann.device.goOffline();
+      throw new TypeError('the answer is lost');
+    });
+    await ann.write({ votes: 1 });
+    await soon(stored).toMatchObject({ value: { votes: 1 } });
+    bob.device.goOffline();
+    await soon(bob.status).toMatchObject({ isConnected: false });
+    await bob.app.edit(`${board.id} all`, (shown) => shown && { ...shown, votes: 10 });
+    await outliveKeys(site.replicas[0].url, bearer(adminSecret));
+    for (const user of [ann, bob]) {
+      await user.reload();
+      await user.sync();
+    }
+
+    await soon(() => ann.status().refused).toMatchObject([{ error: { code: 'IDEMPOTENCY_EXPIRED' } }]);
+    await soon(async () => (await cardsAt(site.replicas[0], board)).map(({ value }) => value.votes)).toEqual([1, 10]);
+    expect(await ann.card()).toMatchObject({ votes: 1 });
+  });
+});
