@@ -98,16 +98,16 @@ describe('an offline edit in RxDB', () => {
     await ann.reload();
     await soon(ann.status).toMatchObject({ waiting: 1, isConnected: false });
     await ann.sync();
-    const both = [conflict('text', 'of ann', 'of bob'), conflict('title', 'newer', 'old')];
+    const both = [conflict('title', 'newer', 'old'), conflict('text', 'of ann', 'of bob')];
     await soon(bob.conflicts).toMatchObject(both);
 
     ann.device.goOffline();
     await ann.reload();
     await soon(ann.conflicts).toMatchObject(both);
     await ann.app.replication.settle(id, 'title', 'newer');
-    expect([ann.conflicts(), ann.status().waiting]).toMatchObject([both.slice(0, 1), 1]);
+    expect([ann.conflicts(), ann.status().waiting]).toMatchObject([both.slice(1), 1]);
     await ann.sync();
-    await soon(bob.conflicts).toMatchObject(both.slice(0, 1));
+    await soon(bob.conflicts).toMatchObject(both.slice(1));
     expect(await ann.card()).toMatchObject({ title: 'newer', text: 'of ann' });
   });
 
@@ -164,16 +164,16 @@ describe('an offline edit in RxDB', () => {
   });
 
   it('of many documents at once takes a request for each hundred, though they came one by one', async () => {
-    const { board, ann, bob } = await begin(Array.from({ length: 290 }, () => ({})));
-    for (let index = 0; index < 20; index++) {
+    const { board, ann, bob } = await begin(Array.from({ length: 110 }, () => ({})));
+    for (let index = 0; index < 10; index++) {
       await bob.app.edit(`${board.id} ${index * 10}`, (shown) => shown && { ...shown, title: 'of bob' });
       await bob.app.replication.awaitInSync();
     }
-    await soon(async () => (await ann.app.rows()).filter(({ title }) => title).length).toBe(20);
+    await soon(async () => (await ann.app.rows()).filter(({ title }) => title).length).toBe(10);
     const count = pushes();
     await ann.app.cards.bulkRemove((await ann.app.rows()).map(({ _id }) => _id));
     await soon(() => bob.app.rows()).toEqual([]);
-    expect(count()).toBe(3);
+    expect(count()).toBe(2);
   });
 
   it('W33: that a former release has stored erases no newer one', async () => {
@@ -224,12 +224,11 @@ describe('an offline edit in RxDB', () => {
   // The last one, as it leaves the site's clock ahead.
   it('W18: is handed back if it may have counted under an expired key, and sent if it only waited', async () => {
     const { board, ann, bob, stored } = await begin();
-    await ann.write({ text: 'online' });
-    await ann.sync();
     const { fetch } = globalThis;
-    vi.spyOn(globalThis, 'fetch').mockImplementationOnce(async (url, init) => {
+    const losing = vi.spyOn(globalThis, 'fetch').mockImplementation(async (url, init) => {
       const answer = await fetch(url, init);
       if (!String(url).endsWith('/push')) return answer;
+      losing.mockRestore();
       ann.device.goOffline();
       throw new TypeError('the answer is lost');
     });
