@@ -29,7 +29,8 @@ async function measure(compiled: Compiled, folder: string, issues: number) {
   const member = syncingMember(issues);
   await using redis = await startRedis({ settings: { appendfsync: 'everysec' } });
   await using page = await servePage('test/clients/adapters/loading-page.ts');
-  const start = (name: string) => Tideline.start(compiled, join(folder, name), { REDIS_URL: redis.url });
+  const start = (name: string) =>
+    Tideline.start(compiled, join(folder, name), { REDIS_URL: redis.url, CORS_ORIGINS: page.url });
   const visitorOf = async (adapter: string) => {
     const browser = await openBrowser();
     const visitor: Visitor = { browser, adapter, pageUrl: page.url, member: member.id, rows: member.ownIssues.length };

@@ -44,8 +44,9 @@ export async function visit(
     if (response.status() === 429) refused += 1;
   });
   page.on('pageerror', (error) => console.error(error));
+  page.on('console', (message) => message.type() === 'error' && console.error(message.text()));
   const hasEvent = page
-    .waitForEvent('websocket', { timeout: 120_000 })
+    .waitForEvent('websocket', { timeout: 60_000 })
     .then((socket) => socket.waitForEvent('framereceived', ({ payload }) => payload.includes('"next"')));
   const url = `http://127.0.0.1:${proxy.port}/graphql`;
   const token = await server.tokenOf(member);
