@@ -3,6 +3,7 @@
  * lost connections and restarts of servers, at any replica. A request is only ever sent with a token of the
  * user who made it.
  */
+import { naming, type Query } from './documents.ts';
 import { Endpoint } from './endpoint.ts';
 import { type Answer, exchange, failureOf, parsed, post } from './http.ts';
 import { jsonFieldsOf } from './json.ts';
@@ -107,8 +108,8 @@ export class Connection {
    * Sends a query or mutation until there is an answer. A mutation counts once, however often it was sent.
    * @throws {RequestError} the server refused it, or JSON cannot hold a variable @throws the signal's reason
    */
-  async request<Data>(query: string, variables: object = {}, options?: RequestOptions): Promise<Answer<Data>> {
-    const answer = await this.post<{ data: Data }>('', { query, variables }, { ...options, member: 'data' });
+  async request<Data>(query: Query, variables: object = {}, options?: RequestOptions): Promise<Answer<Data>> {
+    const answer = await this.post<{ data: Data }>('', { ...naming(query), variables }, { ...options, member: 'data' });
     return { ...answer, data: answer.data.data };
   }
 
@@ -175,7 +176,7 @@ export class Connection {
 
   /** @see Subscriptions.follow */
   follow<Data>(
-    query: string,
+    query: Query,
     variables: () => object | Promise<object>,
     next: (data: Data) => void,
     signal: AbortSignal,
@@ -198,9 +199,9 @@ export class Connection {
    * The first event of a subscription, over HTTP: for pages that are rendered on a server.
    * @throws {RequestError} @throws {Error} the server did not answer
    */
-  async first<Data>(query: string, variables: object): Promise<Data> {
+  async first<Data>(query: Query, variables: object): Promise<Data> {
     const url = this.#endpoint.address;
-    const body = JSON.stringify(jsonFieldsOf({ query, variables }, []));
+    const body = JSON.stringify(jsonFieldsOf({ ...naming(query), variables }, []));
     const accessToken = await this.#users.token();
     const response = await post({ url, body, accessToken, headers: { accept: 'text/event-stream' } });
     let text = '';

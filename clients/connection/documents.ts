@@ -44,3 +44,12 @@ export const collectionDocuments = {
   setPresence(collection: $collection, id: $id, value: $value)
 }`,
 } as const;
+
+/** The text of a document, or its id in a manifest of trusted documents. */
+export type Query = string | { readonly documentId: string };
+
+/** The members of a request that name it. A WebSocket takes an id only in this form. */
+export const naming = (query: Query): { readonly query: string; readonly extensions?: Record<string, unknown> } =>
+  typeof query === 'string'
+    ? { query }
+    : { query: '', extensions: { persistedQuery: { version: 1, sha256Hash: query.documentId } } };

@@ -8,7 +8,6 @@ import {
   RequestError,
   temporaryErrors,
 } from './request-error.ts';
-import { retryAfterIn } from './retry-after.ts';
 
 export interface Answer<Data> {
   readonly data: Data;
@@ -122,4 +121,10 @@ export function failureOf(url: URL, { ok, status, headers }: Response, body: Bod
   if (status === 401) return new BlockedError(finalErrors('UNAUTHENTICATED', `${url.href} ${answered}: sign in again`));
   if (status !== 413) return notReached(url, `${answered}, and not as Tideline does`);
   return new RequestError(finalErrors('PAYLOAD_TOO_LARGE', `${url.href} ${answered}: send less at once`));
+}
+
+/** @param header seconds, or a date @returns seconds */
+function retryAfterIn(header: string | null): number | undefined {
+  const seconds = /^\d+$/.test(header ?? '') ? Number(header) : (Date.parse(header ?? '') - Date.now()) / 1_000;
+  return seconds > 0 ? Math.ceil(seconds) : undefined;
 }

@@ -1,6 +1,6 @@
 /**
- * W26. Whether the server answers. A browser that says it is online may be behind a captive portal, so only an answer of
- * Tideline counts. One that says it is offline has lost what was under way.
+ * W26. Whether the server answers. A browser that says it is online may be behind a captive portal, so only an answer
+ * of Tideline counts. One that says it is offline has lost what was under way.
  */
 
 export class Reachability {

@@ -8,12 +8,6 @@ export const longestQuietWait = 10_000;
 /** A wrong header of a proxy stops a page for no longer, in seconds. */
 const longestRetryAfter = 3_600;
 
-/** @param header seconds, or a date @returns seconds */
-export function retryAfterIn(header: string | null): number | undefined {
-  const seconds = /^\d+$/.test(header ?? '') ? Number(header) : (Date.parse(header ?? '') - Date.now()) / 1_000;
-  return seconds > 0 ? Math.ceil(seconds) : undefined;
-}
-
 /** The rate limit of a connection. It is the user's, so it holds back all requests and subscriptions. */
 export class RateLimit {
   #last: Refusal | undefined;

@@ -1,5 +1,5 @@
 /** The subscriptions of a connection, over one WebSocket. They go on after lost connections, at any replica. */
-import { probes } from './documents.ts';
+import { naming, probes, type Query } from './documents.ts';
 import type { Endpoint, Waiting } from './endpoint.ts';
 import { jsonFieldsOf } from './json.ts';
 import { pause } from './pause.ts';
@@ -60,7 +60,7 @@ export class Subscriptions {
    * @throws {RequestError} the server refused the subscription @throws what `variables` and `next` throw
    */
   async follow<Data>(
-    query: string,
+    query: Query,
     variables: () => object | Promise<object>,
     next: (data: Data) => void,
     signal: AbortSignal,
@@ -140,7 +140,7 @@ export class Subscriptions {
   }
 
   async #run<Data>(
-    query: string,
+    query: Query,
     variables: () => object | Promise<object>,
     next: (data: Data) => void,
     signal: AbortSignal,
@@ -163,7 +163,7 @@ export class Subscriptions {
         if (signedIn === undefined || signal.aborted) renewed = undefined;
         else if (user !== undefined && user !== signedIn.user) waiting?.(notSignedIn(), attempt);
         else {
-          const operation = { query, variables: jsonFieldsOf({ ...(await variables()) }, ['variables']) };
+          const operation = { ...naming(query), variables: jsonFieldsOf({ ...(await variables()) }, ['variables']) };
           const socket = signedIn.user === this.#users.latest?.user ? this.#currentSocket() : undefined;
           const refusal = await socket?.subscribe(operation, received, signal);
           if (refusal !== undefined) refusals.met(refusal);

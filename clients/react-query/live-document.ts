@@ -36,7 +36,7 @@ export function liveDocument(document: DocumentNode): LiveDocument {
 }
 
 /** Each event brings all that the reader selected. */
-const wholeDocument = (document: DocumentNode): LiveDocument => ({
+export const wholeDocument = (document: DocumentNode): LiveDocument => ({
   query: print(document),
   tokenOf: () => undefined,
   after: (_, event) => event,

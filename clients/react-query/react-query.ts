@@ -10,9 +10,12 @@ import {
 } from '@tanstack/react-query';
 import { type DocumentNode, print } from 'graphql';
 import { Connection, type ConnectionOptions } from '../connection/connection.ts';
+import type { Query } from '../connection/documents.ts';
 import type { Waiting } from '../connection/endpoint.ts';
 import { BlockedError } from '../connection/request-error.ts';
-import { type LiveDocument, liveDocument } from './live-document.ts';
+import { expectAnswer } from '../connection/retry-after.ts';
+import { statusOf } from '../connection/status.ts';
+import { liveDocument, wholeDocument } from './live-document.ts';
 
 export { Connection, type ConnectionOptions } from '../connection/connection.ts';
 export { RequestError } from '../connection/request-error.ts';
@@ -20,15 +23,34 @@ export { RequestError } from '../connection/request-error.ts';
 /** A `TypedDocumentNode`, as GraphQL Code Generator, gql.tada and `gql` of Apollo Client have it. */
 export interface TypedDocument<Data, Variables> extends DocumentNode {
   readonly __apiType?: (variables: Variables) => Data;
+  /** GraphQL Code Generator puts the id of a persisted document here. */
+  readonly __meta__?: { readonly hash?: string };
+}
+
+export interface ConnectOptions extends ConnectionOptions {
+  /** Sends the ids of documents instead of their texts. Each event of a list then brings the whole list. */
+  readonly trustedDocuments?: boolean;
 }
 
 type Arguments<Variables> = object extends Variables ? [variables?: Variables] : [variables: Variables];
 
 const connections = new WeakMap<QueryClient, Connection>();
 
+/** The connections that send ids. */
+const trusting = new WeakSet<Connection>();
+
+/** @returns undefined if the connection sends texts */
+function idOf(connection: Connection, document: TypedDocument<unknown, never>): Query | undefined {
+  if (!trusting.has(connection)) return undefined;
+  const documentId = document.__meta__?.hash;
+  if (documentId !== undefined) return { documentId };
+  throw new TypeError('with trustedDocuments, each document needs __meta__.hash: generate it with persistedDocuments');
+}
+
 /** Names the server to which the live queries of a QueryClient go. */
-export function connect(client: QueryClient, options: ConnectionOptions): Connection {
+export function connect(client: QueryClient, options: ConnectOptions): Connection {
   const connection = new Connection(options);
+  if (options.trustedDocuments) trusting.add(connection);
   connections.set(client, connection);
   return connection;
 }
@@ -65,7 +87,7 @@ export function liveQueryOptions<Data extends object, Variables extends object>(
   const live = liveDocument(document);
   return queryOptions({
     queryKey: ['tideline', live.query, variables ?? {}] as const,
-    queryFn: (context) => watch<Data>(live, variables ?? {}, context),
+    queryFn: (context) => watch<Data>(document, variables ?? {}, context),
     // The server sends what changes: there is something to fetch only for a query that nobody showed meanwhile.
     staleTime: (query) => (subscriptions.get(query) || typeof window === 'undefined' ? Number.POSITIVE_INFINITY : 0),
     refetchOnMount: (query) => (subscriptions.get(query) ? false : 'always'),
@@ -89,7 +111,8 @@ export function writeOptions<Data, Variables extends object>(
   return {
     async mutationFn(variables, { client }) {
       const connection = connectionOf(client);
-      const { data, token } = await connection.request<Data>(print(document), variables, { waiting: waitingWrite });
+      const sent = idOf(connection, document) ?? print(document);
+      const { data, token } = await connection.request<Data>(sent, variables, { waiting: waitingWrite });
       if (token !== undefined) await connection.shown(token);
       return data;
     },
@@ -105,13 +128,16 @@ const received = new WeakSet<object>();
 
 /** Subscribes until no component shows the query. @returns its data after the first event */
 async function watch<Data extends object>(
-  live: LiveDocument,
+  document: TypedDocument<Data, never>,
   variables: object,
   { client, queryKey, signal }: QueryFunctionContext,
 ): Promise<Data> {
   const connection = connectionOf(client);
+  const id = idOf(connection, document);
+  const live = id === undefined ? liveDocument(document) : wholeDocument(document);
+  const sent = id ?? live.query;
   if (typeof window === 'undefined') {
-    return live.after(undefined, await connection.first<Data>(live.query, variables));
+    return live.after(undefined, await connection.first<Data>(sent, variables));
   }
   resetForEachUser(client, connection);
   const cache = client.getQueryCache();
@@ -127,7 +153,10 @@ async function watch<Data extends object>(
     if (concerned !== query) return;
     if (type === 'removed' || (type === 'observerRemoved' && query.getObserversCount() === 0)) stop();
   });
+  const status = statusOf(connection).part();
+  status.set({ loading: { loaded: 0 } });
   const stop = () => {
+    status.close();
     subscriptions.set(query, undefined);
     unsubscribe();
     ending.abort();
@@ -137,6 +166,8 @@ async function watch<Data extends object>(
 
   await new Promise<void>((resolve, reject) => {
     const next = (event: Data) => {
+      answered();
+      status.set({ loading: undefined, error: undefined });
       data = live.after(data, event);
       received.add(data);
       client.setQueryData<Data>(queryKey, data);
@@ -150,11 +181,15 @@ async function watch<Data extends object>(
     };
     // The attempts go on, and the next event takes the error away.
     const waiting: Waiting = (error) => {
+      answered();
+      status.set({ error });
       reject(error);
       if (query.state.fetchStatus === 'idle') query.setState({ status: 'error', error, errorUpdatedAt: Date.now() });
     };
+    const answered = expectAnswer(waiting, ending.signal);
+    if (cached !== undefined) answered();
     connection
-      .follow(live.query, () => ({ ...variables, after: live.tokenOf(data) }), next, ending.signal, { waiting })
+      .follow(sent, () => ({ ...variables, after: live.tokenOf(data) }), next, ending.signal, { waiting })
       .catch(refused);
   });
   // More events may have come in the same turn as the first.

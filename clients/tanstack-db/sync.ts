@@ -52,7 +52,8 @@ export function syncAll<Row extends Identified>(
       for (const [id, ofRow] of change.conflicts) conflicts.set(id, ofRow);
       live.apply(rows, change);
     };
-    const kept = await (await copies.toRead(user))?.read();
+    const stored = await copies.toRead(user);
+    const kept = await stored?.read();
     if (signal.aborted) return;
     if (kept !== undefined) {
       tokens = kept.tokens;
@@ -63,8 +64,10 @@ export function syncAll<Row extends Identified>(
     const report = reports.waiting();
     const waiting: Waiting = (error, attempt) => {
       report(error, attempt);
-      // A collection in error takes no writes, and ends its queries: that is only right for one that may never load.
-      if (error.code === 'NOT_FOUND' && sink.collection.status === 'loading') sink.markError(error);
+      // W25. A collection in error takes no writes until it has loaded. One that works offline must take them.
+      const isInUse = stored !== undefined || reports.status.get().waiting > 0;
+      const isStuck = error.code === 'NOT_FOUND' || (!isInUse && error.code !== 'UNAUTHENTICATED');
+      if (isStuck && sink.collection.status === 'loading') sink.markError(error);
     };
     const take = (change: RowChange<Row>, reached: Tokens) => {
       show(change);

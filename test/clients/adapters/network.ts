@@ -5,3 +5,6 @@ globalThis.removeEventListener ??= events.removeEventListener.bind(events);
 
 /** Ends the pauses of all connections. */
 export const announceOnline = (): void => void events.dispatchEvent(new Event('online'));
+
+/** Ends what all connections have under way. */
+export const announceOffline = (): void => void events.dispatchEvent(new Event('offline'));
