@@ -1,4 +1,4 @@
-/** Tells what the client of an earlier write had seen. docs/internals/protocol.md, "Writes that were made earlier". */
+/** Tells what the client of an earlier write had seen. docs/internals/data-model.md, "Writes that were made earlier". */
 import { millisecondsOf, timeAt } from '../crdt/clock.ts';
 import { touchPosition } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
@@ -85,7 +85,7 @@ export class ClientSight {
 }
 
 /**
- * W6. The position up to which a token's holder had seen a document. Between two pages of `changes`, it has the
+ * M35. The position up to which a token's holder had seen a document. Between two pages of `changes`, it has the
  * documents up to the place as they are, and the others as they were when these pages began, or later (L51).
  */
 function seenPosition({ log, position, progress }: Token, id: string, state: DocumentState): Position {

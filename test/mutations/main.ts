@@ -53,8 +53,11 @@ const suites: readonly Suite[] = [
       'Each mutation breaks a rule of [data-model.md](data-model.md) in one place of `replica/crdt/`, and a test must fail. The table',
       'names the first test that did.',
     ],
-    stages: () =>
-      [mergeTests, ['convergence']].map((names) => names.map((name) => `test/replica/crdt/${name}.test.ts`)),
+    stages: () => [
+      mergeTests.map((name) => `test/replica/crdt/${name}.test.ts`),
+      ['test/simulation/earlier-writes.test.ts'],
+      ['test/replica/crdt/convergence.test.ts'],
+    ],
   },
   {
     name: 'sync',

@@ -1,4 +1,5 @@
 /** All mutations, by suite. */
+import { ofEarlier } from './merge/earlier.ts';
 import { ofEntries } from './merge/entries.ts';
 import { ofOperations } from './merge/operations.ts';
 import { ofShown } from './merge/shown.ts';
@@ -9,5 +10,11 @@ import { ofLink } from './sync/link.ts';
 import { ofOutbox } from './sync/outbox.ts';
 import { ofRejoining } from './sync/rejoining.ts';
 
-export const mergeMutations: readonly Mutation[] = [...ofEntries, ...ofOperations, ...ofShown, ...ofVoided];
+export const mergeMutations: readonly Mutation[] = [
+  ...ofEntries,
+  ...ofOperations,
+  ...ofShown,
+  ...ofVoided,
+  ...ofEarlier,
+];
 export const syncMutations: readonly Mutation[] = [...ofLink, ...ofOutbox, ...ofFollowing, ...ofRejoining];

@@ -69,7 +69,7 @@ describe('the token of an earlier write', () => {
     expect(await outcome()).toEqual([{ title: 'Ann' }, ['new']]);
   });
 
-  it('W6: between two pages of changes covers what the client has, and not what it has yet to get', async () => {
+  it('M35: between two pages of changes covers what the client has, and not what it has yet to get', async () => {
     const { a, world, write, arrive } = await siteWith({ title: 'new' });
     const pageAfter = (after: string | undefined) =>
       world.until(a.replica.turns.inBackground(a.replica.changes({ collection: 'issues', after, first: 1 })));
@@ -85,7 +85,7 @@ describe('the token of an earlier write', () => {
     expect([a.conflicts('issues', 'i'), a.conflicts('issues', 'j')]).toEqual([['Bob'], []]);
   });
 
-  it('W6: between two pages of a first copy covers a row that was sent, and has changed since', async () => {
+  it('M35: between two pages of a first copy covers a row that was sent, and has changed since', async () => {
     const { a, world, write, arrive } = await siteWith({ title: 'new' });
     await write(a, upserting('issues', { _id: 'j' }));
     const first = a.replica.changes({ collection: 'issues', after: undefined, first: 1 });
@@ -115,7 +115,7 @@ it("M30: a client's writes know each other after restarts, and at a replica that
 });
 
 describe('a site at format 2', () => {
-  it('W7: gets format 3 with the first earlier write', async () => {
+  it('M36: gets format 3 with the first earlier write', async () => {
     const { a, world, goOffline, arrive } = await siteWith({ title: 'new' });
     expect(world.server.redis.format).toBe(2);
 
@@ -124,7 +124,7 @@ describe('a site at format 2', () => {
     expect(world.server.redis.format).toBe(orderedFormat);
   });
 
-  it('W7: takes an earlier write at a replica that is cut off, and keeps it through a crash', async () => {
+  it('M36: takes an earlier write at a replica that is cut off, and keeps it through a crash', async () => {
     const { a, b, world, write, goOffline, arrive, outcome } = await siteWith({ title: 'new' });
     const offline = await goOffline();
     await a.cutOff();
@@ -141,7 +141,7 @@ describe('a site at format 2', () => {
     expect([await outcome(), world.server.redis.format]).toEqual([[{ title: 'Bob' }, ['two']], orderedFormat]);
   });
 
-  it('W7: refuses an earlier write for now while a replica of the former version runs, cut off or not', async () => {
+  it('M36: refuses an earlier write for now while a replica of the former version runs, cut off or not', async () => {
     const { a, b, world, pass, write, goOffline, arrive, outcome } = await siteWith({ title: 'new' });
     await restart(world, b, newReads);
     await pass(5_000);

@@ -124,7 +124,7 @@ describe('the writes of one client', () => {
     expect(await outcome()).toEqual([{ title: 3 }, [2, 1, 0]]);
   });
 
-  it('M30: do not replace later ones if the client is only a subject', async () => {
+  it('M30, M31: do not replace later ones if the client is only a subject', async () => {
     const { a, goOffline, arrive, outcome } = await siteWith({ title: 'new', text: 'new' });
     const [phone, laptop] = [await goOffline(), await goOffline()].map((one) => ({ ...one, isDefaultClient: true }));
     if (!phone || !laptop) throw new Error('there are two devices');

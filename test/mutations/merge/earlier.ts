@@ -1,0 +1,25 @@
+/** Mutations of what keeps an earlier write from dropping what its client had not seen. */
+import { inFile, type Mutation } from '../mutation.ts';
+
+const change = (rule: string, what: string, find: string, replacement: string) => ({ rule, what, find, replacement });
+
+export const ofEarlier: readonly Mutation[] = [
+  ...inFile('replica/crdt/apply.ts', [
+    change('M29', 'an earlier write covers its context', '=> isAmong(observed, dot)', '=> true'),
+  ]),
+  ...inFile('replica/crdt/map.ts', [
+    change('M30', 'an earlier write has the time of its arrival', 'by.isEarlier ? earlier.time : time', 'time'),
+    change('M30', 'an earlier write leaves no client in its stamps', 'client: earlier.client', 'client: undefined'),
+  ]),
+  ...inFile('replica/crdt/seen-part.ts', [
+    change('M31', 'an earlier write names unseen dots', '!isAmong(this.#unseen, dot) && dropped', 'dropped'),
+    change(
+      'M32',
+      'an earlier write is drafted against the whole document',
+      'this.#part ? this.#part.root : whole',
+      'whole',
+    ),
+    change('M33', 'an earlier write resets unseen increments', '{ ...floor, up: then.up, down: then.down }', 'floor'),
+    change('M34', 'an earlier write adds siblings without end', 'most <= limits.siblings', 'true'),
+  ]),
+];
