@@ -14,5 +14,8 @@ export interface PresenceChannel {
   close(): Promise<void>;
 }
 
-/** Nothing is opened before this call, and no handler is called in it. @param name by which others address the replica */
+/**
+ * Nothing is opened before this call, and no handler is called in it.
+ * @param name by which others address the replica
+ */
 export type OpenPresenceChannel = (name: string, handlers: PresenceHandlers) => PresenceChannel;

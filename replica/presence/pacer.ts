@@ -1,4 +1,4 @@
-/** Merges requests for some work into runs with a pause between them. The first request after a rest does not wait. */
+/** Merges requests for some work into runs with a pause between them. After a rest, the next run comes at once. */
 import type { Timers } from '../environment/timers.ts';
 
 export class Pacer implements Disposable {
@@ -14,10 +14,10 @@ export class Pacer implements Disposable {
     this.#work = work;
   }
 
-  /** The work runs in a later turn. */
+  /** The work runs a millisecond later at the earliest, so the answer to the cause goes out first. */
   request(): void {
     this.#isRequested = true;
-    this.#timer ??= this.#timers.after(0, () => this.#run());
+    this.#timer ??= this.#timers.after(1, () => this.#run());
   }
 
   [Symbol.dispose](): void {

@@ -93,7 +93,7 @@ describe('the exchange', () => {
   it('E2: drops the members of a replica at once when it says goodbye', async () => {
     const { site, a, reader } = twoReplicas();
     await a.presence.close();
-    site.timers.advance(2);
+    site.timers.advance(5);
     expect(reader.shown).toEqual([]);
   });
 

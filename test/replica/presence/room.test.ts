@@ -36,7 +36,7 @@ describe('E4: the events of a room', () => {
     const replica = site.add();
     const [one, other] = [replica.read('room'), replica.read('room')];
     replica.join('room', 'ann');
-    site.timers.advance(0);
+    site.timers.advance(1);
     expect(one.shown).toEqual(['ann: 0']);
     expect(one.events[1]).toBe(other.events[1]);
   });
