@@ -32,6 +32,7 @@ import type { OrderField } from '../../replica/query/filters/order.ts';
 import { LiveQueries } from '../../replica/query/live/live-queries.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { searchPath } from '../../replica/query/text/search.ts';
+import { decodeToken } from '../../replica/token.ts';
 import { storedSet } from '../../replica/values/sets.ts';
 import type { Value, ValueObject } from '../../replica/values/value.ts';
 import { Site, SiteReplica, settleAll } from '../replica/query/site.ts';
@@ -125,6 +126,8 @@ const write = fc.record({
   isShared: fc.boolean(),
   isInShared: fc.boolean(),
   isPrivate: fc.boolean(),
+  /** Of a write that was made earlier: how many entries of the log its user had not seen, and its age. */
+  ago: fc.option(fc.nat(4), { nil: undefined, freq: 2 }),
 });
 type Write = typeof write extends fc.Arbitrary<infer Made> ? Made : never;
 
@@ -139,7 +142,16 @@ type Step = typeof step extends fc.Arbitrary<infer Made> ? Made : never;
 const beginning: readonly Step[] = [
   ...(['projects', 'tasks'] as const).map(
     (collection) =>
-      ({ do: 'create', user: 'ann', at: 0, collection, isShared: false, isInShared: false, isPrivate: true }) as const,
+      ({
+        do: 'create',
+        user: 'ann',
+        at: 0,
+        collection,
+        isShared: false,
+        isInShared: false,
+        isPrivate: true,
+        ago: undefined,
+      }) as const,
   ),
   { do: 'settle' },
 ];
@@ -225,7 +237,7 @@ class World {
   play(one: Step): unknown {
     const replicas = this.places.map(({ replica }) => replica);
     for (const replica of replicas) replica.step({ kind: 'cutOff' });
-    if ('user' in one) this.#as(one.user, one.at, (writer) => this.#write(writer, one));
+    if ('user' in one) this.#as(one.user, one.at, (writer) => this.#write(writer, one), one.ago);
     else settleAll(this.#site, 'at' in one ? replicas.slice(one.at, one.at + 1) : replicas);
     if (one.do !== "take Ann's id") return this.#told();
     const fields = { owner: 'bob', isPrivate: false, members: { bob: true }, crew: storedSet(['bob']) };
@@ -242,9 +254,14 @@ class World {
 
   #told = () => this.places.map((place) => place.told());
 
-  #as(user: string, at: number, request: (writer: GuardedWriter) => unknown): void {
+  #as(user: string, at: number, request: (writer: GuardedWriter) => unknown, ago?: number): void {
     const rights = rightsByRules(this.#definitions)(person(user));
-    this.places[at]?.replica.write((view) => request(new GuardedWriter(view, rights, user)));
+    const replica = this.places[at]?.replica;
+    if (replica === undefined) return;
+    const token = decodeToken(replica.state.token, 'basedOn');
+    const basedOn = { ...token, position: Math.max(0, token.position - (ago ?? 0)), journaled: new Map() };
+    const earlier = { basedOn, writtenAt: this.#site.time - (ago ?? 0), client: undefined, isDefaultClient: false };
+    replica.write((view) => request(new GuardedWriter(view, rights, user)), ago === undefined ? undefined : earlier);
   }
 
   #write(writer: GuardedWriter, { do: action, user, collection, isShared, isInShared, isPrivate }: Write): void {
@@ -280,7 +297,7 @@ class World {
 }
 
 it(
-  'A15, R1, R2, R3, Q31: a reader cannot tell apart two sites whose replicas merge writes that the reader may not see',
+  'A15, A22, A23, R1, R2, R3, Q31: a reader cannot tell apart two sites whose replicas merge writes that the reader may not see',
   () => {
     const definitions = fc.constantFrom(
       ...conditions.flatMap((one) => [definitionsBy(one, false), definitionsBy(one, true)]),

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, it } from 'vitest';
 import { scaled } from '../seed.ts';
 import { randomReaders } from './random-readers.ts';
 import { changes, fields, ids, looseIds, type Request, reads, subscriptions, writes } from './requests.ts';
-import { type Fields, Worlds } from './worlds.ts';
+import { type Earlier, type Fields, Worlds } from './worlds.ts';
 
 /** `put`, `remove`, `share` and `count` are writes of others. */
 type Step =
@@ -17,6 +17,7 @@ type Step =
   | { readonly do: 'share'; readonly id: string; readonly isWithAnn: boolean }
   | { readonly do: 'count'; readonly id: string; readonly by: number; readonly other: number }
   | { readonly do: 'ask' | 'page changes'; readonly request: Request }
+  | { readonly do: 'write earlier'; readonly request: Request; readonly earlier: Earlier }
   | { readonly do: 'subscribe'; readonly request: Request; readonly isSlow: boolean }
   | { readonly do: 'leave' | 'read events' }
   | { readonly do: 'resume'; readonly isSlow: boolean };
@@ -26,6 +27,7 @@ const anyId = fc.constantFrom(...ids, ...looseIds);
 const someId = fc.constantFrom(...ids);
 const looseId = fc.constantFrom(...looseIds);
 const perhaps = fc.option(fields, { nil: undefined });
+const earlier = fc.record({ writesAgo: fc.integer({ min: 1, max: 8 }), secondsAgo: fc.nat(12) });
 const isSlow = fc.boolean();
 const writesOfOthers: fc.Arbitrary<Step> = fc.oneof(
   { weight: 5, arbitrary: fc.record({ do: fc.constant('put'), id: someId, fields, others: fields }) },
@@ -39,6 +41,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 12, arbitrary: writesOfOthers },
   { weight: 5, arbitrary: fc.record({ do: fc.constant('ask'), request: reads }) },
   { weight: 4, arbitrary: fc.record({ do: fc.constant('ask'), request: writes }) },
+  { weight: 4, arbitrary: fc.record({ do: fc.constant('write earlier'), request: writes, earlier }) },
   { weight: 3, arbitrary: fc.record({ do: fc.constant('page changes'), request: changes }) },
   { weight: 3, arbitrary: fc.record({ do: fc.constant('subscribe'), request: subscriptions, isSlow }) },
   { weight: 2, arbitrary: fc.record({ do: fc.constant('leave') }) },
@@ -70,6 +73,10 @@ async function play(worlds: Worlds, history: readonly Step[]): Promise<void> {
         await worlds.ask(query, { ...variables, after: cursor && worlds.cursorOf(cursor.id, cursor.order) });
         break;
       }
+      case 'write earlier':
+        // A remnant tells that a document was written, in hidden fields, too.
+        if (!isUneven) await worlds.ask(one.request.query, one.request.variables, one.earlier);
+        break;
       case 'page changes': {
         if (isUneven) break;
         const answer = await worlds.ask(one.request.query, { ...one.request.variables, after: changesToken });

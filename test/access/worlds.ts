@@ -35,6 +35,12 @@ const isCounter = (path: Path) => itemsWithoutRules.isCounter('items', path);
 export type Fields = Readonly<Record<string, unknown>>;
 export type Variables = Readonly<Record<string, unknown>>;
 
+/** When the reader made a write. */
+export interface Earlier {
+  readonly writesAgo: number;
+  readonly secondsAgo: number;
+}
+
 interface Site {
   readonly api: Api;
   readonly chance: Chance;
@@ -58,6 +64,8 @@ export class Worlds implements AsyncDisposable {
   readonly #sites: readonly Site[];
   readonly #setting: Setting;
   #watched: Watched[] = [];
+  /** After each write of others. */
+  readonly #tokens: string[] = [];
 
   private constructor(sites: readonly Site[], setting: Setting) {
     this.#sites = sites;
@@ -145,12 +153,16 @@ export class Worlds implements AsyncDisposable {
   }
 
   /** The reader asks both sites. @throws {Error} if the answers differ */
-  async ask(query: string, variables: Variables): Promise<unknown> {
+  async ask(query: string, variables: Variables, earlier?: Earlier): Promise<unknown> {
+    const causality = earlier && {
+      basedOn: this.#tokens.at(-earlier.writesAgo) ?? '',
+      writtenAt: this.#setting.now - earlier.secondsAgo * 1_000,
+    };
     this.#tick();
     const { principal } = this.#setting.reader;
     const answers = [];
     for (const { api } of this.#sites) {
-      const answer = await api.as(principal).answer(query, variables);
+      const answer = await api.as(principal, causality).answer(query, variables);
       answers.push(canonicalJson(JSON.parse(JSON.stringify(answer))));
     }
     equal(answers, query, variables);
@@ -224,7 +236,8 @@ export class Worlds implements AsyncDisposable {
         if (!write(writer, index)) put(writer, 'noise', { at: this.#setting.now }, 'noises');
         return [];
       });
-      await api.replica.commit(transaction);
+      const { token } = await api.replica.commit(transaction);
+      if (index === 0) this.#tokens.push(token);
     }
     await this.#compareEvents();
   }

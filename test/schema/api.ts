@@ -45,7 +45,8 @@ export interface Asking {
 export interface Api extends Asking, AsyncDisposable {
   readonly replica: OpenReplica['replica'];
   readonly execution: Execution;
-  as(principal: Principal): Asking;
+  /** @param causality the extension of each request */
+  as(principal: Principal, causality?: object): Asking;
   /** Uploads a text; the result is the value of a `File` variable. */
   file(text: string, filename?: string, contentType?: string): Promise<UploadedFile>;
 }
@@ -122,7 +123,12 @@ export async function openApi(
     warns,
   });
 
-  function prepare(principal: Principal, query: string, variables: Readonly<Record<string, unknown>> = {}) {
+  function prepare(
+    principal: Principal,
+    causality: object,
+    query: string,
+    variables: Readonly<Record<string, unknown>> = {},
+  ) {
     // JSON drops undefined members, so a client would not send them.
     const sent = Object.fromEntries(Object.entries(variables).filter(([, value]) => value !== undefined));
     return execution.prepare({
@@ -130,19 +136,19 @@ export async function openApi(
       client: undefined,
       query,
       variables: sent,
-      extensions: { causality: {} },
+      extensions: { causality },
       mayWrite: true,
     });
   }
-  const as = (principal: Principal): Asking => {
+  const as = (principal: Principal, causality: object = {}): Asking => {
     const answer: Asking['answer'] = async (query, variables) => {
-      const prepared = prepare(principal, query, variables);
+      const prepared = prepare(principal, causality, query, variables);
       const { result } = 'operation' in prepared ? await execution.run(prepared) : { result: { errors: prepared } };
       for (const session of uploads.splice(0)) await session[Symbol.asyncDispose]();
       return result;
     };
     const open: Asking['open'] = async (query, variables, reader) => {
-      const prepared = prepare(principal, query, variables);
+      const prepared = prepare(principal, causality, query, variables);
       return 'operation' in prepared ? execution.subscribe(prepared, reader) : { errors: prepared };
     };
     return asking(answer, open);

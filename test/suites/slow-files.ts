@@ -65,4 +65,8 @@ export const slowFiles: readonly string[] = [
   'test/uploads/multipart.test.ts',
   'test/uploads/transfer/download.test.ts',
   'test/uploads/transfer/three-replicas.test.ts',
+  'test/together/earlier/push.test.ts',
+  'test/together/earlier/removals.test.ts',
+  'test/together/earlier/requests.test.ts',
+  'test/together/earlier/rules.test.ts',
 ];

@@ -13,6 +13,8 @@ import type { Prefix } from '../../../replica/state/prefix/prefix.ts';
 import type { PrefixDocuments } from '../../../replica/state/prefix/prefix-documents.ts';
 import { ReplicaState } from '../../../replica/state/state.ts';
 import type { TableChange } from '../../../replica/table/table.ts';
+import type { EarlierWrite } from '../../../replica/transaction.ts';
+import { ClientSight } from '../../../replica/transactions/client-sight.ts';
 import { PrivateView } from '../../../replica/transactions/private-view.ts';
 import { batchOf } from '../encoders.ts';
 import { giveAll, type PrefixContents, prefixAt, settle } from '../prefixes.ts';
@@ -96,12 +98,13 @@ export class SiteReplica {
   }
 
   /** Does one transaction. */
-  write(requests: (view: PrivateView) => void): void {
+  write(requests: (view: PrivateView) => void, made?: EarlierWrite): void {
     this.#number += 1;
     this.#site.time += 1;
     const base = this.state.staging.views.open('');
     const name = { origin: this.#origin, number: this.#number, time: this.#site.time * 1024 };
-    const view = new PrivateView(base, name);
+    const sight = made && new ClientSight(made, this.state.prefix, { places: () => true });
+    const view = new PrivateView(base, name, undefined, undefined, sight);
     try {
       requests(view);
     } catch (error) {
@@ -117,7 +120,7 @@ export class SiteReplica {
       const numberBefore = this.#unsent.at(-1)?.transaction.number ?? origins.get(this.#origin) ?? 0;
       const context = { log, position: head.position, numberBefore, others: noOthers };
       const { number, time } = name;
-      const delta = { origin: this.#origin, number, context, time, operations };
+      const delta = { origin: this.#origin, number, context, time, operations, earlier: view.earlier };
       const bytes = new Uint8Array();
       const transaction = { origin: this.#origin, number, numberBefore, bytes, context: head, delta };
       const unsent = { transaction, isJournaled: false, isSent: false };
