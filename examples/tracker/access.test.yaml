@@ -21,6 +21,8 @@ documents:
     open: { inviter: otto, note: Ivy, role: MEMBER, until: 2999-01-01T00:00:00Z }
   issues:
     leak: { workspace: acme, title: Leak, status: TODO, rank: a0, author: olga }
+  textUpdates:
+    typed: { text: leak, update: AAA= }
   comments:
     hint: { issue: leak, text: Under the sink., author: olga }
   uploads:
@@ -42,6 +44,7 @@ tests:
       - read memberships/max
       - read invitations/open
       - read issues/leak
+      - read textUpdates/typed
       - read comments/hint
       - read uploads/photo
       - create memberships/new: { workspace: acme, role: MEMBER }
@@ -51,6 +54,8 @@ tests:
       - create invitations/new: { inviter: olga, note: Eve, role: OWNER, until: 2999-01-01T00:00:00Z }
       - remove invitations/open
       - create issues/new: { workspace: acme, title: Spam, status: TODO, rank: a1 }
+      - create textUpdates/new: { text: leak, update: AAA= }
+      - remove textUpdates/typed
       - create comments/new: { issue: leak, text: Spam }
       - create uploads/new: { issue: leak }
 
@@ -62,6 +67,9 @@ tests:
       - remove memberships/max
       - create issues/new: { workspace: acme, title: Draught, status: TODO, rank: a1 }
       - update issues/leak: { set: { status: DONE, assignee: max } }
+      - read textUpdates/typed
+      - create textUpdates/new: { text: leak, update: AAA= }
+      - remove textUpdates/typed
       - create comments/new: { issue: leak, text: Fixed. }
     may not:
       - read accounts/max
@@ -72,6 +80,9 @@ tests:
       - update memberships/max: { set: { role: OWNER } }
       - remove memberships/olga
       - remove issues/leak
+      - update issues/leak: { set: { description: Other words. } }
+      - create issues/new: { workspace: acme, title: Draught, status: TODO, rank: a1, descriptionState: AAA= }
+      - update textUpdates/typed: { set: { update: AQA= } }
       - update comments/hint: { set: { text: Nowhere. } }
       - remove comments/hint
       - remove uploads/photo

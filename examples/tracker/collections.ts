@@ -1,6 +1,4 @@
-/** The whole backend: the data, who may do what, accounts, invitations and mail. */
-import { createHash, randomUUID, scrypt, timingSafeEqual } from 'node:crypto';
-import { GraphQLError } from 'graphql';
+/** The data, and who may do what. The rest of the backend is in the folder `server`. */
 import {
   attachment,
   claim,
@@ -14,9 +12,10 @@ import {
   sequence,
   setOf,
   signedIn,
-  sink,
   string,
 } from 'tideline';
+import { accounts } from './server/accounts.ts';
+import { descriptions, mail } from './server/sinks.ts';
 
 const me = { eq: claim('sub') };
 const member = { memberships: { some: { userId: me } } };
@@ -24,7 +23,9 @@ const owner = { memberships: { some: { userId: me, role: { eq: 'OWNER' } } } } a
 const byMember = signedIn({ workspace: { is: member } });
 const ownsWorkspace = { workspace: { is: owner } };
 const byAuthor = signedIn({ authorId: me });
-const onMyIssue = signedIn({ issue: { is: { workspace: { is: member } } } });
+const myIssue = { is: { workspace: { is: member } } };
+const onMyIssue = signedIn({ issue: myIssue });
+const onMyText = signedIn({ text: myIssue });
 // Owners cannot demote or remove themselves, so a workspace keeps an owner.
 const ofOtherMember = { ...ownsWorkspace, userId: { ne: claim('sub') } };
 
@@ -34,7 +35,7 @@ const role = enumeration('Role', ['OWNER', 'MEMBER'], { required: true });
 const author = reference('users', { onCreate: claim('sub') });
 const createdAt = dateTime({ onCreate: now });
 const parent = { required: true, onRemove: 'removeDependents' } as const;
-const editable = ['title', 'description', 'status', 'rank', 'labels', 'assignee'] as const;
+const editable = ['title', 'status', 'rank', 'labels', 'assignee'] as const;
 
 const collections = {
   // An account and its user have the same `_id`.
@@ -90,7 +91,9 @@ const collections = {
       workspace: reference('workspaces', parent),
       number: sequence({ per: 'workspace' }),
       title: string({ required: true, minLength: 1, maxLength: 200 }),
+      // The author writes the first description. After that, a sink copies what people type in `textUpdates`.
       description: text,
+      descriptionState: string({ write: [] }),
       status: enumeration('Status', ['BACKLOG', 'TODO', 'IN_PROGRESS', 'DONE'], { required: true }),
       rank: string({ required: true, maxLength: 1000, pattern: /^[A-Za-z][0-9A-Za-z]+$/ }),
       labels: setOf(string({ minLength: 1, maxLength: 30 })),
@@ -100,8 +103,6 @@ const collections = {
       updatedAt: dateTime({ onWrite: now }),
     },
     {
-      indexes: [['workspace', 'rank']],
-      search: ['title', 'description', 'labels'],
       strict: true,
       access: {
         read: byMember,
@@ -116,6 +117,12 @@ const collections = {
       },
     },
   ),
+  // The edits of descriptions, in the format of Yjs. An editor replaces many by one, so members may remove them.
+  textUpdates: collection(
+    'TextUpdate',
+    { text: reference('issues', parent), update: string({ required: true, maxLength: 1_000_000 }) },
+    { strict: true, access: { read: onMyText, create: onMyText, remove: onMyText } },
+  ),
   comments: collection(
     'Comment',
     { issue: reference('issues', { ...parent, reverse: 'comments' }), text, author, createdAt },
@@ -128,73 +135,6 @@ const collections = {
   ),
 };
 
-const required = { required: true } as const;
-const refusal = (code: string, message: string) => new GraphQLError(message, { extensions: { code } });
-const hashOf = (password: string, salt: string) =>
-  new Promise<Buffer>((resolve, reject) =>
-    scrypt(password.normalize(), salt, 32, { p: 5 }, (error, hash) => (error ? reject(error) : resolve(hash))),
-  );
+export type Collections = typeof collections;
 
-export default defineCollections(collections, {
-  sinks: {
-    mail: sink({
-      collections: ['issues'],
-      before: true,
-      handle({ changes, subject }, { get }) {
-        for (const { before, after } of changes) {
-          if (!after?.assignee || after.assignee === before?.assignee) continue;
-          const userId = get('memberships', after.assignee)?.user;
-          const user = userId && userId !== subject && get('users', userId);
-          // Call your mail service here.
-          if (user) console.log(`Mail to ${user.email}: #${after.number} ${JSON.stringify(after.title)} is yours`);
-        }
-      },
-    }),
-  },
-  extend(builder, { asAdmin, issueToken, reader, transaction }) {
-    builder.mutationFields((t) => ({
-      signUp: t.string({
-        args: { name: t.arg.string(required), email: t.arg.string(required), password: t.arg.string(required) },
-        extensions: { cost: 10_000 },
-        async resolve(_, { name, email, password }, context) {
-          if (password.length < 8) throw refusal('WEAK_PASSWORD', 'Use a password of 8 characters or more.');
-          const salt = randomUUID();
-          const hash = (await hashOf(password, salt)).toString('hex');
-          const user = transaction(asAdmin(context), ({ upsert }) =>
-            upsert('users', { _id: upsert('accounts', { salt, hash })._id, name, email: email.toLowerCase() }),
-          );
-          return issueToken({ sub: user._id });
-        },
-      }),
-      signIn: t.string({
-        args: { email: t.arg.string(required), password: t.arg.string(required) },
-        extensions: { cost: 10_000 },
-        async resolve(_, { email, password }, context) {
-          const { find, get } = reader(asAdmin(context));
-          const [user] = await find('users', { where: { email: { eq: email.toLowerCase() } } });
-          const account = user && get('accounts', user._id);
-          const hash = await hashOf(password, account?.salt ?? '');
-          const isRight = account?.hash && timingSafeEqual(hash, Buffer.from(account.hash, 'hex'));
-          if (!isRight) throw refusal('WRONG_PASSWORD', 'The email or the password is wrong.');
-          return issueToken({ sub: account._id });
-        },
-      }),
-      acceptInvitation: t.field({
-        type: 'Membership',
-        args: { code: t.arg.string(required) },
-        resolve: (_, { code }, context) =>
-          transaction(asAdmin(context), ({ get, remove, upsert }) => {
-            const invitation = createHash('sha256').update(code).digest('hex');
-            const [user, found] = [context.principal.subject, get('invitations', invitation)];
-            // The site removes an expired invitation within a minute, not at once.
-            const inviter =
-              found?.inviter && Date.parse(found.until ?? '') > Date.now() && get('memberships', found.inviter);
-            if (!user || !inviter || inviter.role !== 'OWNER')
-              throw refusal('NOT_INVITED', 'This invitation has expired, or was used or revoked.');
-            remove('invitations', invitation);
-            return upsert('memberships', { workspace: inviter.workspace, user, role: found.role, invitation });
-          }),
-      }),
-    }));
-  },
-});
+export default defineCollections(collections, { extend: accounts, sinks: { mail, descriptions } });

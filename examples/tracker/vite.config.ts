@@ -1,13 +1,25 @@
 import react from '@vitejs/plugin-react';
 import { defineConfig } from 'vite';
+import { VitePWA } from 'vite-plugin-pwa';
 import { tideline } from './dev/tideline.ts';
 
 const server = `http://127.0.0.1:${process.env.PORT ?? 4000}`;
 
+// A service worker keeps the built files, and nothing else: the answers of the API never pass through a cache.
+// A new version takes over once all tabs of the old one are closed.
+const offlineStart = VitePWA({
+  manifest: false,
+  workbox: {
+    globPatterns: ['**/*.{html,js,css,svg,woff2}'],
+    navigateFallbackAllowlist: [/^\/($|\?|w\/|join)/],
+    clientsClaim: true,
+  },
+});
+
 export default defineConfig({
-  plugins: [react(), tideline(server)],
-  // Tideline's adapter gets the app's copies of these, even if the package is a link.
-  resolve: { dedupe: ['@tanstack/react-query', 'graphql'] },
+  plugins: [react(), offlineStart, tideline(server)],
+  // Tideline's adapters get the app's copies of these, even if the package is a link.
+  resolve: { dedupe: ['@tanstack/db', 'graphql', 'react', 'y-protocols', 'yjs'] },
   server: {
     proxy: { '/graphql': { target: server, ws: true }, '/attachments': server, '/api/v1': server },
   },

@@ -3,18 +3,23 @@ import { userId } from './api/session.ts';
 import { JoinPage } from './views/account/JoinPage.tsx';
 import { SignInPage } from './views/account/SignInPage.tsx';
 import { StartPage } from './views/account/StartPage.tsx';
+import { SessionNotice } from './views/shell/SessionNotice.tsx';
+import classes from './views/shell/shell.module.css';
 import { WorkspacePage } from './views/shell/WorkspacePage.tsx';
 
 export function App() {
   // The address stays as it is, so a link to an issue or an invitation opens after the sign-in.
   if (userId === undefined) return <SignInPage />;
   return (
-    <Switch>
-      <Route path="/join" component={JoinPage} />
-      <Route path="/w/:id" nest>
-        {({ id }) => <WorkspacePage key={id} workspaceId={id} />}
-      </Route>
-      <Route component={StartPage} />
-    </Switch>
+    <div className={classes.page}>
+      <SessionNotice />
+      <Switch>
+        <Route path="/join" component={JoinPage} />
+        <Route path="/w/:id" nest>
+          {({ id }) => <WorkspacePage key={id} workspaceId={id} />}
+        </Route>
+        <Route component={StartPage} />
+      </Switch>
+    </div>
   );
 }

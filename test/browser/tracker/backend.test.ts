@@ -1,7 +1,7 @@
 /** The tracker's definitions, through the requests that its page never sends. */
 import { execFile } from 'node:child_process';
 import { createHash, randomUUID } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -10,13 +10,15 @@ import type { Answer, TestServer } from '../../servers/tideline.ts';
 import { root } from '../../tidy/source-files.ts';
 import { type Site, startSite, tracker } from './site.ts';
 
-describe("The tracker's definitions file", () => {
-  const source = () => readFile(join(tracker, 'collections.ts'), 'utf8');
+describe("The tracker's backend", () => {
+  async function source(): Promise<string> {
+    const more = (await readdir(join(tracker, 'server'))).map((name) => `server/${name}`);
+    const files = ['collections.ts', ...more];
+    return (await Promise.all(files.map((file) => readFile(join(tracker, file), 'utf8')))).join('');
+  }
 
-  it('is the whole backend, in at most 200 lines', async () => {
-    const text = await source();
-    expect(text.trimEnd().split('\n').length).toBeLessThanOrEqual(200);
-    expect(text).not.toMatch(/from '\./);
+  it('has fewer than 300 lines, as the README says', async () => {
+    expect((await source()).split('\n').length).toBeLessThan(300);
   });
 
   it('bypasses the rules only for accounts and invitations', async () => {

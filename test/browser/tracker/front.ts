@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { createServer, request } from 'node:http';
-import { connect } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { extname, join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { freePort } from '../../servers/free-port.ts';
@@ -14,7 +14,14 @@ const types: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml',
 };
 
-export async function startFront(built: string, replicaUrl: string): Promise<AsyncDisposable & { url: string }> {
+export interface Front extends AsyncDisposable {
+  readonly url: string;
+  /** Ends all connections and takes no new ones, for the page's files as for the API. */
+  cut(): Promise<void>;
+  mend(): Promise<void>;
+}
+
+export async function startFront(built: string, replicaUrl: string): Promise<Front> {
   const { hostname: host, port } = new URL(replicaUrl);
   const server = createServer(async (asked, answer) => {
     const { url: path = '/', method, headers } = asked;
@@ -25,7 +32,7 @@ export async function startFront(built: string, replicaUrl: string): Promise<Asy
       asked.pipe(passed.on('error', () => answer.destroy()));
       return;
     }
-    const file = join(built, path.startsWith('/assets/') ? path : 'index.html');
+    const file = join(built, /^\/(assets\/|[\w-]+\.js$)/.test(path) ? path : 'index.html');
     answer.setHeader('content-type', types[extname(file)] ?? 'application/octet-stream').end(await readFile(file));
   });
   server.on('upgrade', ({ url, headers }, socket) => {
@@ -34,7 +41,15 @@ export async function startFront(built: string, replicaUrl: string): Promise<Asy
     replica.write(`GET ${url} HTTP/1.1\r\n${lines.join('')}\r\n`);
     pipeline(socket, replica, socket, () => undefined);
   });
+  const sockets = new Set<Socket>();
+  server.on('connection', (socket) => sockets.add(socket.on('close', () => sockets.delete(socket))));
   const own = await freePort();
-  await once(server.listen(own, '127.0.0.1'), 'listening');
-  return { url: `http://127.0.0.1:${own}`, [Symbol.asyncDispose]: () => server[Symbol.asyncDispose]() };
+  const mend = async () => void (await once(server.listen(own, '127.0.0.1'), 'listening'));
+  async function cut() {
+    const closed = new Promise((resolve) => server.close(resolve));
+    for (const socket of sockets) socket.destroy();
+    await closed;
+  }
+  await mend();
+  return { url: `http://127.0.0.1:${own}`, cut, mend, [Symbol.asyncDispose]: cut };
 }

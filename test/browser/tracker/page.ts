@@ -37,6 +37,34 @@ export async function closeDialog(page: Page): Promise<void> {
   await page.getByRole('dialog').waitFor({ state: 'hidden' });
 }
 
+export async function setTitle(page: Page, title: string): Promise<void> {
+  await page.getByLabel('Title', { exact: true }).fill(title);
+  await page.keyboard.press('Enter');
+}
+
+export const editor = (page: Page) => page.getByRole('textbox', { name: 'Description' });
+
+export async function typeAtEnd(page: Page, text: string): Promise<void> {
+  await editor(page).press('Control+End');
+  await page.keyboard.type(text);
+}
+
+/** Without the cursors of others, whose names are part of the editor's text. */
+export const descriptionIn = (page: Page): ReturnType<typeof expect.poll<unknown>> =>
+  expect.poll(() =>
+    page.evaluate(`[...document.querySelectorAll('.cm-line')].map((line) => {
+      const copy = line.cloneNode(true);
+      for (const cursor of copy.querySelectorAll('.cm-ySelectionCaret')) cursor.remove();
+      return copy.textContent;
+    }).join('\\n')`),
+  );
+
+/** What the header says about the synchronization. */
+export const stateOf = (page: Page): ReturnType<typeof expect.poll<string[]>> =>
+  expect.poll(() =>
+    page.locator('header').getByRole('status', { includeHidden: true }).locator('> *').allTextContents(),
+  );
+
 /** Waits until the page tells a screen reader this. */
 export const announced = (page: Page, text: string) =>
   page.locator('[aria-live=assertive]', { hasText: text }).waitFor({ state: 'attached' });
@@ -52,6 +80,18 @@ export async function expectAccessible(page: Page): Promise<void> {
     violations.flatMap(({ id, nodes }) => nodes.map(({ html, failureSummary }) => [id, html, failureSummary].join(' '))))`;
   await settled(page);
   expect.soft(await page.evaluate(violations)).toEqual([]);
+}
+
+/** Saves screenshots for a desktop and a phone, light and dark, if TEST_PICTURES names a folder. */
+export async function pictures(page: Page, name: string): Promise<void> {
+  if (process.env.TEST_PICTURES === undefined) return;
+  for (const width of [390, 1280]) {
+    await page.setViewportSize({ width, height: 800 });
+    for (const colorScheme of ['dark', 'light'] as const) {
+      await page.emulateMedia({ colorScheme });
+      await picture(page, `${name}-${width}-${colorScheme}`);
+    }
+  }
 }
 
 /** Saves a screenshot if TEST_PICTURES names a folder. */

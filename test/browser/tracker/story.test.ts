@@ -1,15 +1,7 @@
 /** Two people use the tracker's production build in Chromium, each at a replica of their own. The steps build on each other. */
-import { execFile } from 'node:child_process';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { readFile } from 'node:fs/promises';
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import type { TestServer } from '../../servers/tideline.ts';
-import { root } from '../../tidy/source-files.ts';
-import { openBrowser } from '../browser.ts';
-import { startFront } from './front.ts';
 import {
   addIssue,
   announced,
@@ -18,56 +10,25 @@ import {
   choose,
   closeDialog,
   column,
+  descriptionIn,
   expectAccessible,
   picture,
   signUp,
   titlesIn,
+  typeAtEnd,
 } from './page.ts';
-import { type Site, startSite, tracker } from './site.ts';
+import { openStage, type Stage } from './stage.ts';
 
-const run = promisify(execFile);
-const vite = join(tracker, 'node_modules/vite/bin/vite.js');
-
-const opened: AsyncDisposable[] = [];
-/** Errors of the pages, and answers that ordinary use must not get. */
-const complaints: string[] = [];
-let built: string;
-let site: Site;
+let stage: Stage;
 let ann: Page;
 let bob: Page;
 
 beforeAll(async () => {
-  built = await mkdtemp(join(tmpdir(), 'tideline-tracker-'));
-  await run(process.execPath, ['scripts/build.js', 'package'], { cwd: root });
-  await run(process.execPath, [vite, 'build', '--outDir', built], {
-    cwd: tracker,
-    env: { ...process.env, NODE_ENV: 'production' },
-  });
-  site = await startSite();
-  opened.push(site);
-  ann = await openPage(site.replicas[0], 'light');
-  bob = await openPage(site.replicas[1], 'dark');
+  stage = await openStage();
+  [ann, bob] = [stage.ann.page, stage.bob.page];
 }, 240_000);
-afterEach(() => expect(complaints.splice(0)).toEqual([]));
-afterAll(async () => {
-  for (const each of opened.reverse()) await each[Symbol.asyncDispose]();
-  await rm(built, { recursive: true });
-});
-
-async function openPage(replica: TestServer, colorScheme: 'light' | 'dark'): Promise<Page> {
-  const front = await startFront(built, replica.url);
-  opened.push(front);
-  const browser = await openBrowser();
-  opened.push(browser);
-  const page = await browser.context.newPage();
-  page.on('pageerror', ({ message }) => complaints.push(message));
-  page.on('response', (answer) => {
-    if (answer.status() >= 429) complaints.push(`${answer.status()} ${answer.url()}`);
-  });
-  await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' });
-  await page.goto(front.url);
-  return page;
-}
+afterEach(() => expect(stage.complaints.splice(0)).toEqual([]));
+afterAll(() => stage?.[Symbol.asyncDispose]());
 
 /** Opens an address of Ann's at Bob's replica. */
 const sendToBob = (link: string) => bob.goto(link.replace(new URL(link).origin, new URL(bob.url()).origin));
@@ -161,12 +122,11 @@ describe('Two users of the tracker on two replicas', { timeout: 120_000 }, () =>
     await labels(ann).fill('wood');
     await labels(bob).fill('animals');
     await Promise.all([ann, bob].map((page) => labels(page).press('Enter')));
-    await bob.getByLabel('Description').fill('The goat eats the roses.');
-    await bob.getByLabel('Description').press('Escape');
+    await typeAtEnd(bob, ' It eats the roses.');
 
     for (const page of [ann, bob])
       await expect.poll(() => card(page, 'Mend the fence').textContent()).toContain('animalswood');
-    await expect.poll(() => ann.getByLabel('Description').inputValue()).toBe('The goat eats the roses.');
+    await descriptionIn(ann).toBe('The goat gets out. It eats the roses.');
   });
 
   it('get a mail when the other assigns them an issue', async () => {
@@ -175,7 +135,7 @@ describe('Two users of the tracker on two replicas', { timeout: 120_000 }, () =>
     await choose(ann, 'Assignee', 'Bob');
 
     await card(bob, 'Mend the fence').getByRole('img', { name: 'Bob' }).waitFor();
-    await expect.poll(site.mails).toEqual(['Mail to bob@example.com: #1 "Mend the fence" is yours']);
+    await expect.poll(stage.site.mails).toEqual(['Mail to bob@example.com: #1 "Mend the fence" is yours']);
   });
 
   it('comment and attach a file, which the cards count', async () => {
@@ -210,6 +170,11 @@ describe('Two users of the tracker on two replicas', { timeout: 120_000 }, () =>
     await choose(bob, 'Filter by assignee', 'Ann');
     await button(bob, 'Show all issues').click();
     await titlesIn(bob).toHaveLength(5);
+  });
+
+  it('find an issue by its number', async () => {
+    await bob.getByLabel('Search issues').fill('#2');
+    await titlesIn(bob).toEqual(['Plant tulips']);
   });
 
   it('sign out and in again, on a narrow screen', async () => {
@@ -257,22 +222,12 @@ describe('Two users of the tracker on two replicas', { timeout: 120_000 }, () =>
     await bob.getByText('This invitation has expired').waitFor({ state: 'hidden' });
   });
 
-  it('delete an issue, and are told while the write waits for the server', async () => {
-    const notice = ann.getByText('Waiting for the server');
-    await ann.route('**/graphql', (route) => route.abort());
+  it('delete an issue', async () => {
     await button(ann, 'Delete issue').click();
     await button(ann, 'Delete').click();
-    await notice.waitFor();
-    await ann.unroute('**/graphql');
 
-    await notice.waitFor({ state: 'hidden' });
     await titlesIn(column(ann, 'In progress')).toEqual(['Plant tulips']);
-  });
-
-  it('are asked to sign in again if the server rejects their token', async () => {
-    await ann.evaluate(`localStorage.setItem('tracker.token', localStorage.getItem('tracker.token') + 'x')`);
-    await ann.reload({ waitUntil: 'commit' });
-
-    await ann.getByRole('heading', { name: 'Sign in to Tracker' }).waitFor();
+    await ann.reload();
+    await titlesIn(column(ann, 'In progress')).toEqual(['Plant tulips']);
   });
 });

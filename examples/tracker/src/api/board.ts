@@ -1,10 +1,9 @@
-import { useState } from 'react';
-import { type Live, useLive } from './client.ts';
-import { graphql, type ResultOf } from './graphql.ts';
-import { type Status, useIssueActions } from './issues.ts';
+/** The board filters, searches and counts in the browser, so all of that works offline. */
+import { count, useLiveQuery } from '@tanstack/react-db';
+import { useMemo } from 'react';
+import { type Issue, labelsOf } from './issues.ts';
 import { byRank } from './ranks.ts';
-
-export type Card = ResultOf<typeof board>['issues']['nodes'][number];
+import { store } from './store.ts';
 
 export interface Filter {
   readonly search: string;
@@ -13,64 +12,32 @@ export interface Filter {
   readonly assignee: string | null;
 }
 
-export interface Move {
-  readonly id: string;
-  readonly status: Status;
-  readonly rank: string;
+/** The issues that match, sorted by rank. */
+export function matching(issues: readonly Issue[], { search, label, assignee }: Filter): Issue[] {
+  const words = plain(search).split(/\s+/).filter(Boolean);
+  return issues
+    .filter((issue) => assignee === null || issue.assignee === assignee)
+    .filter((issue) => label === null || labelsOf(issue).includes(label))
+    .filter((issue) => words.every((word) => word.replace(/^#/, '') === String(issue.number) || has(issue, word)))
+    .sort(byRank);
 }
 
-export interface Board {
-  /** Sorted by rank. */
-  readonly cards: readonly Card[];
-  /** How many more issues match. */
-  readonly more: number;
-}
+/** Without case and accents. */
+const plain = (text: string) => text.normalize('NFKD').replaceAll(/\p{M}/gu, '').toLowerCase();
 
-// One subscription for all columns, so a card leaves one column and enters the next in the same event.
-const board = graphql(`
-  subscription Board($where: IssueFilter!, $search: String, $first: Int!) {
-    issues(where: $where, search: $search, orderBy: [{ rank: ASC }], first: $first) {
-      totalCount
-      nodes {
-        _id number title status rank labels assigneeId
-        comments(first: 0) { totalCount }
-        uploads(first: 0) { totalCount }
-      }
-    }
-  }
-`);
+const has = (issue: Issue, word: string) =>
+  plain([issue.title, issue.description, ...labelsOf(issue)].join(' ')).includes(word);
 
-const pageSize = 200;
+/** How many comments or files each issue has, by its id. */
+export type Counts = ReadonlyMap<string, number>;
 
-export function useBoard(workspace: string, { search, label, assignee }: Filter) {
-  const [first, setFirst] = useState(pageSize);
-  // A dropped card shows in its new place at once, and jumps back if the server refuses the move.
-  const [moves, setMoves] = useState<readonly Move[]>([]);
-  const { update } = useIssueActions();
-
-  function withMove(card: Card): Card {
-    const last = moves.findLast(({ id }) => id === card._id);
-    return last ? { ...card, status: last.status, rank: last.rank } : card;
-  }
-
-  const where = {
-    workspaceId: { eq: workspace },
-    ...(label !== null && { labels: { contains: label } }),
-    ...(assignee !== null && { assigneeId: { eq: assignee } }),
-  };
-  const live: Live<Board> = useLive(board, { where, search, first }, ({ issues: { nodes, totalCount } }) => ({
-    cards: nodes.map(withMove).sort(byRank),
-    more: totalCount - nodes.length,
-  }));
-
-  async function move(made: Move): Promise<void> {
-    setMoves((others) => [...others, made]);
-    try {
-      await update({ id: made.id, set: { status: made.status, rank: made.rank } });
-    } finally {
-      setMoves((all) => all.filter((other) => other !== made));
-    }
-  }
-
-  return { ...live, move, showMore: () => setFirst(first + pageSize) };
+export function useCounts(name: 'comments' | 'uploads'): Counts {
+  const { data } = useLiveQuery({
+    query: (q) =>
+      q
+        .from({ row: store[name] })
+        .groupBy(({ row }) => row.issue)
+        .select(({ row }) => ({ issue: row.issue, total: count(row._id) })),
+  });
+  return useMemo(() => new Map(data.map(({ issue, total }) => [issue, total])), [data]);
 }

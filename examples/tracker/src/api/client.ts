@@ -1,37 +1,36 @@
-/** The connection to Tideline, and the two hooks on which all others in this folder are built. */
-import { keepPreviousData, QueryClient, useMutation, useQuery } from '@tanstack/react-query';
-import { connect, liveQueryOptions, RequestError, type TypedDocument, writeOptions } from 'tideline/react-query';
-import { accessToken, endSession } from './session.ts';
+/** The connection to Tideline. Data comes through store.ts; `request` is for what only the server can do. */
+import type { TadaDocumentNode } from 'gql.tada';
+import { print } from 'graphql';
+import { useSyncStatus } from 'tideline/react';
+import { Connection, RequestError } from 'tideline/tanstack-db';
+import { accessToken } from './session.ts';
 
-export const queryClient = new QueryClient();
-export const connection = connect(queryClient, { url: '/graphql', accessToken: () => accessToken });
+export const connection = new Connection({ url: '/graphql', accessToken: () => accessToken });
+
+/** Of all collections and descriptions together. */
+export const useStatus = () => useSyncStatus(connection);
 
 export const codeOf = (error: unknown) => (error instanceof RequestError ? error.code : undefined);
 
-// The token has expired, or was revoked.
-queryClient.getQueryCache().subscribe(({ query }) => {
-  if (codeOf(query.state.error) === 'UNAUTHENTICATED') endSession();
-});
+const patienceMilliseconds = 15_000;
 
-/** Data that follows every change on the server. */
-export interface Live<Data> {
-  /** Undefined while it loads. */
-  readonly data: Data | undefined;
-  readonly error: Error | null;
+export class UnreachableError extends Error {
+  override readonly message = 'This needs the server, which cannot be reached. Try again when you are online.';
 }
 
-/** Runs a subscription. When its variables change, the former result stays until the new one arrives. */
-export function useLive<Result extends object, Variables extends object, Data>(
-  subscription: TypedDocument<Result, Variables>,
+/** Resolves once the collections show what the operation wrote. Unlike their writes, it does not wait for a network. */
+export async function request<Result, Variables extends object>(
+  operation: TadaDocumentNode<Result, Variables>,
   variables: NoInfer<Variables>,
-  select: (result: Result) => Data,
-): Live<Data> {
-  const options = liveQueryOptions<Result, Variables>(subscription, variables);
-  const { data, error } = useQuery({ ...options, placeholderData: keepPreviousData });
-  return { data: data && select(data), error };
-}
-
-/** Returns a function that sends a mutation. Its promise resolves once the live queries show the write. */
-export function useWrite<Result, Variables extends object>(mutation: TypedDocument<Result, Variables>) {
-  return useMutation(writeOptions(mutation)).mutateAsync;
+  through = connection,
+): Promise<Result> {
+  if (!navigator.onLine) throw new UnreachableError();
+  const signal = AbortSignal.timeout(patienceMilliseconds);
+  try {
+    const { data, token } = await through.request<Result>(print(operation), variables, { signal });
+    if (token !== undefined) await through.shown(token, signal);
+    return data;
+  } catch (error) {
+    throw signal.aborted ? new UnreachableError() : error;
+  }
 }

@@ -1,26 +1,18 @@
-import { useLive, useWrite } from './client.ts';
-import { graphql } from './graphql.ts';
+import { eq, useLiveQuery } from '@tanstack/react-db';
+import { byMeNow } from './issues.ts';
+import { store } from './store.ts';
 
-const comments = graphql(`
-  subscription Comments($issue: ID!) {
-    comments(where: { issueId: { eq: $issue } }, orderBy: [{ createdAt: ASC }]) {
-      nodes { _id text createdAt authorId author { name } }
-    }
-  }
-`);
+export const useComments = (issue: string) =>
+  useLiveQuery({
+    query: (q) =>
+      q
+        .from({ comment: store.comments })
+        .leftJoin({ author: store.users }, ({ comment, author }) => eq(comment.author, author._id))
+        .where(({ comment }) => eq(comment.issue, issue))
+        .orderBy(({ comment }) => comment.createdAt),
+  }).data;
 
-const add = graphql(`
-  mutation AddComment($issue: ID!, $text: String!) {
-    upsertComment(comment: { issue: $issue, text: $text }) { __typename }
-  }
-`);
+export const addComment = (issue: string, text: string) =>
+  store.comments.insert({ _id: crypto.randomUUID(), issue, text, ...byMeNow() });
 
-const remove = graphql(`
-  mutation RemoveComment($id: ID!) {
-    removeComment(id: $id) { __typename }
-  }
-`);
-
-export const useComments = (issue: string) => useLive(comments, { issue }, (result) => result.comments.nodes);
-
-export const useCommentActions = () => ({ add: useWrite(add), remove: useWrite(remove) });
+export const removeComment = (id: string) => store.comments.delete(id);

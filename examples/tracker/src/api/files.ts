@@ -1,19 +1,16 @@
-import { print } from 'graphql';
-import { connection, useLive, useWrite } from './client.ts';
+/** The store knows which files an issue has. Their names and contents are only on the server. */
+import { eq, useLiveQuery } from '@tanstack/react-db';
+import { useEffect, useState } from 'react';
+import { request, UnreachableError, useStatus } from './client.ts';
 import { graphql, type ResultOf } from './graphql.ts';
 import { accessToken } from './session.ts';
+import { store } from './store.ts';
 
-const files = graphql(`
-  subscription Files($issue: ID!) {
-    uploads(where: { issueId: { eq: $issue } }, orderBy: [{ createdAt: ASC }]) {
-      nodes { _id authorId file { filename contentType size thumbnail: url(width: 96, height: 96, fit: COVER) } }
+const details = graphql(`
+  query File($id: ID!) {
+    upload(id: $id) {
+      file { filename contentType size url thumbnail: url(width: 96, height: 96, fit: COVER) }
     }
-  }
-`);
-
-const url = graphql(`
-  query FileUrl($id: ID!) {
-    upload(id: $id) { file { url } }
   }
 `);
 
@@ -23,36 +20,40 @@ const attach = graphql(`
   }
 `);
 
-const remove = graphql(`
-  mutation RemoveFile($id: ID!) {
-    removeUpload(id: $id) { __typename }
-  }
-`);
+export const useUploads = (issue: string) =>
+  useLiveQuery({
+    query: (q) =>
+      q
+        .from({ upload: store.uploads })
+        .where(({ upload }) => eq(upload.issue, issue))
+        .orderBy(({ upload }) => upload.createdAt),
+  }).data;
 
-export const useFiles = (issue: string) => useLive(files, { issue }, (result) => result.uploads.nodes);
-
-export function useFileActions() {
-  const write = useWrite(attach);
-  return {
-    add: async (issue: string, file: File) => write({ issue, file: await upload(file) }),
-    remove: useWrite(remove),
-    urlOf,
-  };
+/** Undefined until the server has answered. */
+export function useFile(id: string) {
+  const { isConnected } = useStatus();
+  const [answer, setAnswer] = useState<ResultOf<typeof details>>();
+  useEffect(() => {
+    if (isConnected) request(details, { id }).then(setAnswer, console.error);
+  }, [id, isConnected]);
+  return answer?.upload?.file;
 }
 
-/** Resolves to the id of the attachment. */
-async function upload(file: File): Promise<string> {
+export async function addFile(issue: string, file: File): Promise<void> {
   const body = new FormData();
   body.set('file', file);
   const headers = { authorization: `Bearer ${accessToken}` };
-  const response = await fetch('/attachments', { method: 'POST', headers, body });
+  const response = await fetch('/attachments', { method: 'POST', headers, body }).catch(() => undefined);
+  if (response === undefined) throw new UnreachableError();
   if (!response.ok) throw new Error(`${file.name} was not uploaded: ${response.statusText}`);
-  return (await response.json()).id;
+  await request(attach, { issue, file: (await response.json()).id });
 }
 
+export const removeFile = (id: string) => store.uploads.delete(id);
+
 /** A signed URL expires within minutes, so each download asks for a new one. */
-async function urlOf(id: string): Promise<string> {
-  const { data } = await connection.request<ResultOf<typeof url>>(print(url), { id });
-  if (!data.upload?.file) throw new Error('This file was removed.');
-  return data.upload.file.url;
+export async function urlOf(id: string): Promise<string> {
+  const { upload } = await request(details, { id });
+  if (!upload?.file) throw new Error('This file was removed.');
+  return upload.file.url;
 }

@@ -1,15 +1,10 @@
-import { useLive, useWrite } from './client.ts';
+import { eq, useLiveQuery } from '@tanstack/react-db';
+import { request } from './client.ts';
 import { graphql } from './graphql.ts';
 import type { Role } from './members.ts';
+import { store } from './store.ts';
 
-const invitations = graphql(`
-  subscription Invitations($workspace: ID!) {
-    invitations(where: { inviter: { is: { workspaceId: { eq: $workspace } } } }, orderBy: [{ until: ASC }]) {
-      nodes { _id note role until }
-    }
-  }
-`);
-
+// Requests, and not writes of the store: a link must work when it is copied, and stop working when it is revoked.
 const create = graphql(`
   mutation Invite($invitation: InvitationInput!) {
     upsertInvitation(invitation: $invitation) { __typename }
@@ -29,23 +24,30 @@ const accept = graphql(`
 `);
 
 export const useInvitations = (workspace: string) =>
-  useLive(invitations, { workspace }, (result) => result.invitations.nodes);
+  useLiveQuery({
+    query: (q) =>
+      q
+        .from({ invitation: store.invitations })
+        .innerJoin({ inviter: store.memberships }, ({ invitation, inviter }) => eq(invitation.inviter, inviter._id))
+        .where(({ inviter }) => eq(inviter.workspace, workspace))
+        .orderBy(({ invitation }) => invitation.until)
+        .select(({ invitation }) => invitation),
+  }).data;
 
 const weekMilliseconds = 7 * 24 * 60 * 60 * 1000;
 
-export function useInvitationActions() {
-  const write = useWrite(create);
-
-  /** Resolves to the secret code. The server stores only its hash, so other owners cannot learn it. */
-  async function invite(fields: { readonly inviter: string; readonly role: Role; readonly note: string }) {
-    const code = crypto.randomUUID();
-    const until = new Date(Date.now() + weekMilliseconds).toISOString();
-    await write({ invitation: { ...fields, _id: await sha256(code), until } });
-    return code;
-  }
-
-  return { invite, revoke: useWrite(revoke), accept: useWrite(accept) };
+/** Resolves to the secret code. The server stores only its hash, so other owners cannot learn it. */
+export async function invite(fields: { readonly inviter: string; readonly role: Role; readonly note: string }) {
+  const code = crypto.randomUUID();
+  const until = new Date(Date.now() + weekMilliseconds).toISOString();
+  await request(create, { invitation: { ...fields, _id: await sha256(code), until } });
+  return code;
 }
+
+export const revokeInvitation = (id: string) => request(revoke, { id });
+
+/** Resolves to the id of the workspace. */
+export const acceptInvitation = async (code: string) => (await request(accept, { code })).membership.workspaceId;
 
 async function sha256(text: string): Promise<string> {
   const hash = await crypto.subtle.digest('SHA-256', new TextEncoder().encode(text));

@@ -1,53 +1,49 @@
-import { useLive, useWrite } from './client.ts';
-import { graphql, type ResultOf } from './graphql.ts';
+import { eq, useLiveQuery } from '@tanstack/react-db';
+import { membersOf, withMembers } from 'tideline/tanstack-db';
+import { userId } from './session.ts';
+import { type Row, store } from './store.ts';
 
-export type Status = ReturnType<typeof graphql.scalar<'Status'>>;
-export type Issue = ResultOf<typeof issue>['issues']['nodes'][number];
+export type Issue = Row<'issues'>;
+export type Status = Issue['status'];
 
-const issue = graphql(`
-  subscription Issue($workspace: ID!, $number: Int!) {
-    issues(where: { workspaceId: { eq: $workspace }, number: { eq: $number } }, first: 1) {
-      nodes { _id number title description status labels assigneeId authorId author { name } createdAt updatedAt }
-    }
-  }
-`);
+export const useIssues = (workspace: string) =>
+  useLiveQuery({
+    query: (q) => q.from({ issue: store.issues }).where(({ issue }) => eq(issue.workspace, workspace)),
+  });
 
-const labels = graphql(`
-  subscription Labels($workspace: ID!) {
-    issuesAggregate(where: { workspaceId: { eq: $workspace } }, groupBy: [labels]) {
-      groups { key { labels } }
-    }
-  }
-`);
+/** Names an issue in an address. A new issue has no number until the server gives it one. */
+export const keyOf = ({ _id, number }: Issue) => String(number ?? _id);
 
-// The server sets the number, the author and the times.
-const create = graphql(`
-  mutation CreateIssue($issue: IssueInput!) {
-    upsertIssue(issue: $issue) { __typename }
-  }
-`);
+export const labelsOf = (issue: Issue) => membersOf(issue.labels).map(String);
 
-// Sends only what changed, so edits of different fields merge, and so do labels that two people add at once.
-const update = graphql(`
-  mutation UpdateIssue($id: ID!, $set: IssueInput, $add: IssueAdd, $discard: IssueDiscard) {
-    updateIssue(id: $id, set: $set, add: $add, discard: $discard) { __typename }
-  }
-`);
+/** All labels that these issues have. */
+export const labelsAmong = (issues: readonly Issue[]) => [...new Set(issues.flatMap(labelsOf))].sort();
 
-const remove = graphql(`
-  mutation RemoveIssue($id: ID!) {
-    removeIssue(id: $id) { __typename }
-  }
-`);
+/** What the page shows until the server has set these fields. */
+export const byMeNow = () => ({ author: userId, createdAt: new Date().toISOString() });
 
-/** The data is null if the workspace has no such issue. */
-export const useIssue = (workspace: string, number: number) =>
-  useLive(issue, { workspace, number }, ({ issues }) => issues.nodes[0] ?? null);
+export const createIssue = (fields: Pick<Issue, 'workspace' | 'title' | 'description' | 'status' | 'rank'>) =>
+  store.issues.insert({ _id: crypto.randomUUID(), ...fields, ...byMeNow() });
 
-/** All labels that the issues of a workspace have. */
-export const useLabels = (workspace: string) =>
-  useLive(labels, { workspace }, ({ issuesAggregate }) =>
-    issuesAggregate.groups.flatMap(({ key }) => key.labels ?? []),
-  );
+/** Only what changed is sent, so edits of different fields merge. */
+export const updateIssue = (id: string, fields: Partial<Pick<Issue, 'status' | 'rank' | 'assignee'>>) =>
+  store.issues.update(id, (issue) => Object.assign(issue, fields));
 
-export const useIssueActions = () => ({ create: useWrite(create), update: useWrite(update), remove: useWrite(remove) });
+/**
+ * Call it when the user begins to type, and call its result to save. A title that somebody else saves meanwhile then
+ * makes a conflict, and is not overwritten unseen.
+ */
+export function beginTitle(id: string) {
+  const basedOn = store.issues.utils.basedOn(id);
+  return (title: string) =>
+    store.issues.update(id, { metadata: { basedOn } }, (issue) => Object.assign(issue, { title }));
+}
+
+/** Labels are a set, so those that somebody else adds meanwhile stay. */
+export function setLabels(id: string, labels: readonly string[]): void {
+  store.issues.update(id, (issue) => {
+    issue.labels = withMembers({}, labels);
+  });
+}
+
+export const removeIssue = (id: string) => store.issues.delete(id);

@@ -1,33 +1,28 @@
-import { useLive, useWrite } from './client.ts';
-import { graphql, type ResultOf } from './graphql.ts';
+import { eq, useLiveQuery } from '@tanstack/react-db';
 import { userId } from './session.ts';
+import { type Row, store } from './store.ts';
 
-export type Role = ReturnType<typeof graphql.scalar<'Role'>>;
-export type Member = ResultOf<typeof members>['memberships']['nodes'][number];
+export type Role = Row<'memberships'>['role'];
+export type Member = ReturnType<typeof useMembers>['data'][number];
 
-// `email` is null for everyone but the user: the field has a read rule of its own.
-const members = graphql(`
-  subscription Members($workspace: ID!) {
-    memberships(where: { workspaceId: { eq: $workspace } }, orderBy: [{ createdAt: ASC }]) {
-      nodes { _id role userId user { name email } }
-    }
-  }
-`);
-
-const setRole = graphql(`
-  mutation SetRole($id: ID!, $role: Role!) {
-    updateMembership(id: $id, set: { role: $role }) { __typename }
-  }
-`);
-
-const remove = graphql(`
-  mutation RemoveMember($id: ID!) {
-    removeMembership(id: $id) { __typename }
-  }
-`);
-
-export const useMembers = (workspace: string) => useLive(members, { workspace }, (result) => result.memberships.nodes);
+/** Only the user's own row has an `email`: the field has a read rule of its own. */
+export const useMembers = (workspace: string) =>
+  useLiveQuery({
+    query: (q) =>
+      q
+        .from({ member: store.memberships })
+        .leftJoin({ user: store.users }, ({ member, user }) => eq(member.user, user._id))
+        .where(({ member }) => eq(member.workspace, workspace))
+        .orderBy(({ member }) => member.createdAt)
+        .select(({ member, user }) => ({ _id: member._id, role: member.role, userId: member.user, user })),
+  });
 
 export const isMe = (member: Member) => member.userId === userId;
 
-export const useMemberActions = () => ({ setRole: useWrite(setRole), remove: useWrite(remove) });
+export function setRole(id: string, role: Role): void {
+  store.memberships.update(id, (member) => {
+    member.role = role;
+  });
+}
+
+export const removeMember = (id: string) => store.memberships.delete(id);

@@ -6,13 +6,12 @@ import { generateKeyBetween } from 'fractional-indexing';
 
 interface Ranked {
   readonly _id: string;
-  readonly rank: string | null;
+  readonly rank: string;
 }
 
 const compare = (a: string, b: string) => (a < b ? -1 : a > b ? 1 : 0);
 
-/** The server's order. */
-export const byRank = (a: Ranked, b: Ranked) => compare(a.rank ?? '', b.rank ?? '') || compare(a._id, b._id);
+export const byRank = (a: Ranked, b: Ranked) => compare(a.rank, b.rank) || compare(a._id, b._id);
 
 /** The rank that puts a card at this index of a column. */
 export function rankAt(column: readonly Ranked[], index: number): string {

@@ -1,25 +1,32 @@
 /** Who is signed in. The browser keeps the token, and all its tabs share it. */
-const key = 'tracker.token';
+const keys = { token: 'tracker.token', workspace: 'tracker.workspace' };
 
-export const accessToken = localStorage.getItem(key) ?? undefined;
+/** It stays after it has expired, so the page still knows whose data and unsent changes it has. */
+export const accessToken = localStorage.getItem(keys.token) ?? undefined;
 
 /** The token's subject. The page only reads it: the server checks the signature. */
 export const userId = accessToken === undefined ? undefined : subjectOf(accessToken);
 
+/** Under this name the browser stores the user's data. Without a user, it stores nothing. */
+export const storageName = userId && `tracker ${userId}`;
+
+export const lastWorkspace = () => localStorage.getItem(keys.workspace);
+export const rememberWorkspace = (id: string) => localStorage.setItem(keys.workspace, id);
+
 /** Loads the page again, so that nothing of the former user stays in memory. */
 export function startSession(token: string): void {
-  localStorage.setItem(key, token);
+  localStorage.setItem(keys.token, token);
   location.reload();
 }
 
 export function endSession(): void {
-  localStorage.removeItem(key);
+  for (const key of Object.values(keys)) localStorage.removeItem(key);
   location.reload();
 }
 
 // Another tab has signed in or out.
 addEventListener('storage', (event) => {
-  if (event.key === key) location.reload();
+  if (event.key === keys.token) location.reload();
 });
 
 function subjectOf(token: string): string | undefined {

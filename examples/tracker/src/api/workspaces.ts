@@ -1,12 +1,7 @@
-import { useLive, useWrite } from './client.ts';
+import { useLiveQuery } from '@tanstack/react-db';
+import { request } from './client.ts';
 import { graphql } from './graphql.ts';
-
-// The read rule is the only filter: the server sends the workspaces of which the user is a member.
-const workspaces = graphql(`
-  subscription Workspaces {
-    workspaces(orderBy: [{ name: ASC }]) { nodes { _id name } }
-  }
-`);
+import { store } from './store.ts';
 
 // One transaction, so no workspace is ever without its owner.
 const found = graphql(`
@@ -16,14 +11,15 @@ const found = graphql(`
   }
 `);
 
-export const useWorkspaces = () => useLive(workspaces, {}, (result) => result.workspaces.nodes);
+export const useWorkspaces = () =>
+  useLiveQuery({
+    query: (q) =>
+      q.from({ workspace: store.workspaces }).orderBy(({ workspace }) => workspace.name, { stringSort: 'locale' }),
+  });
 
-/** Returns a function that creates a workspace, and resolves to its id. */
-export function useCreateWorkspace() {
-  const write = useWrite(found);
-  return async (name: string) => {
-    const id = crypto.randomUUID();
-    await write({ id, name });
-    return id;
-  };
+/** Resolves to its id. */
+export async function createWorkspace(name: string): Promise<string> {
+  const id = crypto.randomUUID();
+  await request(found, { id, name });
+  return id;
 }

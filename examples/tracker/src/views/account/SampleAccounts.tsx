@@ -1,13 +1,12 @@
 import { Divider, NavLink } from '@mantine/core';
 import { sampleAccounts } from '../../../dev/sample-accounts.ts';
+import { signIn } from '../../api/account.ts';
 import { Face } from '../common/Person.tsx';
-
-interface Props {
-  readonly onChoose: (account: { readonly email: string; readonly password: string }) => void;
-}
+import { useAction } from '../common/useAction.ts';
 
 /** For development. A production build leaves it out. */
-export function SampleAccounts({ onChoose }: Props) {
+export function SampleAccounts() {
+  const { run } = useAction();
   return (
     <div>
       <Divider label="Or try a sample account" mb="xs" />
@@ -18,7 +17,7 @@ export function SampleAccounts({ onChoose }: Props) {
           label={name}
           description={email}
           leftSection={<Face user={{ name }} size={34} />}
-          onClick={() => onChoose({ email, password })}
+          onClick={() => run(() => signIn({ email, password }))}
         />
       ))}
     </div>

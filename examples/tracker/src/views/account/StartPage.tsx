@@ -1,24 +1,21 @@
 import { Redirect } from 'wouter';
+import { lastWorkspace } from '../../api/session.ts';
 import { useWorkspaces } from '../../api/workspaces.ts';
-import { Loaded } from '../common/Loaded.tsx';
+import { Loading } from '../common/Loading.tsx';
 import { NewWorkspaceForm } from './NewWorkspaceForm.tsx';
 import { SignOutLink } from './SignOutLink.tsx';
 import { Welcome } from './Welcome.tsx';
 
-/** Opens the user's first workspace, or offers to create one. */
+/** Opens the workspace that the user had open last, or offers to create one. */
 export function StartPage() {
+  const { data: workspaces, isReady } = useWorkspaces();
+  if (!isReady) return <Loading />;
+  const workspace = workspaces.find(({ _id }) => _id === lastWorkspace()) ?? workspaces[0];
+  if (workspace) return <Redirect to={`/w/${workspace._id}`} replace />;
   return (
-    <Loaded live={useWorkspaces()}>
-      {([first]) =>
-        first ? (
-          <Redirect to={`/w/${first._id}`} replace />
-        ) : (
-          <Welcome title="Create a workspace" hint="To join your team's workspace, ask its owner for an invitation.">
-            <NewWorkspaceForm />
-            <SignOutLink />
-          </Welcome>
-        )
-      }
-    </Loaded>
+    <Welcome title="Create a workspace" hint="To join your team's workspace, ask its owner for an invitation.">
+      <NewWorkspaceForm />
+      <SignOutLink />
+    </Welcome>
   );
 }

@@ -1,24 +1,22 @@
 import { DragDropContext, type DragUpdate, type DropResult, type ResponderProvided } from '@hello-pangea/dnd';
 import { useState } from 'react';
-import type { Card, Move } from '../../api/board.ts';
-import type { Status } from '../../api/issues.ts';
+import { useCounts } from '../../api/board.ts';
+import { type Issue, type Status, updateIssue } from '../../api/issues.ts';
 import { rankAt } from '../../api/ranks.ts';
 import { statuses, statusOf } from '../common/statuses.tsx';
-import { useAction } from '../common/useAction.ts';
 import classes from './board.module.css';
 import { Column } from './Column.tsx';
 
 interface Props {
-  readonly cards: readonly Card[];
-  readonly onMove: (move: Move) => Promise<void>;
+  readonly cards: readonly Issue[];
   readonly onAdd: (status: Status) => void;
 }
 
 /** The cards move by mouse, by touch, or by keyboard: space lifts and drops a card, and the arrow keys move it. */
-export function Columns({ cards, onMove, onAdd }: Props) {
-  const { run } = useAction();
+export function Columns({ cards, onAdd }: Props) {
+  const [comments, files] = [useCounts('comments'), useCounts('uploads')];
   // Other people's changes wait until the drop, so that no card shifts under the pointer.
-  const [frozen, setFrozen] = useState<readonly Card[]>();
+  const [frozen, setFrozen] = useState<readonly Issue[]>();
   const column = (status: Status) => (frozen ?? cards).filter((card) => card.status === status);
 
   function drop(result: DropResult, responder: ResponderProvided) {
@@ -28,7 +26,8 @@ export function Columns({ cards, onMove, onAdd }: Props) {
     const status = statusOf(destination?.droppableId)?.value;
     if (!destination || !status || (status === source.droppableId && destination.index === source.index)) return;
     const others = column(status).filter((card) => card._id !== id);
-    void run(() => onMove({ id, status, rank: rankAt(others, destination.index) }));
+    // Somebody may have deleted it during the drag.
+    if (cards.some((card) => card._id === id)) updateIssue(id, { status, rank: rankAt(others, destination.index) });
   }
 
   return (
@@ -36,7 +35,14 @@ export function Columns({ cards, onMove, onAdd }: Props) {
       <div className={classes.scroller}>
         <div className={classes.columns}>
           {statuses.map((status) => (
-            <Column key={status.value} status={status} cards={column(status.value)} onAdd={() => onAdd(status.value)} />
+            <Column
+              key={status.value}
+              status={status}
+              cards={column(status.value)}
+              comments={comments}
+              files={files}
+              onAdd={() => onAdd(status.value)}
+            />
           ))}
         </div>
       </div>

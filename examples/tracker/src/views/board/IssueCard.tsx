@@ -1,17 +1,27 @@
 import { Draggable } from '@hello-pangea/dnd';
-import { Group, Text } from '@mantine/core';
-import { type LucideIcon, MessageSquare, Paperclip } from 'lucide-react';
+import { Badge, Group, Text } from '@mantine/core';
+import { type LucideIcon, MessageSquare, Paperclip, Split } from 'lucide-react';
 import { memo } from 'react';
 import { Link } from 'wouter';
-import type { Card } from '../../api/board.ts';
+import { useIssueConflicts } from '../../api/conflicts.ts';
+import { type Issue, keyOf, labelsOf } from '../../api/issues.ts';
 import { Label } from '../common/Label.tsx';
 import { Face } from '../common/Person.tsx';
 import { useWorkspace } from '../shell/workspace.ts';
 import classes from './board.module.css';
 
+interface Props {
+  readonly card: Issue;
+  readonly index: number;
+  readonly comments: number | undefined;
+  readonly files: number | undefined;
+}
+
 /** An event replaces only the cards that changed, so `memo` spares the others. */
-export const IssueCard = memo(({ card, index }: { readonly card: Card; readonly index: number }) => {
-  const assignee = useWorkspace().members.find(({ _id }) => _id === card.assigneeId);
+export const IssueCard = memo(({ card, index, comments = 0, files = 0 }: Props) => {
+  const assignee = useWorkspace().members.find(({ _id }) => _id === card.assignee);
+  const labels = labelsOf(card);
+  const hasConflict = useIssueConflicts(card._id).length > 0;
   return (
     <Draggable draggableId={card._id} index={index}>
       {({ innerRef, draggableProps, dragHandleProps }, { isDragging }) => (
@@ -20,23 +30,28 @@ export const IssueCard = memo(({ card, index }: { readonly card: Card; readonly 
           {...draggableProps}
           {...dragHandleProps}
           role="link"
-          href={`/issues/${card.number}`}
+          href={`/issues/${keyOf(card)}`}
           className={classes.card}
           data-dragging={isDragging || undefined}
         >
           <Group gap="sm" h={26}>
             <Text size="xs" c="dimmed" fw={500} mr="auto">
-              #{card.number}
+              {card.number ? `#${card.number}` : 'No number yet'}
             </Text>
-            <Count icon={Paperclip} noun="Files" count={card.uploads.totalCount} />
-            <Count icon={MessageSquare} noun="Comments" count={card.comments.totalCount} />
+            {hasConflict && (
+              <Badge variant="light" color="orange" tt="none" lts={0} leftSection={<Split size={12} />}>
+                Conflict
+              </Badge>
+            )}
+            <Count icon={Paperclip} noun="Files" count={files} />
+            <Count icon={MessageSquare} noun="Comments" count={comments} />
             {assignee && <Face user={assignee.user} size={26} />}
           </Group>
           <Text component="h3" size="sm" fw={500} mt={2}>
             {card.title}
           </Text>
-          <Group gap={6} mt={card.labels?.length ? 10 : 0}>
-            {card.labels?.map((name) => (
+          <Group gap={6} mt={labels.length ? 10 : 0}>
+            {labels.map((name) => (
               <Label key={name} name={name} />
             ))}
           </Group>

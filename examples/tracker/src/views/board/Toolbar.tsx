@@ -1,18 +1,17 @@
 import { Button, Group, Select, TextInput } from '@mantine/core';
 import { Plus, Search, Tag, User } from 'lucide-react';
 import type { Filter } from '../../api/board.ts';
-import { useLabels } from '../../api/issues.ts';
 import { memberOptions, useWorkspace } from '../shell/workspace.ts';
 
 interface Props {
   readonly filter: Filter;
+  readonly labels: readonly string[];
   readonly onFilter: (filter: Filter) => void;
   readonly onAdd: () => void;
 }
 
-export function Toolbar({ filter, onFilter, onAdd }: Props) {
-  const { id, members } = useWorkspace();
-  const { data: labels = [] } = useLabels(id);
+export function Toolbar({ filter, labels, onFilter, onAdd }: Props) {
+  const { members } = useWorkspace();
   const select = { clearable: true, flex: { base: '1 1 40%', sm: '0 1 170px' } };
   return (
     <Group gap="xs" p="md">

@@ -1,4 +1,10 @@
-const format = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'short' });
+const minutes = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'short' });
+const seconds = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'medium' });
 
-export const Time = ({ value }: { readonly value: string | null }) =>
-  value !== null && <time dateTime={value}>{format.format(new Date(value))}</time>;
+interface Props {
+  readonly value: string | null | undefined;
+  readonly hasSeconds?: boolean;
+}
+
+export const Time = ({ value, hasSeconds = false }: Props) =>
+  value && <time dateTime={value}>{(hasSeconds ? seconds : minutes).format(new Date(value))}</time>;

@@ -1,50 +1,43 @@
 import { ActionIcon, Button, Group, Stack, Text, Textarea, Title } from '@mantine/core';
 import { Trash2 } from 'lucide-react';
 import { useState } from 'react';
-import { useCommentActions, useComments } from '../../api/comments.ts';
+import { addComment, removeComment, useComments } from '../../api/comments.ts';
 import { Confirm } from '../common/Confirm.tsx';
 import { submitted } from '../common/form.ts';
-import { Loaded } from '../common/Loaded.tsx';
 import { Face, nameOf } from '../common/Person.tsx';
 import { Time } from '../common/Time.tsx';
-import { useAction } from '../common/useAction.ts';
 import { useWorkspace } from '../shell/workspace.ts';
 
 export function Comments({ issueId }: { readonly issueId: string }) {
   const { me } = useWorkspace();
-  const { remove } = useCommentActions();
   return (
     <Stack component="section" aria-label="Comments">
       <Title order={3} fz="sm" fw={600}>
         Comments
       </Title>
-      <Loaded live={useComments(issueId)}>
-        {(comments) =>
-          comments.map(({ _id: id, text, author, authorId, createdAt }) => (
-            <Group key={id} component="article" align="start" wrap="nowrap" gap="sm">
-              <Face user={author} size={32} />
-              <Stack gap={2} flex={1}>
-                <Text size="sm" fw={600}>
-                  {nameOf(author)}{' '}
-                  <Text span size="xs" c="dimmed" ml={4}>
-                    <Time value={createdAt} />
-                  </Text>
-                </Text>
-                <Text size="sm" style={{ whiteSpace: 'pre-wrap', overflowWrap: 'anywhere' }}>
-                  {text}
-                </Text>
-              </Stack>
-              {authorId === me.userId && (
-                <Confirm question="Delete this comment?" answer="Delete" action={() => remove({ id })}>
-                  <ActionIcon variant="subtle" color="gray" aria-label="Delete comment">
-                    <Trash2 size={14} />
-                  </ActionIcon>
-                </Confirm>
-              )}
-            </Group>
-          ))
-        }
-      </Loaded>
+      {useComments(issueId).map(({ comment: { _id: id, text, author: authorId, createdAt }, author }) => (
+        <Group key={id} component="article" align="start" wrap="nowrap" gap="sm">
+          <Face user={author} size={32} />
+          <Stack gap={2} flex={1}>
+            <Text size="sm" fw={600}>
+              {nameOf(author)}{' '}
+              <Text span size="xs" c="dimmed" ml={4}>
+                <Time value={createdAt} />
+              </Text>
+            </Text>
+            <Text size="sm" style={{ whiteSpace: 'pre-wrap', overflowWrap: 'anywhere' }}>
+              {text}
+            </Text>
+          </Stack>
+          {authorId === me.userId && (
+            <Confirm question="Delete this comment?" answer="Delete" action={() => removeComment(id)}>
+              <ActionIcon variant="subtle" color="gray" aria-label="Delete comment">
+                <Trash2 size={14} />
+              </ActionIcon>
+            </Confirm>
+          )}
+        </Group>
+      ))}
       <NewComment issueId={issueId} />
     </Stack>
   );
@@ -52,9 +45,10 @@ export function Comments({ issueId }: { readonly issueId: string }) {
 
 function NewComment({ issueId }: { readonly issueId: string }) {
   const [text, setText] = useState('');
-  const { add } = useCommentActions();
-  const { run, isRunning } = useAction();
-  const submit = submitted(() => run(() => add({ issue: issueId, text: text.trim() }).then(() => setText(''))));
+  const submit = submitted(() => {
+    addComment(issueId, text.trim());
+    setText('');
+  });
   return (
     <form onSubmit={submit}>
       <Textarea
@@ -63,12 +57,11 @@ function NewComment({ issueId }: { readonly issueId: string }) {
         autosize
         minRows={2}
         maxLength={10_000}
-        readOnly={isRunning}
         value={text}
         onChange={(event) => setText(event.currentTarget.value)}
       />
       <Group justify="end" mt="xs">
-        <Button type="submit" disabled={text.trim() === ''} loading={isRunning}>
+        <Button type="submit" disabled={text.trim() === ''}>
           Comment
         </Button>
       </Group>

@@ -1,38 +1,41 @@
 import { ActionIcon, Divider, Group, Stack, Text } from '@mantine/core';
 import { Trash2 } from 'lucide-react';
+import { lazy, Suspense } from 'react';
 import { useLocation } from 'wouter';
-import { type Issue, useIssueActions } from '../../api/issues.ts';
+import { useUser } from '../../api/account.ts';
+import { type Issue, removeIssue } from '../../api/issues.ts';
 import { Confirm } from '../common/Confirm.tsx';
 import { nameOf } from '../common/Person.tsx';
 import { Time } from '../common/Time.tsx';
 import { useWorkspace } from '../shell/workspace.ts';
 import { Comments } from './Comments.tsx';
-import { EditableText } from './EditableText.tsx';
+import { Conflicts } from './Conflicts.tsx';
 import { Files } from './Files.tsx';
+import classes from './issue.module.css';
 import { Properties } from './Properties.tsx';
+import { TitleInput } from './TitleInput.tsx';
 
-export function IssueDetails({ issue }: { readonly issue: Issue }) {
+// The editor and Yjs are large, and the board does not need them.
+const DescriptionEditor = lazy(() => import('./DescriptionEditor.tsx'));
+
+export function IssueDetails({ issue, labels }: { readonly issue: Issue; readonly labels: readonly string[] }) {
   const [, navigate] = useLocation();
   const { me } = useWorkspace();
-  const { update, remove } = useIssueActions();
+  const author = useUser(issue.author);
   const id = issue._id;
+
+  function remove() {
+    navigate('/');
+    removeIssue(id);
+  }
+
   return (
     <Stack gap="lg">
       <div>
         <Group wrap="nowrap" align="start">
-          <EditableText
-            isTitle
-            label="Title"
-            maxLength={200}
-            value={issue.title ?? ''}
-            onSave={(title) => update({ id, set: { title } })}
-          />
-          {(me.role === 'OWNER' || me.userId === issue.authorId) && (
-            <Confirm
-              question="Delete this issue with its comments and files?"
-              answer="Delete"
-              action={() => remove({ id }).then(() => navigate('/'))}
-            >
+          <TitleInput issue={issue} />
+          {(me.role === 'OWNER' || me.userId === issue.author) && (
+            <Confirm question="Delete this issue with its comments and files?" answer="Delete" action={remove}>
               <ActionIcon variant="subtle" color="gray" mt={6} aria-label="Delete issue">
                 <Trash2 size={16} />
               </ActionIcon>
@@ -40,17 +43,27 @@ export function IssueDetails({ issue }: { readonly issue: Issue }) {
           )}
         </Group>
         <Text size="xs" c="dimmed">
-          Opened by {nameOf(issue.author)} on <Time value={issue.createdAt} /> · Updated{' '}
+          Opened by {nameOf(author)} on <Time value={issue.createdAt} />
+          {issue.updatedAt && ' · Updated '}
           <Time value={issue.updatedAt} />
         </Text>
       </div>
-      <Properties issue={issue} />
-      <EditableText
-        label="Description"
-        maxLength={10_000}
-        value={issue.description ?? ''}
-        onSave={(description) => update({ id, set: { description } })}
-      />
+      <Conflicts issueId={id} />
+      <Properties issue={issue} labels={labels} />
+      <div>
+        <Text size="sm" fw={600} mb={4}>
+          Description
+        </Text>
+        <Suspense
+          fallback={
+            <div className={classes.description} data-loading>
+              {issue.description}
+            </div>
+          }
+        >
+          <DescriptionEditor issue={issue} />
+        </Suspense>
+      </div>
       <Files issueId={id} />
       <Divider />
       <Comments issueId={id} />

@@ -1,40 +1,48 @@
-import { Drawer } from '@mantine/core';
+import { Drawer, Group } from '@mantine/core';
 import { FileQuestion } from 'lucide-react';
-import { useLocation, useRoute } from 'wouter';
-import { useIssue } from '../../api/issues.ts';
+import { Redirect, useLocation, useRoute } from 'wouter';
+import { useStatus } from '../../api/client.ts';
+import { type Issue, keyOf } from '../../api/issues.ts';
 import { Empty } from '../common/Empty.tsx';
-import { Loaded } from '../common/Loaded.tsx';
-import { useWorkspace } from '../shell/workspace.ts';
+import { Loading } from '../common/Loading.tsx';
+import { SyncState } from '../shell/SyncState.tsx';
 import { IssueDetails } from './IssueDetails.tsx';
+import { Viewers } from './Viewers.tsx';
 
-/** Shows the issue whose number is in the address. */
-export function IssueDrawer() {
+interface Props {
+  readonly issues: readonly Issue[];
+  readonly labels: readonly string[];
+}
+
+/** Shows the issue that the address names. */
+export function IssueDrawer({ issues, labels }: Props) {
   const [, navigate] = useLocation();
-  const [isOpen, parameters] = useRoute(/^\/issues\/(?<number>\d{1,9})$/);
-  const number = Number(parameters?.number);
+  const [isOpen, parameters] = useRoute('/issues/:key');
+  const key = parameters?.key;
+  const issue = issues.find((each) => each._id === key || keyOf(each) === key);
   return (
-    <Drawer
-      opened={isOpen}
-      onClose={() => navigate('/')}
-      title={isOpen && `Issue #${number}`}
-      position="right"
-      size={640}
-    >
-      {isOpen && <LiveIssue key={number} number={number} />}
-    </Drawer>
+    <Drawer.Root opened={isOpen} onClose={() => navigate('/')} position="right" size={640}>
+      <Drawer.Overlay />
+      <Drawer.Content>
+        <Drawer.Header component="div" style={{ gap: 12 }}>
+          <Group gap="xs" flex={1}>
+            <Drawer.Title mr="auto">{issue?.number ? `Issue #${issue.number}` : 'Issue'}</Drawer.Title>
+            {issue && <Viewers issue={issue} />}
+            {/* The drawer covers the page's header. */}
+            <SyncState />
+          </Group>
+          <Drawer.CloseButton />
+        </Drawer.Header>
+        <Drawer.Body>
+          {issue && keyOf(issue) !== key && <Redirect to={`/issues/${keyOf(issue)}`} replace />}
+          {issue ? <IssueDetails key={issue._id} issue={issue} labels={labels} /> : isOpen && <Missing />}
+        </Drawer.Body>
+      </Drawer.Content>
+    </Drawer.Root>
   );
 }
 
-function LiveIssue({ number }: { readonly number: number }) {
-  return (
-    <Loaded live={useIssue(useWorkspace().id, number)}>
-      {(issue) =>
-        issue ? (
-          <IssueDetails issue={issue} />
-        ) : (
-          <Empty icon={FileQuestion} title="There is no such issue" hint="Somebody may have deleted it." />
-        )
-      }
-    </Loaded>
-  );
+function Missing() {
+  if (useStatus().loading) return <Loading />;
+  return <Empty icon={FileQuestion} title="There is no such issue" hint="Somebody may have deleted it." />;
 }

@@ -1,31 +1,26 @@
 import { Button, Group, Modal, Stack, Textarea, TextInput } from '@mantine/core';
-import type { Card } from '../../api/board.ts';
-import { type Status, useIssueActions } from '../../api/issues.ts';
-import { rankAt } from '../../api/ranks.ts';
+import { createIssue, type Issue, type Status } from '../../api/issues.ts';
+import { byRank, rankAt } from '../../api/ranks.ts';
 import { needsText, submitted } from '../common/form.ts';
-import { useAction } from '../common/useAction.ts';
 import { useWorkspace } from '../shell/workspace.ts';
 
 interface Props {
   /** The dialog is open while it has a status. */
   readonly status: Status | undefined;
   /** The new issue goes above these. */
-  readonly cards: readonly Card[];
+  readonly issues: readonly Issue[];
   readonly onClose: () => void;
 }
 
-export function NewIssueDialog({ status, cards, onClose }: Props) {
+export function NewIssueDialog({ status, issues, onClose }: Props) {
   const { id: workspace } = useWorkspace();
-  const { create } = useIssueActions();
-  const { run, isRunning } = useAction();
 
-  const submit = submitted((field) =>
-    run(async () => {
-      const [title, description] = [field('title').trim(), field('description')];
-      await create({ issue: { workspace, status, rank: rankAt(cards, 0), title, description } });
-      onClose();
-    }),
-  );
+  const submit = submitted((field) => {
+    if (status === undefined) return;
+    const rank = rankAt(issues.toSorted(byRank), 0);
+    createIssue({ workspace, status, rank, title: field('title').trim(), description: field('description') });
+    onClose();
+  });
 
   return (
     <Modal opened={status !== undefined} onClose={onClose} title="New issue" size="lg">
@@ -37,9 +32,7 @@ export function NewIssueDialog({ status, cards, onClose }: Props) {
             <Button variant="default" onClick={onClose}>
               Cancel
             </Button>
-            <Button type="submit" loading={isRunning}>
-              Create issue
-            </Button>
+            <Button type="submit">Create issue</Button>
           </Group>
         </Stack>
       </form>

@@ -1,6 +1,6 @@
 import { Button, CopyButton, Group, TextInput } from '@mantine/core';
 import { useState } from 'react';
-import { useInvitationActions } from '../../api/invitations.ts';
+import { invite } from '../../api/invitations.ts';
 import type { Role } from '../../api/members.ts';
 import { needsText, submitted } from '../common/form.ts';
 import { useAction } from '../common/useAction.ts';
@@ -9,7 +9,6 @@ import { RoleSelect } from './RoleSelect.tsx';
 
 export function InviteForm() {
   const { me } = useWorkspace();
-  const { invite } = useInvitationActions();
   const { run, isRunning } = useAction();
   const [role, setRole] = useState<Role>('MEMBER');
   const [link, setLink] = useState<string>();

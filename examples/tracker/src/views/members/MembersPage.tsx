@@ -1,9 +1,8 @@
 import { ActionIcon, Badge, Container, Group, Paper, Stack, Text, Title } from '@mantine/core';
 import { LogOut, UserMinus } from 'lucide-react';
-import { type Member, useMemberActions } from '../../api/members.ts';
+import { type Member, removeMember, setRole } from '../../api/members.ts';
 import { Confirm } from '../common/Confirm.tsx';
 import { Face, nameOf } from '../common/Person.tsx';
-import { useAction } from '../common/useAction.ts';
 import { useWorkspace } from '../shell/workspace.ts';
 import { Invitations } from './Invitations.tsx';
 import { RoleSelect, roleNames } from './RoleSelect.tsx';
@@ -33,8 +32,6 @@ export function MembersPage() {
 /** It offers only what the rules of `memberships` allow. The server enforces them. */
 function MemberRow({ member: { _id: id, user, role } }: { readonly member: Member }) {
   const { me } = useWorkspace();
-  const { setRole, remove } = useMemberActions();
-  const { run } = useAction();
   const name = nameOf(user);
   const mayManage = me.role === 'OWNER' && id !== me._id;
   const mayLeave = me.role === 'MEMBER' && id === me._id;
@@ -50,25 +47,21 @@ function MemberRow({ member: { _id: id, user, role } }: { readonly member: Membe
         </Text>
       </Stack>
       {mayManage ? (
-        <RoleSelect
-          label={`Role of ${name}`}
-          value={role}
-          onChange={(next) => run(() => setRole({ id, role: next }))}
-        />
+        <RoleSelect label={`Role of ${name}`} value={role} onChange={(next) => setRole(id, next)} />
       ) : (
         <Badge variant="default" tt="none" size="lg" fw={500}>
-          {role && roleNames[role]}
+          {roleNames[role]}
         </Badge>
       )}
       {mayManage && (
-        <Confirm question={`Remove ${name} from this workspace?`} answer="Remove" action={() => remove({ id })}>
+        <Confirm question={`Remove ${name} from this workspace?`} answer="Remove" action={() => removeMember(id)}>
           <ActionIcon variant="subtle" color="gray" aria-label={`Remove ${name}`}>
             <UserMinus size={16} />
           </ActionIcon>
         </Confirm>
       )}
       {mayLeave && (
-        <Confirm question="You need a new invitation to come back." answer="Leave" action={() => remove({ id })}>
+        <Confirm question="You need a new invitation to come back." answer="Leave" action={() => removeMember(id)}>
           <ActionIcon variant="subtle" color="gray" aria-label="Leave this workspace">
             <LogOut size={16} />
           </ActionIcon>

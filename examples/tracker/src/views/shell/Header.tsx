@@ -1,21 +1,22 @@
-import { AppShell, Button, Group } from '@mantine/core';
+import { Button, Group } from '@mantine/core';
 import { Link, useRoute } from 'wouter';
+import { SyncState } from './SyncState.tsx';
+import classes from './shell.module.css';
 import { UserMenu } from './UserMenu.tsx';
 import { WorkspaceMenu } from './WorkspaceMenu.tsx';
 
 export function Header({ workspaceId }: { readonly workspaceId: string }) {
   const [isMembers] = useRoute('/members');
   return (
-    <AppShell.Header px="md">
-      <Group h="100%" gap="xs" wrap="nowrap">
-        <WorkspaceMenu workspaceId={workspaceId} />
-        <Group component="nav" gap={4} wrap="nowrap" mr="auto">
-          <Tab href="/" label="Board" isCurrent={!isMembers} />
-          <Tab href="/members" label="Members" isCurrent={isMembers} />
-        </Group>
-        <UserMenu />
+    <header className={classes.header}>
+      <WorkspaceMenu workspaceId={workspaceId} />
+      <Group component="nav" gap={4} wrap="nowrap">
+        <Tab href="/" label="Board" isCurrent={!isMembers} />
+        <Tab href="/members" label="Members" isCurrent={isMembers} />
       </Group>
-    </AppShell.Header>
+      <SyncState />
+      <UserMenu />
+    </header>
   );
 }
 

@@ -1,0 +1,50 @@
+/** What happens after a commit, at one replica. */
+import { sink } from 'tideline';
+import * as Y from 'yjs';
+import type { Collections } from '../collections.ts';
+
+export const mail = sink<Collections, 'issues'>({
+  collections: ['issues'],
+  before: true,
+  handle({ changes, subject }, { get }) {
+    for (const { before, after } of changes) {
+      if (!after?.assignee || after.assignee === before?.assignee) continue;
+      const userId = get('memberships', after.assignee)?.user;
+      const user = userId && userId !== subject && get('users', userId);
+      // Call your mail service here.
+      if (user) console.log(`Mail to ${user.email}: #${after.number} ${JSON.stringify(after.title)} is yours`);
+    }
+  },
+});
+
+/**
+ * Copies what people type into the issue: as words, for search and for other clients of the API, and as the state of
+ * Yjs, so that a browser can edit a description offline that it has never opened.
+ */
+export const descriptions = sink<Collections, 'textUpdates'>({
+  collections: ['textUpdates'],
+  async handleBatch(events, { find, get, transaction }) {
+    const ids = events.flatMap(({ changes }) => changes.flatMap(({ after }) => after?.text ?? []));
+    for (const id of new Set(ids)) {
+      const set = copyOf(await find('textUpdates', { where: { textId: { eq: id } } }));
+      if (set === undefined || set.descriptionState === get('issues', id)?.descriptionState) continue;
+      const name = `${events.at(-1)?.id} ${id}`;
+      await transaction((writer) => writer.get('issues', id) && writer.update('issues', id, { set }), name);
+    }
+  },
+});
+
+/** A member can store any text as an update, which must not stop the sink: that issue keeps its former copy. */
+function copyOf(updates: readonly { readonly update: string | null }[]) {
+  try {
+    const doc = new Y.Doc();
+    for (const { update } of updates) Y.applyUpdate(doc, Buffer.from(update ?? '', 'base64'));
+    return {
+      description: [...doc.getText('description').toString()].slice(0, 10_000).join(''),
+      descriptionState: Buffer.from(Y.encodeStateAsUpdate(doc)).toString('base64'),
+    };
+  } catch (error) {
+    console.warn('A description was not copied:', error);
+    return undefined;
+  }
+}

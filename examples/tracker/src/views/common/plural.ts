@@ -1,0 +1,1 @@
+export const changes = (count: number) => `${count} ${count === 1 ? 'change' : 'changes'}`;

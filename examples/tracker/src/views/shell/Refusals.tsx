@@ -1,0 +1,56 @@
+import { Alert, Stack, Text } from '@mantine/core';
+import { CircleAlert } from 'lucide-react';
+import type { Member } from '../../api/members.ts';
+import { type Refusal, useRefusals } from '../../api/refusals.ts';
+import { fieldNames, inWords } from '../common/fields.ts';
+
+const reasons: Readonly<Record<string, string>> = {
+  FORBIDDEN: 'It was deleted meanwhile, or you no longer have the right to change it.',
+  DOCUMENT_NOT_FOUND: 'It was deleted meanwhile, or you no longer have the right to change it.',
+};
+
+/** Changes that the server did not take. Each stays, with what the user wrote, until they dismiss it. */
+export function Refusals({ members }: { readonly members: readonly Member[] }) {
+  const refusals = useRefusals();
+  if (refusals.length === 0) return null;
+  return (
+    <Stack
+      component="section"
+      aria-label="Refused changes"
+      gap="xs"
+      m="md"
+      mb={0}
+      mah="40dvh"
+      style={{ overflow: 'auto' }}
+    >
+      {refusals.map((refusal) => (
+        <Refused key={refusal.id} refusal={refusal} members={members} />
+      ))}
+    </Stack>
+  );
+}
+
+function Refused({ refusal, members }: { readonly refusal: Refusal; readonly members: readonly Member[] }) {
+  const { about, values, error, dismiss } = refusal;
+  return (
+    <Alert
+      color="red"
+      flex="none"
+      icon={<CircleAlert />}
+      title={about ? `Your change to “${about}” was not saved` : 'Your change was not saved'}
+      withCloseButton
+      closeButtonLabel="Dismiss"
+      onClose={dismiss}
+    >
+      <Text size="sm">{reasons[error.code] ?? error.message}</Text>
+      {Object.entries(fieldNames).map(
+        ([field, name]) =>
+          values.has(field) && (
+            <Text key={field} size="sm" mt={4} style={{ whiteSpace: 'pre-wrap', overflowWrap: 'anywhere' }}>
+              <b>{name}:</b> {inWords(field, values.get(field), members)}
+            </Text>
+          ),
+      )}
+    </Alert>
+  );
+}

@@ -1,0 +1,37 @@
+import { Alert, Button, Group, Modal, Text } from '@mantine/core';
+import { useDisclosure } from '@mantine/hooks';
+import { CircleAlert, KeyRound } from 'lucide-react';
+import { useMe } from '../../api/account.ts';
+import { useStatus } from '../../api/client.ts';
+import { AccountForm } from '../account/AccountForm.tsx';
+
+/** Says why the page waits, if the network is not the reason. People can go on working meanwhile. */
+export function SessionNotice() {
+  const { error } = useStatus();
+  const me = useMe();
+  const [isSigningIn, signingIn] = useDisclosure();
+  const look = { color: 'orange', radius: 0, py: 'xs', flex: 'none' };
+  return (
+    <>
+      {error?.code === 'UNAUTHENTICATED' ? (
+        <Alert {...look} icon={<KeyRound />} styles={{ wrapper: { alignItems: 'center' } }}>
+          <Group justify="space-between" wrap="nowrap">
+            <Text size="sm">Your session has expired. Your changes stay in this browser until you sign in again.</Text>
+            <Button size="xs" flex="none" onClick={signingIn.open}>
+              Sign in again
+            </Button>
+          </Group>
+        </Alert>
+      ) : (
+        error && (
+          <Alert {...look} icon={<CircleAlert />}>
+            The page cannot synchronize, and keeps trying: {error.message}
+          </Alert>
+        )
+      )}
+      <Modal opened={isSigningIn} onClose={signingIn.close} title="Sign in again">
+        <AccountForm isNew={false} email={me?.email ?? undefined} />
+      </Modal>
+    </>
+  );
+}

@@ -1,0 +1,278 @@
+/** Ann loses her network, again and again, while Bob works on at another replica. The steps build on each other. */
+import { decodeJwt, SignJWT } from 'jose';
+import type { Page } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { jwtSecret } from '../../server/identity/tokens.ts';
+import {
+  addIssue,
+  announced,
+  button,
+  card,
+  closeDialog,
+  column,
+  descriptionIn,
+  editor,
+  expectAccessible,
+  pictures,
+  setTitle,
+  signUp,
+  stateOf,
+  titlesIn,
+  typeAtEnd,
+} from './page.ts';
+import { openStage, type Stage } from './stage.ts';
+
+let stage: Stage;
+let ann: Page;
+let bob: Page;
+
+beforeAll(async () => {
+  stage = await openStage();
+  [ann, bob] = [stage.ann.page, stage.bob.page];
+  await button(ann, 'Sign up').click();
+  await signUp(ann, 'Ann');
+  await ann.getByLabel('Workspace name').fill('Garden');
+  await button(ann, 'Create workspace').click();
+  await ann.getByRole('link', { name: 'Members' }).click();
+  await ann.getByLabel('Who is it for?').fill('Bob');
+  await button(ann, 'Create link').click();
+  const { hash } = new URL(await ann.getByLabel('Invitation link').inputValue());
+  await ann.getByRole('link', { name: 'Board' }).click();
+  await bob.goto(`${stage.bob.network.url}/join${hash}`);
+  await signUp(bob, 'Bob');
+  await button(bob, 'Accept invitation').click();
+  await addIssue(bob, 'Mend the fence', 'The goat gets out.');
+  await addIssue(bob, 'Plant tulips', 'Red ones.');
+  await addIssue(bob, 'Buy a hose');
+  await ann.getByText('#3').waitFor();
+  await ann.waitForFunction('navigator.serviceWorker.controller !== null');
+}, 240_000);
+afterEach(() => expect(stage.complaints.splice(0)).toEqual([]));
+afterAll(() => stage?.[Symbol.asyncDispose]());
+
+async function cutAnnOff(): Promise<void> {
+  await stage.ann.network.cut();
+  await stateOf(ann).toContain('Offline');
+}
+
+async function bringAnnBack(): Promise<void> {
+  await stage.ann.network.mend();
+  await stateOf(ann).toEqual([]);
+}
+
+async function inIssue(page: Page, title: string, act: () => Promise<unknown>): Promise<void> {
+  await card(page, title).click();
+  await act();
+  await closeDialog(page);
+}
+
+async function moveUp(page: Page, title: string, position: number): Promise<void> {
+  await card(page, title).press('Space');
+  await announced(page, 'You have lifted');
+  await page.keyboard.press('ArrowUp');
+  await announced(page, `Moved: To do, position ${position}`);
+  await page.keyboard.press('Space');
+  await announced(page, 'Dropped');
+}
+
+async function comment(page: Page, text: string): Promise<void> {
+  await page.getByLabel('New comment').fill(text);
+  await button(page, 'Comment').click();
+}
+
+describe('A user of the tracker without a network', { timeout: 120_000 }, () => {
+  it('starts the tracker in a browser that was closed', async () => {
+    await stage.ann.network.cut();
+    ann = await stage.ann.restart();
+
+    await titlesIn(column(ann, 'To do')).toEqual(['Buy a hose', 'Plant tulips', 'Mend the fence']);
+    await button(ann, 'Garden').waitFor();
+    await stateOf(ann).toEqual(['Offline']);
+    const cached = await ann.evaluate(`caches.keys().then((names) => Promise.all(names.map(async (name) =>
+      (await (await caches.open(name)).keys()).map(({ url }) => new URL(url).pathname)))).then((all) => all.flat())`);
+    expect(cached).toContain('/index.html');
+    expect(cached).not.toContainEqual(expect.stringMatching(/^\/(graphql|api|attachments)/));
+  });
+
+  it('makes three changes, which wait through another restart', async () => {
+    await addIssue(ann, 'Prune the pear tree');
+    await inIssue(ann, 'Mend the fence', async () => {
+      await setTitle(ann, 'Mend the old fence');
+      await comment(ann, 'I have nails.');
+      await ann.getByText('Files need a connection').waitFor();
+    });
+    await stateOf(ann).toEqual(['Offline', '3 changes waiting']);
+
+    ann = await stage.ann.restart();
+
+    await stateOf(ann).toEqual(['Offline', '3 changes waiting']);
+    await card(ann, 'Prune the pear tree').getByText('No number yet').waitFor();
+    await card(ann, 'Mend the old fence').getByRole('img', { name: 'Comments: 1' }).waitFor();
+    await expectAccessible(ann);
+    await pictures(ann, 'tracker-offline');
+  });
+
+  it('edits the new issue, and sees it get its number and reach the other user', async () => {
+    await inIssue(bob, 'Mend the fence', () => setTitle(bob, 'Replace the fence'));
+    await moveUp(bob, 'Plant tulips', 1);
+    await moveUp(ann, 'Plant tulips', 2);
+    await card(ann, 'Prune the pear tree').click();
+    await ann.getByPlaceholder('Add a label').fill('trees');
+    await ann.keyboard.press('Enter');
+    await comment(ann, 'Before March.');
+    await typeAtEnd(ann, 'The long branch.');
+
+    await bringAnnBack();
+
+    await ann.getByRole('dialog', { name: 'Issue #4' }).waitFor();
+    expect(ann.url()).toMatch(/\/issues\/4$/);
+    await closeDialog(ann);
+    await inIssue(bob, 'Prune the pear tree', async () => {
+      await descriptionIn(bob).toBe('The long branch.');
+      await expect.poll(() => bob.getByRole('article').textContent()).toMatch(/Ann .*Before March\./);
+    });
+    await card(bob, 'Prune the pear tree').getByText('trees').waitFor();
+  });
+
+  it('finds that her older edit has lost, and settles the conflict with one click', async () => {
+    for (const page of [ann, bob]) {
+      await card(page, 'Replace the fence').getByText('Conflict').waitFor();
+      // Both have moved the tulips, too.
+      expect(await page.getByText('Conflict', { exact: true }).count()).toBe(1);
+    }
+    await expectAccessible(bob);
+    await card(ann, 'Replace the fence').click();
+    const conflict = ann.getByRole('alert').filter({ hasText: 'Title: which one is right?' });
+    await expect.poll(() => conflict.textContent()).toMatch(/Replace the fence.*Shown.*Mend the old fence/);
+    const [later = '', earlier = ''] = await Promise.all(
+      (await conflict.locator('time').all()).map(async (time) => String(await time.getAttribute('datetime'))),
+    );
+    expect(Date.parse(earlier)).toBeLessThan(Date.parse(later));
+    await expectAccessible(ann);
+    await pictures(ann, 'tracker-conflict');
+
+    await button(ann, 'Keep Mend the old fence').click();
+
+    for (const page of [ann, bob]) {
+      await card(page, 'Mend the old fence').waitFor();
+      await page.getByText('Conflict', { exact: true }).waitFor({ state: 'detached' });
+    }
+  });
+
+  it("sees who else views an issue, and the other's cursor as both type", async () => {
+    await card(bob, 'Mend the old fence').click();
+    await ann.getByText('Bob is here').waitFor();
+    await bob.getByText('Ann is here').waitFor();
+
+    await editor(ann).press('Control+Home');
+    await Promise.all([ann.keyboard.type('Urgent! '), typeAtEnd(bob, ' Again.')]);
+
+    for (const page of [ann, bob]) await descriptionIn(page).toBe('Urgent! The goat gets out. Again.');
+    await editor(ann).getByText('Bob').waitFor();
+    await editor(bob).getByText('Ann').waitFor();
+    for (const page of [ann, bob]) await expectAccessible(page);
+    await pictures(bob, 'tracker-typing');
+  });
+
+  it('types on while she is cut off, and both get all words', async () => {
+    await cutAnnOff();
+    await bob.getByText('Ann is here').waitFor({ state: 'hidden' });
+    await ann.keyboard.type('Really. ');
+    await bob.keyboard.type(' And again.');
+
+    await bringAnnBack();
+
+    for (const page of [ann, bob])
+      await descriptionIn(page).toBe('Urgent! Really. The goat gets out. Again. And again.');
+    await bob.getByText('Ann is here').waitFor();
+    await closeDialog(ann);
+    await bob.getByText('Ann is here').waitFor({ state: 'hidden' });
+    await closeDialog(bob);
+  });
+
+  it('edits a description that she has never opened, which is sent though she does not open it again', async () => {
+    await inIssue(bob, 'Plant tulips', () => typeAtEnd(bob, ' And yellow.'));
+    await ann.getByLabel('Search issues').fill('yellow.');
+    await titlesIn(ann).toEqual(['Plant tulips']);
+    await cutAnnOff();
+    await inIssue(ann, 'Plant tulips', () => typeAtEnd(ann, ' No purple.'));
+    ann = await stage.ann.restart();
+    await stateOf(ann).toEqual(['Offline', '1 change waiting']);
+
+    await bringAnnBack();
+
+    await bob.getByLabel('Search issues').fill('purple.');
+    await titlesIn(bob).toEqual(['Plant tulips']);
+    await inIssue(bob, 'Plant tulips', () => descriptionIn(bob).toBe('Red ones. And yellow. No purple.'));
+    await bob.getByLabel('Search issues').clear();
+  });
+
+  it('gets back what she wrote in an issue that was deleted meanwhile, until she dismisses it', async () => {
+    await cutAnnOff();
+    await inIssue(ann, 'Buy a hose', async () => {
+      await setTitle(ann, 'Buy a long hose');
+      await typeAtEnd(ann, 'Thirty metres.');
+      await comment(ann, 'The green one.');
+    });
+    await card(bob, 'Buy a hose').click();
+    await button(bob, 'Delete issue').click();
+    await button(bob, 'Delete').click();
+    const issues = () => stage.site.replicas[0].ask('{ issues { totalCount } }', {}, asAnn);
+    const asAnn = { authorization: `Bearer ${await ann.evaluate(`localStorage.getItem('tracker.token')`)}` };
+    await expect.poll(async () => (await issues()).data).toEqual({ issues: { totalCount: 3 } });
+
+    await bringAnnBack();
+    await ann.reload();
+
+    const refused = ann.getByRole('region', { name: 'Refused changes' });
+    for (const words of ['Title: Buy a long hose', 'Description: Thirty metres.', 'Comment: The green one.'])
+      await refused.getByText(words).waitFor();
+    await titlesIn(ann).toHaveLength(3);
+    await expectAccessible(ann);
+    await pictures(ann, 'tracker-refused');
+    for (const left of [2, 1, 0]) {
+      await button(refused, 'Dismiss').first().click();
+      await expect.poll(() => refused.getByRole('alert').count()).toBe(left);
+    }
+  });
+
+  it('keeps her board and her changes when her token expires, and sends them after she signs in', async () => {
+    const token = String(await ann.evaluate(`localStorage.getItem('tracker.token')`));
+    const expired = await new SignJWT({ sub: decodeJwt(token).sub ?? '' })
+      .setProtectedHeader({ alg: 'HS256' })
+      .setExpirationTime('1 day ago')
+      .sign(Buffer.from(jwtSecret));
+    await ann.evaluate(`localStorage.setItem('tracker.token', '${expired}')`);
+    await ann.reload();
+    await ann.getByText('Your session has expired').waitFor();
+    await addIssue(ann, 'Rake the leaves');
+    await stateOf(ann).toEqual(['1 change waiting']);
+    await expectAccessible(ann);
+    await pictures(ann, 'tracker-expired');
+
+    await button(ann, 'Sign in again').click();
+    await ann.getByLabel('Password', { exact: true }).fill('the password of Ann');
+    await button(ann, 'Sign in').click();
+
+    for (const page of [bob, ann]) await card(page, 'Rake the leaves').getByText('#5').waitFor();
+  });
+
+  it('is warned before she signs out with a waiting change, and leaves nothing in the browser', async () => {
+    await ann.context().setOffline(true);
+    await addIssue(ann, 'Feed the goat');
+    await stateOf(ann).toEqual(['Offline', '1 change waiting']);
+    await ann.getByRole('button', { name: 'Your account' }).click();
+    await ann.getByRole('menuitem', { name: 'Sign out' }).click();
+    await ann.getByText('You will lose 1 change').waitFor();
+
+    await button(ann.getByRole('dialog'), 'Sign out').click();
+
+    await ann.getByRole('heading', { name: 'Sign in to Tracker' }).waitFor();
+    expect(await ann.evaluate('indexedDB.databases()')).toEqual([]);
+    expect(await ann.evaluate('Object.keys(localStorage).filter((key) => !key.startsWith("mantine"))')).toEqual([]);
+    await ann.getByLabel('Email').fill('ann@example.com');
+    await ann.getByLabel('Password', { exact: true }).fill('the password of Ann');
+    await button(ann, 'Sign in').click();
+    await ann.getByText('This needs the server').waitFor();
+  });
+});
