@@ -37,5 +37,11 @@ export const colors: CSSVariablesResolver = () => ({
     '--mantine-color-teal-light-color': '#066649',
     '--app-well': '#f3f4f7',
   },
-  dark: { '--mantine-color-error': '#ff8787', '--app-well': '#131519' },
+  dark: {
+    '--mantine-color-error': '#ff8787',
+    // The defaults are too loud for a whole alert.
+    '--mantine-color-orange-light': '#40291a',
+    '--mantine-color-red-light': '#402024',
+    '--app-well': '#131519',
+  },
 });

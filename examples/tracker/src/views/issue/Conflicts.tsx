@@ -22,7 +22,7 @@ export function Conflicts({ issueId }: { readonly issueId: string }) {
                   </Text>
                   <Text size="xs" c="dimmed">
                     <Time value={writtenAt} hasSeconds />
-                    {index === 0 && ' · Shown'}
+                    {index === 0 && ' ·\u00a0Shown'}
                   </Text>
                 </div>
                 <Button

@@ -36,6 +36,7 @@ function Refused({ refusal, members }: { readonly refusal: Refusal; readonly mem
     <Alert
       color="red"
       flex="none"
+      py="xs"
       icon={<CircleAlert />}
       title={about ? `Your change to “${about}” was not saved` : 'Your change was not saved'}
       withCloseButton
