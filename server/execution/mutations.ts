@@ -142,7 +142,8 @@ export class Mutations {
 
   /**
    * The result of a failed mutation.
-   * @throws {IdempotencyMismatchError} @throws {IdempotencyExpiredError} they have a status of their own, as nothing was run
+   * @throws {IdempotencyMismatchError} @throws {IdempotencyExpiredError} they have a status of their own, as nothing
+   * was run
    */
   #undone(error: unknown): Result {
     if (error instanceof IdempotencyMismatchError || error instanceof IdempotencyExpiredError) throw error;
