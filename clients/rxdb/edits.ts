@@ -177,8 +177,12 @@ export function withArrival(local: Local, arrival: Arrival, standing: Standing, 
   const { fields: newest, conflicts, token } = arrival;
   const isSame = deepEqual([known?.fields ?? null, known?.conflicts ?? []], [newest, conflicts]);
   if (isSame && known?.unseen === undefined && !isEdited(local)) return local;
-  const fields = merged(local.fields, known?.fields ?? null, newest, isCounter);
-  if (newest === null) return { fields, known: undefined };
+  const joined = merged(local.fields, known?.fields ?? null, newest, isCounter);
+  if (newest === null) return { fields: joined, known: undefined };
+  // A settlement that keeps the shown value is an edit without a difference.
+  const settled = settlesOf(known).map(keysOf);
+  const fields =
+    joined && local.fields && settled.length > 0 ? changedIn(joined, local.fields, touching(settled)) : joined;
   const unseen = shared(editedPaths(local), bases);
   return pruned(fields, { fields: newest, token, round: standing.round, conflicts, unseen, edits: known?.edits ?? [] });
 }

@@ -112,10 +112,11 @@ export class Receiving {
       await ledger.save({ unread: [...new Set([...ledger.progress.unread, ...rows.keys()])], lacksConflicts: false });
     }
     // No change comes of an edit that was refused, that changed nothing, or whose document is not for this copy.
-    const { unread, written } = ledger.progress;
+    const { unread } = ledger.progress;
     for (let from = 0; from < unread.length; from += idsAtOnce) {
       const ids = unread.slice(from, from + idsAtOnce);
-      const found = await remote.find({ path: '_id', in: ids }, ids.length, written);
+      // Another replica may be behind the reader.
+      const found = await remote.find({ path: '_id', in: ids }, ids.length, this.#current().newest?.newest);
       for (const id of ids) this.#current().held.set(id, arrivalOf(found, id));
       await this.#take();
     }
