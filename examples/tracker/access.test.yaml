@@ -1,4 +1,4 @@
-# Who may do what. `npm test` compares the rules of collections.ts with this table.
+# Who may do what. `npm test` compares the rules of server/data.ts with this table.
 # Olga and Otto own Acme, and Max is a member. Eve owns another workspace.
 documents:
   users:

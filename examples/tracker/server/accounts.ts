@@ -2,7 +2,7 @@
 import { createHash, randomUUID, scrypt, timingSafeEqual } from 'node:crypto';
 import { GraphQLError } from 'graphql';
 import type { SiteOptions } from 'tideline';
-import type { Collections } from '../collections.ts';
+import type { Collections } from './data.ts';
 
 const required = { required: true } as const;
 const refusal = (code: string, message: string) => new GraphQLError(message, { extensions: { code } });

@@ -1,7 +1,7 @@
 /** What happens after a commit, at one replica. */
 import { sink } from 'tideline';
 import * as Y from 'yjs';
-import type { Collections } from '../collections.ts';
+import type { Collections } from './data.ts';
 
 export const mail = sink<Collections, 'issues'>({
   collections: ['issues'],

@@ -13,7 +13,10 @@ import { colors, theme } from './theme.ts';
 const root = document.querySelector('#root');
 if (root === null) throw new Error('index.html has no element with the id root');
 
-if (userId !== undefined) openStore();
+if (userId !== undefined) {
+  openStore();
+  void import('./api/descriptions.ts').then(({ sendStoredDescriptions }) => sendStoredDescriptions());
+}
 
 createRoot(root).render(
   <StrictMode>

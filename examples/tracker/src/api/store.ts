@@ -1,11 +1,11 @@
 /**
- * The browser's copy of all that the user may read: the rules of collections.ts are the only filter. It is stored, so
+ * The browser's copy of all that the user may read: the access rules are the only filter. It is stored, so
  * the page starts without a network. A write shows at once, and waits in the browser until the server has it.
  */
 import { createCollection } from '@tanstack/react-db';
 import type { RowOf } from 'tideline';
 import { tidelineCollectionOptions } from 'tideline/tanstack-db';
-import type { Collections } from '../../collections.ts';
+import type { Collections } from '../../server/data.ts';
 import { connection } from './client.ts';
 import { storageName } from './session.ts';
 
@@ -30,5 +30,4 @@ export const store = {
 
 export function openStore(): void {
   for (const collection of Object.values(store)) collection.startSyncImmediate();
-  void import('./descriptions.ts').then(({ sendStoredDescriptions }) => sendStoredDescriptions());
 }
