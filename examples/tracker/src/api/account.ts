@@ -29,7 +29,7 @@ export const signIn = async (account: VariablesOf<typeof signInMutation>) =>
 /** Removes all that the browser has stored for the user, unsent changes too. */
 export async function signOut(): Promise<void> {
   await Promise.all(Object.values(store).map((collection) => collection.cleanup()));
-  if (storageName) await clearStored(storageName);
+  await clearStored(storageName);
   endSession();
 }
 

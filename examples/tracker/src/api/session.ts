@@ -7,8 +7,8 @@ export const accessToken = localStorage.getItem(keys.token) ?? undefined;
 /** The token's subject. The page only reads it: the server checks the signature. */
 export const userId = accessToken === undefined ? undefined : subjectOf(accessToken);
 
-/** Under this name the browser stores the user's data. Without a user, it stores nothing. */
-export const storageName = userId && `tracker ${userId}`;
+/** Under this name the browser stores the user's data. */
+export const storageName = `tracker ${userId}`;
 
 export const lastWorkspace = () => localStorage.getItem(keys.workspace);
 export const rememberWorkspace = (id: string) => localStorage.setItem(keys.workspace, id);

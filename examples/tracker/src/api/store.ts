@@ -7,13 +7,13 @@ import type { RowOf } from 'tideline';
 import { tidelineCollectionOptions } from 'tideline/tanstack-db';
 import type { Collections } from '../../server/data.ts';
 import { connection } from './client.ts';
-import { storageName } from './session.ts';
+import { storageName, userId } from './session.ts';
 
 export type Row<Name extends keyof Collections> = RowOf<Collections, Name>;
 
 const open = <Name extends keyof Collections>(collection: Name) =>
   createCollection({
-    ...tidelineCollectionOptions<Row<Name>>({ connection, collection, offline: storageName }),
+    ...tidelineCollectionOptions<Row<Name>>({ connection, collection, offline: userId && storageName }),
     // It stays open while no component shows it, to send its writes and to be up to date when the network goes.
     gcTime: 0,
   });
