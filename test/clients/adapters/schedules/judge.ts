@@ -13,6 +13,9 @@ type Conflicts = readonly { path: string; shown: { value?: unknown }; retained: 
 
 export const fields = ['title', 'text'] as const;
 
+/** What a new card shows until the server has set `updatedAt`. */
+export const placeholder = '2000-01-01T00:00:00.000Z';
+
 interface Edit {
   readonly user: string;
   readonly id: string;
@@ -81,6 +84,7 @@ export class Judge {
       if (isExact && isLeft && !isWrittenAgain && !this.#isRefused(edit))
         this.#faults.add(`${edit.replaced} is left, though ${edit.value} replaced it`);
     }
+    if (JSON.stringify(stored).includes(placeholder)) this.#faults.add('a placeholder is stored');
     const all: Partial<Card> = stored.find(({ value }) => value._id.endsWith('all'))?.value ?? {};
     if ((all.votes ?? 0) !== this.#votes) this.#faults.add(`${this.#votes} votes count as ${all.votes}`);
     const { added, discarded } = this.#labels;
@@ -120,7 +124,6 @@ export class Judge {
       });
       if (new Set(authors).size < authors.length) this.#faults.add(`one user's edits conflict: ${values.join(', ')}`);
     }
-    for (const { path } of conflicts) if (path === 'updatedAt') this.#faults.add("the server's values conflict");
   }
 
   #seenBy(user: string): Set<unknown> {

@@ -12,7 +12,7 @@ import type { Member } from '../members.ts';
 import { announceOnline } from '../network.ts';
 import { byId, type Device } from '../page.ts';
 import type { App, Card, OpenApp } from './app.ts';
-import { type Fates, fields, Judge } from './judge.ts';
+import { type Fates, fields, Judge, placeholder } from './judge.ts';
 import { addBoard, type Board, cardsAt, connect, type Site, type Stored } from './site.ts';
 
 export interface Adapter {
@@ -82,7 +82,7 @@ function write(scene: Scene, value: string): Promise<void> {
   const [id, field] = [anyCard(scene), scene.random.pick(fields)];
   return edit(scene, id, (shown) => {
     scene.judge.wrote(scene.seat.member.name, id, field, value, shown?.[field]);
-    return { ...(shown ?? { _id: id, board: scene.board.id }), [field]: value };
+    return { ...(shown ?? { _id: id, board: scene.board.id, updatedAt: placeholder }), [field]: value };
   });
 }
 
