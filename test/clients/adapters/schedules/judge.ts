@@ -4,6 +4,7 @@
  *
  * W19. Each edit ends up shown, in `conflicts`, overwritten by somebody who had seen it, or handed back to its author.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { membersOf } from '../../../../clients/connection/sets.ts';
 import type { RefusedWrite } from '../../../../clients/connection/status.ts';
 import type { Card } from './app.ts';
@@ -111,7 +112,11 @@ export class Judge {
   #isRefused({ user, id, field, value }: Edit): boolean {
     const own = [...this.#refused.values()].flatMap((refused) => (refused.user === user ? refused.write.rows : []));
     const rows = own.filter(({ _id }) => _id === id);
-    if (field !== undefined) return rows.some(({ after }) => after && Reflect.get(after, field) === value);
+    if (field !== undefined) {
+      const has = (row: unknown) => Reflect.get(Object(row), field) === value;
+      // A write that changes nothing keeps the shown value of a conflict.
+      return rows.some(({ before, after }) => has(after) && (!has(before) || isDeepStrictEqual(before, after)));
+    }
     const removals = this.#edits.filter((edit) => edit.user === user && edit.id === id && edit.field === undefined);
     return rows.filter(({ after }) => after === undefined).length >= removals.length;
   }
