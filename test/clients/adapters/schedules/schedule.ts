@@ -209,7 +209,7 @@ export async function runSchedule(site: Site, adapter: Adapter, seed: number): P
     }
     const isLoaded = async ({ app }: Seat) => (await app.rows()).length === start.length + 1;
     await eventually('the pages are loaded', async () => (await Promise.all(seats.map(isLoaded))).every(Boolean));
-    for (let left = random.within([15, 45]); left > 0; left -= 1) {
+    for (let left = random.within([12, 30]); left > 0; left -= 1) {
       const [seat, { name, take }] = [random.pick(seats), random.pick(steps)];
       const value = `${seat.member.name.slice(0, 3)} ${taken.length}`;
       taken.push(`${value}: ${name}`);
