@@ -190,7 +190,8 @@ export class Lane {
    * @param id of their write
    * @param pushOptions `token` is that of an earlier page's write. It is given up if no replica has that write.
    * @returns the causality token of the write
-   * @throws {OvertakingError} @throws {PostponedError} @throws {RequestError} the refusal is final @throws what `waiting` throws
+   * @throws {OvertakingError} @throws {PostponedError}
+   * @throws {RequestError} the refusal is final @throws what `waiting` throws
    */
   async push(id: string, body: object, pushOptions: PushOptions): Promise<string | undefined> {
     const { causality, stamping, mayPostpone, ...options } = pushOptions;

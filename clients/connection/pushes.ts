@@ -1,4 +1,7 @@
-/** What a push carries beside its rows, so that it merges as of the time when it was made, and counts once. */
+/**
+ * What a push carries beside its rows, so that it merges as of the time when it was made, and counts once.
+ * W19. With these, an edit replaces only what its user had seen.
+ */
 import { RequestError } from './request-error.ts';
 import type { SiteClock } from './site-clock.ts';
 
@@ -31,7 +34,7 @@ export function causalityOf({ basedOn, writtenAt, client }: Causality, clock: Si
   return time >= earliestTime ? { basedOn, writtenAt: time, client } : { basedOn: basedOn ?? nothingSeen, client };
 }
 
-/** W17. The replica cannot take this write now, but may take others. The write may have counted, so it keeps its key. */
+/** W17. The replica cannot take this write now, but may take others. It may have counted, so it keeps its key. */
 export class PostponedError extends RequestError {
   readonly isPostponed = true;
 }

@@ -5,14 +5,13 @@
 import type { Tokens } from '../connection/reader.ts';
 import { stampFrom } from '../connection/site-clock.ts';
 import { changesOf } from './changes.ts';
-import type { StoredWrite } from './stored-writes.ts';
 import { type Identified, noBasis, type Write } from './write.ts';
 
 /** @param tokens of the stored rows, before this release has changed them */
-export function upgraded<Row extends Identified>(
-  writes: readonly StoredWrite<Row>[],
+export function upgraded<Stored extends Write<Identified>>(
+  writes: readonly Stored[],
   tokens: Tokens | undefined,
-): readonly StoredWrite<Row>[] {
+): readonly Stored[] {
   const lastByUser = new Map<unknown, string>();
   return writes.map((write) => {
     const follows = lastByUser.get(write.user);
