@@ -8,6 +8,7 @@ import { Random } from '../simulation/random.ts';
 import { Bank, isBankThere, openBank, type Write } from './bank.ts';
 import { audit, differences, dumpOf, type Loss } from './checks.ts';
 import { Desks, type DesksReport, sharedBadges } from './desks.ts';
+import { Editors } from './editors.ts';
 import { type Fault, faults } from './faults.ts';
 import { Receiver, type ReceiverReport } from './receiver.ts';
 import { Rollout } from './rollout.ts';
@@ -36,6 +37,8 @@ export interface Report {
   readonly outcomes: Readonly<Record<NonNullable<Write['outcome']>, number>>;
   /** Undefined with `formats`. */
   readonly desks: DesksReport | undefined;
+  /** The number of writes that were made earlier. */
+  readonly edits: number | undefined;
   readonly webhook: ReceiverReport | undefined;
   readonly events: number;
   readonly resumed: number;
@@ -72,6 +75,7 @@ export async function runChaos({ seed, minutes, print, only, formats = false }: 
   const subscribers = site.replicas.flatMap((replica) => watched.map((what) => new Subscriber(replica, what)));
   const bank = new Bank(site.replicas, seed, now);
   const desks = formats ? undefined : new Desks(site.replicas, seed, now);
+  const editors = formats ? undefined : new Editors(site.replicas, seed);
   const rollout = formats ? new Rollout(site, random, report) : undefined;
   let bag: Fault[] = [];
   const draw = (fits: (fault: Fault) => boolean): Fault | undefined => {
@@ -104,7 +108,7 @@ export async function runChaos({ seed, minutes, print, only, formats = false }: 
     logs.add(log);
     generations.add(generation);
   }
-  await Promise.all([bank.close(), desks?.close()]);
+  await Promise.all([bank.close(), desks?.close(), editors?.close()]);
   report(`${bank.writes.length} writes; all faults are over`);
   if (rollout !== undefined) problems.push(...(await rollout.end()));
   await check(site, problems, 'the end');
@@ -124,6 +128,7 @@ export async function runChaos({ seed, minutes, print, only, formats = false }: 
   const account = dump === undefined ? undefined : audit(dump, bank.writes, losses);
   problems.push(...(account?.problems ?? []));
   const tickets = await desks?.audit([fresh, ...site.replicas], losses, problems);
+  const edits = await editors?.audit(fresh, losses.length > 0, problems);
   if (desks) await isSoon(async () => (await receiver.missing(fresh)).length === 0, patienceMilliseconds);
   const webhook = desks && (await receiver.audit(fresh, losses.length > 0, problems));
   await Promise.all(subscribers.map((subscriber) => subscriber.close()));
@@ -137,6 +142,7 @@ export async function runChaos({ seed, minutes, print, only, formats = false }: 
     faults: counts,
     outcomes,
     desks: tickets,
+    edits,
     webhook,
     logs: logs.size,
     generations: generations.size,

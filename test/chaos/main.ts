@@ -34,6 +34,7 @@ if (report.desks !== undefined) {
   const { tickets, undone, duplicates } = report.desks;
   console.log(`${tickets} tickets are numbered, ${undone} were undone by a lost log; ${duplicates} duplicates refused`);
 }
+if (report.edits !== undefined) console.log(`${report.edits} edits were sent with an older token`);
 if (report.webhook !== undefined)
   console.log(`${report.webhook.events} events reached the webhook's receiver; ${report.webhook.repeated} came again`);
 console.log(`${report.events} events of live queries; ${report.resumed} times a reader came back to what had changed`);

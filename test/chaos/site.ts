@@ -28,6 +28,7 @@ const requestMilliseconds = 8_000;
 
 export interface AskOptions {
   readonly idempotencyKey?: string;
+  readonly causality?: object;
   /** How long the client waits for the answer. */
   readonly milliseconds?: number;
 }
@@ -125,11 +126,11 @@ export class ReplicaProcess {
 
   /** Sends an operation by POST. @throws {Error} no answer came */
   async ask(query: string, variables: object = {}, options: AskOptions = {}) {
-    const { idempotencyKey, milliseconds = requestMilliseconds } = options;
+    const { idempotencyKey, causality, milliseconds = requestMilliseconds } = options;
     const response = await fetch(`${this.url}/graphql`, {
       method: 'POST',
       headers: { 'content-type': 'application/json', ...(idempotencyKey && { 'idempotency-key': idempotencyKey }) },
-      body: JSON.stringify({ query, variables }),
+      body: JSON.stringify({ query, variables, extensions: causality && { causality } }),
       signal: AbortSignal.timeout(milliseconds),
     });
     return answerOf(response);
