@@ -81,8 +81,11 @@ export class OfflineEditors {
       const over = counted.filter((other) => other.note === note && (other.field ?? field) === field);
       const replacing = over.filter(({ seen }) => seen.has(id));
       if (!isKept && replacing.length === 0) this.#world.violation('editors', `${id} is gone, and nobody had seen it`);
-      // A twin with its key is another write, which nobody may have seen.
-      const sure = replacing.find(({ isPlaced }) => isPlaced && edit.runs.size === 1 && !wasRolledBack);
+      // M29. A twin with its key is another write, and a value comes back if the edit that took it is void or lost.
+      const hasDoubts = this.#edits.some(
+        (other) => (other === edit || other.seen.has(id)) && (other.runs.size > 1 || !counted.includes(other)),
+      );
+      const sure = hasDoubts || wasRolledBack ? undefined : replacing.find(({ isPlaced }) => isPlaced);
       if (isKept && sure) this.#world.violation('editors', `${id} is kept, although ${sure.id} had seen it`);
     }
   }
