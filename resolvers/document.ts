@@ -1,4 +1,6 @@
 /** Resolvers of `Document`: the fields of a document in the generic API. */
+import type { CollectionDefinition } from '../definitions/definitions.ts';
+import { serverFieldAt } from '../definitions/server-fields.ts';
 import { millisecondsOf } from '../replica/crdt/clock.ts';
 import { type FieldVariant, listedConflicts, updatedAt as timeOfNewest, valueAt } from '../replica/crdt/document.ts';
 import { sizeOfDocument } from '../replica/crdt/memory.ts';
@@ -63,14 +65,24 @@ export interface VariantShape {
   readonly writtenAt: number;
 }
 
-export function conflicts({ state }: StoredDocument): readonly ConflictShape[] {
-  return listedConflicts(state).map(({ path, shown, retained }) => ({
+/** D1. Leaves out `onWrite` fields: they hold nobody's edit, and no user could settle them. */
+export function conflictsIn({ state }: StoredDocument, definition: CollectionDefinition | undefined): ConflictShape[] {
+  const edits = listedConflicts(state).filter(
+    ({ path }) => !definition || serverFieldAt(definition, path)?.on !== 'write',
+  );
+  return edits.map(({ path, shown, retained }) => ({
     field: path[0] ?? '',
     path: formatKeypath(path),
     shown: variantShape(shown),
     retained: retained.map(variantShape),
   }));
 }
+
+export const conflicts = (
+  document: StoredDocument,
+  _: unknown,
+  { definitions }: Pick<Context, 'definitions'>,
+): readonly ConflictShape[] => conflictsIn(document, definitions.get(document.collection));
 
 const variantShape = ({ type, value, origin, time }: FieldVariant): VariantShape => ({
   type,

@@ -9,7 +9,7 @@ import { memoryOf } from '../../replica/values/memory-costs.ts';
 import { AttachmentToken, isValueObject, type Value, type ValueObject } from '../../replica/values/value.ts';
 import { attachmentIn } from '../../uploads/records/attachments.ts';
 import type { Context } from '../context.ts';
-import { type ConflictShape, conflicts } from '../document.ts';
+import { type ConflictShape, conflictsIn } from '../document.ts';
 import type { TypedDocument } from '../nodes.ts';
 
 export const documentField = ({ document }: TypedDocument, name: string): Value | undefined =>
@@ -17,7 +17,7 @@ export const documentField = ({ document }: TypedDocument, name: string): Value 
 
 /** The conflicts of defined fields. */
 export const typedConflicts = ({ definition, document }: TypedDocument): readonly ConflictShape[] =>
-  conflicts(document).filter(({ field }) => fieldAt(definition.fields, field) !== undefined);
+  conflictsIn(document, definition).filter(({ field }) => fieldAt(definition.fields, field) !== undefined);
 
 /** A map in a document; its members are fields of their own. */
 export interface MapInDocument {

@@ -47,7 +47,7 @@ const post = (path: string, body: object, who: Who) =>
     body: JSON.stringify(body),
   });
 
-it('D1: concurrent writes show the editor and the time of the later one', async () => {
+it('D1: concurrent writes show the editor and the time of the later one, and list neither as a conflict', async () => {
   await write(a, upsert('notes', 'edited'), ann);
   await site.apart(() =>
     Promise.all([
@@ -55,7 +55,8 @@ it('D1: concurrent writes show the editor and the time of the later one', async 
       write(b, upsert('notes', 'edited', 'a: "bob"'), bob),
     ]),
   );
-  const { value, updatedAt } = await read(a, 'notes', 'edited');
+  const { value, updatedAt, conflicts } = await read(a, 'notes', 'edited');
+  expect(conflicts).toEqual([{ path: 'a' }]);
   expect(value).toEqual({ _id: 'edited', a: value.editor, editor: value.a, updatedAt, meta: { author: 'ann' } });
   expect((await read(b, 'notes', 'edited')).value).toEqual(value);
 });
