@@ -53,7 +53,7 @@ describe('Document.conflicts', () => {
       'x.y': { z: 1 },
     });
     expect(document.updatedAt(stored)).toBe(2_000);
-    expect(document.conflicts(stored)).toEqual([
+    expect(document.conflictsIn(stored, undefined)).toEqual([
       {
         path: 'color',
         field: 'color',
