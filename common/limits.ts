@@ -290,6 +290,12 @@ export const limits = {
   /** The shortest and the longest pause between two events of a room, and the share of time that they may take. */
   presencePauseMilliseconds: [50, 2_000],
   presenceRoomShare: 1 / 10,
+  /** A room with this many members is crowded. Its shortest pause is that between the moves of a cursor. */
+  presenceCrowd: 50,
+  presenceCrowdPauseMilliseconds: 100,
+  /** How long the answers to moves in a crowded room wait for its next event, and how much of them. */
+  postponedAnswerMilliseconds: 150,
+  postponedAnswerCharacters: 2 * kibibyte,
   /** A message to another replica takes no further room once it has this size. */
   presenceMessageCharacters: 256 * kibibyte,
   /** Larger ones are not parsed: this leaves space for a full room with long subjects. */

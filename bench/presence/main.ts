@@ -16,13 +16,15 @@ import type { Joining, Moved, Moving } from './members.ts';
 const { values: options } = parseArgs({
   options: {
     members: { type: 'string', default: '100' },
-    seconds: { type: 'string', default: '5' },
+    seconds: { type: 'string', default: '3' },
     rounds: { type: 'string', default: '3' },
     only: { type: 'string' },
   },
 });
 const names = Array.from({ length: Number(options.members) }, (_, index) => `user-${index}`);
 const moving: Moving = { perSecond: 10, seconds: Number(options.seconds) };
+/** Faster than the rounds: until V8 has optimised the path of a move, its compiler adds to the processor time. */
+const warmingUp: Moving = { perSecond: 25, seconds: 4 };
 const issues = 2_000;
 const adminSecret = 'only-for-measurements-32-characters';
 const selections = {
@@ -49,8 +51,11 @@ publish('Presence', [
     ['members read', 'CPU of a replica (% of a core)', 'events/s of a reader', 'kB/s of a reader', 'p50 delay (ms)'],
     ...rows,
   ]),
-  `Figures are medians of ${options.rounds} rounds of ${moving.seconds} seconds, after one to warm up. Two replicas have half of the members`,
+  `Figures are medians of ${options.rounds} rounds of ${moving.seconds} seconds, after ${warmingUp.seconds} seconds of faster moves to warm up. Two replicas have half of the members`,
   'each, and the table shows the busier one. The delay is from a move until another member sees it, at the other replica if there are two.',
+  'CPU is the processor time of all threads of a replica, including the kernel. All members run in one other process on the',
+  'same machine, over loopback without TLS, and their moves are spread evenly. They do not wait for the answers. A room of 50',
+  'members or more has at most 10 events a second, and fewer on a busy machine, so read CPU and events together.',
 ]);
 
 async function measure(replicas: number, selection: string): Promise<readonly string[]> {
@@ -66,7 +71,7 @@ async function measure(replicas: number, selection: string): Promise<readonly st
   }));
   await using clients = new Child(compiled.start('bench/presence/members', []));
   await clients.ask('join', { members: await Promise.all(members), selection } satisfies Joining);
-  await clients.ask('move', moving);
+  await clients.ask('move', warmingUp);
 
   const rounds: (readonly number[])[] = [];
   for (let round = 0; round < Number(options.rounds); round += 1) {

@@ -1,7 +1,7 @@
 /**
  * One room as this replica knows it: its members, and the events for its readers.
- * E4. Changes are merged into events, one object for all readers. After an event the room pauses, the longer the more
- *     time its readers took, so that a crowded room gets fewer events instead of more of the server.
+ * E4. Changes are merged into events, one object for all readers. After an event the room pauses: longer if it is
+ *     crowded, and the longer the more time its readers took. So it gets fewer events instead of more of the server.
  */
 import { limits } from '../../common/limits.ts';
 import type { Timers } from '../environment/timers.ts';
@@ -72,6 +72,10 @@ export class Room {
     return this.#readers.size > 0;
   }
 
+  get isCrowded(): boolean {
+    return this.#members.size >= limits.presenceCrowd;
+  }
+
   /** The first event for a new reader. The next event may repeat some of it. */
   get present(): RoomEvent {
     this.#present ??= new RoomEvent([...this.#members.values()].sort(byKey));
@@ -112,7 +116,8 @@ export class Room {
       left: keys.filter((key) => !this.#members.has(key)),
     });
     for (const reader of this.#readers) reader.next(event);
-    const [shortest, longest] = limits.presencePauseMilliseconds;
+    const [usual, longest] = limits.presencePauseMilliseconds;
+    const shortest = this.isCrowded ? limits.presenceCrowdPauseMilliseconds : usual;
     const pause = (this.#elapsed() - begun) * (1 / limits.presenceRoomShare - 1);
     return Math.min(Math.max(shortest, Math.round(pause)), longest);
   }

@@ -37,10 +37,16 @@ export class Visitor implements Disposable {
   #secondEndsAt = Number.NEGATIVE_INFINITY;
   #setsInSecond = 0;
   #hasGone = false;
+  #lastRoom: string | undefined;
 
   constructor(options: VisitorOptions) {
     this.key = options.key;
     this.#options = options;
+  }
+
+  /** Whether the room of its last move is crowded, and it is still there. */
+  get isInCrowd(): boolean {
+    return this.#lastRoom !== undefined && this.#options.rooms.all.get(this.#lastRoom)?.isCrowded === true;
   }
 
   /** @throws {RateLimitedError} @throws {PresenceFullError} @throws what `admit` throws */
@@ -50,6 +56,7 @@ export class Visitor implements Disposable {
     if (!this.#admissionsByRoom.has(room)) this.#join(room, admit);
     const { rooms, key, subject } = this.#options;
     rooms.setOwn(room, key, { key, subject, json, origin: undefined });
+    this.#lastRoom = room;
   }
 
   /** Is never refused. */
@@ -59,6 +66,7 @@ export class Visitor implements Disposable {
     const { rooms, shares, key, client } = this.#options;
     admission[Symbol.dispose]();
     this.#admissionsByRoom.delete(room);
+    if (room === this.#lastRoom) this.#lastRoom = undefined;
     shares.change(client, -1);
     rooms.setOwn(room, key, undefined);
   }

@@ -10,6 +10,7 @@ import type { Connection, Outlet } from '../subscriptions/connection.ts';
 import type { Payload } from '../subscriptions/payload.ts';
 import type { SocketBuffer, SocketBuffers } from '../traffic/socket-buffers.ts';
 import { takenBytes } from '../traffic/taken-bytes.ts';
+import { PostponedAnswers } from './postponed.ts';
 import type { Line } from './signs-of-life.ts';
 
 /** Close code Try Again Later (IANA, WebSocket Close Code Number Registry): clients reconnect. */
@@ -41,6 +42,8 @@ export class WebSocketOutlet implements Outlet, Line {
   /** About how many bytes of an incomplete message have been received. */
   #unfinishedBytes = 0;
   #isCorked = false;
+  /** Undefined until the first is postponed: most connections have none. */
+  #postponed: PostponedAnswers | undefined;
   readonly #ended: (id: string) => void;
   readonly #closing: (() => void) | undefined;
   /** Set once: the connection that uses this outlet. */
@@ -111,7 +114,10 @@ export class WebSocketOutlet implements Outlet, Line {
     if (!this.isOpen) return;
     if ((this.connection?.size ?? 0) > 1) this.cork();
     const { webSocketFrames: frames } = payload;
+    const isCorked = this.#corkPostponed();
     frames.write(this.#stream, id, frames.shared && this.#buffer.share(frames.shared));
+    // Not in the next tick: a room measures the time that its readers take (E4).
+    if (isCorked) this.#stream.uncork();
     this.#measure();
   }
 
@@ -124,6 +130,31 @@ export class WebSocketOutlet implements Outlet, Line {
 
   /** Sends a message of the protocol. Closes the connection if too much is unsent already. */
   send(text: string): void {
+    if (this.#postponed?.keep(text)) return;
+    this.#sendPostponed();
+    this.#send(text);
+  }
+
+  /** E12. Lets the answer to this operation wait for the next message. */
+  postpone(id: string): void {
+    this.#postponed ??= new PostponedAnswers(() => this.#sendPostponed());
+    this.#postponed.expect(id);
+  }
+
+  #sendPostponed(): void {
+    if (this.#corkPostponed()) this.#stream.uncork();
+  }
+
+  /** @returns whether there were postponed answers: they are then in the stream, which the caller must uncork */
+  #corkPostponed(): boolean {
+    const texts = this.#postponed?.take();
+    if (texts === undefined || texts.length === 0) return false;
+    this.#stream.cork();
+    for (const text of texts) this.#send(text);
+    return true;
+  }
+
+  #send(text: string): void {
     if (!this.#mayWrite()) return;
     this.#unsentFrames += 1;
     // Node reserves three bytes for each character of a queued string.
@@ -147,6 +178,7 @@ export class WebSocketOutlet implements Outlet, Line {
 
   /** Closes the connection; a reason that is too long for its frame is truncated. */
   close(code: number, reason: string): void {
+    this.#sendPostponed();
     this.#socket.close(code, shortened(reason));
     this.#closing?.();
   }

@@ -118,11 +118,12 @@ export class WebSocketSession implements Holder {
     this.#visitor?.[Symbol.dispose]();
   }
 
-  #visit(): Visitor {
+  #visit(id: string): Visitor {
     this.#visitor ??= this.#options.presence.visitor(this.principal.subject, this.client);
     if (!this.outlet.isOpen) this.leaveRooms();
-    // The answer is two messages, and a system call costs more than the move itself.
-    this.outlet.cork();
+    // E12. The answer is two messages, and a system call costs more than the move itself.
+    if (this.#visitor.isInCrowd && this.#connection.size > 0) this.outlet.postpone(id);
+    else this.outlet.cork();
     return this.#visitor;
   }
 
@@ -274,7 +275,7 @@ export class WebSocketSession implements Holder {
 
   /** Called by graphql-ws to start an operation: returns it prepared, and marks its id as running. */
   begin(id: string, payload: SubscribePayload): Asked {
-    const asked = this.#asked ?? this.#prepare(payload);
+    const asked = this.#asked ?? this.#prepare(id, payload);
     if (!(asked instanceof Prepared)) return asked;
     if (this.#executed.has(id)) {
       const problem = 'the operation that was completed under this id has not ended';
@@ -296,7 +297,7 @@ export class WebSocketSession implements Holder {
     if (message?.type !== MessageType.Subscribe || !context?.acknowledged || message.id in context.subscriptions)
       return false;
     const { id, payload } = message;
-    this.#asked = this.#prepare(payload);
+    this.#asked = this.#prepare(id, payload);
     if (!(this.#asked instanceof Prepared) || this.#asked.operation.definition.operation !== 'subscription')
       return false;
     const prepared = this.begin(id, payload);
@@ -324,7 +325,7 @@ export class WebSocketSession implements Holder {
     }
   }
 
-  #prepare(payload: SubscribePayload): Asked {
+  #prepare(id: string, payload: SubscribePayload): Asked {
     const { execution, logger, address, isClosing } = this.#options;
     if (isClosing()) return [requestError('this server is shutting down', 'STORE_UNAVAILABLE')];
     if (this.#executed.size + this.#connection.size >= limits.subscriptionsPerSocket) {
@@ -351,7 +352,7 @@ export class WebSocketSession implements Holder {
       address,
       client: this.client,
       mayWrite: true,
-      visitor: () => this.#visit(),
+      visitor: () => this.#visit(id),
     });
   }
 }

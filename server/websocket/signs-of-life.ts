@@ -18,8 +18,9 @@ export class SignsOfLife {
   readonly #line: Line;
   readonly #elapsed: () => number;
   #received = 0;
-  /** The value of takenBytes when bytes were last received. */
-  #taken = 0;
+  /** The value of takenBytes at the last ping, and at the last one that was followed by a sign of life. */
+  #takenAtPing = 0;
+  #takenAtAnsweredPing = 0;
   #askedAt: number;
   #isAwaited = false;
 
@@ -35,7 +36,7 @@ export class SignsOfLife {
     const { receivedBytes, takenBytes, unsentBytes } = this.#line;
     if (receivedBytes !== this.#received) {
       this.#received = receivedBytes;
-      this.#taken = takenBytes;
+      this.#takenAtAnsweredPing = this.#takenAtPing;
       this.#isAwaited = false;
     }
     if (unsentBytes > 0) {
@@ -47,12 +48,14 @@ export class SignsOfLife {
     if (this.#isAwaited) return since > this.#allowedMilliseconds() ? 'leave' : 'wait';
     if (since < limits.signOfLifeMilliseconds) return 'wait';
     this.#askedAt += since;
+    this.#takenAtPing = takenBytes;
     this.#isAwaited = true;
     return 'ask';
   }
 
   #allowedMilliseconds(): number {
-    const onTheWay = Math.min(this.#line.takenBytes - this.#taken, limits.systemBufferBytes);
+    // What follows the ping does not delay it. Counting that would keep a dead client for as long as it gets events.
+    const onTheWay = Math.min(this.#takenAtPing - this.#takenAtAnsweredPing, limits.systemBufferBytes);
     return limits.unreadMilliseconds + (onTheWay * 1_000) / limits.slowestBytesPerSecond;
   }
 }

@@ -11,10 +11,11 @@ const times = (count: number) => Array.from({ length: count }, (_, index) => ind
 
 describe('E4: the events of a room', () => {
   /** @param milliseconds that the readers take for an event @returns the number of events in ten seconds of moves */
-  function eventsOfMoves(milliseconds: number): number {
+  function eventsOfMoves(milliseconds: number, others = 0): number {
     const site = new TestSite();
     const replica = site.add();
     const ann = replica.join('room', 'ann');
+    for (const index of times(others)) replica.join('room', `user ${index}`);
     const reader = replica.read('room');
     replica.presence.rooms.read('room', { next: () => (site.busyMilliseconds += milliseconds) });
     for (const value of times(499)) {
@@ -23,12 +24,29 @@ describe('E4: the events of a room', () => {
     }
     const count = reader.events.length - 1;
     site.timers.advance(limits.presencePauseMilliseconds[1]);
-    expect(reader.shown).toEqual(['ann: 499']);
+    expect(reader.shown).toContain('ann: 499');
+    expect(reader.shown).toHaveLength(1 + others);
     return count;
   }
 
   it('come 20 times a second, and less often if their readers take more than a tenth of the time', () => {
-    expect([0, 5, 20, 1_000].map(eventsOfMoves)).toEqual([200, 200, 56, 5]);
+    expect([0, 5, 20, 1_000].map((taken) => eventsOfMoves(taken))).toEqual([200, 200, 56, 5]);
+  });
+
+  it('come 10 times a second from 50 members on', () => {
+    expect([eventsOfMoves(0, 48), eventsOfMoves(0, 49), eventsOfMoves(20, 49)]).toEqual([200, 100, 56]);
+  });
+
+  it('E12: are waited for by a member of a crowded room only', () => {
+    const replica = new TestSite().add();
+    const ann = replica.join('room', 'ann');
+    for (const index of times(48)) replica.join('room', `user ${index}`);
+    expect(ann.isInCrowd).toBe(false);
+    replica.join('room', 'bob');
+    expect(ann.isInCrowd).toBe(true);
+    replica.join('room', 'cy');
+    ann.leave('room');
+    expect(ann.isInCrowd).toBe(false);
   });
 
   it('are one object for all readers, and the first after a rest does not wait', () => {

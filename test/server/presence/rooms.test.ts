@@ -79,6 +79,23 @@ describe('a room', () => {
     expect(reading.shown()).toEqual(['ann: 5']);
   });
 
+  it('E12: answers each move and each refusal when it is crowded, also if no event follows', async () => {
+    await addIssue(server, 'crowd', 'ann', 'bob');
+    const anns = await user('ann');
+    const others = Array.from({ length: 49 }, () => new Page(server, anns));
+    await using _ = {
+      [Symbol.asyncDispose]: async () => void (await Promise.all(others.map((page) => page[Symbol.asyncDispose]()))),
+    };
+    await Promise.all(others.map((page) => page.set('crowd', 0)));
+    await using bob = await pageOf('bob');
+    const reading = bob.read('crowd');
+    const key = await bob.set('crowd', 1);
+    expect(await Promise.all([2, 3, 4].map((value) => bob.set('crowd', value)))).toEqual([key, key, key]);
+    await expect.poll(reading.shown).toContain('bob: 4');
+    expect(await bob.set('crowd', 4)).toBe(key);
+    expect(await bob.refusal('crowd', 'x'.repeat(3_000))).toMatchObject({ extensions: { code: 'PAYLOAD_TOO_LARGE' } });
+  });
+
   it('is the same by the _id and by the global id of its document', async () => {
     await addIssue(server, 'global', 'ann');
     const { data } = await server.ask('{ issue(id: "global") { id } }', {}, admin);

@@ -1,6 +1,7 @@
 import { createServer } from 'node:http';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
+import { limits } from '../../../common/limits.ts';
 import { Connection } from '../../../server/subscriptions/connection.ts';
 import { Payload } from '../../../server/subscriptions/payload.ts';
 import { messageHead } from '../../../server/subscriptions/web-socket-frames.ts';
@@ -96,5 +97,53 @@ describe('frames of shared events', () => {
     );
     client.resume();
     expect(await closed).toEqual([1013, 'the client does not read what was sent']);
+  });
+});
+
+describe('E12: postponed answers', () => {
+  const answer = (id: string) => JSON.stringify({ id, type: 'complete' });
+  const ids = async (client: WebSocket, count: number) =>
+    (await messages(client, count)).map((message) => Object(message)[1].id);
+
+  it.each<[string, (outlet: WebSocketOutlet) => void]>([
+    ['an event', (outlet) => outlet.write(messageHead('12'), new Payload({ data: {} }))],
+    ['another answer', (outlet) => outlet.send(answer('12'))],
+  ])('go out with %s, before it', async (_, next) => {
+    const { outlet, client } = await opened();
+    const before = outlet.takenBytes;
+    for (const id of ['a "quoted" id', '1']) {
+      outlet.postpone(id);
+      outlet.send(answer(id));
+    }
+    expect([outlet.takenBytes, outlet.unsentBytes]).toEqual([before, 0]);
+    next(outlet);
+    expect(outlet.takenBytes).toBeGreaterThan(before);
+    expect(await ids(client, 3)).toEqual(['a "quoted" id', '1', '12']);
+    client.terminate();
+  });
+
+  it('go out alone if nothing follows, and before a close', async () => {
+    const { outlet, client } = await opened();
+    outlet.postpone('1');
+    outlet.send(answer('1'));
+    expect(await ids(client, 1)).toEqual(['1']);
+    outlet.postpone('2');
+    outlet.send(answer('2'));
+    outlet.close(1000, '');
+    expect(await ids(client, 1)).toEqual(['2']);
+  });
+
+  it('go out at once if they are too long together', async () => {
+    const { outlet, client } = await opened();
+    const before = outlet.takenBytes;
+    const long = ['a', 'b'].map((letter) => letter.repeat(limits.postponedAnswerCharacters / 2));
+    const haveGone = long.map((id) => {
+      outlet.postpone(id);
+      outlet.send(answer(id));
+      return outlet.takenBytes > before;
+    });
+    expect(haveGone).toEqual([false, true]);
+    expect(await ids(client, 2)).toEqual(long);
+    client.terminate();
   });
 });

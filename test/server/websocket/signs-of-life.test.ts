@@ -57,4 +57,25 @@ describe('L44: the client of a WebSocket', () => {
     for (let times = 0; times < looks; times += 1) expect(look()).toBe('wait');
     expect([look(), look()]).toContain('leave');
   });
+
+  it('that is dead is not kept by the events that follow the ping', () => {
+    const { line, look } = seen();
+    const busy = () => {
+      line.takenBytes += (80_000 * between) / 1_000;
+      return look();
+    };
+    for (let times = 0; times < 10; times += 1) {
+      expect(busy()).toBe('ask');
+      line.receivedBytes += 6;
+    }
+    expect(Array.from({ length: 7 }, busy)).toEqual(['ask', 'wait', 'wait', 'wait', 'wait', 'wait', 'leave']);
+  });
+
+  it('that answers late still gets the time for what was sent meanwhile', () => {
+    const { line, look } = seen();
+    expect(look()).toBe('ask');
+    line.takenBytes += (3 * slowestBytesPerSecond * between) / 1_000;
+    line.receivedBytes += 6;
+    expect([look(), look(), look(), look(), look()]).toEqual(['ask', 'wait', 'wait', 'wait', 'leave']);
+  });
 });

@@ -1,0 +1,48 @@
+/**
+ * E12. The answers to moves in a crowded room wait for the next thing that is sent to their connection, usually the
+ *      room's event: a system call costs more than the move itself. The wait and the waiting text are bounded.
+ */
+import { limits } from '../../common/limits.ts';
+
+const none: readonly string[] = [];
+
+export class PostponedAnswers {
+  readonly #due: () => void;
+  /** How the messages of the newest move begin. */
+  #head: string | undefined;
+  #texts: string[] = [];
+  #characters = 0;
+  #timer: NodeJS.Timeout | undefined;
+
+  /** @param due is called if nothing has taken the answers in time */
+  constructor(due: () => void) {
+    this.#due = due;
+  }
+
+  /** Lets the messages of this operation wait. */
+  expect(id: string): void {
+    this.#head = `{"id":${JSON.stringify(id)},`;
+    this.#timer ??= setTimeout(this.#due, limits.postponedAnswerMilliseconds).unref();
+  }
+
+  /** @returns false if the message must be sent now */
+  keep(text: string): boolean {
+    if (this.#head === undefined || !text.startsWith(this.#head)) return false;
+    if (this.#characters + text.length > limits.postponedAnswerCharacters) return false;
+    this.#characters += text.length;
+    this.#texts.push(text);
+    return true;
+  }
+
+  /** @returns the messages that have waited, in their order */
+  take(): readonly string[] {
+    if (this.#timer === undefined) return none;
+    const texts = this.#texts;
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    this.#head = undefined;
+    this.#texts = [];
+    this.#characters = 0;
+    return texts;
+  }
+}
