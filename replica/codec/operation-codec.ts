@@ -1,7 +1,7 @@
 /** Encodes and decodes the operations of a transaction on documents. docs/internals/codec.md, section "Operations". */
 import { limits } from '../../common/limits.ts';
 import type { DocumentOperations, DotName, Floor, Totals, WireOperation } from '../crdt/delta.ts';
-import { compareDots } from '../crdt/observed.ts';
+import { compareDots, naming } from '../crdt/observed.ts';
 import type { Origin } from '../crdt/version.ts';
 import type { Path } from '../values/keypath.ts';
 import { memoryOf } from '../values/memory-costs.ts';
@@ -70,7 +70,7 @@ function readDocument(reader: ByteReader, own: Origin): DocumentOperations {
   const operations = reader.list(1, () => {
     const tag = reader.byte();
     const operation = readOperation(reader, tag);
-    return tag & observedFlag ? { ...operation, observed: readObserved(reader, own) } : operation;
+    return tag & observedFlag ? naming(readObserved(reader, own), operation) : operation;
   });
   return { collection, id, operations };
 }

@@ -1,6 +1,6 @@
 /** M29. Operations that name the dots which they drop. docs/internals/data-model.md, "Writes that were made earlier". */
 import { partitionPoint } from '../values/binary-search.ts';
-import type { DotName } from './delta.ts';
+import type { DotName, WireOperation } from './delta.ts';
 
 /** By origin, then by number. */
 export function compareDots(a: DotName, b: DotName): number {
@@ -23,3 +23,9 @@ export function distinctDots(dots: readonly DotName[]): readonly DotName[] {
   }
   return distinct;
 }
+
+/** The spread comes last: V8 gives an object a shape of its own if it gains a key after one. */
+export const naming = (observed: readonly DotName[], ordinary: WireOperation): WireOperation => ({
+  observed,
+  ...ordinary,
+});

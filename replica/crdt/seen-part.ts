@@ -11,7 +11,7 @@ import type { DotName, Floor, WireOperation } from './delta.ts';
 import type { DocumentNode, DocumentState } from './document-node.ts';
 import { Edit } from './map.ts';
 import { isLive, nodeAt } from './node.ts';
-import { distinctDots, isAmong } from './observed.ts';
+import { distinctDots, isAmong, naming } from './observed.ts';
 import type { Stamp } from './stamp.ts';
 import { RegisterNode } from './tree.ts';
 import type { Writer } from './version.ts';
@@ -84,7 +84,7 @@ export class SeenPart {
     const drops = (dot: DotName) => !isAmong(this.#unseen, dot) && dropped.push(dot) > 0;
     const root = edit.narrowed(drops, () => applyEffect(whole, operation, edit));
     this.follow(operation);
-    return { root, operation: { ...operation, observed: distinctDots(dropped) } };
+    return { root, operation: naming(distinctDots(dropped), operation) };
   }
 
   /** M34. @throws {TransactionConflictError} a part of the node has too many concurrent entries */
