@@ -1,4 +1,6 @@
-/** M29. Operations that name the dots which they drop. docs/internals/data-model.md, "Writes that were made earlier". */
+/**
+ * M29. Operations that name the dots which they drop. docs/internals/data-model.md, "Writes that were made earlier".
+ */
 import { partitionPoint } from '../values/binary-search.ts';
 import type { DotName, WireOperation } from './delta.ts';
 

@@ -32,7 +32,9 @@ const presentRoot: WireOperation = { kind: 'makeMap', path: [], isDefault: false
 export class SeenPart {
   readonly #writer: Writer;
   readonly #sight: Sight;
-  /** M31. The dots of which the client had not seen every entry: an operation drops a dot's entries, or none of them. */
+  /**
+   * M31. The dots of which the client had not seen every entry: an operation drops a dot's entries, or none of them.
+   */
   readonly #unseen: readonly DotName[];
   /** Undefined while the client had seen the whole document. */
   #part: { root: DocumentNode | undefined; readonly edit: Edit } | undefined;

@@ -63,8 +63,8 @@ export class SiteFormat implements LinkWatcher {
   }
 
   /**
-   * M36. Like `askForOrder`, for a transaction that was made earlier. A replica that is cut off cannot ask: it decides for
-   * the format, unless it had heard a replica that does not read it, and raises the site's when it is back.
+   * M36. Like `askForOrder`, for a transaction that was made earlier. A replica that is cut off cannot ask: it decides
+   * for the format, unless it had heard a replica that does not read it, and raises the site's when it is back.
    */
   askForEarlier(): Promise<void> | undefined {
     if (this.isOrdered || this.#options.link.kind === 'attached') return this.askForOrder();

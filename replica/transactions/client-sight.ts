@@ -1,4 +1,6 @@
-/** Tells what the client of an earlier write had seen. docs/internals/data-model.md, "Writes that were made earlier". */
+/**
+ * Tells what the client of an earlier write had seen. docs/internals/data-model.md, "Writes that were made earlier".
+ */
 import { millisecondsOf, timeAt } from '../crdt/clock.ts';
 import { touchPosition } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
