@@ -35,6 +35,8 @@ export class Socket {
   /** Whether the last attempt to connect came as far as an open WebSocket. */
   hasOpened = false;
   #isAcknowledged = false;
+  /** Whether the server took the token at the last attempt to connect. */
+  #wasAcknowledged = false;
 
   constructor({ address, lost, accessToken, reachability, webSocketImpl }: SocketOptions) {
     // A device that changes its network does not notice that its connection is gone.
@@ -49,7 +51,7 @@ export class Socket {
     let unwatch = () => {};
     this.#client = createClient({
       url: () => {
-        this.hasOpened = false;
+        this.hasOpened = this.#wasAcknowledged = false;
         used = address();
         return used.href.replace(/^http/, 'ws');
       },
@@ -65,7 +67,7 @@ export class Socket {
         },
         opened: heard,
         connected: () => {
-          this.#isAcknowledged = true;
+          this.#isAcknowledged = this.#wasAcknowledged = true;
         },
         message: () => {
           heard();
@@ -115,11 +117,11 @@ export class Socket {
             reject(error);
           }
         },
-        error(error) {
+        error: (error) => {
           if (Array.isArray(error)) fail(error);
           else if (!isClosed(error)) resolve(undefined);
           else if (error.code === CloseCode.BadRequest) fail(finalErrors('BAD_REQUEST', error.reason));
-          else if (error.code === CloseCode.Unauthorized) {
+          else if (this.#isRefusalOfToken(error.code)) {
             reject(new BlockedError(finalErrors('UNAUTHENTICATED', error.reason)));
           } else resolve(undefined);
         },
@@ -137,6 +139,11 @@ export class Socket {
       this.#ends.delete(end);
       end();
     });
+  }
+
+  /** W28. A token that expires while the WebSocket is open is no error: the next attempt may have a new one. */
+  #isRefusalOfToken(code: number): boolean {
+    return code === CloseCode.Unauthorized || (code === CloseCode.Forbidden && !this.#wasAcknowledged);
   }
 
   /** @returns undefined unless the WebSocket is open until the answer comes @throws {RequestError} */

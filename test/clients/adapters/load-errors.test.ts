@@ -3,17 +3,25 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { createLiveQueryCollection } from '@tanstack/db';
 import { MutationObserver, QueryClient } from '@tanstack/react-query';
 import { parse } from 'graphql';
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { Connection } from '../../../clients/connection/connection.ts';
 import { probes } from '../../../clients/connection/documents.ts';
+import { joinRoom } from '../../../clients/presence/presence.ts';
 import { connect, liveQueryOptions, writeOptions } from '../../../clients/react-query/react-query.ts';
+import { tokenOf } from '../../server/identity/tokens.ts';
 import { openServer, type TestServer } from '../../servers/tideline.ts';
-import { addMember, closedSite, type Member } from './members.ts';
+import { addMember, asAdmin, closedSite, type Member } from './members.ts';
 import { announceOffline } from './network.ts';
 import { Device, Page } from './page.ts';
+
+vi.mock(import('../../../common/limits.ts'), async (original) => {
+  const module = await original();
+  return { ...module, limits: Object.assign({}, module.limits, { liveDocuments: 400 }) };
+});
 
 let server: TestServer;
 let ada: Member;
@@ -43,6 +51,105 @@ it('W23: reports a filter that the server refuses', async () => {
   expect(onError).toHaveBeenCalledWith(expect.objectContaining({ message: expect.stringContaining('where') }));
   expect(page.connection.status.get().loading).toBeUndefined();
   await page.close();
+});
+
+const queryOf = ({ collection }: Page) => createLiveQueryCollection((builder) => builder.from({ notes: collection }));
+
+async function memberWith(notes: number): Promise<Member> {
+  const member = await addMember(server, 'many');
+  const d = Array.from({ length: notes }, (_, n) => ({ _id: `${member.name} ${n}`, project: member.name }));
+  await asAdmin(server, 'mutation ($d: [JSON!]!) { upsertMany(collection: "notes", documents: $d) { __typename } }', {
+    d,
+  });
+  return member;
+}
+
+it('W22: has the total of a first load while pages are missing', async () => {
+  const member = await memberWith(300);
+  const { fetch } = globalThis;
+  let release = () => {};
+  const released = new Promise<void>((resolve) => {
+    release = resolve;
+  });
+  vi.stubGlobal('fetch', async (url: URL, options: RequestInit) => {
+    if (String(options.body).includes('"after":')) await released;
+    return await fetch(url, options);
+  });
+  const page = new Page(device, { collection: 'notes' }, member);
+  const loading = () => page.connection.status.get().loading;
+
+  await expect.poll(loading).toEqual({ loaded: 250, total: 300 });
+  release();
+  await expect.poll(() => [loading(), page.collection.size]).toEqual([undefined, 300]);
+  await page.close();
+});
+
+it('W23: reports more matches than a live query may have', async () => {
+  const onError = vi.fn();
+  const page = new Page(device, { collection: 'notes', onError }, await memberWith(401));
+
+  await expect.poll(() => stateOf(page)).toEqual(['error', 'PAYLOAD_TOO_LARGE']);
+  expect(onError.mock.calls).toMatchObject([[{ code: 'PAYLOAD_TOO_LARGE' }]]);
+  expect(page.connection.status.get().loading).toBeUndefined();
+  await page.close();
+});
+
+it.each([
+  ['BAD_USER_INPUT', { eq: 1 }, 0],
+  ['PAYLOAD_TOO_LARGE', undefined, 401],
+])('W23: fails a query that loads on demand with %s', async (code, where, notes) => {
+  const onError = vi.fn();
+  const member = notes > 0 ? await memberWith(notes) : ada;
+  const page = new Page(
+    device,
+    { collection: 'notes', syncMode: 'on-demand', ...(where && { where }), onError },
+    member,
+  );
+  const query = queryOf(page);
+
+  await expect(query.preload()).rejects.toMatchObject({ code });
+  expect(page.connection.status.get()).toMatchObject({ loading: undefined, error: { code } });
+  expect(onError.mock.calls).toMatchObject([[{ code }]]);
+  await query.cleanup();
+  await page.close();
+});
+
+it('W28: reports a token that stays expired, on demand and in a room, and goes on with a new one', async () => {
+  const member = await memberWith(1);
+  const account = { token: member.expired };
+  const page = new Page(device, { collection: 'notes', syncMode: 'on-demand', onError: () => undefined }, account);
+  const query = queryOf(page);
+  const loaded = query.preload();
+  const room = joinRoom(page.connection, { collection: 'projects', id: member.name });
+  const codes = () => [page.connection.status.get().error?.code, room.error.get()?.code];
+
+  await expect.poll(codes).toEqual(['UNAUTHENTICATED', 'UNAUTHENTICATED']);
+  account.token = member.token;
+  await loaded;
+  await expect.poll(codes).toEqual([undefined, undefined]);
+  expect(query.size).toBe(1);
+  room.leave();
+  await query.cleanup();
+  await page.close();
+});
+
+it('W28: reports nothing if a token expires and the app has a new one', async () => {
+  await using strict = await openServer({ ...closedSite, JWT_CLOCK_TOLERANCE: '0' });
+  let token = await tokenOf({ sub: 'ada', exp: Math.ceil(Date.now() / 1_000) + 2 });
+  const renewed = await tokenOf({ sub: 'ada' });
+  const url = `${strict.url}/graphql`;
+  const connection = new Connection({ url, accessToken: () => token, webSocketImpl: WebSocket });
+  const [ending, waiting] = [new AbortController(), vi.fn()];
+  let events = 0;
+  const next = () => {
+    token = renewed;
+    if (++events === 2) ending.abort();
+  };
+
+  await connection.follow(probes.token, () => ({}), next, ending.signal, { waiting });
+
+  expect([events, waiting.mock.calls]).toEqual([2, []]);
+  await connection.dispose();
 });
 
 it('W24, W25: sends nothing before Retry-After is over, and reports a long one', async () => {
