@@ -3,6 +3,7 @@ import { userId } from './api/session.ts';
 import { JoinPage } from './views/account/JoinPage.tsx';
 import { SignInPage } from './views/account/SignInPage.tsx';
 import { StartPage } from './views/account/StartPage.tsx';
+import { Refusals } from './views/shell/Refusals.tsx';
 import { SessionNotice } from './views/shell/SessionNotice.tsx';
 import classes from './views/shell/shell.module.css';
 import { WorkspacePage } from './views/shell/WorkspacePage.tsx';
@@ -18,7 +19,11 @@ export function App() {
         <Route path="/w/:id" nest>
           {({ id }) => <WorkspacePage key={id} workspaceId={id} />}
         </Route>
-        <Route component={StartPage} />
+        <Route>
+          {/* A user who was removed from their last workspace ends up here. */}
+          <Refusals members={[]} />
+          <StartPage />
+        </Route>
       </Switch>
     </div>
   );

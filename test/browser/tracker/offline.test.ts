@@ -257,6 +257,28 @@ describe('A user of the tracker without a network', { timeout: 120_000 }, () => 
     for (const page of [bob, ann]) await card(page, 'Rake the leaves').getByText('#5').waitFor();
   });
 
+  it('gets back what he wrote if he was removed meanwhile, also with no workspace left', async () => {
+    await stage.bob.network.cut();
+    await addIssue(bob, 'Paint the shed');
+    await stateOf(bob).toEqual(['Offline', '1 change waiting']);
+    await ann.getByRole('link', { name: 'Members' }).click();
+    await button(ann, 'Remove Bob').click();
+    await button(ann, 'Remove').click();
+    await ann.getByRole('link', { name: 'Board' }).click();
+    const asBob = { authorization: `Bearer ${await bob.evaluate(`localStorage.getItem('tracker.token')`)}` };
+    const issues = () => stage.site.replicas[1].ask('{ issues { totalCount } }', {}, asBob);
+    await expect.poll(async () => (await issues()).data).toEqual({ issues: { totalCount: 0 } });
+
+    await stage.bob.network.mend();
+    await bob.getByRole('link', { name: 'Go to your workspaces' }).click();
+
+    await bob.getByRole('heading', { name: 'Create a workspace' }).waitFor();
+    const words = bob.getByRole('region', { name: 'Refused changes' }).getByText('Title: Paint the shed');
+    // A click needs the words to be in view, and not covered.
+    await words.click();
+    await expectAccessible(bob);
+  });
+
   it('is warned before she signs out with a waiting change, and leaves nothing in the browser', async () => {
     await ann.context().setOffline(true);
     await addIssue(ann, 'Feed the goat');

@@ -21,6 +21,7 @@ export function Refusals({ members }: { readonly members: readonly Member[] }) {
       m="md"
       mb={0}
       mah="40dvh"
+      flex="none"
       style={{ overflow: 'auto' }}
     >
       {refusals.map((refusal) => (
