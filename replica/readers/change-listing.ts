@@ -1,7 +1,7 @@
 /**
  * Finds the documents of which a reader gets a change, in the order of their places.
  * L54. It walks the order of touches, or searches the reader's documents by the indexes of the filter and the rule,
- *      whichever reads fewer documents. Both ways list the same.
+ *      whichever reads fewer documents. Both ways list the same. A search does not need the order to be built.
  */
 import { limits } from '../../common/limits.ts';
 import type { Position } from '../crdt/version.ts';
@@ -12,6 +12,7 @@ import { costOfMatching } from '../query/plans/matching.ts';
 import type { Place } from '../state/indexes/touch-indexes.ts';
 import { sorted } from '../values/merge-sort.ts';
 import { compareStrings } from '../values/value.ts';
+import type { LoggedPast } from './logged-past.ts';
 import { isRestricted, type Listed, type ReaderChanges, ruleOf } from './reader-changes.ts';
 
 export const endOf = (position: Position): Place => ({ position, id: undefined });
@@ -28,7 +29,7 @@ export interface Listing {
 
 /**
  * @param wanted a walk may stop after so many
- * @returns undefined if the order of touches was dropped meanwhile
+ * @returns undefined if it has to walk, and the order of touches is not whole
  */
 export function* listChanges(changes: ReaderChanges, after: Place, wanted: number): Steps<Listing | undefined> {
   const { past, timeline, copy } = changes;
@@ -64,8 +65,7 @@ export function* listChanges(changes: ReaderChanges, after: Place, wanted: numbe
 function* cheaperSearch(changes: ReaderChanges, after: Place, end: Place | undefined): Steps<Filter | undefined> {
   const { past, copy } = changes;
   const { collection, filter } = copy.request;
-  const { touches } = past.prefix.documents.indexes;
-  const walked = touches.countUpTo(collection, end ?? endOf(past.head)) - touches.countUpTo(collection, after);
+  const walked = costOfWalk(past, collection, after, end);
   if (walked <= judgedAtOnce) return undefined;
   // Without its former contents, each document in sight may have matched.
   const wanted = past.isWhole(collection) ? filter : undefined;
@@ -74,7 +74,15 @@ function* cheaperSearch(changes: ReaderChanges, after: Place, end: Place | undef
   return search && costOfMatching(past.shown, collection, search).documents <= most ? search : undefined;
 }
 
-/** @returns the last place, unless it got to the head; undefined if the order was dropped meanwhile */
+/** How many documents a walk between the places reads: all of them, if it has to build the order first. */
+function costOfWalk(past: LoggedPast, collection: string, after: Place, end: Place | undefined): number {
+  const { touches } = past.prefix.documents.indexes;
+  if (touches.buildSome(collection, past.prefix))
+    return touches.countUpTo(collection, end ?? endOf(past.head)) - touches.countUpTo(collection, after);
+  return end === undefined || compare(after, end) < 0 ? past.shown.count(collection) : 0;
+}
+
+/** @returns the last place, unless it got to the head; undefined if the order is not whole */
 function* walk(
   { past, copy }: ReaderChanges,
   after: Place,

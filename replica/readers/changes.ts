@@ -45,8 +45,11 @@ interface Filling {
   unlogged: { readonly digest: string | undefined } | undefined;
 }
 
+/** The page needs the order of touches, which is not whole. */
+type Unordered = 'UNORDERED';
+
 /** A round ends the page, or names the place at which the next one begins. Undefined: the copy must begin anew. */
-type Outcome = Pick<ChangesPage, 'token' | 'hasMore'> | Place | undefined;
+type Outcome = Pick<ChangesPage, 'token' | 'hasMore'> | Place | Unordered | undefined;
 
 interface WatchedPrefix {
   readonly prefix: Prefix;
@@ -65,14 +68,18 @@ export class Changes {
   readonly #state: ReplicaState;
   readonly #standing: Standing;
   readonly #random: Random;
+  readonly #inBackground: (steps: Steps<void>) => void;
+  /** The collections whose order is being built in the background. */
+  readonly #building = new Set<string>();
   /** A random name of this process, made with the first request for changes. */
   #name: string | undefined;
   #watched: WatchedPrefix;
 
-  constructor(state: ReplicaState, standing: Standing, random: Random) {
+  constructor(state: ReplicaState, standing: Standing, random: Random, inBackground: (steps: Steps<void>) => void) {
     this.#state = state;
     this.#standing = standing;
     this.#random = random;
+    this.#inBackground = inBackground;
     this.#watched = watchedFromNow(state.prefix);
   }
 
@@ -82,25 +89,45 @@ export class Changes {
   }
 
   /** Makes the order of a collection, in steps if it is large. */
-  *prepare(collection: string): Steps<void> {
+  *#prepare(collection: string): Steps<void> {
     const state = this.#state;
     // Another prefix may take the place of this one between two steps.
     while (!state.prefix.documents.indexes.touches.buildSome(collection, state.prefix)) yield;
-    if (this.#watched.prefix !== state.prefix) this.#watched = watchedFromNow(state.prefix);
   }
 
   /** @throws {BadUserInputError} `after` is not a causality token */
   *read(request: ChangesRequest): Steps<ChangesPage> {
-    const token = request.after === undefined ? undefined : decodeToken(request.after, 'after');
-    let page = yield* this.#pageAfter(request, token);
-    while (page === undefined) page = yield* this.#pageAfter(request, undefined);
-    return page;
+    let token = request.after === undefined ? undefined : decodeToken(request.after, 'after');
+    for (;;) {
+      const page = yield* this.#pageAfter(request, token);
+      if (page === 'UNORDERED') yield* this.#prepare(request.collection);
+      else if (page === undefined) token = undefined;
+      else {
+        if (!page.hasMore) this.#prepareLater(request.collection);
+        return page;
+      }
+    }
+  }
+
+  /** L54. Later syncs are cheaper with the order. It is built after the last page, so as not to slow the pages down. */
+  #prepareLater(collection: string): void {
+    if (this.#building.has(collection) || !this.#state.prefix.documents.indexes.touches.isBegun(collection)) return;
+    this.#building.add(collection);
+    this.#inBackground(this.#build(collection));
+  }
+
+  *#build(collection: string): Steps<void> {
+    try {
+      yield* this.#prepare(collection);
+    } finally {
+      this.#building.delete(collection);
+    }
   }
 
   /** L54. Goes on until the page is full or the last one. Undefined if the copy must begin anew. */
-  *#pageAfter(request: ChangesRequest, token: Token | undefined): Steps<ChangesPage | undefined> {
-    yield* this.prepare(request.collection);
+  *#pageAfter(request: ChangesRequest, token: Token | undefined): Steps<ChangesPage | Unordered | undefined> {
     const { prefix } = this.#state;
+    if (this.#watched.prefix !== prefix) this.#watched = watchedFromNow(prefix);
     for (const [collection, fields] of ruleOf(request).fields)
       prefix.documents.indexes.histories.keep(collection, fields, prefix.head.position);
     const from = token === undefined ? this.#beginning() : this.#from(token);
@@ -109,7 +136,7 @@ export class Changes {
     const filling = { request, from, token, page, unlogged: token && { digest: request.rule?.unlogged } };
     for (let place = from.place; ; ) {
       const outcome = yield* asLongAs(() => this.#state.prefix === prefix, this.#round(filling, place));
-      if (outcome === undefined) return undefined;
+      if (outcome === undefined || outcome === 'UNORDERED') return outcome;
       if ('token' in outcome) {
         const { documents, removed } = page;
         return { ...outcome, initial: token === undefined, documents, removed, unlogged: filling.unlogged?.digest };
@@ -136,7 +163,7 @@ export class Changes {
     if (filling.unlogged.digest !== timeline.unlogged) return undefined;
     const changes = new ReaderChanges(copy, past, timeline);
     const listing = kept ?? (yield* listChanges(changes, place, request.first - page.size + 1));
-    if (listing === undefined) return undefined;
+    if (listing === undefined) return 'UNORDERED';
     const rest = yield* fill(page, request.first, listing, changes);
     if (rest !== undefined) {
       this.#watched.listings.keep(copy, timeline.unlogged, page.sent, rest);

@@ -238,10 +238,6 @@ class RunningReplica implements Replica {
     return this.#check().changes.read(request);
   }
 
-  prepareChanges(collection: string): Steps<void> {
-    return this.#check().changes.prepare(collection);
-  }
-
   past(collections: readonly string[], since: number): LoggedPast | undefined {
     return recentPast(this.#check().state, collections, since);
   }

@@ -4,6 +4,7 @@
  */
 import type { HybridClock } from '../crdt/clock.ts';
 import type { Origin } from '../crdt/version.ts';
+import type { Steps } from '../environment/turns.ts';
 import { ReplicaEvents } from '../events/replica-events.ts';
 import type { SeenHistories } from '../history/contexts.ts';
 import { readableFormats } from '../log/formats.ts';
@@ -113,7 +114,11 @@ export function putTogether(given: WiringOptions): Parts {
     queue: outbox,
   });
 
-  const changes = new Changes(state, standing, random);
+  const changes = new Changes(state, standing, random, (steps) => {
+    // The page is answered first.
+    const built = turns.later('background').then(() => turns.inBackground(untilAborted(signal, steps)));
+    built.catch((error: unknown) => logger.error({ err: error }, 'the order of changes cannot be built'));
+  });
   const events = new ReplicaEvents({ replica, state, format, timers, logger, signal });
   state.watch(events);
   const { snapshotMinimumBytes: minimumBytes, leaseMilliseconds, chunkKeepMilliseconds, chunkDocuments } = timing;
@@ -127,4 +132,8 @@ export function putTogether(given: WiringOptions): Parts {
     ...{ state, standing, unsent, applier, follower, outbox, format, transactions },
     ...{ readers, changes, events, snapshotWriter, seen },
   };
+}
+
+function* untilAborted(signal: AbortSignal, steps: Steps<void>): Steps<void> {
+  while (!signal.aborted && !steps.next().done) yield;
 }

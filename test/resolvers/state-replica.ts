@@ -47,7 +47,6 @@ export function replicaOf(state: ReplicaState, live: LiveQueries): Replica {
     beginOnce: missing,
     commit: missing,
     changes: missing,
-    prepareChanges: missing,
     past: missing,
     transactions: missing,
     close: missing,

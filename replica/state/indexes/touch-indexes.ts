@@ -2,7 +2,7 @@
  * The documents of collections in the order in which the log touched them last. `changes` continues at any place.
  * L50. The order is by the position of the last touch, then by id. A removed document keeps the place of its removal.
  *      All replicas at the same position have the same order.
- * L54. The order is an index at rest. The first request for it builds it, and writes keep it from then on.
+ * L54. The order is an index at rest. The first request for changes begins it, and writes keep it from then on.
  * L60. It is built in steps, in the order of ids. A write meanwhile changes it only if it has come that far.
  */
 import type { Position } from '../../crdt/version.ts';
@@ -65,6 +65,11 @@ export class TouchIndexes {
   /** Whether `change` must learn of the touches in a collection. */
   has(collection: string): boolean {
     return this.#byCollection.has(collection);
+  }
+
+  /** Whether `buildSome` has begun the order of a collection, and not finished it. */
+  isBegun(collection: string): boolean {
+    return this.#byCollection.get(collection)?.progress !== undefined;
   }
 
   /** @param draft takes the change in place of the index */
