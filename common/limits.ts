@@ -495,6 +495,8 @@ export const limits = {
   removedSweepMilliseconds: 24 * 60 * 60 * 1_000,
   /** Documents that a page of `changes` tests before it takes a newer version: a fifth of a second, in turns. */
   changesLookedAt: 20_000,
+  /** From a copy's last page until its replica builds the order of changes: that page and a live query go first. */
+  changesOrderDelayMilliseconds: 2_000,
   /** The changes that pages of `changes` have found for the pages after them, of all clients together: some 20 MB. */
   keptListings: 200_000,
   /**

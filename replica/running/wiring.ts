@@ -2,8 +2,10 @@
  * Puts the parts of a replica together once it has a prefix. Each part gets other parts, never functions: see
  * state/roles.ts.
  */
+import { limits } from '../../common/limits.ts';
 import type { HybridClock } from '../crdt/clock.ts';
 import type { Origin } from '../crdt/version.ts';
+import { pause } from '../environment/timers.ts';
 import type { Steps } from '../environment/turns.ts';
 import { ReplicaEvents } from '../events/replica-events.ts';
 import type { SeenHistories } from '../history/contexts.ts';
@@ -115,8 +117,9 @@ export function putTogether(given: WiringOptions): Parts {
   });
 
   const changes = new Changes(state, standing, random, (steps) => {
-    // The page is answered first.
-    const built = turns.later('background').then(() => turns.inBackground(untilAborted(signal, steps)));
+    const built = pause(timers, limits.changesOrderDelayMilliseconds).then(() =>
+      turns.inBackground(untilAborted(signal, steps)),
+    );
     built.catch((error: unknown) => logger.error({ err: error }, 'the order of changes cannot be built'));
   });
   const events = new ReplicaEvents({ replica, state, format, timers, logger, signal });
