@@ -25,7 +25,9 @@ export function SessionNotice() {
       ) : (
         error && (
           <Alert {...look} icon={<CircleAlert />}>
-            The page cannot synchronize, and keeps trying: {error.message}
+            {error.code === 'STORE_UNAVAILABLE'
+              ? 'The server cannot save some of your changes right now. They stay in this browser, and are sent later.'
+              : `The page cannot synchronize, and keeps trying: ${error.message}`}
           </Alert>
         )
       )}
