@@ -102,7 +102,8 @@ describe('a collection with api: false', () => {
       }),
     );
     expect(operations.length).toBeGreaterThan(15);
-    for (const operation of operations) {
+    // `setPresence` needs a WebSocket, so test/server/presence/rooms.test.ts tries it.
+    for (const operation of operations.filter((text) => !text.includes('setPresence'))) {
       const { errors } = operation.startsWith('query') ? await site.ann.answer(operation) : {};
       const message = errors?.[0]?.message ?? (await site.ann.refused(operation)).message;
       expect(message, operation).toContain('has api: false');
