@@ -215,6 +215,8 @@ describe('extensions.explain', () => {
     const before = await post(query);
 
     await restart(before.extensions?.explain?.[0]?.suggestedIndex ?? expect.unreachable('it suggests an index'));
+    // The replica builds a new index in the background.
+    await expect.poll(async () => (await post(query)).extensions?.explain?.[0]?.documentsRead).toBe(3);
 
     const after = await post(query);
     expect(after.data).toEqual(before.data);
