@@ -305,6 +305,7 @@ describe('what the server has lost or cannot be read', () => {
   it('Y2: comes back with the next edit of somebody who has it', async () => {
     const [one, other] = [await team.tab(ann).load(), await team.tab(bob).load()];
     await one.send('lost ');
+    await expect.poll(other.shown).toBe('lost ');
     const [lost] = await team.documents();
     await team.remove('textUpdates', lost?._id ?? '');
     const marker = initialUpdate((doc) => doc.getMap('marker').set('seen', true)) ?? new Uint8Array();
