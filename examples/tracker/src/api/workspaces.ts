@@ -1,6 +1,7 @@
-import { useLiveQuery } from '@tanstack/react-db';
+import { eq, useLiveQuery } from '@tanstack/react-db';
 import { request } from './client.ts';
 import { graphql } from './graphql.ts';
+import { userId } from './session.ts';
 import { store } from './store.ts';
 
 // One transaction, so no workspace is ever without its owner.
@@ -11,10 +12,16 @@ const found = graphql(`
   }
 `);
 
+/** Collections catch up one by one, so the browser may still have a workspace that the user has left. */
 export const useWorkspaces = () =>
   useLiveQuery({
     query: (q) =>
-      q.from({ workspace: store.workspaces }).orderBy(({ workspace }) => workspace.name, { stringSort: 'locale' }),
+      q
+        .from({ workspace: store.workspaces })
+        .innerJoin({ member: store.memberships }, ({ workspace, member }) => eq(workspace._id, member.workspace))
+        .where(({ member }) => eq(member.user, userId))
+        .orderBy(({ workspace }) => workspace.name, { stringSort: 'locale' })
+        .select(({ workspace }) => ({ _id: workspace._id, name: workspace.name })),
   });
 
 /** Resolves to its id. */
