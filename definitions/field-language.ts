@@ -2,7 +2,7 @@
 
 import type { Value } from '../replica/values/value.ts';
 import type { FieldDefinition, FieldDefinitions, OnRemove, ScalarDefinition } from './definitions.ts';
-import type { Noted, Traits } from './rows.ts';
+import type { FormerName, IsPresent, Noted, RowTraits } from './rows.ts';
 import type { Claim, Rules } from './rule-language.ts';
 
 interface CommonOptions {
@@ -118,27 +118,30 @@ const scalar = <const Kind, Options extends object>(kind: Kind, options: string 
 
 export const string = <const Given>(
   options?: Noted<string | (PlainValueOptions & WithDefault<string> & TextChecks), Given>,
-): ScalarField<'string'> & Traits<Given> => scalar('string', options);
+): ScalarField<'string'> & RowTraits<IsPresent<Given>, FormerName<Given>> => scalar('string', options);
 
 /** A text that is an email address. */
 export const email = <const Given>(
   options?: Noted<OptionsOf<string>, Given>,
-): ScalarField<'string'> & Traits<Given> => ({
+): ScalarField<'string'> & RowTraits<IsPresent<Given>, FormerName<Given>> => ({
   kind: 'string',
   format: 'email',
   ...optionsOf(options),
 });
 
 /** A text that is an address of the web: http: or https:. */
-export const url = <const Given>(options?: Noted<OptionsOf<string>, Given>): ScalarField<'string'> & Traits<Given> => ({
+export const url = <const Given>(
+  options?: Noted<OptionsOf<string>, Given>,
+): ScalarField<'string'> & RowTraits<IsPresent<Given>, FormerName<Given>> => ({
   kind: 'string',
   format: 'url',
   ...optionsOf(options),
 });
 
 /** The id of something: a text that is only compared for equality. */
-export const id = <const Given>(options?: Noted<OptionsOf<string>, Given>): ScalarField<'id'> & Traits<Given> =>
-  scalar('id', options);
+export const id = <const Given>(
+  options?: Noted<OptionsOf<string>, Given>,
+): ScalarField<'id'> & RowTraits<IsPresent<Given>, FormerName<Given>> => scalar('id', options);
 
 /**
  * One of some names, which become a GraphQL enum.
@@ -148,7 +151,8 @@ export const enumeration = <const Values extends readonly [string, ...string[]],
   name: string,
   values: Values,
   options?: Noted<OptionsOf<Values[number]>, Given>,
-): GroupField<'enumeration', { readonly name: string; readonly values: Values }> & Traits<Given> => ({
+): GroupField<'enumeration', { readonly name: string; readonly values: Values }> &
+  RowTraits<IsPresent<Given>, FormerName<Given>> => ({
   kind: 'enumeration',
   name,
   values,
@@ -162,16 +166,21 @@ export const enumeration = <const Values extends readonly [string, ...string[]],
 export const reference = <const To extends string, const Given = unknown>(
   to: To,
   options?: Noted<string | (PlainValueOptions & Written & ReferenceOptions), Given>,
-): GroupField<'reference', { readonly to: To }> & Traits<Given> => ({ kind: 'reference', to, ...optionsOf(options) });
+): GroupField<'reference', { readonly to: To }> & RowTraits<IsPresent<Given>, FormerName<Given>> => ({
+  kind: 'reference',
+  to,
+  ...optionsOf(options),
+});
 
 /** A 32-bit integer, like GraphQL's `Int`. */
-export const int = <const Given>(options?: Noted<NumberOptions<number>, Given>): ScalarField<'int'> & Traits<Given> =>
-  scalar('int', options);
+export const int = <const Given>(
+  options?: Noted<NumberOptions<number>, Given>,
+): ScalarField<'int'> & RowTraits<IsPresent<Given>, FormerName<Given>> => scalar('int', options);
 
 /** An int that numbers new documents 1, 2, 3 and so on. A replica that is cut off cannot create such documents. */
 export const sequence = <const Given>(
   options?: Noted<string | SequenceOptions, Given>,
-): ScalarField<'int'> & Traits<Omit<Given, 'required'>> => {
+): ScalarField<'int'> & RowTraits<boolean, FormerName<Given>> => {
   const { per = [], ...others }: SequenceOptions = optionsOf(options);
   return scalar('int', { ...others, sequencePer: per });
 };
@@ -179,17 +188,17 @@ export const sequence = <const Given>(
 /** A 64-bit integer. Clients get it as a string, because JavaScript would round it. */
 export const int64 = <const Given>(
   options?: Noted<NumberOptions<number | bigint>, Given>,
-): ScalarField<'int64'> & Traits<Given> => scalar('int64', options);
+): ScalarField<'int64'> & RowTraits<IsPresent<Given>, FormerName<Given>> => scalar('int64', options);
 
 /** Like int64, from 0 to 2^64 - 1. */
 export const uint64 = <const Given>(
   options?: Noted<NumberOptions<number | bigint>, Given>,
-): ScalarField<'uint64'> & Traits<Given> => scalar('uint64', options);
+): ScalarField<'uint64'> & RowTraits<IsPresent<Given>, FormerName<Given>> => scalar('uint64', options);
 
 /** Any finite number, like GraphQL's `Float`. */
 export const float = <const Given>(
   options?: Noted<NumberOptions<number>, Given>,
-): ScalarField<'float'> & Traits<Given> => scalar('float', options);
+): ScalarField<'float'> & RowTraits<IsPresent<Given>, FormerName<Given>> => scalar('float', options);
 
 /**
  * A decimal number of any precision, such as an amount of money. It is a string, `12.50`, because a float would round
@@ -197,41 +206,46 @@ export const float = <const Given>(
  */
 export const decimal = <const Given>(
   options?: Noted<NumberOptions<string>, Given>,
-): ScalarField<'decimal'> & Traits<Given> => scalar('decimal', options);
+): ScalarField<'decimal'> & RowTraits<IsPresent<Given>, FormerName<Given>> => scalar('decimal', options);
 
 export const boolean = <const Given>(
   options?: Noted<OptionsOf<boolean>, Given>,
-): ScalarField<'boolean'> & Traits<Given> => scalar('boolean', options);
+): ScalarField<'boolean'> & RowTraits<IsPresent<Given>, FormerName<Given>> => scalar('boolean', options);
 
 /** A day of the calendar, without a time: `2026-02-28`. */
 export const date = <const Given>(
   options?: Noted<OptionsOf<string, Claim | typeof now>, Given>,
-): ScalarField<'date'> & Traits<Given> => scalar('date', options);
+): ScalarField<'date'> & RowTraits<IsPresent<Given>, FormerName<Given>> => scalar('date', options);
 
 /** An instant, in any time zone: `2026-02-28T12:00:00+01:00`. It is stored and shown in UTC. */
 export const dateTime = <const Given>(
   options?: Noted<string | DateTimeOptions, Given>,
-): ScalarField<'dateTime'> & Traits<Given> => scalar('dateTime', options);
+): ScalarField<'dateTime'> & RowTraits<IsPresent<Given>, FormerName<Given>> => scalar('dateTime', options);
 
 /** Any JSON value. */
 export const json = <const Given>(
   options?: Noted<string | (ValueOptions & WithDefault<Value>), Given>,
-): ScalarField<'json'> & Traits<Given> => scalar('json', options);
+): ScalarField<'json'> & RowTraits<IsPresent<Given>, FormerName<Given>> => scalar('json', options);
 
 /** A number to which concurrent increments add up; 0 until it is written. Not allowed inside `list` and `mapOf`. */
-export const counter = <const Given>(options?: Noted<FieldOptions, Given>): ScalarField<'counter'> & Traits<Given> =>
-  scalar('counter', options);
+export const counter = <const Given>(
+  options?: Noted<FieldOptions, Given>,
+): ScalarField<'counter'> & RowTraits<IsPresent<Given>, FormerName<Given>> => scalar('counter', options);
 
 /** An uploaded file; the document holds its id. */
 export const attachment = <const Given>(
   options?: Noted<string | (ValueOptions & Written), Given>,
-): ScalarField<'attachment'> & Traits<Given> => scalar('attachment', options);
+): ScalarField<'attachment'> & RowTraits<IsPresent<Given>, FormerName<Given>> => scalar('attachment', options);
 
 /** A list that is written and merged as one value. */
 export const list = <const Of extends FieldDefinition, const Given = unknown>(
   of: Of,
   options?: Noted<string | (MembersOptions & WithDefault<readonly Value[]>), Given>,
-): GroupField<'list', { readonly of: Of }> & Traits<Given> => ({ kind: 'list', of, ...optionsOf(options) });
+): GroupField<'list', { readonly of: Of }> & RowTraits<IsPresent<Given>, FormerName<Given>> => ({
+  kind: 'list',
+  of,
+  ...optionsOf(options),
+});
 
 /**
  * Distinct members that merge one by one; of a concurrent `add` and `discard`, `add` wins. Reads as a sorted list.
@@ -243,16 +257,28 @@ export const setOf = <
 >(
   of: Of,
   options?: Noted<string | (MembersOptions & WithDefault<readonly (string | number)[]>), Given>,
-): GroupField<'setOf', { readonly of: Of }> & Traits<Given> => ({ kind: 'setOf', of, ...optionsOf(options) });
+): GroupField<'setOf', { readonly of: Of }> & RowTraits<IsPresent<Given>, FormerName<Given>> => ({
+  kind: 'setOf',
+  of,
+  ...optionsOf(options),
+});
 
 /** Named fields that merge one by one. */
 export const map = <const Fields extends FieldDefinitions, const Given = unknown>(
   fields: Fields,
   options?: Noted<GroupOptions, Given>,
-): GroupField<'map', { readonly fields: Fields }> & Traits<Given> => ({ kind: 'map', fields, ...optionsOf(options) });
+): GroupField<'map', { readonly fields: Fields }> & RowTraits<IsPresent<Given>, FormerName<Given>> => ({
+  kind: 'map',
+  fields,
+  ...optionsOf(options),
+});
 
 /** Arbitrary keys with values of one type, merged key by key. Reads as JSON. */
 export const mapOf = <const Of extends FieldDefinition, const Given = unknown>(
   of: Of,
   options?: Noted<string | (MembersOptions & Written), Given>,
-): GroupField<'mapOf', { readonly of: Of }> & Traits<Given> => ({ kind: 'mapOf', of, ...optionsOf(options) });
+): GroupField<'mapOf', { readonly of: Of }> & RowTraits<IsPresent<Given>, FormerName<Given>> => ({
+  kind: 'mapOf',
+  of,
+  ...optionsOf(options),
+});

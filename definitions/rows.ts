@@ -12,18 +12,18 @@ export type Noted<Options, Given> = Options extends string
   ? Options
   : Options & { readonly [Name in keyof Given & keyof Options & Trait]: Given[Name] };
 
-/** What the options of a field say about its place in a row. It exists only for the compiler. */
+/**
+ * What the options of a field say about its place in a row. It exists only for the compiler. Fields name it without an
+ * alias, which would put the types of their options into a user's declaration file.
+ */
 export interface RowTraits<IsPresent extends boolean, StoredName extends string> {
   readonly '~row'?: { readonly isPresent: IsPresent; readonly name: StoredName };
 }
 
-export type Traits<Given> = RowTraits<
-  IsPresent<Given>,
-  Given extends { readonly was: infer Name extends string } ? Name : string
->;
+export type FormerName<Given> = Given extends { readonly was: infer Name extends string } ? Name : string;
 
 /** A new row lacks what the server fills in, and any row may lack what a rule hides. */
-type IsPresent<Given> = Given extends { readonly required: true }
+export type IsPresent<Given> = Given extends { readonly required: true }
   ? keyof Given & ('default' | 'onCreate' | 'onWrite' | 'read') extends never
     ? true
     : boolean
