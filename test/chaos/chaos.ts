@@ -86,9 +86,11 @@ export async function runChaos({ seed, minutes, print, only, formats = false }: 
     bag.splice(bag.indexOf(fault), 1);
     return fault;
   };
-  while (now() < minutes * 60_000 && problems.length === 0) {
+  // A busy machine may need longer for the start than a short run lasts.
+  const started = now();
+  while (now() - started < minutes * 60_000 && problems.length === 0) {
     await sleep(random.within([200, 1_500]));
-    if (rollout !== undefined) problems.push(...(await rollout.step(now() > minutes * 30_000)));
+    if (rollout !== undefined) problems.push(...(await rollout.step(now() - started > minutes * 30_000)));
     const fault = draw(() => true);
     const other =
       fault !== undefined && random.chance(0.3) ? draw(({ strikes }) => strikes !== fault.strikes) : undefined;

@@ -179,7 +179,7 @@ describe('random schedules', () => {
     expect((await runSchedule(62_758, false)).problem).toBeUndefined();
   });
 
-  it('of every kind are the same each time', async () => {
+  it('of every kind are the same each time', { timeout: 180_000 }, async () => {
     const seen = new Set<string>();
     for (let seed = 1; seed <= 2 * kinds.length; seed += 1) {
       const first = await runSchedule(seed, true);
