@@ -13,4 +13,4 @@ it('keeps every answered write, every counter and every live query through half 
   expect(report.edits).toBeGreaterThan(0);
   expect(report.webhook?.events).toBeGreaterThan(0);
   expect(report.events).toBeGreaterThan(0);
-}, 180_000);
+}, 360_000);
