@@ -76,6 +76,8 @@ describe('the type of a row', () => {
     counter({ required: true });
     // @ts-expect-error
     int({ default: 'one' });
+    // @ts-expect-error
+    int(5);
     let field = string();
     field = string({ required: true, was: 'name' });
     expect(field).toEqual({ kind: 'string', required: true, was: 'name' });
