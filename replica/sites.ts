@@ -2,9 +2,7 @@
 import type { DocumentName } from './crdt/delta.ts';
 import type { Head } from './crdt/version.ts';
 import type { Filter } from './query/filters/filter.ts';
-import type { SortedIndex } from './query/indexes/sorted-index.ts';
 import type { StoredDocument } from './query/stored-document.ts';
-import type { Path } from './values/keypath.ts';
 
 /** An open connection between two sites. It delivers whole messages in order, until it ends. */
 export interface SiteSocket {
@@ -38,17 +36,6 @@ export interface AttachmentChecks {
   receiptFor(attachment: string): string | undefined;
 }
 
-/** S31. A unique key of a collection that a spoke may write. */
-export interface UniqueCheck {
-  readonly collection: string;
-  /** Their names, for the operator. */
-  readonly fields: string;
-  /** The path of an index that begins with them. */
-  readonly index: Path;
-  /** The values that a document has in the key, if any. Only equal values of the same key have the same name. */
-  heldBy(document: StoredDocument): { readonly name: string; idsIn(index: SortedIndex): Iterable<string> } | undefined;
-}
-
 /** A spoke whose token the caller has verified. */
 export interface Spoke {
   /** 1 to 32 of [A-Za-z0-9_-]. */
@@ -56,8 +43,6 @@ export interface Spoke {
   readonly scope: readonly SharedCollection[];
   /** Without them, it can use only the attachments that its scope has. */
   readonly attachments?: AttachmentChecks;
-  /** The hub refuses a write that makes a duplicate in one of them. */
-  readonly uniqueKeys?: readonly UniqueCheck[];
 }
 
 /** What a spoke has last told its hub of itself. Nothing checks that it is true. */

@@ -8,7 +8,6 @@ import type { Spoke } from '../../replica/sites.ts';
 import type { Identity } from '../identity/identity.ts';
 import { type SpokeToken, verifySpokeToken } from '../identity/spoke-tokens.ts';
 import { attachmentChecks } from './attachment-receipts.ts';
-import { uniqueChecks } from './duplicates.ts';
 
 export interface AdmissionOptions {
   readonly definitions: Definitions;
@@ -59,8 +58,7 @@ export class Admission {
     const refusal = identity.refusalOf(principalOf(token));
     if (refusal !== undefined) throw forSpoke(refusal, token);
     const scope = scopeOf(definitions.spokes, token.kind, token.claims);
-    const uniqueKeys = uniqueChecks(replica, definitions, scope);
-    return { ...token, scope, attachments: attachmentChecks(replica, token.name), uniqueKeys };
+    return { ...token, scope, attachments: attachmentChecks(replica, token.name) };
   }
 
   /** Calls back when the token expires or is revoked. Disposing the handle stops that. */

@@ -4,10 +4,9 @@ import type { Definitions } from '../../definitions/definitions.ts';
 import { namesOf, uniqueKeysOf } from '../../definitions/unique-keys.ts';
 import type { LoggedChange, Replica } from '../../replica/replica.ts';
 import { spokeOf } from '../../replica/sites/names.ts';
-import type { UniqueCheck } from '../../replica/sites.ts';
 import { overlaps } from '../../replica/values/keypath.ts';
 import { KeyIndex, shapeFor } from '../../resolvers/constraints/key-index.ts';
-import { heldValues, idOfValues } from '../../resolvers/constraints/key-values.ts';
+import { heldValues } from '../../resolvers/constraints/key-values.ts';
 
 type Scope = readonly { readonly collection: string; readonly mayWrite: boolean }[];
 
@@ -16,28 +15,8 @@ const writtenKeys = ({ collections }: Definitions, scope: Scope) =>
     .flatMap(uniqueKeysOf)
     .filter((key) => scope.some((one) => one.mayWrite && one.collection === key.collection));
 
-export function uniqueChecks(
-  replica: Pick<Replica, 'read'>,
-  definitions: Definitions,
-  scope: Scope,
-): readonly UniqueCheck[] {
-  using view = replica.read();
-  return writtenKeys(definitions, scope).map((key) => {
-    const shape = shapeFor(view, key);
-    return {
-      ...{ collection: key.collection, fields: namesOf(key).join(' and '), index: shape.path },
-      heldBy(document) {
-        const values = heldValues(key.fields, document);
-        return (
-          values && { name: idOfValues(key, values), idsIn: (index) => new KeyIndex(shape, index).idsWith(values) }
-        );
-      },
-    };
-  });
-}
-
 /**
- * Names the duplicates whose rival entered the log while the spoke's write was on its way from the test to the log.
+ * Names the documents to which two sites gave the same values.
  * It watches until the replica closes. While an index is being built, it leaves them to the search at the start.
  */
 export function watchDuplicates(replica: Replica, definitions: Definitions, logger: Logger): void {

@@ -5,10 +5,10 @@ import { decodeDelta } from '../../codec/delta-codec.ts';
 import { millisecondsOf, timeAt } from '../../crdt/clock.ts';
 import type { Delta, DocumentName } from '../../crdt/delta.ts';
 import { applyOperations, documentExists } from '../../crdt/document.ts';
+import type { DocumentState } from '../../crdt/document-node.ts';
 import { DeltaWriter } from '../../crdt/writers.ts';
 import type { Steps } from '../../environment/turns.ts';
 import { isOrigin } from '../../log/ids.ts';
-import type { UniqueCheck } from '../../sites.ts';
 import { DocumentMap } from '../../state/prefix/document-map.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import { SizeCheck } from '../../transactions/size-check.ts';
@@ -17,14 +17,12 @@ import { contextAfter, spokeOf } from '../names.ts';
 import type { SpokeAttachments } from './attachments.ts';
 import { refusal } from './refusals.ts';
 import type { Scope } from './scope.ts';
-import { UniqueValues, type WrittenDocument } from './unique-values.ts';
 
 export interface Intake {
   readonly prefix: Prefix;
   readonly spoke: string;
   readonly scope: Scope;
   readonly attachments: SpokeAttachments;
-  readonly uniqueKeys: readonly UniqueCheck[];
   readonly now: number;
 }
 
@@ -32,19 +30,21 @@ const refusedBefore = 'the hub had refused it before its log went back';
 const keyIsTaken =
   'a different request has used its idempotency key at another site: give each request a key of its own';
 
+interface WrittenDocument extends DocumentName {
+  readonly state: DocumentState | undefined;
+}
+
 /** What the writes of a message leave to those after them. */
 interface Earlier {
   readonly drafts: DocumentMap<WrittenDocument>;
   /** By idempotency key. */
   readonly fingerprints: Map<string, string>;
-  readonly values: UniqueValues;
 }
 
 /** Leaves out those that the log has. @throws {MalformedBytesError} @throws {UnknownFormatError} */
 export function* judged(intake: Intake, push: Message<'push'>): Steps<readonly Delta[]> {
-  const { prefix, attachments, uniqueKeys } = intake;
-  const values = new UniqueValues(prefix, uniqueKeys);
-  const earlier: Earlier = { drafts: new DocumentMap(), fingerprints: new Map(), values };
+  const { prefix, attachments } = intake;
+  const earlier: Earlier = { drafts: new DocumentMap(), fingerprints: new Map() };
   const deltas: Delta[] = [];
   const records = new Map(push.records.map((record) => [record.id, record]));
   const refused = new Set(push.refused);
@@ -117,8 +117,6 @@ function* reasonToRefuse(
     written.push({ collection, id, state });
   }
   if (isVoid) return undefined;
-  const duplicate = yield* earlier.values.take(written, formerOf);
-  if (duplicate !== undefined) return duplicate;
   for (const document of written) earlier.drafts.set(document.collection, document.id, document);
   if (delta.idempotency) earlier.fingerprints.set(delta.idempotency.key, delta.idempotency.fingerprint);
   return undefined;

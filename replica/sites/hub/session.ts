@@ -2,9 +2,8 @@
 import { limits } from '../../../common/limits.ts';
 import type { DocumentName } from '../../crdt/delta.ts';
 import type { Head, Origin, Position } from '../../crdt/version.ts';
-import { pause } from '../../environment/timers.ts';
 import type { Steps } from '../../environment/turns.ts';
-import type { SiteConnection, SiteSocket, Spoke, SpokeStatus, UniqueCheck } from '../../sites.ts';
+import type { SiteConnection, SiteSocket, Spoke, SpokeStatus } from '../../sites.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import type { Formers } from '../../state/prefix/recent-history.ts';
 import { appendDirectly, type OwnSite } from '../connection/site.ts';
@@ -28,8 +27,6 @@ const requestsAtOnce = 10_000;
 const wantedPages = 4;
 /** Of a collection and an id together. Those of system collections are the longest. */
 const longestNameBytes = 1_024;
-/** Between two looks at an index that writes wait for. */
-const indexPollMilliseconds = 50;
 
 export interface SessionParts {
   readonly site: OwnSite;
@@ -47,7 +44,6 @@ export class Session implements SiteConnection {
   readonly #site: OwnSite;
   readonly #prefix: Prefix;
   readonly #attachments: SpokeAttachments;
-  readonly #uniqueKeys: readonly UniqueCheck[];
   readonly #wire: Wire;
   readonly #requests: Lane;
   /** A comparison may take long, and makes the spoke want documents meanwhile. */
@@ -75,7 +71,6 @@ export class Session implements SiteConnection {
     this.#wants = new Lane(this.#wire);
     this.#pushes = new Lane(this.#wire);
     this.#pace = pace;
-    this.#uniqueKeys = spoke.uniqueKeys ?? [];
     this.#refusals = new Refusals(this.#prefix, spoke.name);
     this.#probes = new Probes(this.#wire, site.timers);
     this.#watch = watch;
@@ -235,13 +230,8 @@ export class Session implements SiteConnection {
     const { timers, turns } = this.#site;
     const { pushTransactions, origins } = limits.sites;
     if (push.deltas.length > pushTransactions) this.#wire.fail('the spoke sent more at once than a hub takes');
-    const [prefix, attachments, uniqueKeys] = [this.#prefix, this.#attachments, this.#uniqueKeys];
-    // S31, C25
-    while (uniqueKeys.some(({ collection, index }) => prefix.documents.indexes.hurry(collection, index))) {
-      await pause(timers, indexPollMilliseconds);
-      this.#wire.check();
-    }
-    const intake = { prefix, spoke: this.name, scope: this.scope, attachments, uniqueKeys, now: timers.now() };
+    const [prefix, attachments] = [this.#prefix, this.#attachments];
+    const intake = { prefix, spoke: this.name, scope: this.scope, attachments, now: timers.now() };
     const deltas = await turns.inBackground(judged(intake, push));
     for (const { origin } of deltas) this.#origins.add(origin);
     if (this.#origins.size > origins) this.#wire.fail(`the spoke has more than ${origins} origins: give it a new name`);

@@ -1,5 +1,5 @@
 /** Unique values, sequences and `ifUnchangedSince`, when two sites decide while they are apart. */
-import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { silentLogger } from '../../servers/silent-logger.ts';
 import type { SpokeSite } from '../../servers/sites.ts';
 import { edit, openHeadOffice, system, task, team, withPeople } from './shops.ts';
@@ -26,29 +26,6 @@ async function settle(): Promise<void> {
   await east.tideline.replica.waitFor(hub.tideline.replica.token, 20_000);
 }
 
-it('S31: of two shops with the same documents, the later one loses a unique value, and either may swap values', async () => {
-  const locker = (id: string, door: string) =>
-    `${id}: upsertLocker(locker: { _id: "${id}", store: 7, door: "${door}" }) { __typename }`;
-  await east.ann.write(`${locker('a', '1')} ${locker('b', '2')}`);
-  await settle();
-  east.link.cut();
-
-  await hub.ann.query('{ __typename }', await west.ann.write(locker('c', '3')));
-  await east.ann.write(`${locker('a', '2')} ${locker('b', '1')}`);
-  await east.ann.write(locker('a', '3'));
-  await east.ann.write(locker('d', '2'));
-  await east.ann.write(locker('b', '4'));
-  await east.ann.write(locker('e', '1'));
-  await settle();
-
-  for (const site of [hub, east]) {
-    const { nodes } = (await site.ann.query('{ lockers { nodes { _id door } } }')).lockers;
-    expect(nodes.map(Object.values).join(' ')).toBe('a,2 b,4 c,3 e,1');
-    expect(await site.admin.refused()).toHaveLength(2);
-  }
-  await hub.admin.write('dismissRefusedWrites(until: "2999-01-01T00:00:00Z")');
-});
-
 it('S8, S31: a retry at a second site is no refused write, although both sites have numbered its task', async () => {
   await settle();
   east.link.cut();
@@ -62,15 +39,11 @@ it('S8, S31: a retry at a second site is no refused write, although both sites h
     expect([await site.ann.query(query), await site.admin.refused()]).toEqual([{ tasks: { totalCount: 1 } }, []]);
 });
 
-it('S31: the hub logs a duplicate whose rival came too late for its test', async () => {
+it('S31: the hub logs a duplicate, and keeps both documents', async () => {
   const duplicates = () => warnings.filter((fields) => 'ids' in fields);
   await settle();
   expect(duplicates()).toEqual([]);
   east.link.cut();
-  const { spokes } = hub.tideline.replica;
-  const accept = spokes.accept.bind(spokes);
-  vi.spyOn(spokes, 'accept').mockImplementation((spoke, socket) => accept({ ...spoke, uniqueKeys: [] }, socket));
-  onTestFinished(() => void vi.restoreAllMocks());
 
   await hub.bob.write(task('rival'));
   await east.bob.write(task('twin'));

@@ -268,30 +268,6 @@ describe('writing', () => {
     for (const [index, id] of ['n2', 'n3', 'n4'].entries()) expect(await numberOf(hub.bob, id)).toBe(first + index + 1);
   });
 
-  it('S7, S31: the hub refuses a number that it has given meanwhile, and takes the next one', async () => {
-    await settle();
-    east.link.cut();
-
-    await hub.bob.write(task('first'));
-    await east.ann.write(task('second'));
-    await east.ann.write(task('third'));
-    await settle();
-
-    for (const site of [hub, east]) {
-      const [first, second, third] = await Promise.all(
-        ['first', 'second', 'third'].map((id) => site.ann.read('tasks', id)),
-      );
-      expect([second, third.number]).toEqual([undefined, first.number + 1]);
-      expect(await site.admin.refused()).toEqual([
-        {
-          subject: 'ann',
-          reason: 'document "second" of collection "tasks" has the same store and number as another one at the hub',
-        },
-      ]);
-    }
-    await hub.admin.write('dismissRefusedWrites(until: "2999-01-01T00:00:00Z")');
-  });
-
   it('S31: `ifUnchangedSince` takes only tokens of its own site, and sees the writes that came from others', async () => {
     const token = await east.ann.write(task('checked'));
     const rename = (since: string) => edit('checked', `set: { title: "new" }, ifUnchangedSince: "${since}"`);
