@@ -1,10 +1,15 @@
 # Alert rules for Prometheus: list this file under rule_files. docs/guide/monitoring.md explains the metrics.
 # They assume one scrape job for each site, with each replica as a target.
+# increase() misses what a replica has counted before its first scrape. So the rules for rare events also compare a
+# counter with its last earlier value, if there is one.
 groups:
   - name: tideline-replicas
     rules:
+      # The alert's own series still marks the job as Tideline's when no replica has answered for days.
       - alert: TidelineReplicaDown
-        expr: up == 0 and on (job, instance) present_over_time(tideline_ready[1h])
+        expr: >-
+          up == 0 and on (job)
+          (present_over_time(tideline_ready[1d]) or present_over_time(ALERTS{alertname="TidelineReplicaDown"}[1d]))
         for: 2m
         labels: { severity: critical }
         annotations:
@@ -38,14 +43,20 @@ groups:
         annotations:
           summary: "{{ $labels.replica }} is {{ $value | humanizeDuration }} behind"
           description: Its clients see old data. Check its processor time, and its network to Redis.
+      # Replicas without a disk, and those of earlier releases, have only the counter.
       - alert: TidelineWritesTooLate
-        expr: increase(tideline_transactions_late_total[1h]) > 0
+        expr: >-
+          tideline_too_late_transactions != 0
+          or increase(tideline_transactions_late_total[1h]) > 0 unless tideline_too_late_transactions
         labels: { severity: critical }
         annotations:
           summary: Writes of {{ $labels.instance }} came too late for the log
-          description: They are in too-late.ndjson in its data folder. See docs/guide/recovery.md.
+          description: Go through too-late.ndjson in its data folder, and then delete it. See docs/guide/recovery.md.
       - alert: TidelineClockAhead
-        expr: increase(tideline_clocks_ahead_total[15m]) > 0
+        expr: >-
+          increase(tideline_clocks_ahead_total[15m]) > 0
+          or tideline_clocks_ahead_total > 0
+          unless tideline_clocks_ahead_total == last_over_time(tideline_clocks_ahead_total[1d] offset 15m)
         labels: { severity: warning }
         annotations:
           summary: A clock is more than a minute ahead of that of {{ $labels.instance }}
@@ -128,13 +139,19 @@ groups:
           summary: The sink {{ $labels.sink }} has given up {{ $value }} events
           description: Resend or drop them with tideline sinks.
       - alert: TidelineSinkMissedEvents
-        expr: sum by (job, sink) (increase(tideline_sink_missed_total[1h])) > 0
+        expr: >-
+          sum by (job, sink) (increase(tideline_sink_missed_total[1h]) > 0
+          or tideline_sink_missed_total > 0
+          unless tideline_sink_missed_total == last_over_time(tideline_sink_missed_total[1d] offset 1h))
         labels: { severity: critical }
         annotations:
           summary: The sink {{ $labels.sink }} was too far behind, and has missed events
           description: Its receiver has got a gap, and must read the present documents.
       - alert: TidelineScheduleGivenUp
-        expr: sum by (job, schedule) (increase(tideline_schedule_given_up_total[1h])) > 0
+        expr: >-
+          sum by (job, schedule) (increase(tideline_schedule_given_up_total[1h]) > 0
+          or tideline_schedule_given_up_total > 0
+          unless tideline_schedule_given_up_total == last_over_time(tideline_schedule_given_up_total[1d] offset 1h))
         labels: { severity: warning }
         annotations:
           summary: All attempts of the schedule {{ $labels.schedule }} have failed

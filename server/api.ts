@@ -78,6 +78,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     { deliveries, lag, stalledReaders },
     definitions,
     sites,
+    configuration.dataFolder,
   );
   const { costs, time, uploads } = clientBudgets(configuration, usage, system, metrics.limited);
   const budget = system.budget ?? new ByteBudget(limits.inFlightBytes);

@@ -16,6 +16,8 @@ const tooLateName = 'too-late.ndjson';
 
 export class TooLateFile {
   readonly #path: string;
+  /** Each scrape of the metrics asks, so only a changed file is read again. */
+  #counted = { stamp: '', lines: 0 };
 
   /** @param folder the data folder */
   constructor(folder: string) {
@@ -34,6 +36,23 @@ export class TooLateFile {
       await file.sync();
     } catch (error) {
       throw new StoreUnavailableError(`${this.#path} cannot be written`, { cause: error });
+    }
+  }
+
+  /** The transactions in the file, which an operator may edit or delete. @throws {StoreUnavailableError} */
+  async count(): Promise<number> {
+    try {
+      await using file = await open(this.#path);
+      const { size, mtimeMs } = await file.stat();
+      const stamp = `${size} ${mtimeMs}`;
+      if (stamp === this.#counted.stamp) return this.#counted.lines;
+      let lines = 0;
+      for await (const line of file.readLines()) if (line.trim() !== '') lines += 1;
+      this.#counted = { stamp, lines };
+      return lines;
+    } catch (error) {
+      if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return 0;
+      throw new StoreUnavailableError(`${this.#path} cannot be read`, { cause: error });
     }
   }
 }

@@ -10,6 +10,7 @@ import {
   Registry,
 } from 'prom-client';
 import type { Definitions } from '../../definitions/definitions.ts';
+import { TooLateFile } from '../../replica/lmdb/too-late.ts';
 import type { PresenceFigures } from '../../replica/presence/presence.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { ReplicaCounters } from '../../replica/status.ts';
@@ -112,6 +113,7 @@ export function createMetrics(
   delivery: DeliveryFigures,
   definitions: Definitions,
   sites: { readonly links: Links; readonly awaited: () => string | undefined },
+  dataFolder: string | undefined,
 ): Metrics {
   const { replica } = store;
   const registry = Registry.merge([metricsOfProcess()]);
@@ -126,6 +128,7 @@ export function createMetrics(
   addPresenceMetrics(registers, presence);
   addDeliveryMetrics(registers, delivery);
   addLinkMetrics(registers, sites.links);
+  if (dataFolder !== undefined) addTooLateMetric(registers, new TooLateFile(dataFolder));
 
   const requests = observedTogether({
     name: 'tideline_http_request_seconds',
@@ -160,6 +163,18 @@ export function createMetrics(
     contentType: registry.contentType,
     read: () => registry.metrics(),
   };
+}
+
+/** The file outlives the process, and so tells of what a counter has lost or counted before the first scrape. */
+function addTooLateMetric(registers: Registry[], tooLate: TooLateFile): void {
+  new Gauge({
+    name: 'tideline_too_late_transactions',
+    help: 'Transactions in too-late.ndjson in DATA_DIR; NaN if that file cannot be read.',
+    registers,
+    async collect() {
+      this.set(await tooLate.count().catch(() => Number.NaN));
+    },
+  });
 }
 
 /** Metrics that are read from the replica and from the transfer of attachments when Prometheus asks for them. */

@@ -41,6 +41,7 @@ export const programs = {
   nginx: { debian: 'nginx', conda: 'nginx', brew: 'nginx', others: ['/usr/sbin/nginx'] },
   caddy: { debian: 'caddy', conda: 'caddy', brew: 'caddy' },
   weed: { conda: 'seaweedfs=4.18', brew: 'seaweedfs' },
+  promtool: { debian: 'prometheus', brew: 'prometheus' },
   openssl: { debian: 'openssl', brew: 'openssl' },
   curl: { debian: 'curl', brew: 'curl' },
   git: { debian: 'git', brew: 'git' },

@@ -36,7 +36,7 @@ async function installWithApt(packages: readonly string[]): Promise<void> {
   }
   await run('apt-get', 'update', '-qq');
   await run('apt-get', 'install', '-y', '-qq', '--no-install-recommends', ...packages);
-  const services = packages.filter((name) => ['redis-server', 'nginx', 'caddy'].includes(name));
+  const services = packages.filter((name) => ['redis-server', 'nginx', 'caddy', 'prometheus'].includes(name));
   for (const service of services) await run('systemctl', 'disable', '--quiet', service);
 }
 

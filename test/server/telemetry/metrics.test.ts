@@ -1,5 +1,6 @@
 /** The metrics of delivery, and the dashboard and the alerts in deploy/. */
-import { readFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { collection, dateTime, defineCollections, feed, schedule } from '../../../definitions/language.ts';
@@ -57,6 +58,23 @@ it('counts a reader as stalled until it reads again', async () => {
   await expect.poll(() => figure(site, 'stalled_readers')).toBe(0);
   expect(await figure(site, 'subscriptions')).toBe(1);
   socket.destroy();
+});
+
+it('counts the writes in too-late.ndjson, whichever process wrote them, until the file is deleted', async () => {
+  const site = await openSite(defineCollections(sources));
+  const file = join(site.dataFolder, 'too-late.ndjson');
+  const count = () => figure(site, 'too_late_transactions');
+  expect(await count()).toBe(0);
+
+  appendFileSync(file, '{"number":1}\n{"number":2}\n');
+  expect([await count(), await count()]).toEqual([2, 2]);
+  appendFileSync(file, '\n{"number":3}');
+  expect(await count()).toBe(3);
+  rmSync(file);
+  expect(await count()).toBe(0);
+
+  mkdirSync(file);
+  expect(await site.metrics()).toMatch(/^tideline_too_late_transactions NaN$/im);
 });
 
 it('dates the lag of a replica by the oldest write that it lacked at its last heartbeat', () => {
@@ -124,10 +142,12 @@ const grouping = /\b(?:by|on) \(([^)]*)\)/g;
 
 function faultsOf(query: string, texts: string, scraped: string): readonly string[] {
   const bare = query.replaceAll(grouping, '').replaceAll(/\{[^}]*\}|\[[^\]]*\]/g, '');
-  // Prometheus adds the metric `up`, and the labels `job` and `instance`.
-  const metrics = all(bare, /\b([a-z]\w*)\b(?!\s*\()/g).filter((word) => !['and', 'or', 'up'].includes(word));
+  // Prometheus adds the metric `up`, and the labels `job`, `instance` and `alertname`.
+  const metrics = all(bare, /\b([a-z]\w*)\b(?!\s*\()/g).filter(
+    (word) => !['and', 'or', 'unless', 'offset', 'up'].includes(word),
+  );
   const seriesOf = (metric: string) => all(scraped, new RegExp(`^(${metric}[{ ].*)$`, 'gm'));
-  const known = ['job', 'instance', ...all(metrics.flatMap(seriesOf).join(), /(\w+)="/g)];
+  const known = ['job', 'instance', 'alertname', ...all(metrics.flatMap(seriesOf).join(), /(\w+)="/g)];
   const labels = [
     ...all(query, /(\w+)(?:=~|!=|!~|=)"/g),
     ...all(query, grouping).flatMap((list) => list.split(', ')),
