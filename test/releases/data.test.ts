@@ -5,7 +5,7 @@ import { WebSocket } from 'ws';
 import { type RedisServer, startRedis } from '../servers/redis.ts';
 import type { TestServer } from '../servers/tideline.ts';
 import { readSite, releases, type StoredSite, sitesOf } from './fixtures.ts';
-import { openSite } from './open-site.ts';
+import { expectAnswers, openSite } from './open-site.ts';
 import { counted, update } from './scenario.ts';
 
 let redis: RedisServer;
@@ -13,13 +13,6 @@ beforeAll(async () => {
   redis = await startRedis({ appendOnly: false });
 });
 afterAll(() => redis[Symbol.asyncDispose]());
-
-async function expectAnswers(server: TestServer, { answers }: StoredSite): Promise<void> {
-  for (const { query, variables, headers, data } of answers) {
-    const answer = await server.ask(query, variables, headers);
-    expect([answer.errors, answer.data], query).toEqual([[], data]);
-  }
-}
 
 async function expectResumed({ socketUrl }: TestServer, { after, id }: NonNullable<StoredSite['resume']>) {
   const client = createClient({ url: socketUrl, webSocketImpl: WebSocket });
@@ -35,9 +28,10 @@ async function countAt(server: TestServer): Promise<number> {
 }
 
 describe.each(releases())('what %s stored', (release) => {
-  const [large, small] = [true, false].map((is) => sitesOf(release).filter((name) => name.startsWith('large') === is));
+  const large = sitesOf(release).filter((name) => name.startsWith('large-'));
+  const small = sitesOf(release).filter((name) => !/^(large|shops)-/.test(name));
 
-  it.each(small ?? [])('opens whole, and takes writes: %s', async (name) => {
+  it.each(small)('opens whole, and takes writes: %s', async (name) => {
     const site = readSite(release, name);
     await using stored = await openSite(release, site, redis);
     await using server = await stored.serve();
@@ -72,7 +66,7 @@ describe.each(releases())('what %s stored', (release) => {
     expect([1_207.5, 1_208.5]).toContain(await countAt(other));
   });
 
-  it.each(large ?? [])('above the limits of writes opens whole: %s', async (name) => {
+  it.each(large)('above the limits of writes opens whole: %s', async (name) => {
     const site = readSite(release, name);
     await using stored = await openSite(release, site, redis);
     await using server = await stored.serve();

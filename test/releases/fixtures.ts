@@ -20,6 +20,11 @@ export interface Request {
 export interface StoredSite {
   /** Milliseconds since 1970. Tests set their clock to it, as tokens and idempotency keys expire. */
   readonly madeAt: number;
+  /** Those of the release's own collections.ts by default. */
+  readonly definitions?: string;
+  readonly settings?: Readonly<Record<string, string>>;
+  /** The `HUB_TOKEN` of a spoke. */
+  readonly hubToken?: string;
   readonly folder?: Files;
   readonly redis?: RedisDump;
   readonly backup?: Files;
@@ -54,7 +59,7 @@ const unpacked = (release: string, name: string): string =>
 
 export const readSite = (release: string, name: string): StoredSite => JSON.parse(unpacked(release, `site-${name}`));
 
-/** The first is that of the release's own collections.ts, with which all its sites were served. */
+/** The first is that of the release's own collections.ts. */
 export const readSchemas = (release: string): readonly [ServedSchema, ...ServedSchema[]] =>
   JSON.parse(unpacked(release, 'schemas'));
 

@@ -9,12 +9,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buildClientSchema, getIntrospectionQuery, printSchema } from 'graphql';
 import { startChild } from '../servers/child.ts';
+import { startProxy } from '../servers/proxy.ts';
 import { type RedisServer, startRedis } from '../servers/redis.ts';
 import { clientOf, type Environment, urlOf } from '../servers/tideline.ts';
 import { eventually } from '../servers/wait.ts';
 import { pathOf, readFiles, type ServedSchema, type StoredSite, writePacked } from './fixtures.ts';
 import { dumpRedis } from './redis-dump.ts';
 import * as scenario from './scenario.ts';
+import * as shops from './shops.ts';
 import { packageIn, surfaceOfCommand, surfaceOfFiles, surfaceOfServer } from './surface.ts';
 
 const [release = ''] = process.argv.slice(2);
@@ -122,6 +124,62 @@ async function aboveLimits(): Promise<void> {
   });
 }
 
+const shopSettings = { COLLECTIONS: 'shops.ts', SPOKE_SECRET: shops.spokeSecret };
+
+const says = (server: scenario.Served, query: string, text: string) =>
+  eventually(`${query} says ${text}`, async () => JSON.stringify(await server.run(query)).includes(text));
+
+/** A hub and a spoke that have a refused write, and have both written since their link was cut. */
+async function linkedShops(): Promise<void> {
+  await using hub = await start('hub', shopSettings);
+  await shops.fillArticles(hub);
+  await shops.fillStock(hub);
+  await using link = await startProxy({ port: Number(new URL(hub.url).port) });
+  const claims = ['--spoke', 'shop', '--sub', 'store-7', '--claims', '{"store":"7"}'];
+  const hubToken = run('npm', ['run', '-s', 'token', '--', ...claims], shopSettings).trim();
+  const linking = { HUB_URL: `http://127.0.0.1:${link.port}`, HUB_TOKEN: hubToken };
+  await using spoke = await start('spoke', { COLLECTIONS: shopSettings.COLLECTIONS, ...linking });
+  const hasBacklog = (count: number) => says(spoke, '{ replica { hub { backlog } } }', `"backlog":${count}}`);
+  for (const id of ['moved', 'sent']) await shops.sell(spoke, '7', id);
+  await says(hub, shops.orders, 'sent');
+
+  link.cut();
+  await scenario.upsert(hub, 'orders', { _id: 'moved', store: '8' });
+  await scenario.upsert(spoke, 'orders', { _id: 'moved', note: 'refused' });
+  link.heal();
+  await says(spoke, shops.refusedWrites, 'moved');
+  await hasBacklog(0);
+
+  link.cut();
+  await shops.sell(hub, 'web', 'web');
+  for (const id of ['unsent 1', 'unsent 2']) await shops.sell(spoke, '7', id);
+  await scenario.upsert(spoke, 'orders', { _id: 'sent', note: 'paid' });
+  await hasBacklog(3);
+  const requests = [...shops.articleRequests, { query: shops.orders }, { query: shops.refusedWrites }];
+  const stored = async (server: typeof hub) => ({
+    definitions: shops.definitions,
+    answers: await scenario.record(server, requests),
+    folder: await server.folderAfter('SIGTERM'),
+  });
+  await save('shops-hub', { ...(await stored(hub)), settings: { SPOKE_SECRET: shops.spokeSecret } });
+  await save('shops-spoke', { ...(await stored(spoke)), hubToken });
+}
+
+/** A snapshot and a log of site format 3. */
+async function shopsOnRedis(): Promise<void> {
+  await using redis = await startRedis();
+  await using server = await start('shops', { ...shopSettings, REDIS_URL: redis.url });
+  await shops.fillArticles(server);
+  await scenario.lengthenLog(server);
+  await snapshotIn(redis);
+  await scenario.upsert(server, 'articles', { _id: 'a0', code: 'after the snapshot' });
+  const answers = await scenario.record(server, shops.articleRequests);
+  const folder = await server.folderAfter('SIGTERM');
+  const site = { definitions: shops.definitions, answers, redis: await dumpRedis(redis.client) };
+  await save('shops-redis', site);
+  await save('shops-replica', { ...site, folder });
+}
+
 /** @returns none if the release refuses the definitions */
 async function schemasOf(definitions: string): Promise<readonly ServedSchema[]> {
   await writeFile(join(root, 'served.ts'), definitions);
@@ -145,7 +203,7 @@ function commands(): readonly string[] {
 try {
   execFileSync('git', ['archive', '--output', join(root, 'release.tar'), release]);
   run('tar', ['-xf', 'release.tar']);
-  run('npm', ['ci']);
+  run('npm', ['ci', '--ignore-scripts', '--prefer-offline']);
   run(process.execPath, ['scripts/build.js']);
   await mkdir(pathOf(release));
   const sample = await readFile(join(root, 'collections.ts'), 'utf8');
@@ -154,6 +212,11 @@ try {
   const surface = new Set([...surfaceOfFiles(root), ...commands(), ...(await onRedis())]);
   await writeFile(pathOf(release, 'surface.txt'), `${[...surface].sort().join('\n')}\n`);
   await aboveLimits();
+  if (surface.has('setting HUB_URL')) {
+    await writeFile(join(root, shopSettings.COLLECTIONS), shops.definitions);
+    await linkedShops();
+    await shopsOnRedis();
+  }
 } catch (error) {
   await rm(pathOf(release), { recursive: true, force: true });
   throw error;

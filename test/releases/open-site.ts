@@ -2,17 +2,19 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { expect } from 'vitest';
 import { restore } from '../../cli/site/restore.ts';
 import { readConfiguration } from '../../server/config/configuration.ts';
 import { openSystem } from '../../server/system.ts';
 import type { RedisServer } from '../servers/redis.ts';
-import { type Environment, openServer } from '../servers/tideline.ts';
+import { type Environment, openServer, type TestServer } from '../servers/tideline.ts';
 import { readSchemas, type StoredSite, writeFiles } from './fixtures.ts';
 import { loadRedis } from './redis-dump.ts';
 
 export async function openSite(release: string, site: StoredSite, redis: RedisServer) {
   const folder = await mkdtemp(join(tmpdir(), 'tideline-release-'));
   const settings = {
+    ...site.settings,
     DATA_DIR: join(folder, 'data'),
     COLLECTIONS: join(folder, 'collections.ts'),
     ...(site.redis && { REDIS_URL: redis.url }),
@@ -20,7 +22,7 @@ export async function openSite(release: string, site: StoredSite, redis: RedisSe
   const system = openSystem('silent');
   const since = Date.now() - site.madeAt;
   const timers = { ...system.timers, now: () => Date.now() - since };
-  await writeFile(settings.COLLECTIONS, readSchemas(release)[0].definitions);
+  await writeFile(settings.COLLECTIONS, site.definitions ?? readSchemas(release)[0].definitions);
   if (site.folder) await writeFiles(settings.DATA_DIR, site.folder);
   if (site.redis) await loadRedis(redis.client, site.redis);
   if (site.backup) {
@@ -32,4 +34,11 @@ export async function openSite(release: string, site: StoredSite, redis: RedisSe
     serve: (environment: Environment = {}) => openServer({ ...settings, ...environment }, { timers }),
     [Symbol.asyncDispose]: () => rm(folder, { recursive: true }),
   };
+}
+
+export async function expectAnswers(server: TestServer, { answers }: StoredSite): Promise<void> {
+  for (const { query, variables, headers, data } of answers) {
+    const answer = await server.ask(query, variables, headers);
+    expect([answer.errors, answer.data], query).toEqual([[], data]);
+  }
 }

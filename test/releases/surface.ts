@@ -44,7 +44,7 @@ const exportedNames = (source: string): readonly string[] => [
 /** @param help the output of `--help` */
 export const surfaceOfCommand = (name: string, help: string): readonly string[] => [
   `command ${name}`,
-  ...matches(help, /^ {2}((?:-\w, )?--[\w-]+)/gm).flatMap((flags) =>
+  ...matches(help.replace(/^Global Options:.*/ms, ''), /^ {2}((?:-\w, )?--[\w-]+)/gm).flatMap((flags) =>
     flags.split(', ').map((flag) => `flag ${name} ${flag}`),
   ),
 ];
