@@ -1,7 +1,8 @@
 /** Gives each generated mutation with a payload the argument `clientMutationId`, which the payload repeats. */
 import {
   type GraphQLField,
-  type GraphQLObjectType,
+  type GraphQLFieldConfigMap,
+  GraphQLObjectType,
   type GraphQLSchema,
   GraphQLString,
   getNullableType,
@@ -14,7 +15,9 @@ const name = 'clientMutationId';
 /** Each call of a resolver makes a payload of its own. */
 const idsByPayload = new WeakMap<object, string>();
 
-const common = { name, type: GraphQLString, deprecationReason: undefined, extensions: {}, astNode: undefined };
+/** In graphql-js 17, fields and arguments are instances of classes that only a type constructs. */
+const fieldsOf = (typeName: string, fields: GraphQLFieldConfigMap<object, unknown>) =>
+  Object.values(new GraphQLObjectType({ name: typeName, fields }).getFields());
 
 /** A collection or a custom resolver that has taken the name keeps it. */
 export function addClientMutationIds(schema: GraphQLSchema): void {
@@ -29,7 +32,9 @@ export function addClientMutationIds(schema: GraphQLSchema): void {
 
 function addArgument(field: GraphQLField<unknown, unknown>): void {
   const { args, resolve } = field;
-  field.args = [...args, { ...common, description: 'Any text, which the payload repeats.', defaultValue: undefined }];
+  const argument = { type: GraphQLString, description: 'Any text, which the payload repeats.' };
+  const twins = fieldsOf('Mutation', { [field.name]: { type: field.type, args: { [name]: argument } } });
+  field.args = [...args, ...twins.flatMap((twin) => twin.args)];
   field.resolve = (source, given, context, info) => {
     const payload: unknown = resolve?.(source, given, context, info);
     const id: unknown = given[name];
@@ -43,10 +48,10 @@ function addArgument(field: GraphQLField<unknown, unknown>): void {
 }
 
 function addField(payload: GraphQLObjectType): void {
-  payload.getFields()[name] ??= {
-    ...common,
+  const config = {
+    type: GraphQLString,
     description: 'The `clientMutationId` that the mutation was given.',
-    args: [],
     resolve: (parent: object) => idsByPayload.get(parent) ?? null,
   };
+  for (const field of fieldsOf(payload.name, { [name]: config })) payload.getFields()[name] ??= field;
 }

@@ -1,5 +1,5 @@
 /** What queries, mutations and the events of subscriptions share: the context of their resolvers, and its execution. */
-import { createSourceEventStream, type ExecutionResult, execute, type GraphQLError, type GraphQLSchema } from 'graphql';
+import { type ExecutionResult, execute, type GraphQLError, type GraphQLSchema } from 'graphql';
 import { GuardedReader, TransactionReader } from '../../access/guarded-reader.ts';
 import { GuardedReplica } from '../../access/guarded-replica.ts';
 import { GuardedTransaction } from '../../access/guarded-transaction.ts';
@@ -19,6 +19,7 @@ import { RequestMemory } from '../../resolvers/request-memory.ts';
 import { Warnings } from '../../resolvers/warnings.ts';
 import type { Attachments } from '../../uploads/records/attachments.ts';
 import { publicError } from '../operation/graphql-errors.ts';
+import { openSourceStream } from '../operation/graphql-versions.ts';
 import type { Operation } from '../operation/operation-cache.ts';
 import { actsAsAdmin, isDryRun, type OperationRequest } from '../operation/request.ts';
 import type { Result } from '../operation/result.ts';
@@ -127,7 +128,7 @@ export class Runner {
 
   /** Calls the resolver that opens the source of a subscription's events. */
   openSource(operation: Operation, request: RunRequest, context: Context, root: unknown) {
-    return createSourceEventStream(this.#argumentsOf(operation, request, context, root));
+    return openSourceStream(this.#argumentsOf(operation, request, context, root));
   }
 
   /** The result of an operation that failed as a whole. */

@@ -23,6 +23,7 @@ import {
   type VariableDefinitionNode,
   valueFromAST,
 } from 'graphql';
+import { defaultOf } from '../graphql-versions.ts';
 
 /** The provided variables by name. None has a name of Object.prototype (isPlannable). */
 export type Variables = Readonly<Record<string, unknown>>;
@@ -54,12 +55,18 @@ export function planVariables(
   return (given) => {
     const variables: Record<string, unknown> = {};
     for (const { name, type, defaultValue } of planned) {
-      if (Object.hasOwn(given, name)) variables[name] = coerceInputValue(given[name], type, refuse);
+      if (Object.hasOwn(given, name)) variables[name] = variableValue(given[name], type);
       else if (defaultValue !== undefined) variables[name] = defaultValue;
       else if (isNonNullType(type)) refuse();
     }
     return variables;
   };
+}
+
+/** For an invalid value, graphql-js 16 calls its third argument, and 17 returns undefined. */
+function variableValue(given: unknown, type: GraphQLInputType): unknown {
+  const value = coerceInputValue(given, type, refuse);
+  return value === undefined ? refuse() : value;
 }
 
 const noArguments: Arguments = Object.freeze({});
@@ -86,7 +93,9 @@ function planMembers(
 ): readonly PlannedMember[] {
   const nodesByName = new Map(nodes.map(({ name, value }) => [name.value, value]));
   const members: PlannedMember[] = [];
-  for (const { name, type, defaultValue } of definitions) {
+  for (const definition of definitions) {
+    const { name, type } = definition;
+    const defaultValue = defaultOf(definition);
     const node = nodesByName.get(name);
     if (node !== undefined) members.push({ name, read: planMember(node, type, defaultValue) });
     else if (defaultValue !== undefined) members.push({ name, read: () => defaultValue });
