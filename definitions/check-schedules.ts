@@ -64,6 +64,8 @@ function checkSchedule(name: string, source: unknown): ScheduleDefinition {
 function cronOf(pattern: string, timezone: string): Cron {
   const refusal = (problem: string) =>
     new DefinitionError(`its pattern ${problem}: write minute, hour, day, month and weekday, such as '0 3 * * *'`);
+  const foreign = foreignMeaning(pattern);
+  if (foreign !== undefined) throw refusal(foreign);
   const validation = Cron.validate(pattern, { timezone });
   if (!validation.valid) throw refusal(`is not valid (${validation.message.replace(/^Cron\w+: |\.$/g, '')})`);
   // croner takes an instant, too.
@@ -71,4 +73,16 @@ function cronOf(pattern: string, timezone: string): Cron {
   const cron = new Cron(pattern, { timezone });
   if (cron.nextRun(new Date(0)) === null) throw refusal('is never due');
   return cron;
+}
+
+/** Why a pattern of another dialect would be due at other times here. croner reads `?` as `*` in any place. */
+function foreignMeaning(pattern: string): string | undefined {
+  const parts = pattern.trim().split(/\s+/);
+  if (parts.length < 5) return undefined;
+  const [second, minute, hour, , month, , year] = parts.length === 5 ? ['0', ...parts] : parts;
+  if (parts.length === 6 && (hour === '?' || month === '?'))
+    return 'ends with a year, as at AWS, but six fields begin with the second here, and Sunday is weekday 0';
+  return [second, minute, hour, month, year].some((part) => part?.includes('?'))
+    ? 'has ? in another place than the day or the weekday'
+    : undefined;
 }

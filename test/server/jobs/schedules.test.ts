@@ -193,6 +193,10 @@ describe('the definition of a schedule', () => {
 
   it.each([
     [schedule('61 * * * *', () => {}), 'Invalid value for minute: 61'],
+    [schedule('0 12 * * ? *', () => {}), 'ends with a year, as at AWS'],
+    [schedule('0 10 ? * 2 *', () => {}), 'ends with a year, as at AWS'],
+    [schedule('cron(0 18 ? * MON-FRI 2030)', () => {}), 'ends with a year, as at AWS'],
+    [schedule('0 ? * * *', () => {}), 'has ? in another place'],
     [schedule('0 0 30 2 *', () => {}), 'is never due'],
     [schedule('2030-01-01T00:00:00', () => {}), 'is an instant'],
     [schedule('0 3 * * *', () => {}, { timeZone: 'Mars/Olympus' }), 'Mars/Olympus is not a time zone'],
