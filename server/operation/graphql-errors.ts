@@ -24,10 +24,15 @@ export function clientError(message: string, { extensions, ...options }: GraphQL
 /** A fault of the request itself, for which common/errors.ts has no class. */
 export const requestError = (message: string, code: string) => clientError(shorten(message), { extensions: { code } });
 
+/** Own code may import another build or copy of graphql, as under Vitest. All of them give their errors this tag. */
+const isGraphQLError = (error: unknown): error is GraphQLError =>
+  error instanceof GraphQLError ||
+  (error instanceof Error && Reflect.get(error, Symbol.toStringTag) === 'GraphQLError');
+
 /** The error and its causes: GraphQL wraps what a resolver or a scalar throws, sometimes twice. */
 function causes(error: unknown): readonly unknown[] {
   const chain: unknown[] = [error];
-  for (let next = error; next instanceof GraphQLError && next.originalError != null; ) {
+  for (let next = error; isGraphQLError(next) && next.originalError != null; ) {
     next = next.originalError;
     chain.push(next);
   }
@@ -62,7 +67,7 @@ export function publicError(error: unknown, logger: Logger): GraphQLError {
     return requestError('the request is nested too deeply: make it flatter', 'BAD_USER_INPUT');
   }
   const known = chain.find((cause) => cause instanceof TidelineError);
-  if (!(error instanceof GraphQLError)) {
+  if (!isGraphQLError(error)) {
     if (known === undefined) {
       logger.error({ err: error }, 'a request failed unexpectedly');
       return requestError(hiddenMessage, 'INTERNAL_SERVER_ERROR');
@@ -73,7 +78,7 @@ export function publicError(error: unknown, logger: Logger): GraphQLError {
   const visible = (text: string, fields: object) =>
     clientError(text, { nodes, source, positions, path, extensions: { ...fields } });
   if (known !== undefined) return visible(shorten(message), { code: known.code, ...known.details });
-  if (!(root instanceof GraphQLError)) {
+  if (!isGraphQLError(root)) {
     logger.error({ err: root, path }, 'a resolver failed unexpectedly');
     return visible(hiddenMessage, { code: 'INTERNAL_SERVER_ERROR' });
   }
