@@ -161,7 +161,10 @@ export class DocumentDraft {
     else if (kind === 'remove') this.#remove(path);
     else if (kind === 'replaceWithCounter') this.#replaceWithCounter(path);
     else if (kind === 'keep') this.#keep(path, operation.type);
-    else this.#increment(path, operation.by);
+    else {
+      this.#convertForCounting(path, isCounter);
+      this.#increment(path, operation.by);
+    }
   }
 
   /**
@@ -268,6 +271,28 @@ export class DocumentDraft {
     if (type === 'COUNTER' && mapIsLive(node.map)) this.#assign(path, node, null, false);
     if (type === 'COUNTER') this.#makeCounter(path, undefined, false);
     else this.#apply({ kind: 'makeMap', path, isDefault: false });
+  }
+
+  /**
+   * M21. Turns a number or null into the counter that a definition has there. Replicas that do so at once write equal
+   * bases, of which one counts. The base is default data, so that it loses to a number that somebody sets meanwhile.
+   */
+  #convertForCounting(path: Path, isCounter: IsCounter): void {
+    const node = nodeAt(this.#root, path);
+    if (node === undefined || shownType(node) !== 'REGISTER' || !isCounter(path)) return;
+    const shown = shownValue(node);
+    if (shown !== null && !isNumber(shown)) return;
+    // M32. A value that has replaced the counter which the client saw is a conflict.
+    const seen = this.#nodeAt(path);
+    if (node.counter !== undefined && (seen === undefined || shownType(seen) !== 'REGISTER')) return;
+    const { isAsOfNow } = this;
+    this.isAsOfNow = true;
+    try {
+      if (node.counter !== undefined) this.#reset(path, node);
+      this.#makeCounter(path, shown ?? 0, true);
+    } finally {
+      this.isAsOfNow = isAsOfNow;
+    }
   }
 
   /** M21. Counts into this origin's newest cell, or into a new one. */

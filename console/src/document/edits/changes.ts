@@ -27,10 +27,10 @@ export const operationOf = ({ kind, path, ...rest }: Change): object => ({
 
 const isFree = (field: Field): boolean => field === undefined || field.kind === 'json';
 
-/** A number that was stored before its field became a counter is none: a `set` makes it one. */
+/** A number that was stored before its field became a counter becomes one with the first increment. */
 export function isCounter({ value, types }: Stored, path: Path, field: Field): boolean {
   if (types.get(formatKeypath(path)) === 'COUNTER') return isFree(field) || field?.kind === 'counter';
-  return field?.kind === 'counter' && valueAt(value, path) === undefined;
+  return field?.kind === 'counter' && typeof (valueAt(value, path) ?? 0) === 'number';
 }
 
 /** The shortest number that leads from one to the other: 0.2 from 0.1 to 0.1 + 0.2, and not 0.20000000000000004. */
