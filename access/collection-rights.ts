@@ -1,9 +1,11 @@
 /** The rights of one principal in one collection. The rules for writes are compiled when they are first asked for. */
+
 import { ForbiddenError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
 import type { CollectionDefinition } from '../definitions/definitions.ts';
+import { keypathsOf } from '../definitions/renames.ts';
 import type { AccessRules } from '../definitions/rules.ts';
-import { definedFields } from '../definitions/values.ts';
+import { definedFields, rootOf } from '../definitions/values.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, isWithin, overlaps, type Path } from '../replica/values/keypath.ts';
 import { everything } from './judgement.ts';
@@ -53,9 +55,11 @@ export class CollectionRights {
       const filter = read ? filterOfRules(read, holder) : everything;
       if (filter === everything) continue;
       const name = textOf(filter);
+      // A document may have a stray value under any name of a renamed field.
+      const paths = keypathsOf(rootOf(definition), path);
       if (read?.some(({ grantee }) => isGranted(grantee, holder)))
-        masks.set(name, { filter, paths: [...(masks.get(name)?.paths ?? []), path] });
-      else hidden.push(path);
+        masks.set(name, { filter, paths: [...(masks.get(name)?.paths ?? []), ...paths] });
+      else hidden.push(...paths);
     }
     this.hidden = hidden;
     this.masks = [...masks.values()];

@@ -53,6 +53,8 @@ export interface Completion {
   readonly values: ServerValues;
   /** The members of sets that an upsert removes. Rules judge these like given fields. */
   readonly discarded?: readonly Path[] | undefined;
+  /** The operations that bring the written fields into the form of their definition first. Rules do not judge these. */
+  readonly conversions?: ((before: StoredDocument) => readonly UpdateOperation[]) | undefined;
   /** Learns of each outcome of a write that the rules have allowed (A22). The documents have their hidden fields. */
   written(before: StoredDocument | undefined, after: StoredDocument): void;
 }
@@ -173,6 +175,7 @@ export class GuardedWriter extends GuardedReader {
     // R1, R2. An upsert of nothing replaces the presence entries of the root, which tell of removals and creators.
     const isIdle = before !== undefined && !this.isUnlimited && Object.keys(fields).length === 0;
     const how = isIdle ? 'INSERT_IF_ABSENT' : strategy;
+    if (before) this.#convert(before, isCounter, completion);
     const removals = discarded.map((path) => ({ kind: 'remove', path }) as const);
     if (removals.length > 0) this.#writer.update(collection, id, removals, isCounter);
     const write = this.#completed({ collection, id }, isCounter, completion);
@@ -207,6 +210,7 @@ export class GuardedWriter extends GuardedReader {
     const written = () => operations.map(({ path }) => path);
     const former = this.#noting(() => this.rights.former(before, written, this.referred));
     const completed = this.#noting(() => completion?.values.operations(operations, before)) ?? operations;
+    this.#convert(before, isCounter, completion);
     const after = this.#united(before, updateCompleted(this.#completed(before, isCounter, completion), completed));
     this.#judge(before, after, completion, (outcome, referred) =>
       this.rights.checkUpdate(former, outcome, operations, referred),
@@ -270,6 +274,12 @@ export class GuardedWriter extends GuardedReader {
     if (document === undefined || definition === undefined || this.#writer.isRemoved(collection, id)) return;
     const stamps = new ServerValues(definition, nobody, this.time).stampsOf(document);
     if (stamps.length > 0) this.#writer.asOfNow(() => this.#writer.update(collection, id, stamps, () => false));
+  }
+
+  #convert(before: StoredDocument, isCounter: CounterPaths, completion: Completion | undefined): void {
+    const { collection, id } = before;
+    const operations = completion?.conversions?.(before);
+    if (operations?.length && this.has(collection, id)) this.#writer.update(collection, id, operations, isCounter);
   }
 
   #completed({ collection, id }: DocumentKey, isCounter: CounterPaths, completion: Completion | undefined): Completed {

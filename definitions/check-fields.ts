@@ -100,6 +100,7 @@ interface Place {
 export function checkFieldsOf(source: unknown, place: Place): FieldDefinitions | undefined {
   if (!isRecord(source) || Object.keys(source).length === 0) return undefined;
   const fields: Record<string, FieldDefinition> = Object.create(null);
+  const formerNames = new Set<string>();
   for (const [name, value] of Object.entries(source)) {
     const path = [...place.path, name];
     const { kind, was, of } = isRecord(value) ? value : {};
@@ -116,12 +117,20 @@ export function checkFieldsOf(source: unknown, place: Place): FieldDefinitions |
     }
     const field = checkField(value, { ...place, path });
     if (field === undefined) continue;
+    const former: readonly unknown[] = [was].flat();
+    const names = former.filter((each): each is string => typeof each === 'string' && !problemOfName(each, place));
+    const [key, ...interimNames] = names;
+    const taken = names.find(
+      (each, at) =>
+        Object.hasOwn(source, each) || formerNames.has(each) || hasTakenId(each) || names.indexOf(each) < at,
+    );
+    for (const each of names) formerNames.add(each);
     if (was === undefined) fields[name] = field;
-    else if (typeof was !== 'string' || problemOfName(was, place) !== undefined)
-      place.fault(path, 'its option was must be the former name of the field');
-    else if (Object.hasOwn(source, was) || Object.hasOwn(fields, was) || hasTakenId(was))
-      place.fault(path, `its former name, ${was}, is that of another field: rename one of them`);
-    else fields[was] = { ...field, renamed: name };
+    else if (key === undefined || names.length < former.length)
+      place.fault(path, 'its option was must be the former name of the field, or a list of them, the oldest first');
+    else if (taken !== undefined)
+      place.fault(path, `its former name, ${taken}, is that of another field: rename one of them`);
+    else fields[key] = { ...field, renamed: name, ...(interimNames.length > 0 && { interimNames }) };
   }
   return fields;
 }

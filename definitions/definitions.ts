@@ -16,6 +16,8 @@ interface FieldOptions {
   readonly deprecated?: string | undefined;
   /** The present name of a renamed field. Documents keep storing it under the former name, which is its key here. */
   readonly renamed?: string | undefined;
+  /** The names between its key and its present name, if it was renamed more than once. */
+  readonly interimNames?: readonly string[] | undefined;
   /** Whether new documents need a value other than null, which later writes may not take away. */
   readonly required?: boolean | undefined;
   /** As given. A filter may name other collections, so `fieldRules` of the collection has the checked rules. */

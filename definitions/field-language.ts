@@ -11,9 +11,9 @@ interface CommonOptions {
   readonly deprecated?: string | undefined;
   /**
    * The name under which documents store the field, if it was renamed. Clients may use both names. Keep the option:
-   * without it, the stored values are not found.
+   * without it, the stored values are not found. After another rename, list all former names, the oldest first.
    */
-  readonly was?: string | undefined;
+  readonly was?: string | readonly [string, ...string[]] | undefined;
   /** Those who may see the field; with a filter, only in the documents that match. Elsewhere it does not exist. */
   readonly read?: Rules<FieldDefinitions> | undefined;
   /** Those who may write the field; by default, all who may read it. A filter must match before and after the write. */

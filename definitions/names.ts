@@ -24,23 +24,37 @@ interface ShownName {
   readonly deprecated: string | undefined;
 }
 
-const renamedPrefix = 'Renamed: use ';
+/** What the deprecation of a former name says: the present name, and whether documents store the former one. */
+export function renameIn(deprecated = ''): { readonly to: string; readonly isStored: boolean } | undefined {
+  const [, again, to] = /^Renamed( again)?: use (\w+)\.$/.exec(deprecated) ?? [];
+  return to === undefined ? undefined : { to, isStored: again === undefined };
+}
 
-/** Whether a field is deprecated because it is the former name of another one. */
-export const isFormerName = (deprecated: string): boolean => deprecated.startsWith(renamedPrefix);
-
-/** The names of a field in the API. A renamed one also has its former name, so that clients need not change at once. */
-export const shownNames = (key: string, { renamed, deprecated }: FieldDefinition): readonly ShownName[] =>
+/** The names of a field in the API. A renamed one also has its former names, so that clients need not change at once. */
+export const shownNames = (
+  key: string,
+  { renamed, interimNames = [], deprecated }: FieldDefinition,
+): readonly ShownName[] =>
   renamed === undefined
     ? [{ name: key, deprecated }]
     : [
         { name: renamed, deprecated },
-        { name: key, deprecated: `${renamedPrefix}${renamed}.` },
+        ...interimNames.map((name) => ({ name, deprecated: `Renamed again: use ${renamed}.` })),
+        { name: key, deprecated: `Renamed: use ${renamed}.` },
       ];
 
+type Named = Pick<FieldDefinition, 'renamed' | 'interimNames'>;
+
+/** The names of a field other than its key, the present one first. */
+export const laterNames = ({ renamed, interimNames = [] }: Named): readonly string[] =>
+  renamed === undefined ? [] : [renamed, ...interimNames];
+
 /** The key under which documents store the field that the API shows by a name; the name itself if there is none. */
-export const storedKey = (fields: FieldDefinitions, name: string): string =>
-  Object.hasOwn(fields, name) ? name : (Object.keys(fields).find((key) => fields[key]?.renamed === name) ?? name);
+export const storedKey = (fields: Readonly<Record<string, Named>>, name: string): string =>
+  Object.hasOwn(fields, name)
+    ? name
+    : (Object.keys(fields).find((key) => fields[key]?.renamed === name || fields[key]?.interimNames?.includes(name)) ??
+      name);
 
 /** The key of the reference whose id a field shows; undefined if there is none. */
 export const referenceShownBy = (fields: FieldDefinitions, name: string): string | undefined =>

@@ -20,7 +20,11 @@ export interface RowTraits<IsPresent extends boolean, StoredName extends string>
   readonly '~row'?: { readonly isPresent: IsPresent; readonly name: StoredName };
 }
 
-export type FormerName<Given> = Given extends { readonly was: infer Name extends string } ? Name : string;
+export type FormerName<Given> = Given extends { readonly was: infer Name extends string }
+  ? Name
+  : Given extends { readonly was: readonly [infer First extends string, ...string[]] }
+    ? First
+    : string;
 
 /** A new row lacks what the server fills in, and any row may lack what a rule hides. */
 export type IsPresent<Given> = Given extends { readonly required: true }

@@ -31,6 +31,8 @@ export type ShownField = {
   readonly kind: FieldKind;
   /** The present name of a field that documents store under its former one. */
   readonly renamed?: string;
+  /** The names between these two, if it was renamed more than once. */
+  readonly interimNames?: readonly string[];
   /** Of an enumeration. */
   readonly values?: readonly string[];
   /** Of a list, a set or a mapOf. */

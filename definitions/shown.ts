@@ -49,7 +49,7 @@ export const shownFields = (fields: FieldDefinitions, hidden: readonly Path[], d
 
 const shownField = (field: FieldDefinition, hidden: readonly Path[], details: Details | undefined): ShownField => ({
   kind: field.kind,
-  ...given({ renamed: field.renamed }),
+  ...given({ renamed: field.renamed, interimNames: field.interimNames }),
   ...('values' in field && { values: field.values }),
   ...('of' in field && { of: shownField(field.of, [], details) }),
   ...('fields' in field && { fields: shownFields(field.fields, hidden, details) }),

@@ -5,7 +5,6 @@ import { formatKeypath, type Path } from '../replica/values/keypath.ts';
 import { isValueObject, type Value } from '../replica/values/value.ts';
 import { suggestion } from './check-conditions.ts';
 import type { CollectionDefinition, FieldDefinition, FieldDefinitions } from './definitions.ts';
-import { storedKey } from './names.ts';
 import { isServerSet } from './server-fields.ts';
 import { fieldAt } from './values.ts';
 
@@ -54,8 +53,6 @@ export function checkDefinedOperations(
 }
 
 function remedyFor({ name, fields }: UndefinedField): string {
-  const key = storedKey(fields, name);
-  if (key !== name) return `documents store it under its former name, ${key}`;
   // A field with a rule for reading may be hidden from the writer.
   const offered = Object.entries(fields).flatMap(([other, field]) => (field.read || isServerSet(field) ? [] : [other]));
   return offered.length === 0 ? 'leave it out' : suggestion(name, offered);

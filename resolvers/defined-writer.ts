@@ -9,10 +9,12 @@ import { givenFields, givenOperations, ServerValues } from '../access/server-val
 import { BadUserInputError } from '../common/errors.ts';
 import type { CollectionDefinition } from '../definitions/definitions.ts';
 import { hasExpired } from '../definitions/expiry.ts';
+import { countersBeforeUpsert } from '../definitions/former-counters.ts';
 import { hasLimitedFields, overfullField } from '../definitions/index-entries.ts';
 import { defaultsFor, fieldLost } from '../definitions/required.ts';
 import { serverFieldAt } from '../definitions/server-fields.ts';
 import { membersLeftOut, withListsAsSets } from '../definitions/sets.ts';
+import { straysBeforeUpdate, straysBeforeUpsert } from '../definitions/stray-values.ts';
 import { checkDefinedOperations, checkDefinedValue } from '../definitions/strict.ts';
 import { setPaths } from '../definitions/values.ts';
 import { millisecondsOf } from '../replica/crdt/clock.ts';
@@ -25,6 +27,8 @@ import { checkTargetsAtCommit } from './reference-targets.ts';
 
 /** The name of a field in the arguments of the operation. */
 export type ArgumentOf = (path: Path) => string;
+
+type Convert = (definition: CollectionDefinition, before: StoredDocument) => readonly UpdateOperation[];
 
 export class DefinedWriter {
   readonly #writer: GuardedWriter;
@@ -57,7 +61,15 @@ export class DefinedWriter {
     const before = this.#before(id);
     const fields = definition ? givenFields(definition, this.#principal, given) : given;
     const defaults = defaultsFor(definition, fields);
-    const completion = this.#completion(argumentOf, before && membersLeftOut(this.#sets, before, fields, strategy));
+    const convert: Convert = (defined, stored) =>
+      strategy === 'MERGE' || strategy === 'UPDATE_DIFFERENT'
+        ? [...straysBeforeUpsert(defined, stored, fields), ...countersBeforeUpsert(defined, stored, fields)]
+        : [];
+    const completion = this.#completion(
+      argumentOf,
+      convert,
+      before && membersLeftOut(this.#sets, before, fields, strategy),
+    );
     const after = this.#writer.upsert(this.#collection, id, fields, strategy, this.#isCounter, defaults, completion);
     if (definition?.strict) checkDefinedValue(definition, [], fields, argumentOf);
     return this.#checked(before, after, argumentOf);
@@ -71,18 +83,20 @@ export class DefinedWriter {
     const before = this.#before(id);
     const allowed = this.#definition ? givenOperations(this.#definition, this.#principal, given) : given;
     const operations = before ? withListsAsSets(this.#sets, before, allowed) : allowed;
-    const after = this.#writer.update(this.#collection, id, operations, this.#isCounter, this.#completion(argumentOf));
+    const completion = this.#completion(argumentOf, (defined, stored) => straysBeforeUpdate(defined, stored, allowed));
+    const after = this.#writer.update(this.#collection, id, operations, this.#isCounter, completion);
     if (this.#definition?.strict) checkDefinedOperations(this.#definition, operations, argumentOf);
     return this.#checked(before, after, argumentOf);
   }
 
-  #completion(argumentOf: ArgumentOf, discarded?: readonly Path[]): Completion | undefined {
+  #completion(argumentOf: ArgumentOf, convert: Convert, discarded?: readonly Path[]): Completion | undefined {
     const [definition, writer] = [this.#definition, this.#writer];
     if (definition === undefined) return undefined;
     const signer = { claims: this.#principal.claims, needsClaims: !writer.isUnlimited };
     return {
       values: new ServerValues(definition, signer, writer.time),
       discarded,
+      conversions: (before) => convert(definition, before),
       written: (before, after) => {
         // O55. After a concurrent removal by the site, an ordinary write would leave a remnant.
         if (before && hasExpired(definition, before, millisecondsOf(writer.time)))

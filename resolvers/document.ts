@@ -1,11 +1,15 @@
 /** Resolvers of `Document`: the fields of a document in the generic API. */
+
 import { ignoredInConflicts } from '../definitions/conflicts.ts';
 import type { CollectionDefinition } from '../definitions/definitions.ts';
+import { storedKeypath } from '../definitions/renames.ts';
+import { definedValueAt } from '../definitions/stray-values.ts';
+import { rootOf } from '../definitions/values.ts';
 import { millisecondsOf } from '../replica/crdt/clock.ts';
-import { type FieldVariant, updatedAt as timeOfNewest, valueAt } from '../replica/crdt/document.ts';
+import { type FieldVariant, updatedAt as timeOfNewest } from '../replica/crdt/document.ts';
 import { sizeOfDocument } from '../replica/crdt/memory.ts';
 import { conflictsBeside } from '../replica/crdt/unsettled.ts';
-import { fieldReader } from '../replica/query/filters/fields.ts';
+import { isIdPath } from '../replica/query/filters/fields.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { documentJson } from '../replica/store/documents.ts';
 import { type Json, jsonFromValue } from '../replica/values/json.ts';
@@ -26,10 +30,11 @@ export function value(document: StoredDocument, _: unknown, { memory }: Pick<Con
 export function at(
   document: StoredDocument,
   args: { readonly path: string },
-  { memory, warnings }: Context,
+  { definitions, memory, warnings }: Context,
 ): Json | undefined {
-  const path = parseKeypath(args.path, 'path');
-  const found = fieldReader(path)(document);
+  const definition = definitions.get(document.collection);
+  const path = storedKeypath(rootOf(definition), parseKeypath(args.path, 'path'));
+  const found = isIdPath(path) ? document.id : definedValueAt(definition, document, path);
   if (found === undefined) warnings?.keypath(document.collection, path);
   if (found === undefined) return undefined;
   memory.retainValue(found);
@@ -39,10 +44,11 @@ export function at(
 export function attachment(
   document: StoredDocument,
   args: { readonly path: string },
-  { reader, warnings }: Context,
+  { definitions, reader, warnings }: Context,
 ): Attachment | undefined {
-  const path = parseKeypath(args.path, 'path');
-  const token = valueAt(document.state, path);
+  const definition = definitions.get(document.collection);
+  const path = storedKeypath(rootOf(definition), parseKeypath(args.path, 'path'));
+  const token = definedValueAt(definition, document, path);
   if (token === undefined) warnings?.keypath(document.collection, path);
   return token instanceof AttachmentToken ? attachmentIn(reader, token.id, document) : undefined;
 }

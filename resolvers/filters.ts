@@ -6,6 +6,7 @@ import { conflictsPathOf } from '../definitions/conflicts.ts';
 import type { FieldDefinition } from '../definitions/definitions.ts';
 import { comparedPath, ignoringCase, innermostKind, queriedPath } from '../definitions/field-comparison.ts';
 import { formOf, takesDigitsIn } from '../definitions/kinds.ts';
+import { storedKeypath, withStoredKeys } from '../definitions/renames.ts';
 import { fieldBelow, rootOf } from '../definitions/values.ts';
 import { isIdPath } from '../replica/query/filters/fields.ts';
 import type { Comparison, Filter } from '../replica/query/filters/filter.ts';
@@ -93,6 +94,8 @@ const conditions = ['eq', 'ne', 'gt', 'gte', 'lt', 'lte', 'contains', 'in', 'sta
 
 /** What the keypaths and the values of a query of one collection mean. */
 export interface Scope {
+  /** The stored keypath that a text names. @throws {BadUserInputError} */
+  readonly pathOf: (text: string, argument: string) => Path;
   /** Undefined where nothing is defined. */
   readonly fieldAt: (path: Path) => FieldDefinition | undefined;
   readonly has: HasDocument;
@@ -104,6 +107,7 @@ export function scopeOf(collection: string, { definitions, reader }: Pick<Contex
   const definition = definitions.get(collection);
   const root = rootOf(definition);
   return {
+    pathOf: (text, argument) => storedKeypath(root, parseKeypath(text, argument)),
     fieldAt: (path) => (root && isIdPath(path) ? { kind: 'id' } : fieldBelow(root, path)),
     has: hasIn(reader),
     conflictsPath: conflictsPathOf(definition),
@@ -111,8 +115,8 @@ export function scopeOf(collection: string, { definitions, reader }: Pick<Contex
 }
 
 /** The keypath by which an order or a group reads a field. @throws {BadUserInputError} */
-export function checkComparedPath(text: string, argument: string, { fieldAt }: Scope): Path {
-  const path = parseKeypath(text, argument);
+export function checkComparedPath(text: string, argument: string, { pathOf, fieldAt }: Scope): Path {
+  const path = pathOf(text, argument);
   return comparedPath(path, fieldAt(path));
 }
 
@@ -179,7 +183,7 @@ function conditionsOf(input: FilterInput, { argument, isNegated, budget, scope }
       );
     return [];
   }
-  const path = parseKeypath(present(input.path, `${argument}.path`), `${argument}.path`);
+  const path = scope.pathOf(present(input.path, `${argument}.path`), `${argument}.path`);
   if (given.length === 0) {
     throw new BadUserInputError(`${argument}.path`, 'a path needs a comparison beside it, such as eq or exists');
   }
@@ -203,11 +207,11 @@ function comparisonOf(
   field: FieldDefinition | undefined,
 ): Comparison {
   const takesDigits = takesDigitsIn(operandField(kind, field));
+  const operand = (json: unknown, place: string) =>
+    valueFromJson(withStoredKeys(field, { after: json }, place).after, place, takesDigits);
   if (kind === 'startsWith') return { kind, path, value: present(input.startsWith, argument) };
-  if (kind !== 'in') return { kind, path, value: valueFromJson(input[kind], argument, takesDigits) };
-  const values = present(input.in, argument).map((item, index) =>
-    valueFromJson(item, `${argument}.${index}`, takesDigits),
-  );
+  if (kind !== 'in') return { kind, path, value: operand(input[kind], argument) };
+  const values = present(input.in, argument).map((item, index) => operand(item, `${argument}.${index}`));
   return { kind, path, values };
 }
 

@@ -7,6 +7,7 @@ import { invariant } from '../common/invariant.ts';
 import { limits } from '../common/limits.ts';
 import type { FieldDefinition } from '../definitions/definitions.ts';
 import { takesDigitsIn } from '../definitions/kinds.ts';
+import { storedKeypath, withStoredKeys } from '../definitions/renames.ts';
 import { fieldBelow, rootOf } from '../definitions/values.ts';
 import type { FieldType } from '../replica/crdt/document-node.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
@@ -85,7 +86,7 @@ function ofMembers(
   has: HasDocument,
 ): readonly UpdateOperation[] {
   invariant(input != null, 'an operation has the member of its kind');
-  const path = pathOf(input, argument);
+  const path = pathOf(input, argument, root);
   const field = fieldBelow(root, path);
   if (takesChange(change, field))
     return memberOperations(change, { path, field }, input.value, `${argument}.value`, has);
@@ -102,35 +103,40 @@ function operationOf(
   const { set, remove, replaceWithCounter, increment, setAttachment, keep } = input;
   if (set) {
     if (set.value === undefined) throw new BadUserInputError(`${argument}.value`, 'is missing: send null to set null');
-    const path = pathOf(set, argument);
+    const path = pathOf(set, argument, root);
     const value = writtenValue(set.value, path, `${argument}.value`, root);
     if (set.as === 'MAP' && !isValueObject(value)) {
       throw new BadUserInputError(`${argument}.as`, 'only an object can be stored as a map');
     }
     return { kind: 'set', path, value, as: set.as ?? undefined };
   }
-  if (remove) return { kind: 'remove', path: pathOf(remove, argument) };
-  if (replaceWithCounter) return { kind: 'replaceWithCounter', path: pathOf(replaceWithCounter, argument) };
+  if (remove) return { kind: 'remove', path: pathOf(remove, argument, root) };
+  if (replaceWithCounter) return { kind: 'replaceWithCounter', path: pathOf(replaceWithCounter, argument, root) };
   if (keep) {
     if (keep.type === 'REGISTER') throw new BadUserInputError(`${argument}.type`, 'to keep a register, set its value');
-    return { kind: 'keep', path: pathOf(keep, argument), type: keep.type };
+    return { kind: 'keep', path: pathOf(keep, argument, root), type: keep.type };
   }
   if (increment)
-    return { kind: 'increment', path: pathOf(increment, argument), by: checkFinite(increment.by, `${argument}.by`) };
+    return {
+      kind: 'increment',
+      path: pathOf(increment, argument, root),
+      by: checkFinite(increment.by, `${argument}.by`),
+    };
   invariant(setAttachment != null, 'an operation has one of the kinds');
   const value = new AttachmentToken(setAttachment.attachment);
-  return { kind: 'set', path: pathOf(setAttachment, argument), value, as: undefined };
+  return { kind: 'set', path: pathOf(setAttachment, argument, root), value, as: undefined };
 }
 
-function pathOf(input: { readonly path: string }, argument: string): Path {
+function pathOf(input: { readonly path: string }, argument: string, root: FieldDefinition | undefined): Path {
   const path = parseKeypath(input.path, `${argument}.path`);
   if (path[0] === '_id') throw new IdImmutableError(`${argument}.path`);
-  return path;
+  return storedKeypath(root, path);
 }
 
 /** @throws {BadUserInputError} @throws {PayloadTooLargeError} */
 function writtenValue(json: unknown, path: Path, argument: string, root: FieldDefinition | undefined): Value {
-  const value = valueFromJson(json, argument, takesDigitsIn(fieldBelow(root, path)));
+  const field = fieldBelow(root, path);
+  const value = valueFromJson(withStoredKeys(field, { after: json }, argument).after, argument, takesDigitsIn(field));
   if (path.length + levelsOf(value) > limits.documentDepth) {
     throw new BadUserInputError(argument, `a document may have at most ${limits.documentDepth} levels`);
   }

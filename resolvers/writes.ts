@@ -8,11 +8,14 @@ import type { GuardedTransaction } from '../access/guarded-transaction.ts';
 import type { GuardedWriter } from '../access/guarded-writer.ts';
 import { givenFields } from '../access/server-values.ts';
 import { ForbiddenError, PreconditionFailedError, TypeMismatchError } from '../common/errors.ts';
+import { isRecord } from '../definitions/check-conditions.ts';
 import { takesDigitsIn } from '../definitions/kinds.ts';
+import { hasTwoNames, withStoredKeys } from '../definitions/renames.ts';
 import { rootOf } from '../definitions/values.ts';
 import type { UpdateOperation, WriteStrategy } from '../replica/crdt/writes.ts';
 import { converted, done, type MaybePromise, mapped, type Steps } from '../replica/environment/turns.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
+import { documentJson } from '../replica/store/documents.ts';
 import type { FilterOfMany } from '../replica/transaction.ts';
 import { checkDocumentCount } from '../replica/transaction.ts';
 import { formatKeypath } from '../replica/values/keypath.ts';
@@ -60,7 +63,11 @@ export function checkDefined(
   argument: string,
 ): CheckedDocument {
   const definition = definitions.get(collection);
-  const { id, fields } = checkDocument(json, argument, takesDigitsIn(rootOf(definition)));
+  const root = rootOf(definition);
+  const read =
+    hasTwoNames(root, json) && isRecord(json) && typeof json._id === 'string' && reader.get(collection, json._id);
+  const { after } = withStoredKeys(root, { before: read && documentJson(read), after: json }, argument);
+  const { id, fields } = checkDocument(after, argument, takesDigitsIn(root));
   // An app shows a placeholder until the server has set a field, and the placeholder need not fit.
   const given = definition ? givenFields(definition, principal, fields) : fields;
   const stored = definitions.checkDocument(collection, given, argument);

@@ -6,6 +6,7 @@ import { anonymous, type Principal } from '../../access/principal.ts';
 import { DefinitionError, TidelineError } from '../../common/errors.ts';
 import { suggestion } from '../../definitions/check-conditions.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
+import { storedKeypath, withStoredKeys } from '../../definitions/renames.ts';
 import { fieldBelow, rootOf } from '../../definitions/values.ts';
 import { valueAt } from '../../replica/crdt/document.ts';
 import type { UpdateOperation } from '../../replica/crdt/writes.ts';
@@ -187,7 +188,7 @@ function fieldsOf(source: unknown, collection: string, definitions: Definitions)
     const names = collections.map(({ name }) => name);
     throw new DefinitionError(`${collection} has neither a definition nor rules: ${suggestion(collection, names)}`);
   }
-  const fields = objectFromJson(source, collection);
+  const fields = objectFromJson(withStoredKeys(rootOf(definition), { after: source }, collection).after, collection);
   const known = Object.keys(definition?.fields ?? fields);
   for (const name of Object.keys(fields)) {
     if (!known.includes(name)) {
@@ -212,7 +213,7 @@ function actionsOf(line: Line, definitions: Definitions, documents: SampleDocume
   if (kind === 'update') return [{ kind, operations: operationsOf(line.details, collection, definitions) }];
   if (line.details === undefined) return [{ kind, field: undefined }];
   return line.details.map((name) => {
-    const field = parseKeypath(name, 'read');
+    const field = storedKeypath(rootOf(definitions.get(collection)), parseKeypath(name, 'read'));
     if (valueAt(document.state, field) !== undefined) return { kind, field };
     throw new DefinitionError(`${collection}/${id} has no ${formatKeypath(field)} in this table: add one`);
   });
@@ -224,23 +225,25 @@ function operationsOf(
   collection: string,
   definitions: Definitions,
 ): readonly UpdateOperation[] {
+  const root = rootOf(definitions.get(collection));
   const pathOf = (name: string) => {
-    const path = parseKeypath(name, 'update');
+    const path = storedKeypath(root, parseKeypath(name, 'update'));
     if (definitions.get(collection) === undefined || definitions.isDefined(collection, path)) return path;
     throw new DefinitionError(`${name} is not a field of ${collection}`);
   };
   const operations: readonly UpdateOperation[] = [
-    ...Object.entries(set).map(
-      ([name, value]) =>
-        ({ kind: 'set', path: pathOf(name), value: valueFromJson(value, name), as: undefined }) as const,
-    ),
+    ...Object.entries(set).map(([name, json]) => {
+      const path = pathOf(name);
+      const { after } = withStoredKeys(fieldBelow(root, path), { after: json }, name);
+      return { kind: 'set', path, value: valueFromJson(after, name), as: undefined } as const;
+    }),
     ...Object.entries(increment).map(([name, by]) => ({ kind: 'increment', path: pathOf(name), by }) as const),
     ...remove.map((name) => ({ kind: 'remove', path: pathOf(name) }) as const),
   ];
   const ofMembers = (['add', 'discard'] as const).flatMap((change) =>
     Object.entries(members[change]).flatMap(([name, given]) => {
       const path = pathOf(name);
-      const field = fieldBelow(rootOf(definitions.get(collection)), path);
+      const field = fieldBelow(root, path);
       // A table names documents by their `_id` alone.
       if (takesChange(change, field))
         return memberOperations(change, { path, field }, given, `${change} ${name}`, () => true);

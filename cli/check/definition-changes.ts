@@ -1,6 +1,6 @@
 /** Tells for each change from a deployed schema's collections to new definitions whether old clients keep working. */
 import type { GraphQLSchema } from 'graphql';
-import { isFormerName } from '../../definitions/names.ts';
+import { renameIn } from '../../definitions/names.ts';
 import { collectionsIn, type ShownCollection, type ShownField } from './shown-collections.ts';
 
 export interface Change {
@@ -49,11 +49,11 @@ function changesOf(was: ShownCollection, is: ShownCollection): readonly Change[]
     changes.push({ effect: 'breaking', plural, what: `has the type ${is.type}, which was ${was.type}` });
   const [gone, come] = [missingIn(is.fields, was.fields), missingIn(was.fields, is.fields)];
   for (const [field, definition] of gone)
-    changes.push({ plural, field, ...removal(field, definition, come), isRemoved: true });
+    changes.push({ plural, field, ...removal(field, definition, come, was.fields), isRemoved: true });
   for (const field of come.keys()) changes.push({ effect: 'additive', plural, field, what: 'is new' });
   for (const [field, now] of is.fields) {
     const former = was.fields.get(field);
-    const change = former && difference(former, now);
+    const change = former && (movedKey(field, was.fields, is.fields) ?? difference(former, now));
     if (change !== undefined) changes.push({ plural, field, ...change });
   }
   return changes;
@@ -69,16 +69,44 @@ const above = (path: string): string => path.slice(0, Math.max(path.lastIndexOf(
 
 type Difference = Pick<Change, 'effect' | 'what' | 'steps'>;
 
+const nameAt = (path: string): string => path.slice(path.lastIndexOf('.') + 1);
+
+/** All names of the field at a keypath, from the key under which documents store it to its present name. */
+function namesOf(path: string, fields: Fields): readonly string[] {
+  const present = renameIn(fields.get(path)?.deprecated)?.to ?? nameAt(path);
+  const former: string[] = [];
+  for (const [other, { deprecated }] of fields) {
+    const rename = deprecated === undefined ? undefined : renameIn(deprecated);
+    if (rename?.to === present && above(other) === above(path))
+      former[rename.isStored ? 'unshift' : 'push'](nameAt(other));
+  }
+  return [...former, present];
+}
+
+const optionWas = (names: readonly string[]): string =>
+  names.length === 1 ? `was: '${names[0]}'` : `was: ['${names.join("', '")}']`;
+
+/** A field whose `was` begins with another name than the key that documents have. */
+function movedKey(path: string, before: Fields, after: Fields): Difference | undefined {
+  if (renameIn(before.get(path)?.deprecated) !== undefined) return undefined;
+  const [was, is] = [namesOf(path, before), namesOf(path, after)];
+  // A field that only loses its option is told as the removal of its key.
+  if (was[0] === is[0] || (is.length === 1 && !after.has(path.replace(/\w+$/, was[0] ?? '')))) return undefined;
+  const former = was.filter((name) => name !== is.at(-1));
+  const remedy = former.length === 0 ? 'leave out its option was' : `give ${is.at(-1)} the option ${optionWas(former)}`;
+  return { effect: 'breaking', what: `is stored as ${was[0]}, and would be read from ${is[0]}: ${remedy}` };
+}
+
 /** @param come the new fields, of which one may be the removed one under another name */
-function removal(path: string, field: ShownField, come: Fields): Difference {
-  const name = path.slice(above(path).length).replace('.', '');
-  if (field.deprecated !== undefined && isFormerName(field.deprecated)) {
-    const what = `is the key under which documents store a renamed field: keep its option was: '${name}'`;
+function removal(path: string, field: ShownField, come: Fields, before: Fields): Difference {
+  if (renameIn(field.deprecated)?.isStored) {
+    const what = `is the key under which documents store a renamed field: keep '${nameAt(path)}' first in its option was`;
     return { effect: 'breaking', what };
   }
   if (field.deprecated !== undefined) return { effect: 'additive', what: 'is removed, after it was deprecated' };
   const heir = [...come].find(([other, { types }]) => above(other) === above(path) && sameTypes(field.types, types));
-  const renaming = heir && `If ${heir[0]} is its new name, give that field the option was: '${name}'. Otherwise:`;
+  const renaming =
+    heir && `If ${heir[0]} is its new name, give that field the option ${optionWas(namesOf(path, before))}. Otherwise:`;
   return {
     effect: 'twoSteps',
     what: 'is removed',

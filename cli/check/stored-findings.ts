@@ -6,6 +6,7 @@ import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { fitsWhole } from '../../definitions/misfits.ts';
 import { memberAt } from '../../definitions/required.ts';
 import { serverFieldsOf } from '../../definitions/server-fields.ts';
+import { renamedFields } from '../../definitions/stray-values.ts';
 import { undefinedFields } from '../../definitions/strict.ts';
 import { uniqueKeysOf } from '../../definitions/unique-keys.ts';
 import { definedFields, setPaths } from '../../definitions/values.ts';
@@ -100,8 +101,15 @@ const questionsAbout = (definition: CollectionDefinition): readonly Question[] =
   ...serverFieldsOf(definition).flatMap(({ path, field, on }) =>
     on === 'create' && !field.required ? [isUnset(path)] : [],
   ),
+  ...renamedFields(definition).flatMap(({ strays }) => strays.map(isStray)),
   ...(definition.strict ? [hasUndefinedFields(definition)] : []),
 ];
+
+const isStray = (path: Path): Question => ({
+  path,
+  what: 'that store a value under this name instead of the first one, where filters miss it until it is written again',
+  holds: (document) => memberAt(document, path) !== undefined,
+});
 
 const isUnset = (path: Path): Question => ({
   path,

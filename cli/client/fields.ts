@@ -1,5 +1,6 @@
 /** The fields of a collection, as a running server tells them. */
 
+import { storedKey as keyAmong } from '../../definitions/names.ts';
 import { distinct, isMember, memberOfKey } from '../../replica/values/sets.ts';
 import { isRecord } from './server.ts';
 
@@ -8,6 +9,7 @@ export interface Field {
   readonly kind: string;
   /** The present name of a field that documents store under its former one. */
   readonly renamed?: string | undefined;
+  readonly interimNames?: readonly string[] | undefined;
   readonly values?: readonly string[] | undefined;
   readonly of?: Field | undefined;
   readonly fields?: Readonly<Record<string, Field>> | undefined;
@@ -25,10 +27,7 @@ export function memberOf(field: Field | undefined, key: string): Field | undefin
 }
 
 /** The key under which documents store the field that clients know by this name. */
-export function storedKey(field: Field | undefined, name: string): string {
-  if (field?.fields === undefined || name === '_id' || Object.hasOwn(field.fields, name)) return name;
-  return Object.entries(field.fields).find(([, { renamed }]) => renamed === name)?.[0] ?? name;
-}
+export const storedKey = (field: Field | undefined, name: string): string => keyAmong(field?.fields ?? {}, name);
 
 /** Equal for `First Name`, `first_name` and `firstName`. */
 export const looseName = (name: string): string => name.toLowerCase().replace(/[\s_-]/g, '');

@@ -1,8 +1,8 @@
 /** Finds misspelt keypaths before a command writes: a negated comparison of one holds for every document. */
-import { idField } from '../../definitions/names.ts';
+import { idField, laterNames } from '../../definitions/names.ts';
 import { parseKeypath } from '../../replica/values/keypath.ts';
 import { definitionOf } from './definition.ts';
-import { type Field, memberOf } from './fields.ts';
+import { type Field, memberOf, storedKey } from './fields.ts';
 import { shown } from './notation.ts';
 import { isRecord } from './server.ts';
 import { countMatches, type ManyWrites } from './write-many.ts';
@@ -21,7 +21,7 @@ export async function unknownPathIn(work: Omit<ManyWrites, 'onProgress'>): Promi
   for (const path of paths.filter((each) => !isDefined(definition, each))) {
     const [meant] =
       fields.find(
-        ([key, { kind, renamed = key }]) => path === renamed || (kind === 'reference' && path === idField(renamed)),
+        ([key, field]) => field.kind === 'reference' && [key, ...laterNames(field)].map(idField).includes(path),
       ) ?? [];
     if (meant === undefined && Object.hasOwn(set, path)) continue;
     if ((await countMatches({ server, collection, where: { path, exists: true } })) > 0) continue;
@@ -42,6 +42,7 @@ function* negatedPaths(filter: unknown, isNegated: boolean): Generator<string> {
 
 function isDefined(definition: Field, keypath: string): boolean {
   let field: Field | undefined = definition;
-  for (const key of parseKeypath(keypath, 'path')) if (field?.kind !== 'json') field = memberOf(field, key);
+  for (const key of parseKeypath(keypath, 'path'))
+    if (field?.kind !== 'json') field = memberOf(field, storedKey(field, key));
   return field !== undefined;
 }

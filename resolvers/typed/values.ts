@@ -1,8 +1,8 @@
 /** Values in the typed view: null stands for a value that does not fit the type of its field. */
 import type { FieldDefinition } from '../../definitions/definitions.ts';
 import { readStored } from '../../definitions/kinds.ts';
+import { definedValueAt } from '../../definitions/stray-values.ts';
 import { fieldAt } from '../../definitions/values.ts';
-import { valueAt } from '../../replica/crdt/document.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { jsonFromValue } from '../../replica/values/json.ts';
 import { memoryOf } from '../../replica/values/memory-costs.ts';
@@ -12,8 +12,8 @@ import type { Context } from '../context.ts';
 import { type ConflictShape, conflictsIn } from '../document.ts';
 import type { TypedDocument } from '../nodes.ts';
 
-export const documentField = ({ document }: TypedDocument, name: string): Value | undefined =>
-  valueAt(document.state, [name]);
+export const documentField = ({ definition, document }: TypedDocument, name: string): Value | undefined =>
+  definedValueAt(definition, document, [name]);
 
 /** The conflicts of defined fields. */
 export const typedConflicts = ({ definition, document }: TypedDocument): readonly ConflictShape[] =>

@@ -77,6 +77,12 @@ const writeOf = (path: Path, value: unknown): Operation =>
     ? { method: 'remove', path: formatKeypath(path) }
     : { method: 'set', path: formatKeypath(path), value };
 
+/** A value from before the field was a counter may be no number, and is then replaced. */
+const countOf = (path: Path, before: unknown, after: unknown): Operation =>
+  isNumber(before)
+    ? { method: 'increment', path: formatKeypath(path), value: Number(after) - Number(before) }
+    : writeOf(path, after);
+
 function difference(before: Fields, after: Fields, path: Path, kinds: Kinds): Difference {
   const changed: Record<string, unknown> = {};
   const operations: Operation[] = [];
@@ -90,11 +96,11 @@ function difference(before: Fields, after: Fields, path: Path, kinds: Kinds): Di
     const members = kinds.isSet(at) ? memberChanges(former, value, formatKeypath(at)) : undefined;
     if (members !== undefined) operations.push(...members);
     else if (kinds.isSet(at)) changed[key] = value;
-    else if (isNumber(value) && kinds.isCounter(at)) {
-      const counted = isNumber(former) ? Number(former) : 0;
-      operations.push({ method: 'increment', path: formatKeypath(at), value: Number(value) - counted });
-    } else if (isMap(value)) {
+    else if (isNumber(value) && kinds.isCounter(at)) operations.push(countOf(at, former ?? 0, value));
+    else if (isMap(value)) {
       const inside = difference(isMap(former) ? former : {}, value, at, kinds);
+      // Operations cannot reach into a value from before the field was a map.
+      if (former != null && !isMap(former) && inside.operations.length > 0) operations.push(writeOf(at, {}));
       operations.push(...inside.operations);
       if (!isMap(former) || Object.keys(inside.changed).length > 0) changed[key] = inside.changed;
     } else changed[key] = value;
@@ -102,10 +108,11 @@ function difference(before: Fields, after: Fields, path: Path, kinds: Kinds): Di
   return { changed, operations };
 }
 
-/** Undefined if the new value is empty or no set: an upsert then stores it, or says what is wrong with it. */
+/** Undefined if a value is no set, or the set is new and empty: an upsert then stores it, or says what is wrong. */
 function memberChanges(before: unknown, after: unknown, path: string): readonly Operation[] | undefined {
   const [was, is] = [membersIn(before), membersIn(after)];
-  if (is === undefined || (was === undefined && is.size === 0)) return undefined;
+  if (is === undefined || (was === undefined && (is.size === 0 || (before != null && !isMap(before)))))
+    return undefined;
   const changes = [
     { method: 'discard', path, value: [...(was ?? [])].filter((member) => !is.has(member)) },
     { method: 'add', path, value: [...is].filter((member) => !was?.has(member)) },

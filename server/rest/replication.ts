@@ -5,6 +5,7 @@
 
 import { z } from 'zod';
 import type { Definitions } from '../../definitions/definitions.ts';
+import { storedKeypath, withStoredKeys } from '../../definitions/renames.ts';
 import { fieldBelow, rootOf } from '../../definitions/values.ts';
 import { formatKeypath, parseKeypath } from '../../replica/values/keypath.ts';
 import { clientError } from '../operation/graphql-errors.ts';
@@ -67,16 +68,19 @@ export const push = (definitions: Definitions): PostEndpoint => ({
   answer: pushedSchema,
   operationFor(body, collection) {
     const { rows, counters = [], causality } = checked(pushSchema, body);
-    const named = new Set(counters.map((path, index) => formatKeypath(parseKeypath(path, `counters.${index}`))));
     const root = rootOf(definitions.get(collection));
+    const pathOf = (text: string, argument: string) => storedKeypath(root, parseKeypath(text, argument));
+    const named = new Set(counters.map((path, index) => formatKeypath(pathOf(path, `counters.${index}`))));
     const kinds: Kinds = {
       isCounter: (path) =>
         definitions.isCounter(collection, path) || (named.size > 0 && named.has(formatKeypath(path))),
       isSet: (path) => fieldBelow(root, path)?.kind === 'setOf',
     };
     const commands = rows.map((row, index) => {
-      const settled = row.settles?.map((path, at) => parseKeypath(path, `rows.${index}.settles.${at}`));
-      return commandsFor(collection, row, kinds, settled);
+      const settled = row.settles?.map((path, at) => pathOf(path, `rows.${index}.settles.${at}`));
+      const edit = { before: row.assumedMasterState, after: row.newDocumentState };
+      const { before, after } = withStoredKeys(root, edit, `rows.${index}`);
+      return commandsFor(collection, { assumedMasterState: before, newDocumentState: after }, kinds, settled);
     });
     const rowOf = commands.flatMap((ofRow, index) => ofRow.map(() => index));
     return {

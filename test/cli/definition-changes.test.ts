@@ -55,7 +55,7 @@ describe('a change of fields', () => {
       'a new name without the former',
       { b: int({ was: 'a' }) },
       { b: int() },
-      ["breaking notes.a is the key under which documents store a renamed field: keep its option was: 'a'"],
+      ["breaking notes.a is the key under which documents store a renamed field: keep 'a' first in its option was"],
     ],
     ['another kind', { a: int() }, { a: string() }, ['twoSteps notes.a was Int, and is String']],
     ['a number counted', { a: float() }, { a: counter() }, ['twoSteps notes.a was Float, and is a counter']],
@@ -74,6 +74,20 @@ describe('a change of fields', () => {
   it('suggests the option was for a field that may have a new name', () => {
     const [removal] = changesOf({ text: string() }, { body: string() });
     expect(removal?.steps?.[0]).toBe("If body is its new name, give that field the option was: 'text'. Otherwise:");
+  });
+
+  it('asks for all former names at a second rename, and calls that additive', () => {
+    const once = { b: int({ was: 'a' }) };
+    for (const c of [int(), int({ was: 'a' }), int({ was: 'b' }), int({ was: ['b', 'a'] })]) {
+      const faults = changesOf(once, { c }).filter(({ effect }) => effect !== 'additive');
+      expect(JSON.stringify(faults)).toContain("the option was: ['a', 'b']");
+    }
+
+    const twice = { c: int({ was: ['a', 'b'] }) };
+    expect(changesOf(once, twice).map(spelt)).toEqual(['additive notes.c is new']);
+    expect(changesOf(twice, { c: int({ was: 'a' }) }).map(spelt)).toEqual([
+      'additive notes.b is removed, after it was deprecated',
+    ]);
   });
 });
 

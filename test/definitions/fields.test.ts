@@ -181,6 +181,8 @@ describe('a renamed field', () => {
   it.each([
     [{ a: int({ was: 'b' }), b: int() }, 'field a: its former name, b, is that of another field'],
     [{ a: int({ was: 'c' }), b: int({ was: 'c' }) }, 'field b: its former name, c, is that of another field'],
+    [{ a: int({ was: ['c', 'd'] }), b: int({ was: 'd' }) }, 'field b: its former name, d, is that of another field'],
+    [{ a: int({ was: ['c', '_id'] }) }, 'field a: its option was must be the former name of the field'],
     [{ a: int({ was: '_id' }) }, 'field a: its option was must be the former name of the field'],
     [
       { a: list(map({ b: int({ was: 'c' }) })) },

@@ -58,16 +58,34 @@ describe('when a definition changes', () => {
     });
   });
 
-  it('a number that becomes a counter reads as before, and can be incremented after replaceWithCounter', async () => {
+  it('a number that becomes a counter reads as before, and its first increment converts it', async () => {
     await write(things('a: t.int()'), { _id: 'x', a: 4 });
     await using server = await openWith(things('a: t.counter()'));
     expect(await server.run('{ things { nodes { a } } }')).toEqual({ things: { nodes: [{ a: 4 }] } });
     const increment = 'mutation { updateThing(id: "x", increment: { a: 1 }) { thing { a } } }';
-    expect((await server.ask(increment)).errors[0]?.extensions.code).toBe('TYPE_MISMATCH');
-    await server.run(
-      'mutation { update(collection: "things", id: "x", operations: [{ replaceWithCounter: { path: "a" } }]) { document { _id } } }',
-    );
     expect(await server.run(increment)).toEqual({ updateThing: { thing: { a: 5 } } });
+  });
+
+  it('an adapter changes a value that is stored as the former kind of its field', async () => {
+    const before = { _id: 'x', a: 4, b: null, c: '4', d: 4, e: 'one', f: 'flat' };
+    const after = { _id: 'x', a: 9, b: 5, c: 5, d: 6, e: { ':one': true }, f: { n: 2 } };
+    await write(things('d: t.counter()'), before);
+    const counters = 'a: t.counter(), b: t.counter(), c: t.counter()';
+    await using server = await openWith(
+      things(`${counters}, d: t.int(), e: t.setOf(t.string()), f: t.map({ n: t.counter() })`),
+    );
+    const { token: basedOn } = await server.ask('{ things { totalCount } }');
+
+    const answer = await fetch(`${server.url}/api/v1/replication/things/push`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ rows: [{ assumedMasterState: before, newDocumentState: after }], causality: { basedOn } }),
+    });
+
+    expect(await answer.json()).toMatchObject({ conflicts: [] });
+    expect(await server.run('{ document(collection: "things", id: "x") { value conflicts { path } } }')).toEqual({
+      document: { value: after, conflicts: [] },
+    });
   });
 
   it('an index changes no result', async () => {

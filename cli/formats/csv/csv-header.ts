@@ -46,7 +46,7 @@ function definedKey(map: Field | undefined, name: string): string {
   const wanted = looseName(name);
   const found =
     fields.find(([key, { renamed = key }]) => looseName(renamed) === wanted) ??
-    fields.find(([key]) => looseName(key) === wanted) ??
+    fields.find(([key, { interimNames = [] }]) => [key, ...interimNames].map(looseName).includes(wanted)) ??
     fields.find(([key, { kind, renamed = key }]) => kind === 'reference' && `${looseName(renamed)}id` === wanted);
   return found?.[0] ?? name;
 }

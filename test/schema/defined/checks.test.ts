@@ -140,7 +140,6 @@ describe('strict', () => {
     ['size: { widht: "a" }', 'size.widht', 'did you mean width?'],
     ['rows: [{ label: "a" }, { lable: "b" }]', 'rows.1.lable', 'did you mean label?'],
     ['byKey: { k: { junk: null } }', 'byKey.k.junk', 'choose from label'],
-    ['heading: "a"', 'heading', 'documents store it under its former name, caption'],
     ['salari: "a"', 'salari', 'choose from team, title, caption, size, rows, byKey, any'],
   ])('D7: refuses %s', async (fields, path, remedy) => {
     const refusal = await site.ann.refused(upsertOf('forms', `{ team: "red", ${fields} }`));
