@@ -2,14 +2,17 @@
  * `tideline check`: says what a deployment of the definitions would change for the clients and the documents of a
  * running server. docs/guide/schema-changes.md, section "Check before you deploy".
  */
+
 import { Command } from 'commander';
 import { buildClientSchema, type GraphQLSchema, getIntrospectionQuery, type IntrospectionQuery } from 'graphql';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { ruleWarnings } from '../../definitions/rule-warnings.ts';
 import { parseKeypath } from '../../replica/values/keypath.ts';
 import { buildSchema } from '../../schema/schema.ts';
+import { argumentChanges } from '../check/argument-changes.ts';
 import { type Change, definitionChanges } from '../check/definition-changes.ts';
 import { reportOf } from '../check/definition-report.ts';
+import { deployedDefinitions, withOptionChanges } from '../check/option-changes.ts';
 import { type Finding, findingsIn } from '../check/stored-findings.ts';
 import { adminSecretIn, interruptedExitCode, stopOnInterrupt, urlOption } from '../client/command-line.ts';
 import { isRecord, Server, UnusableServerError } from '../client/server.ts';
@@ -26,9 +29,11 @@ export const command = new Command('check')
     const server = new Server({ url, bearer: adminSecretIn(process.env), stopped });
     try {
       const definitions = await serverDefinitions();
-      for (const warning of ruleWarnings(definitions)) console.log(`Warning: ${warning}.\n`);
+      for (const warning of ruleWarnings(definitions)) warn(warning);
       const closed = definitions.collections.flatMap(({ api, plural }) => (api === false ? [plural] : []));
-      const changes = definitionChanges(await deployedSchema(server, url), buildSchema(definitions), closed);
+      const [before, after] = [await deployedSchema(server, url), buildSchema(definitions)];
+      const shown = [...definitionChanges(before, after, closed), ...argumentChanges(before, after)];
+      const changes = withOptionChanges(shown, await deployedDefinitions(server, warn), definitions);
       const findings = await allFindings(server, definitions, changes, stopped);
       console.log(reportOf(changes, findings));
       process.exitCode = changes.every(({ effect }) => effect === 'additive') ? 0 : 1;
@@ -37,6 +42,8 @@ export const command = new Command('check')
       process.exitCode = interruptedExitCode;
     }
   });
+
+const warn = (warning: string): void => console.log(`Warning: ${warning}.\n`);
 
 async function deployedSchema(server: Server, url: string): Promise<GraphQLSchema> {
   const data = await server.ask(getIntrospectionQuery({ descriptions: false, inputValueDeprecation: true }), {});

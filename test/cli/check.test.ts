@@ -47,7 +47,7 @@ async function check(collections: string, adminSecret = secret) {
 const unchanged = "rating: t.int(), status: t.enumeration('Status', ['OPEN', 'DONE'])";
 
 it('ends with 0 if clients keep working, and counts documents that do not fit', async () => {
-  const fields = `body: t.string({ was: 'text' }), ${unchanged}, due: t.date(), must: t.int({ required: true })`;
+  const fields = `body: t.string({ was: 'text' }), ${unchanged}, due: t.date(), must: t.int({ required: true, default: 1 })`;
   const { code, stdout } = await check(`notes: t.collection('Note', { ${fields} })`);
   expect(stdout).toBe(`Additive: clients keep working
   notes.old is removed, after it was deprecated; documents with a value, which stays stored: 1.
@@ -79,6 +79,15 @@ Additive: clients keep working
   expect(code).toBe(1);
 });
 
+it('ends with 1 for options that old clients cannot satisfy', async () => {
+  const fields = `text: t.string({ maxLength: 9 }), ${unchanged}, old: t.int(), site: t.string({ required: true })`;
+  const { code, stdout } = await check(`notes: t.collection('Note', { ${fields} })`);
+  expect(stdout).toContain('  notes.text takes fewer values, with maxLength: 9.\n');
+  expect(stdout).toContain('  notes.site is new and required, and has no default; documents without a value');
+  expect(stdout).not.toContain('Additive');
+  expect(code).toBe(1);
+});
+
 it('counts the documents of a collection that loses its definition', async () => {
   const { code, stdout } = await check("others: t.collection('Other', { a: t.int() })");
   expect(stdout).toContain('  notes is not defined any more; documents that stay stored: 2.\n');
@@ -106,7 +115,7 @@ it('tells what the options that close a field or a collection mean for clients a
     'notes.day is new; documents without a value, which the server gives to new documents only: 2.',
   );
   expect(stdout).toContain(
-    'notes: documents with fields that are not defined, which strict lets clients remove but not write: 1.',
+    'notes becomes strict, and refuses fields that it does not define; documents with fields that are not defined, which strict lets clients remove but not write: 1.',
   );
   expect(code).toBe(1);
 
