@@ -17,6 +17,7 @@ const commands: Readonly<Record<string, readonly [summary: string, load: () => P
   export: ['write collections to files', () => import('./commands/export.ts')],
   update: ['update or remove any number of documents', () => import('./commands/update.ts')],
   sinks: ['show and steer the delivery of events', () => import('./commands/sinks.ts')],
+  refused: ['list, apply or dismiss the writes that a hub has refused', () => import('./commands/refused.ts')],
   backup: ['copy a site with its attachments while it runs', () => import('./commands/backup.ts')],
   restore: ['restore a backup', () => import('./commands/restore.ts')],
   recover: ['begin a lost site again from the bucket of its snapshots', () => import('./commands/recover.ts')],

@@ -871,6 +871,8 @@ export const limits = {
     /** The refused writes of one page, as each may have half a document of values; and those of one dismissal. */
     refusedPage: 100,
     dismissals: 1_000,
+    /** S50. How long one request applies refused writes: well within the time-outs of clients and proxies. */
+    applyingMilliseconds: 10_000,
   },
 
   /** S2, S22. The WebSocket between a spoke and its hub. */

@@ -2,6 +2,7 @@
 
 import { PayloadTooLargeError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
+import type { Intent } from './crdt/delta.ts';
 import type { Time } from './crdt/version.ts';
 import type { UpdateOperation, WriteStrategy } from './crdt/writes.ts';
 import type { Steps } from './environment/turns.ts';
@@ -101,6 +102,8 @@ export interface DocumentWriter extends DocumentReader {
    * @returns false if the document does not exist @throws {TransactionConflictError} this transaction has upserted it
    */
   remove(collection: string, id: string, options?: RemoveOptions): boolean;
+  /** S50. Merges an operation that another site has judged. The document need not exist. */
+  redo(collection: string, id: string, intent: Intent): void;
   /** Whether this run has removed the document, whatever is left of it. */
   isRemoved(collection: string, id: string): boolean;
   /** Takes effect after commit, on this replica only. False if the document does not exist. */

@@ -1,5 +1,7 @@
 /** What every replica of a site knows of the site's links. schema/types/links.ts describes the fields. */
+
 import { limits } from '../common/limits.ts';
+import type { Filter } from '../replica/query/filters/filter.ts';
 
 /** The site's records of its link to the hub, and of its spokes, by the name of the spoke. */
 export const hubLinkCollection = '__hubLink';
@@ -42,6 +44,13 @@ export interface SpokeLinkStatus extends LinkStatus {
 export const backlogShare = ({ backlog, backlogBytes = 0 }: HubLinkStatus): number =>
   Math.max(backlog / limits.sites.backlogTransactions, backlogBytes / limits.sites.backlogBytes);
 
+export interface AppliedWrites {
+  readonly applied: number;
+  readonly remaining: number;
+  readonly failedId?: string;
+  readonly problem?: string;
+}
+
 export interface Links {
   /** Undefined unless the site is a spoke. */
   hub(): HubLinkStatus | undefined;
@@ -49,6 +58,8 @@ export interface Links {
   spokes(): readonly SpokeLinkStatus[];
   /** The refused writes that nobody has dismissed here. */
   refusedCount(): Promise<number>;
+  /** S50. @param filter chooses among the records of refused writes */
+  applyRefused(filter: Filter): Promise<AppliedWrites>;
   /** S15 */
   acceptLoss(): Promise<void>;
 }

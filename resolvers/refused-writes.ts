@@ -2,6 +2,7 @@
  * S7. Resolvers for the writes that a hub has refused. The hub dismisses one by removing it, which its spoke follows.
  * A spoke may not change the hub's record, so it only notes that its operator has seen it.
  */
+
 import type { GraphQLResolveInfo } from 'graphql';
 import type { GuardedReader } from '../access/guarded-reader.ts';
 import type { GuardedWriter } from '../access/guarded-writer.ts';
@@ -11,12 +12,14 @@ import { valueAt } from '../replica/crdt/document.ts';
 import { converted, type MaybePromise, type Steps } from '../replica/environment/turns.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
+import { partIdsOf, refusedPartsCollection } from '../replica/refused-writes.ts';
 import { refusedCollection } from '../replica/values/collections.ts';
 import type { Json } from '../replica/values/json.ts';
 import { checkAdmin } from './admin-only.ts';
 import type { Context } from './context.ts';
 import { type Connection, countedPage } from './documents.ts';
 import { inspectionFor } from './inspection.ts';
+import type { AppliedWrites } from './link-status.ts';
 import { transactionOf } from './writes.ts';
 
 export const dismissedCollection = '__dismissedWrites';
@@ -75,25 +78,21 @@ function* newestFirst({ first, after, spoke }: PageArguments, context: Context, 
   return yield* countedPage(context, request, info);
 }
 
-interface DismissArguments {
+interface Choice {
   readonly ids?: Given<readonly string[]>;
   readonly until?: Given<string>;
   readonly spoke?: Given<string>;
 }
 
 /** @throws {ForbiddenError} @throws {BadUserInputError} */
-export function dismiss(_: unknown, args: DismissArguments, context: Context): MaybePromise<number> {
+export function dismiss(_: unknown, args: Choice, context: Context): MaybePromise<number> {
   const isSpoke = inspectionFor(context, 'dismissRefusedWrites').links.hub() !== undefined;
-  const { dismissals } = limits.linkStatus;
-  if (!args.ids && !args.until)
-    throw new BadUserInputError('ids', 'say which writes to dismiss: give `ids` or `until`');
-  if (args.ids && args.ids.length > dismissals)
-    throw new BadUserInputError('ids', `may have at most ${dismissals} ids: dismiss the others in a further request`);
+  checkChoice(args, 'dismiss');
   const dismissed = transactionOf(context).requestInSteps(function* (writer) {
-    const ids = yield* chosen(writer, args);
+    const ids = yield* someIds(writer, refusedCollection, yield* chosen(writer, args));
     for (const id of ids) {
       if (isSpoke) writer.upsert(dismissedCollection, id, {}, 'MERGE', () => false);
-      else yield* writer.remove(refusedCollection, id, context.definitions);
+      else yield* removeRecord(writer, id, context);
       yield;
     }
     yield* dropNeedlessNotes(writer, context);
@@ -102,11 +101,34 @@ export function dismiss(_: unknown, args: DismissArguments, context: Context): M
   return context.turns.run(converted(dismissed, ({ length }) => length));
 }
 
-function* chosen(reader: GuardedReader, { ids, until, spoke }: DismissArguments): Steps<readonly string[]> {
+function* removeRecord(writer: GuardedWriter, id: string, { definitions }: Context): Steps<void> {
+  const record = writer.system(refusedCollection, id);
+  for (const part of record ? partIdsOf(record) : []) yield* writer.remove(refusedPartsCollection, part, definitions);
+  yield* writer.remove(refusedCollection, id, definitions);
+}
+
+/** S50. @throws {ForbiddenError} @throws {BadUserInputError} @throws {StoreUnavailableError} */
+export async function apply(_: unknown, args: Choice, context: Context): Promise<AppliedWrites> {
+  const { links } = inspectionFor(context, 'applyRefusedWrites');
+  if (links.hub() !== undefined)
+    throw new BadUserInputError('applyRefusedWrites', 'this site is a spoke: send it to the hub');
+  if (context.isDryRun)
+    throw new BadUserInputError('applyRefusedWrites', 'has no dry run: read the writes in `replica.refusedWrites`');
+  checkChoice(args, 'apply');
+  return await links.applyRefused(await context.turns.run(chosen(context.reader, args)));
+}
+
+function checkChoice({ ids, until }: Choice, verb: 'apply' | 'dismiss'): void {
+  const { dismissals } = limits.linkStatus;
+  if (!ids && !until) throw new BadUserInputError('ids', `say which writes to ${verb}: give \`ids\` or \`until\``);
+  if (ids && ids.length > dismissals)
+    throw new BadUserInputError('ids', `may have at most ${dismissals} ids: ${verb} the others in a further request`);
+}
+
+function* chosen(reader: GuardedReader, { ids, until, spoke }: Choice): Steps<Filter> {
   const found = yield* filterOf(reader, spoke, until);
   const named: Filter | undefined = ids ? { kind: 'in', path: ['_id'], values: ids } : undefined;
-  const filter: Filter = { kind: 'and', filters: [named, found].flatMap((one) => one ?? []) };
-  return yield* someIds(reader, refusedCollection, filter);
+  return { kind: 'and', filters: [named, found].flatMap((one) => one ?? []) };
 }
 
 /** The hub has dismissed their writes since. */

@@ -58,7 +58,7 @@ export function openSites(parts: SiteParts, jobs: Pick<Jobs, 'run'>, dismissals:
   let isStarted = false;
   const awaited = () => (isStarted ? awaitedRefresh(replica, hub) : undefined);
   const misfit = () => (isStarted ? misfitOf(replica, hub) : undefined);
-  const links = new SiteLinks({ replica, timers, hub: configuration.hub, misfit });
+  const links = new SiteLinks({ replica, timers, hub: configuration.hub, misfit, definitions, audit });
   return {
     ...{ spokes, admission, links, awaited, misfit },
     async start() {

@@ -6,6 +6,7 @@
  *      index of attachments is not whole: it cannot know then what documents contain.
  * S21. Nor does a spoke whose writes have waited for the hub for long: they may name files that the hub has yet to get.
  */
+
 import { uploadsCollection } from '../access/attachments.ts';
 import { unusedCollection } from '../access/unused.ts';
 import { limits } from '../common/limits.ts';
@@ -13,14 +14,15 @@ import type { Logger } from '../common/logger.ts';
 import { awaitedCollection, owedCollection } from '../replica/attachment-debts.ts';
 import type { Timers } from '../replica/environment/timers.ts';
 import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
+import { attachmentsOfRefused } from '../replica/refused-writes.ts';
 import type { Replica } from '../replica/replica.ts';
 import type { DocumentWriter } from '../replica/transaction.ts';
-import { attachmentsCollection } from '../replica/values/collections.ts';
+import { attachmentsCollection, refusedCollection } from '../replica/values/collections.ts';
 import type { BlobStore } from './blobs/blobs.ts';
 import { attachmentsWith } from './records/attachments.ts';
 import { recordPages } from './records/record-pages.ts';
 import type { AttachmentService } from './service.ts';
-import { dueStep, hasArrived, isLeftOver, takeStep } from './unused.ts';
+import { dueStep, hasArrived, isLeftOver, isNeedlessDebt, takeStep } from './unused.ts';
 
 /** Counts since the start. */
 export interface CollectorCounters {
@@ -74,14 +76,15 @@ export class Collector implements AsyncDisposable {
     if (!connected || evictedCount > 0) return;
     if (replica.hub.backlogAgeMilliseconds() > limits.unusedLookMilliseconds) return;
     const spoke = replica.hub.status?.name;
+    const refused = await this.#ofRefusedWrites();
     await this.#change(
       attachmentsCollection,
-      (reader, id, now) => dueStep(reader, id, now, spoke),
+      (reader, id, now) => !refused.has(id) && dueStep(reader, id, now, spoke),
       (writer, ids, now) => ids.filter((id) => takeStep(writer, id, now, spoke) === 'REMOVE'),
     );
     await this.#removeNotes(uploadsCollection, isLeftOver);
     // A spoke only has copies of its hub's notes.
-    if (spoke === undefined) await this.#removeNotes(owedCollection, isLeftOver);
+    if (spoke === undefined) await this.#removeNotes(owedCollection, isNeedlessDebt);
     await this.#removeNotes(awaitedCollection, hasArrived);
     await this.#deleteBytes();
     using view = replica.read();
@@ -92,6 +95,15 @@ export class Collector implements AsyncDisposable {
     this.#isOver = true;
     this.#next?.[Symbol.dispose]();
     await this.#running;
+  }
+
+  /** S51. The attachments that an operator may yet put into documents. */
+  async #ofRefusedWrites(): Promise<ReadonlySet<string>> {
+    const named = new Set<string>();
+    for await (const { ids, view } of recordPages(this.#options.replica, refusedCollection))
+      for (const record of ids.flatMap((id) => view.get(refusedCollection, id) ?? []))
+        for (const attachment of attachmentsOfRefused(record)) named.add(attachment);
+    return named;
   }
 
   #removeNotes(collection: string, isOver: (reader: DocumentReader, note: string) => boolean): Promise<void> {

@@ -48,6 +48,14 @@ export function takeStep(writer: DocumentWriter, attachment: string, now: number
 export const isLeftOver = (reader: DocumentReader, note: string): boolean =>
   reader.get(attachmentsCollection, attachmentOfNote(note)) === undefined;
 
+/** S51. A spoke may owe the record, too, of an attachment that a document contains. */
+export function isNeedlessDebt(reader: DocumentReader, note: string): boolean {
+  const documents = reader.documentsWith(attachmentOfNote(note));
+  if (documents === undefined) return false;
+  for (const _ of documents) return false;
+  return isLeftOver(reader, note);
+}
+
 /** S21. Whether a note that a document waits for an attachment is over. */
 export const hasArrived = (reader: DocumentReader, note: string): boolean =>
   debtorOf((collection, id) => reader.get(collection, id)?.state, note) === undefined;

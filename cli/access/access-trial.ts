@@ -177,6 +177,8 @@ export class SampleDocuments implements DocumentWriter {
 
   atEnd(): void {}
 
+  redo(): void {}
+
   require(): void {}
 
   requireUnchanged(): void {}

@@ -4,6 +4,7 @@ import { Command, InvalidArgumentError } from 'commander';
 import { printable } from '../../common/printable.ts';
 import { suggestion } from '../../definitions/check-conditions.ts';
 import { adminSecretIn, urlOption } from '../client/command-line.ts';
+import { printTable } from '../client/print-table.ts';
 import { firstRefusal, isRecord, notUnderstood, Server } from '../client/server.ts';
 
 type Members = Record<string, unknown>;
@@ -29,16 +30,6 @@ async function ask(method: 'GET' | 'POST', path: readonly string[], query: strin
 
 const rowsOf = (list: unknown): readonly Members[] => (Array.isArray(list) ? list.filter(isRecord) : []);
 const named = (ids: readonly string[]) => ids.map((id) => ['id', id]);
-
-function printTable(rows: readonly (readonly unknown[])[]): void {
-  const cells = rows.map((row) => row.map((cell) => printable(String(cell))));
-  const widthOf = (column: number) => Math.max(...cells.map((row) => row[column]?.length ?? 0));
-  const widths = cells[0]?.map((_, column) => widthOf(column)) ?? [];
-  for (const row of cells) {
-    const line = row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('  ');
-    console.log(line.trimEnd());
-  }
-}
 
 command
   .command('status', { isDefault: true })

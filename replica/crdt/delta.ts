@@ -57,6 +57,13 @@ type Effect =
     }
   | { readonly kind: 'remove'; readonly path: Path; readonly floors: readonly Floor[] };
 
+/** S50. What an operation does, without what its writer had seen: any origin can make it anew. */
+export type Intent =
+  | Extract<Effect, { kind: 'makeMap' | 'makeCounter' }>
+  | { readonly kind: 'assign'; readonly path: Path; readonly value: Value; readonly isDefault: boolean }
+  | { readonly kind: 'increment'; readonly path: Path; readonly by: number }
+  | { readonly kind: 'remove'; readonly path: Path };
+
 /** A transaction's operations on one document, in order. A delta has at most one of these per document. */
 export interface DocumentOperations {
   readonly collection: string;

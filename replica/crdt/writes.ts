@@ -8,9 +8,10 @@ import type { Path } from '../values/keypath.ts';
 import { formatKeypath } from '../values/keypath.ts';
 import { equalValues, isValueObject, levelsOf, type Value, type ValueObject } from '../values/value.ts';
 import { applyEffect, applyOperation } from './apply.ts';
-import { aboveFloors, counterValue, ownCell } from './counter.ts';
-import type { Floor, WireOperation } from './delta.ts';
+import { counterValue, ownCell } from './counter.ts';
+import type { Intent, WireOperation } from './delta.ts';
 import type { DocumentNode, DocumentState, FieldType } from './document-node.ts';
+import { floorsOf } from './floors.ts';
 import { Edit } from './map.ts';
 import { counterIsLive, isLive, mapIsLive, nodeAt, shownType } from './node.ts';
 import { SeenPart, type Sight } from './seen-part.ts';
@@ -180,6 +181,15 @@ export class DocumentDraft {
     this.#remove([]);
   }
 
+  /** S50. Makes an operation of another transaction anew. Like merging, it refuses no type. */
+  redo(intent: Intent): void {
+    const node = this.#nodeAt(intent.path);
+    if (intent.kind === 'assign') this.#assign(intent.path, node, intent.value, intent.isDefault);
+    else if (intent.kind === 'increment') this.#count(intent.path, node, intent.by);
+    else if (intent.kind !== 'remove') this.#apply(intent);
+    else if (node) this.#reset(intent.path, node);
+  }
+
   /** M19. Writes one member of an upserted object. */
   #upsertMember(path: Path, value: Value, options: UpsertOptions): void {
     if (isValueObject(value)) this.#upsertObject(path, value, options);
@@ -298,13 +308,17 @@ export class DocumentDraft {
   /** M21. Counts into this origin's newest cell, or into a new one. */
   #increment(path: Path, by: number): void {
     if (!Number.isFinite(by)) throw new BadUserInputError('increment.by', 'must be a finite number');
-    const { origin } = this.writer;
     this.#makeAncestors(path);
     const node = this.#nodeAt(path);
     const type = node && shownType(node);
     if (type !== undefined && type !== 'COUNTER') {
       throw mismatch(path, `is ${nameOf(type)} and not a counter: use replaceWithCounter, or set`);
     }
+    this.#count(path, node, by);
+  }
+
+  #count(path: Path, node: DocumentNode | undefined, by: number): void {
+    const { origin } = this.writer;
     const whole = this.#earlier ? nodeAt(this.#root, path) : node;
     const own = whole instanceof CounterNode ? whole.cellOf(origin) : ownCell(whole?.counter?.cells ?? [], origin);
     const before: Totals = { up: own?.up ?? 0, down: own?.down ?? 0 };
@@ -407,17 +421,3 @@ const mismatch = (path: Path, problem: string): TypeMismatchError =>
 
 /** The type's name in error messages. */
 const nameOf = (type: FieldType | undefined): string => `a ${type?.toLowerCase()}`;
-
-/** The floors for a reset of the node: the totals of all counters below it, and at it if `includingNode`. */
-function floorsOf(node: DocumentNode, path: Path, includingNode: boolean): readonly Floor[] {
-  const floors: Floor[] = [];
-  const visit = ({ map, counter }: DocumentNode, at: Path, included: boolean): void => {
-    for (const cell of included ? (counter?.cells ?? []) : []) {
-      const { origin, birth, up, down } = cell;
-      if (aboveFloors(cell)) floors.push({ path: at, origin, birth, up, down });
-    }
-    for (const [key, child] of map ?? []) visit(child, [...at, key], true);
-  };
-  visit(node, path, includingNode);
-  return floors;
-}

@@ -1,7 +1,7 @@
 /** One run of a transaction's requests. Holds drafts of the documents that they write, over a view of staging. */
 import { DocumentNotFoundError, PreconditionFailedError, TransactionConflictError } from '../../common/errors.ts';
 import { seenState } from '../crdt/conditions.ts';
-import type { Condition, DocumentOperations } from '../crdt/delta.ts';
+import type { Condition, DocumentOperations, Intent } from '../crdt/delta.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import type { Earlier, Origin, Time, Writer } from '../crdt/version.ts';
 import { DraftWriter } from '../crdt/writers.ts';
@@ -363,6 +363,10 @@ export class PrivateView implements DocumentWriter {
     draft.removed = true;
     draft.draft.remove(options?.endsCreation);
     return true;
+  }
+
+  redo(collection: string, id: string, intent: Intent): void {
+    this.#draft(collection, id).draft.redo(intent);
   }
 
   isRemoved(collection: string, id: string): boolean {

@@ -18,6 +18,13 @@ export function parseKeypath(text: string, argument: string): Path {
   if (text.length > limits.keypathCharacters) {
     throw new BadUserInputError(argument, `a keypath may have at most ${limits.keypathCharacters} characters`);
   }
+  return keysOf(text, argument);
+}
+
+/** The inverse of formatKeypath, also for the root, and for keys that are longer than a client may name. */
+export const readKeypath = (text: string): Path => (text === '' ? [] : keysOf(text, 'path'));
+
+function keysOf(text: string, argument: string): Path {
   const path: string[] = [];
   let at = 0;
   do {

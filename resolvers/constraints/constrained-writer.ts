@@ -53,6 +53,7 @@ const constrainedWriter = (writer: DocumentWriter, constraints: Constraints): Do
   time: writer.time,
   isEarlier: writer.isEarlier,
   isRemoved: (collection, id) => writer.isRemoved(collection, id),
+  redo: (collection, id, intent) => writer.redo(collection, id, intent),
   evict: (collection, id) => writer.evict(collection, id),
   require: (collection, id) => writer.require(collection, id),
   atomically: (write) => writer.atomically(write),

@@ -1,7 +1,9 @@
 /** Adds the writes that a hub has refused to the schema, for the operators of both sites. */
+
 import { limits } from '../../common/limits.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { type Connection, totalCount } from '../../resolvers/documents.ts';
+import type { AppliedWrites } from '../../resolvers/link-status.ts';
 import * as refused from '../../resolvers/refused-writes.ts';
 import type { Builder } from '../builder/builder.ts';
 
@@ -22,7 +24,7 @@ export function addRefusedWrites(builder: Builder): void {
     refusedWrites: t.field({
       type: page,
       nullable: true,
-      description: 'What the hub has refused, until it is dismissed. A spoke has only its own. Admin only.',
+      description: 'What the hub has refused, until it is applied or dismissed. A spoke has only its own. Admin only.',
       args: {
         first: t.arg.int({ required: true, defaultValue: 20, description: `At most ${refusedPage}.` }),
         after: t.arg.string({ description: 'The `endCursor` of the page before.' }),
@@ -32,18 +34,45 @@ export function addRefusedWrites(builder: Builder): void {
     }),
   }));
 
-  builder.mutationFields((t) => ({
-    dismissRefusedWrites: t.int({
-      description: `At a hub, deletes refused writes at both sites; at a spoke, hides them there. Answers their number, at most ${dismissals}. Admin only.`,
-      args: {
-        ids: t.arg.idList({ description: 'Only these.' }),
-        until: t.arg({ type: 'DateTime', description: 'Only those that were refused until then.' }),
-        spoke: t.arg.string({ description: 'Only those of this spoke.' }),
-      },
-      resolve: refused.dismiss,
-    }),
-  }));
+  const applied = appliedType(builder);
+  builder.mutationFields((t) => {
+    const choice = () => ({
+      ids: t.arg.idList({ description: 'Only these.' }),
+      until: t.arg({ type: 'DateTime', description: 'Only those that were refused until then.' }),
+      spoke: t.arg.string({ description: 'Only those of this spoke.' }),
+    });
+    return {
+      applyRefusedWrites: t.field({
+        type: applied,
+        description:
+          'At a hub: merges refused writes in their order, and deletes their records. Each counts once, and is a transaction of its own, apart from that of the operation. Admin only.',
+        args: choice(),
+        resolve: refused.apply,
+      }),
+      dismissRefusedWrites: t.int({
+        description: `At a hub, deletes refused writes at both sites; at a spoke, hides them there. Answers their number, at most ${dismissals}. Admin only.`,
+        args: choice(),
+        resolve: refused.dismiss,
+      }),
+    };
+  });
 }
+
+const appliedType = (builder: Builder) =>
+  builder.objectRef<AppliedWrites>('AppliedRefusedWrites').implement({
+    description: 'How far a request has come with applying refused writes.',
+    fields: (t) => ({
+      applied: t.exposeInt('applied', { description: 'The writes that this request has applied.' }),
+      remaining: t.exposeInt('remaining', {
+        description: 'The chosen writes that still wait. Unless one has failed, ask again.',
+      }),
+      failedId: t.exposeID('failedId', {
+        nullable: true,
+        description: 'The write that cannot be applied. It stays, with those after it.',
+      }),
+      problem: t.exposeString('problem', { nullable: true, description: 'Why that write cannot be applied.' }),
+    }),
+  });
 
 const writeType = (builder: Builder) =>
   builder.objectRef<StoredDocument>('RefusedWrite').implement({
@@ -71,7 +100,7 @@ const writeType = (builder: Builder) =>
         type: 'JSON',
         nullable: true,
         description:
-          'A list of `{ collection, id, operations: [{ kind, path, value, by }] }`; null if it was too large to keep.',
+          'A list of `{ collection, id, operations: [{ kind, path, value, by }] }`; null if it is too large to show.',
         resolve: refused.writes,
       }),
     }),

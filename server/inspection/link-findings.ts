@@ -38,7 +38,7 @@ export function judgeLinks({ hub, spokes, refusedCount, takesSpokes }: JudgedLin
   const found = hub ? judgeHub(hub, now) : judgeSpokes(spokes, takesSpokes === true, now);
   if (refusedCount === 0) return found;
   const refused = `The hub has refused ${counted(refusedCount, 'write')} of ${hub ? 'this spoke' : 'its spokes'}`;
-  return [...found, fault(`${refused}: see them in the console, write again what is needed, and dismiss them`)];
+  return [...found, fault(`${refused}: apply or dismiss them at the hub, in its console or with \`tideline refused\``)];
 }
 
 /** S22. Of a site whose definitions have `spokes`, or that is a spoke. */

@@ -1,7 +1,9 @@
 /** The links of a site as each of its replicas sees them: by their records, and by who still sends heartbeats. */
+
 import { owedCollection } from '../../replica/attachment-debts.ts';
 import { documentValue } from '../../replica/crdt/document.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
+import type { Filter } from '../../replica/query/filters/filter.ts';
 import { countMatches } from '../../replica/query/plans/matching.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { Replica } from '../../replica/replica.ts';
@@ -9,6 +11,7 @@ import type { ReplicaStatus } from '../../replica/status.ts';
 import { refusedCollection } from '../../replica/values/collections.ts';
 import { compareStrings } from '../../replica/values/value.ts';
 import {
+  type AppliedWrites,
   type HubLinkStatus,
   hubLinkCollection,
   type Links,
@@ -17,9 +20,10 @@ import {
 } from '../../resolvers/link-status.ts';
 import { dismissedCollection, undismissed } from '../../resolvers/refused-writes.ts';
 import type { HubSettings } from '../sites/hub-settings.ts';
+import { RefusedApplier, type RefusedApplierOptions } from '../sites/refused-applier.ts';
 import { abandoned, type LinkRecord, neverLinked, statusOf } from './link-records.ts';
 
-export interface SiteLinksOptions {
+export interface SiteLinksOptions extends Pick<RefusedApplierOptions, 'definitions' | 'audit'> {
   readonly replica: Replica;
   readonly timers: Timers;
   /** Undefined without HUB_URL. */
@@ -75,6 +79,11 @@ export class SiteLinks implements Links {
     if (view.count(dismissedCollection) === 0) return view.count(refusedCollection);
     const filter = undismissed((id) => view.get(dismissedCollection, id) !== undefined);
     return await replica.turns.inBackground(countMatches(view, refusedCollection, filter));
+  }
+
+  applyRefused(filter: Filter): Promise<AppliedWrites> {
+    const offline = new Set(this.spokes().flatMap(({ name, state }) => (state === 'OFFLINE' ? name : [])));
+    return new RefusedApplier({ ...this.#options, isLinked: (spoke) => !offline.has(spoke) }).apply(filter);
   }
 
   acceptLoss(): Promise<void> {

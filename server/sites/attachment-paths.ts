@@ -6,6 +6,9 @@ export const linkedAttachmentsPath = `${linkPath}/attachments`;
 
 export const offsetHeader = 'upload-offset';
 
+/** S51. The hub's answer to the bytes of an attachment whose record it lacks: Precondition Required. */
+export const lacksRecordStatus = 428;
+
 export interface Wish {
   readonly attachment: string;
   /** A document that contains it, as far as the spoke knows. */

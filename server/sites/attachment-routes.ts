@@ -1,4 +1,5 @@
 /** S21. The hub's answers to its spokes about the bytes of attachments. docs/internals/linked-sites.md. */
+
 import { createHash } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Readable } from 'node:stream';
@@ -16,15 +17,23 @@ import { limits } from '../../common/limits.ts';
 import type { Logger } from '../../common/logger.ts';
 import { owedCollection, owedId } from '../../replica/attachment-debts.ts';
 import type { Replica } from '../../replica/replica.ts';
+import { withFields } from '../../replica/sites/records.ts';
+import type { Request, RequestResult } from '../../replica/transaction.ts';
+import { attachmentsCollection } from '../../replica/values/collections.ts';
 import { sendTo } from '../../uploads/http/download.ts';
 import { rangesOf } from '../../uploads/http/range.ts';
 import { UploadLocks } from '../../uploads/http/upload-locks.ts';
-import { type AttachmentRecord, isAttachmentId, recordOf } from '../../uploads/records/attachments.ts';
+import {
+  type AttachmentRecord,
+  attachmentRecord,
+  isAttachmentId,
+  recordOf,
+} from '../../uploads/records/attachments.ts';
 import type { ResumableUpload } from '../../uploads/resumable-uploads.ts';
 import type { AttachmentService } from '../../uploads/service.ts';
 import type { UploadSession } from '../../uploads/upload-session.ts';
 import type { Admission, AdmittedSpoke } from './admission.ts';
-import { linkedAttachmentsPath, offsetHeader, type Wish, wishIn } from './attachment-paths.ts';
+import { lacksRecordStatus, linkedAttachmentsPath, offsetHeader, type Wish, wishIn } from './attachment-paths.ts';
 
 export interface AttachmentRoutesOptions {
   readonly replica: Pick<Replica, 'read' | 'begin' | 'commit' | 'spokes'>;
@@ -36,6 +45,9 @@ export interface AttachmentRoutesOptions {
   readonly refused: (request: IncomingMessage, code: string) => void;
   readonly logger: Logger;
 }
+
+/** Only a spoke that cannot send a record logs this. */
+const lacksRecord = { errors: [{ message: 'the hub needs the record of this file: upgrade this spoke' }] };
 
 export class AttachmentRoutes {
   readonly #options: AttachmentRoutesOptions;
@@ -57,8 +69,11 @@ export class AttachmentRoutes {
       response.setTimeout(limits.linkedFiles.silenceMilliseconds, () => response.destroy());
       response.setHeader('Cache-Control', 'no-store');
       const wish = wishIn((request.url ?? '').slice(linkedAttachmentsPath.length + 1));
-      if (request.method === 'POST') await this.#locate(request, response, spoke);
+      if (request.method === 'POST' && wish.attachment)
+        await this.#takeRecord(request, response, spoke, wish.attachment);
+      else if (request.method === 'POST') await this.#locate(request, response, spoke);
       else if (request.method === 'GET') await this.#give(request, response, spoke, wish);
+      else if (this.#lacksRecord(spoke.name, wish.attachment)) answerJson(response, lacksRecordStatus, lacksRecord);
       else await this.#take(request, response, spoke, wish.attachment);
     } catch (error) {
       if (error instanceof UnauthenticatedError || error instanceof ForbiddenError || error instanceof RateLimitedError)
@@ -140,6 +155,36 @@ export class AttachmentRoutes {
     }
   }
 
+  #lacksRecord(spoke: string, attachment: string): boolean {
+    using view = this.#options.replica.read();
+    const isOwed = isAttachmentId(attachment) && view.get(owedCollection, owedId(attachment, spoke)) !== undefined;
+    return isOwed && recordOf(view, attachment) === undefined;
+  }
+
+  /** S51. @throws {BadUserInputError} the fields do not make the id */
+  async #takeRecord(request: IncomingMessage, response: ServerResponse, spoke: AdmittedSpoke, id: string) {
+    const form = new URLSearchParams(await text(part(request, 0, limits.linkedFiles.questionBytes, 'the record')));
+    const texts = [...form].filter(([key]) => ['sha256', 'filename', 'contentType', 'metadata'].includes(key));
+    const fields = { ...Object.fromEntries(texts), size: Number(form.get('size')) };
+    const state = withFields(undefined, Object.entries(fields));
+    if (attachmentRecord({ collection: attachmentsCollection, id, state }) === undefined)
+      throw new BadUserInputError('body', 'must be the record of the attachment');
+    if (this.#lacksRecord(spoke.name, id))
+      await this.#commit((writer) => writer.upsert(attachmentsCollection, id, fields, 'MERGE', () => false));
+    response.writeHead(204).end();
+  }
+
+  async #commit(request: Request<RequestResult>): Promise<void> {
+    const { replica } = this.#options;
+    const transaction = replica.begin();
+    try {
+      transaction.request(request);
+      (await replica.commit(transaction)).again?.close();
+    } finally {
+      transaction.close();
+    }
+  }
+
   #owed(spoke: string, attachment: string): AttachmentRecord | undefined {
     using view = this.#options.replica.read();
     const isOwed = isAttachmentId(attachment) && view.get(owedCollection, owedId(attachment, spoke)) !== undefined;
@@ -169,7 +214,6 @@ export class AttachmentRoutes {
 
   /** @returns false if bytes are gone @throws {BadUserInputError} they are not those of the record */
   async #settle(upload: ResumableUpload, uploads: UploadSession, record: AttachmentRecord, spoke: string) {
-    const { replica } = this.#options;
     const bytes = await upload.collect(uploads);
     const file = bytes && (await uploads.adopt('file', bytes, undefined, record.contentType));
     if (file?.sha256 !== record.sha256 || file.size !== record.size) {
@@ -179,14 +223,8 @@ export class AttachmentRoutes {
     }
     file.isUsed = true;
     await uploads.keep();
-    const transaction = replica.begin();
-    try {
-      const note = owedId(record.id, spoke);
-      transaction.request((writer) => (writer.remove(owedCollection, note) ? [note] : []));
-      await replica.commit(transaction);
-    } finally {
-      transaction.close();
-    }
+    const note = owedId(record.id, spoke);
+    await this.#commit((writer) => (writer.remove(owedCollection, note) ? [note] : []));
     await upload.remove();
     return true;
   }

@@ -2,6 +2,7 @@
  * S21. Sends the files that a spoke owes to its hub. The hub's notes of them are documents of the spoke's scope, so the
  * sender keeps nothing that a restart would lose.
  */
+
 import { setMaxListeners } from 'node:events';
 import { AttachmentUnavailableError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
@@ -14,12 +15,13 @@ import { type AttachmentRecord, recordOf } from '../../uploads/records/attachmen
 import { recordPages } from '../../uploads/records/record-pages.ts';
 import type { AttachmentService } from '../../uploads/service.ts';
 import { Alarm, wait } from '../jobs/waiting.ts';
+import { lacksRecordStatus } from './attachment-paths.ts';
 import type { HubFiles, Reception } from './hub-files.ts';
 
 export interface FileSenderOptions {
   readonly replica: Pick<Replica, 'read' | 'turns' | 'watches'>;
   readonly attachments: Pick<AttachmentService, 'open' | 'isReady'>;
-  readonly hub: Pick<HubFiles, 'send' | 'isOffline'>;
+  readonly hub: Pick<HubFiles, 'send' | 'sendRecord' | 'isOffline'>;
   readonly timers: Timers;
   readonly logger: Logger;
 }
@@ -128,8 +130,16 @@ export class FileSender {
     return record;
   }
 
-  /** Before a large file, it sends none of the bytes, and so learns how many the hub has. */
+  /** S51. Sends the record first if the hub asks for it. */
   async #send(record: AttachmentRecord): Promise<Reception> {
+    const first = await this.#sendBytes(record);
+    if (first.kind !== 'REFUSED' || first.status !== lacksRecordStatus) return first;
+    const ofRecord = await this.#options.hub.sendRecord(record, this.#signal);
+    return ofRecord.kind === 'WHOLE' ? await this.#sendBytes(record) : ofRecord;
+  }
+
+  /** Before a large file, it sends none of the bytes, and so learns how many the hub has. */
+  async #sendBytes(record: AttachmentRecord): Promise<Reception> {
     const { attachments, hub } = this.#options;
     const { size } = record;
     for (let offset = size > limits.transferChunkBytes ? size : 0; ; ) {

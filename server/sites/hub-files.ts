@@ -2,6 +2,7 @@
  * S21. A spoke's requests to its hub for the bytes of attachments. They have connections of their own, so no file
  * stands in the way of a write.
  */
+
 import type * as http from 'node:http';
 import { pipeline, type Readable } from 'node:stream';
 import { json } from 'node:stream/consumers';
@@ -10,6 +11,7 @@ import type { Logger } from '../../common/logger.ts';
 import { owedCollection, owedId } from '../../replica/attachment-debts.ts';
 import { pause, type Timers } from '../../replica/environment/timers.ts';
 import type { Replica } from '../../replica/replica.ts';
+import { canonicalJson } from '../../replica/values/canonical-json.ts';
 import { FaultLog } from '../../uploads/blobs/fault-log.ts';
 import { type AttachmentRecord, attachmentsWith } from '../../uploads/records/attachments.ts';
 import type { HubAttachments } from '../../uploads/service.ts';
@@ -99,6 +101,13 @@ export class HubFiles implements HubAttachments, Disposable {
       // The hub may answer before it has read all.
       body?.destroy();
     }
+  }
+
+  /** S51. @throws if the connection fails */
+  async sendRecord({ id, sha256, size, filename, contentType, metadata }: AttachmentRecord, signal: AbortSignal) {
+    const form = new URLSearchParams({ sha256, size: String(size), contentType, metadata: canonicalJson(metadata) });
+    if (filename !== undefined) form.set('filename', filename);
+    return await receptionOf(await this.#request(`/${id}`, { method: 'POST', body: String(form), signal }));
   }
 
   [Symbol.dispose](): void {

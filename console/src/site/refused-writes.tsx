@@ -1,15 +1,13 @@
 /** The writes of spokes that the hub has refused, with their values. */
 import { Button, Code, Group, Text } from '@mantine/core';
 import { useEffect, useRef, useState } from 'react';
-import { useApi } from '../api/api.tsx';
 import { useRequest } from '../api/hooks.ts';
 import { operation } from '../api/operation.ts';
-import { confirm } from '../components/confirm.tsx';
 import { formatCount } from '../components/formats.ts';
-import { notify } from '../components/notify.ts';
 import { Section } from '../components/page.tsx';
 import { Failure, Loading, sentenceOf } from '../components/states.tsx';
 import { Time } from '../components/time.tsx';
+import { type Chosen, useRefusedCommands } from './refused-commands.ts';
 import { linesOf, type Written } from './refused-values.ts';
 import { Problem, Row, Rows } from './rows.tsx';
 
@@ -28,11 +26,6 @@ interface Page {
   readonly pageInfo: { readonly hasNextPage: boolean; readonly endCursor: string | null };
 }
 
-interface Chosen {
-  readonly ids?: readonly string[];
-  readonly until?: string | undefined;
-}
-
 const refusedWrites = operation<{ replica: { refusedWrites: Page } }, { after: string | undefined }>(
   `query ConsoleRefusedWrites($after: String) {
     replica {
@@ -44,14 +37,8 @@ const refusedWrites = operation<{ replica: { refusedWrites: Page } }, { after: s
   }`,
 );
 
-const dismissal = operation<{ count: number }, Chosen>(
-  `mutation ConsoleDismissRefusedWrites($ids: [ID!], $until: DateTime) {
-    count: dismissRefusedWrites(ids: $ids, until: $until)
-  }`,
-);
-
 export function RefusedWrites({ count, isHub }: { readonly count: number; readonly isHub: boolean }) {
-  const api = useApi();
+  const { apply, dismiss } = useRefusedCommands(isHub);
   const list = useRef<HTMLDivElement>(null);
   const [cursors, setCursors] = useState<readonly string[]>([]);
   const { data, error, isLoading, reload } = useRequest(
@@ -76,37 +63,30 @@ export function RefusedWrites({ count, isHub }: { readonly count: number; readon
     setCursors(next);
     focusList();
   };
-  async function dismiss(chosen: Chosen, what: string): Promise<void> {
-    const message = isHub
-      ? 'The values are deleted, here and at the spoke. This cannot be undone.'
-      : 'This site no longer lists what you dismiss. The hub keeps it for its own operator.';
-    if (!(await confirm({ title: `Dismiss ${what}?`, message, action: 'Dismiss' }))) return;
-    try {
-      let [all, last] = [0, 0];
-      do {
-        last = (await api.request(dismissal, chosen)).count;
-        all += last;
-      } while (last > 0 && chosen.until !== undefined);
-      notify(`Dismissed ${formatCount(all, 'refused write')}`);
-    } catch (failure) {
-      notify('The dismissal failed', failure);
-    }
+  async function run(command: typeof apply, chosen: Chosen, what: string): Promise<void> {
+    if (!(await command(chosen, what))) return;
     reload();
     focusList();
   }
 
   // By the time of the newest one that is shown, so that one which has come since stays.
+  const runOnAll = (command: typeof apply) =>
+    run(command, { until: nodes[0]?.refusedAt }, formatCount(count, 'refused write'));
   const all = count > 1 && cursors.length === 0 && nodes[0] && (
-    <Button
-      variant="default"
-      size="xs"
-      onClick={() => dismiss({ until: nodes[0]?.refusedAt }, formatCount(count, 'refused write'))}
-    >
-      Dismiss all
-    </Button>
+    <Group gap="xs">
+      {isHub && (
+        <Button variant="default" size="xs" onClick={() => runOnAll(apply)}>
+          Apply all
+        </Button>
+      )}
+      <Button variant="default" size="xs" onClick={() => runOnAll(dismiss)}>
+        Dismiss all
+      </Button>
+    </Group>
   );
+  const remedy = isHub ? '' : " The hub's console can apply refused writes.";
   const description =
-    count > 0 && `${formatCount(count, 'write')} that the hub has refused, and the spoke has taken back.`;
+    count > 0 && `${formatCount(count, 'write')} that the hub has refused, and the spoke has taken back.${remedy}`;
   const older = pageInfo?.hasNextPage ? pageInfo.endCursor : null;
   return (
     <Section title="Refused writes" description={description} actions={all} flush>
@@ -121,7 +101,12 @@ export function RefusedWrites({ count, isHub }: { readonly count: number; readon
         {nodes.length > 0 && (
           <Rows>
             {nodes.map((write) => (
-              <RefusedRow key={write.id} write={write} onDismiss={() => dismiss({ ids: [write.id] }, 'this write')} />
+              <RefusedRow
+                key={write.id}
+                write={write}
+                onApply={isHub ? () => run(apply, { ids: [write.id] }, 'this write') : undefined}
+                onDismiss={() => run(dismiss, { ids: [write.id] }, 'this write')}
+              />
             ))}
           </Rows>
         )}
@@ -150,7 +135,14 @@ export function RefusedWrites({ count, isHub }: { readonly count: number; readon
   );
 }
 
-function RefusedRow({ write, onDismiss }: { readonly write: Refused; readonly onDismiss: () => void }) {
+interface RowProps {
+  readonly write: Refused;
+  /** Undefined at a spoke. */
+  readonly onApply: (() => void) | undefined;
+  readonly onDismiss: () => void;
+}
+
+function RefusedRow({ write, onApply, onDismiss }: RowProps) {
   const { id, spoke, reason, subject, writtenAt, refusedAt, writes } = write;
   const [isOpen, setIsOpen] = useState(false);
   const name = (
@@ -164,6 +156,11 @@ function RefusedRow({ write, onDismiss }: { readonly write: Refused; readonly on
       <Button variant="default" size="xs" miw={100} aria-expanded={isOpen} onClick={() => setIsOpen(!isOpen)}>
         {isOpen ? 'Hide' : 'Show'} values
       </Button>
+      {onApply && (
+        <Button variant="default" size="xs" aria-label={`Apply: ${id}`} onClick={onApply}>
+          Apply
+        </Button>
+      )}
       <Button variant="default" size="xs" aria-label={`Dismiss: ${id}`} onClick={onDismiss}>
         Dismiss
       </Button>
@@ -175,7 +172,7 @@ function RefusedRow({ write, onDismiss }: { readonly write: Refused; readonly on
       <Problem>{sentenceOf(reason)}</Problem>
       {isOpen && (
         <Code block style={{ whiteSpace: 'pre-wrap', overflowWrap: 'anywhere' }}>
-          {writes === null ? 'The values were too large to keep.' : linesOf(writes).join('\n')}
+          {[id, ...(writes === null ? ['The values are too large to show.'] : linesOf(writes))].join('\n')}
         </Code>
       )}
     </Row>

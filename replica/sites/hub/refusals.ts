@@ -1,14 +1,15 @@
 /** S7. The records of refused writes, and how many of them a hub keeps for one spoke. */
 import { limits } from '../../../common/limits.ts';
 import { millisecondsOf } from '../../crdt/clock.ts';
-import type { Delta, WireOperation } from '../../crdt/delta.ts';
+import type { Delta } from '../../crdt/delta.ts';
 import { valueAt } from '../../crdt/document.ts';
 import type { Steps } from '../../environment/turns.ts';
 import { everything } from '../../query/filters/selection.ts';
+import { partCharacters, partId, refusedPartsCollection, storedContent } from '../../refused-writes.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import { refusedCollection } from '../../values/collections.ts';
-import { jsonFromValue } from '../../values/json.ts';
-import { formatKeypath } from '../../values/keypath.ts';
+import type { Value } from '../../values/value.ts';
+import { attachmentsPutIn } from '../attachments.ts';
 import { matchesIn } from '../connection/site.ts';
 import { refusalId } from '../names.ts';
 import { assigning } from '../records.ts';
@@ -23,24 +24,29 @@ export function refusal(
   reason: string,
 ): Delta {
   const { origin, number, context, time } = delta;
-  const all = delta.operations.map((touched) => ({ ...touched, operations: touched.operations.map(described) }));
-  // As text, it grants no access to the attachments that it names.
-  const text = JSON.stringify(all);
-  const writes = Buffer.byteLength(text) <= limits.documentBytes / 2 ? text : null;
+  const { writes, parts } = storedContent(delta);
   const said = { reason: reason.slice(0, longestText), subject: delta.subject?.slice(0, longestText) ?? null };
-  const fields = { spoke, ...said, writtenAt: millisecondsOf(time), refusedAt: Math.floor(now), writes };
-  const operations = assigning(Object.entries(fields));
+  const fields = {
+    ...{ spoke, ...said, writtenAt: millisecondsOf(time), refusedAt: Math.floor(now), writes },
+    ...(parts.length > 0 && { parts: parts.length, attachments: attachmentsIn(delta) }),
+  };
   const id = refusalId(delta);
-  return { origin, number, context, time, operations: [{ collection: refusedCollection, id, operations }] };
+  const record = { collection: refusedCollection, id, operations: assigning(Object.entries(fields)) };
+  const rest = parts.map((text, index) => ({
+    collection: refusedPartsCollection,
+    id: partId(id, index),
+    operations: assigning([['text', text]]),
+  }));
+  return { origin, number, context, time, operations: [record, ...rest] };
 }
 
-function described(operation: WireOperation): object {
-  const named = { kind: operation.kind, path: formatKeypath(operation.path) };
-  if (operation.kind === 'assign') return { ...named, value: jsonFromValue(operation.value) };
-  if (operation.kind === 'makeCounter') return { ...named, value: operation.base };
-  if (operation.kind !== 'increment') return named;
-  const { before, after } = operation;
-  return { ...named, by: after.up - before.up - (after.down - before.down) };
+const attachmentsIn = ({ operations }: Delta): string =>
+  [...new Set(operations.flatMap(attachmentsPutIn))].join(' ').slice(0, partCharacters);
+
+/** The characters of content for which a field of a record stands. */
+function charactersOf(field: string | undefined, value: Value | undefined): number {
+  if (field === 'parts') return Number(value ?? 0) * partCharacters;
+  return field === 'writes' ? String(value).length : 0;
 }
 
 export class Refusals {
@@ -64,8 +70,7 @@ export class Refusals {
     if (this.#isFull) return false;
     this.#kept.count += refused.length;
     for (const operation of refused.flatMap(({ operations }) => operations))
-      if (operation.kind === 'assign' && operation.path[0] === 'writes')
-        this.#kept.characters += String(operation.value).length;
+      if (operation.kind === 'assign') this.#kept.characters += charactersOf(operation.path[0], operation.value);
     return true;
   }
 
@@ -80,7 +85,8 @@ export class Refusals {
     const range = { collection: refusedCollection, after: `${this.#spoke}.`, upTo: `${this.#spoke}/` };
     for (const documents of matchesIn(this.#prefix, range, everything)) {
       kept.count += documents.length;
-      for (const { state } of documents) kept.characters += String(valueAt(state, ['writes'])).length;
+      for (const { state } of documents)
+        for (const field of ['writes', 'parts']) kept.characters += charactersOf(field, valueAt(state, [field]));
       yield;
     }
     return kept;

@@ -6,7 +6,7 @@ import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { watch } from '../../access/closed-site.ts';
 import { admin, secret, user } from '../../server/sinks/site.ts';
-import { restoredHub, writeInVain } from '../../server/sites/watched.ts';
+import { restoredHub, run, soon, writeInVain } from '../../server/sites/watched.ts';
 import { startProxy } from '../../servers/proxy.ts';
 import { openServer } from '../../servers/tideline.ts';
 import { eventually } from '../../servers/wait.ts';
@@ -106,7 +106,7 @@ describe('the page Site', () => {
       .waitFor();
   });
 
-  it('shows a link at both ends, accepts a loss, and pages through refused writes and dismisses them', async () => {
+  it('shows a link at both ends, accepts a loss, and pages through refused writes, applies and dismisses them', async () => {
     const { hub, spoke } = await restoredHub();
     await (await hub.openSpoke('store-8'))[Symbol.asyncDispose]();
     const [atHub, atSpoke] = [await stage.open('/site', hub), await stage.open('/site', spoke)];
@@ -134,6 +134,16 @@ describe('the page Site', () => {
     await expect.poll(() => refused.getByRole('listitem').count()).toBe(5);
     await refused.locator(':focus').waitFor();
     await section(atSpoke, 'Refused writes').getByText('5 writes').waitFor();
+    expect(await atSpoke.getByRole('button', { name: /^Apply/ }).count()).toBe(0);
+    await press(atHub, /^Apply: /);
+    await agree(atHub, 'Apply');
+    await refused.getByText('4 writes').waitFor();
+    await press(atHub, 'Apply all');
+    await agree(atHub, 'Apply');
+    await atHub.getByText('Applied 4 refused writes').waitFor();
+    await soon(() => run(spoke, '{ orders { totalCount } }')).toEqual({ orders: { totalCount: 5 } });
+    for (const id of ['p', 'q']) await writeInVain(hub, spoke, id, '7');
+    await expect.poll(() => refused.getByRole('listitem').count()).toBe(2);
     await press(atHub, 'Dismiss all');
     await agree(atHub, 'Dismiss');
     await section(atSpoke, 'Refused writes').getByText('None.').waitFor();

@@ -247,6 +247,31 @@ it('S21: a spoke logs what is past its budget at the hub', async () => {
   await expect.poll(() => warnings).toContainEqual({ attachment, problem: expect.stringContaining('bytes a day') });
 });
 
+it.each([true, false])(
+  'S51: the file of a refused write comes when that is applied, months later (linked: %s)',
+  async (isLinked) => {
+    await using own = await openShops();
+    await forge(own, { '7r': { store: '8' } });
+    await using spoke = await own.openSpoke('store-7');
+    await order(spoke, '7r', 'a receipt');
+    await expect.poll(() => countAt(spoke, '__refusedWrites')).toBe(1);
+    await collectForMonths(spoke);
+    if (!isLinked) spoke.link.cut();
+
+    const { data } = await own.ask(
+      'mutation { it: applyRefusedWrites(until: "2200-01-01T00:00:00Z") { applied } }',
+      {},
+      admin,
+    );
+    await collectForMonths(own);
+    spoke.link.heal();
+
+    expect(data).toEqual({ it: { applied: 1 } });
+    await eventually('the hub has the file', () => countAt(own) === 0);
+    expect(await download(own, '7r')).toBe('a receipt');
+  },
+);
+
 describe('the file of another spoke', () => {
   const content = 'the payroll of store 8';
   let file: string;

@@ -1,0 +1,99 @@
+/** S7, S50. How a hub stores the content of a refused write, and reads it again. */
+import { BadUserInputError } from '../common/errors.ts';
+import { limits } from '../common/limits.ts';
+import { decodeDelta, encodeDelta } from './codec/delta-codec.ts';
+import type { Delta, DocumentName, Intent, WireOperation } from './crdt/delta.ts';
+import { valueAt } from './crdt/document.ts';
+import { atOnce } from './environment/turns.ts';
+import type { DocumentReader } from './query/indexes/document-reader.ts';
+import type { StoredDocument } from './query/stored-document.ts';
+import { type Json, jsonFromValue, valueFromJson } from './values/json.ts';
+import { formatKeypath, readKeypath } from './values/keypath.ts';
+
+/** The content that is too large for its record. It is in no scope, so it does not travel back to the spoke. */
+export const refusedPartsCollection = '__refusedParts';
+
+export const partCharacters = limits.documentBytes / 4;
+
+export const partId = (record: string, index: number): string => `${record} ${index}`;
+
+export const partIdsOf = ({ id, state }: StoredDocument): readonly string[] =>
+  Array.from({ length: Number(valueAt(state, ['parts']) ?? 0) }, (_, index) => partId(id, index));
+
+export interface Written<Operation = Intent> extends DocumentName {
+  readonly operations: readonly Operation[];
+}
+
+/** An operation as operators read it. */
+interface Described {
+  readonly kind: Intent['kind'];
+  readonly path: string;
+  readonly value?: Json | undefined;
+  readonly by?: number;
+  readonly isDefault?: true;
+}
+
+const converted = <From, To>(all: readonly Written<From>[], convert: (from: From) => To): readonly Written<To>[] =>
+  all.map(({ collection, id, operations }) => ({ collection, id, operations: operations.map(convert) }));
+
+/**
+ * Both forms are text, which grants no access to the attachments that it names.
+ * @returns JSON, or else the encoded transaction in parts: JSON may be many times as large
+ */
+export function storedContent(delta: Delta): { readonly writes: string | null; readonly parts: readonly string[] } {
+  const [bytes, most] = [atOnce(encodeDelta(delta)), limits.documentBytes / 2];
+  if (bytes.length <= most) {
+    const writes = JSON.stringify(converted(delta.operations, (operation) => described(intentOf(operation))));
+    if (Buffer.byteLength(writes) <= most) return { writes, parts: [] };
+  }
+  const text = Buffer.from(bytes).toString('base64');
+  const partAt = (_: unknown, index: number) => text.slice(index * partCharacters, (index + 1) * partCharacters);
+  return { writes: null, parts: Array.from({ length: Math.ceil(text.length / partCharacters) }, partAt) };
+}
+
+/** @throws {BadUserInputError} the record has no content */
+export function contentOf(reader: Pick<DocumentReader, 'get'>, record: StoredDocument): readonly Written[] {
+  const writes = valueAt(record.state, ['writes']);
+  if (typeof writes === 'string') return converted(JSON.parse(writes), intentIn);
+  const parts = partIdsOf(record).flatMap((id) => reader.get(refusedPartsCollection, id) ?? []);
+  if (parts.length === 0)
+    throw new BadUserInputError('writes', 'an earlier release did not keep the values of this large write');
+  const text = parts.map(({ state }) => valueAt(state, ['text'])).join('');
+  return converted(decodeDelta(Buffer.from(text, 'base64')).operations, intentOf);
+}
+
+/** The attachments that a refused write may put into documents. */
+export const attachmentsOfRefused = ({ state }: StoredDocument): readonly string[] =>
+  String(valueAt(state, ['writes']) ?? valueAt(state, ['attachments'])).match(/attachment_[0-9a-f]{64}/g) ?? [];
+
+function intentOf(operation: WireOperation): Intent {
+  const { observed: _, ...effect } = operation;
+  if (effect.kind !== 'increment') return effect;
+  const { kind, path, before, after } = effect;
+  return { kind, path, by: after.up - before.up - (after.down - before.down) };
+}
+
+function described(intent: Intent): Described {
+  const named = { kind: intent.kind, path: formatKeypath(intent.path) };
+  if (intent.kind === 'remove') return named;
+  if (intent.kind === 'increment') return { ...named, by: intent.by };
+  const marked: Described = intent.isDefault ? { ...named, isDefault: true } : named;
+  if (intent.kind === 'makeMap') return marked;
+  return { ...marked, value: intent.kind === 'assign' ? jsonFromValue(intent.value) : intent.base };
+}
+
+function intentIn({ kind, value, by, ...operation }: Described): Intent {
+  const [path, isDefault] = [readKeypath(operation.path), operation.isDefault === true];
+  switch (kind) {
+    case 'assign':
+      return { kind, path, value: valueFromJson(value, operation.path), isDefault };
+    case 'makeMap':
+      return { kind, path, isDefault };
+    case 'makeCounter':
+      return { kind, path, base: typeof value === 'number' ? value : undefined, isDefault };
+    case 'increment':
+      return { kind, path, by: Number(by) };
+    case 'remove':
+      return { kind, path };
+  }
+}
