@@ -120,6 +120,12 @@ export const limits = {
   searchCandidates: 500_000,
   /** Distinct words that a write may leave in one field of a text index: those of a short book, in 50 ms. */
   searchFieldWords: 10_000,
+  /** Variants of these words that the index takes, such as `wifi`: pairs of 10,000 words could be millions. */
+  searchFieldVariants: 20_000,
+  /** Q69. The characters of ASCII that are split without a pause: some ten milliseconds. */
+  longTextEffort: 128 * kibibyte,
+  /** The words of long texts whose counts are kept: some 20 MB, and all fields of a document before and after a write. */
+  keptWords: 330_000,
   /** The fields of a text index: each adds a character to every key. */
   searchFields: 16,
   /** A longer word counts as several, so that keys are short. It holds a SHA-256 in hexadecimal digits. */

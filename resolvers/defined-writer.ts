@@ -1,6 +1,7 @@
 /**
  * Writes documents as their definition asks: new ones get its defaults, the server sets its fields, required fields
- * keep a value, references lead to documents, and indexed lists, maps and texts stay within their limit.
+ * keep a value, references lead to documents, and indexed lists, maps and texts stay within their limit. A write
+ * pauses only within a long text (Q69).
  */
 
 import type { Completion, GuardedWriter } from '../access/guarded-writer.ts';
@@ -10,18 +11,20 @@ import { BadUserInputError } from '../common/errors.ts';
 import type { CollectionDefinition } from '../definitions/definitions.ts';
 import { hasExpired } from '../definitions/expiry.ts';
 import { countersBeforeUpsert } from '../definitions/former-counters.ts';
-import { hasLimitedFields, overfullField } from '../definitions/index-entries.ts';
-import { defaultsFor, fieldLost } from '../definitions/required.ts';
+import { type LimitedField, limitedFields, overfullField, valueGivenBy } from '../definitions/index-entries.ts';
+import { defaultsFor, fieldLost, memberAt } from '../definitions/required.ts';
 import { serverFieldAt } from '../definitions/server-fields.ts';
 import { membersLeftOut, withListsAsSets } from '../definitions/sets.ts';
 import { straysBeforeUpdate, straysBeforeUpsert } from '../definitions/stray-values.ts';
 import { checkDefinedOperations, checkDefinedValue } from '../definitions/strict.ts';
 import { setPaths } from '../definitions/values.ts';
 import { millisecondsOf } from '../replica/crdt/clock.ts';
+import { valueAt } from '../replica/crdt/document.ts';
 import type { UpdateOperation, WriteStrategy } from '../replica/crdt/writes.ts';
+import type { Steps } from '../replica/environment/turns.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, type Path } from '../replica/values/keypath.ts';
-import type { ValueObject } from '../replica/values/value.ts';
+import type { Value, ValueObject } from '../replica/values/value.ts';
 import type { Context } from './context.ts';
 import { checkTargetsAtCommit } from './reference-targets.ts';
 
@@ -36,6 +39,7 @@ export class DefinedWriter {
   readonly #definition: CollectionDefinition | undefined;
   readonly #principal: Principal;
   readonly #sets: readonly Path[];
+  readonly #limited: readonly LimitedField[];
   readonly #isCounter: (path: Path) => boolean;
 
   /** @param writer that of a request */
@@ -49,6 +53,7 @@ export class DefinedWriter {
     this.#definition = definitions.get(collection);
     this.#principal = principal;
     this.#sets = this.#definition ? setPaths(this.#definition) : [];
+    this.#limited = this.#definition ? limitedFields(this.#definition) : [];
     this.#isCounter = (path) => definitions.isCounter(collection, path);
   }
 
@@ -56,10 +61,12 @@ export class DefinedWriter {
    * @throws {BadUserInputError} a required field has no value, a field no definition, or an index too many entries
    * @see GuardedWriter.upsert
    */
-  upsert(id: string, given: ValueObject, strategy: WriteStrategy, argumentOf: ArgumentOf): StoredDocument {
+  *upsert(id: string, given: ValueObject, strategy: WriteStrategy, argumentOf: ArgumentOf): Steps<StoredDocument> {
     const definition = this.#definition;
     const before = this.#before(id);
     const fields = definition ? givenFields(definition, this.#principal, given) : given;
+    if (this.#limited.length > 0 && (before === undefined || strategy === 'MERGE' || strategy === 'UPDATE_DIFFERENT'))
+      yield* this.#checkLimits(before, ({ path }) => memberAt(fields, path), argumentOf);
     const defaults = defaultsFor(definition, fields);
     const convert: Convert = (defined, stored) =>
       strategy === 'MERGE' || strategy === 'UPDATE_DIFFERENT'
@@ -72,21 +79,22 @@ export class DefinedWriter {
     );
     const after = this.#writer.upsert(this.#collection, id, fields, strategy, this.#isCounter, defaults, completion);
     if (definition?.strict) checkDefinedValue(definition, [], fields, argumentOf);
-    return this.#checked(before, after, argumentOf);
+    return this.#limited.length === 0 ? after : yield* this.#checked(before, after, argumentOf);
   }
 
   /**
    * @throws {BadUserInputError} like `upsert`
    * @see GuardedWriter.update
    */
-  update(id: string, given: readonly UpdateOperation[], argumentOf: ArgumentOf): StoredDocument {
+  *update(id: string, given: readonly UpdateOperation[], argumentOf: ArgumentOf): Steps<StoredDocument> {
     const before = this.#before(id);
     const allowed = this.#definition ? givenOperations(this.#definition, this.#principal, given) : given;
     const operations = before ? withListsAsSets(this.#sets, before, allowed) : allowed;
+    if (before) yield* this.#checkLimits(before, ({ path }) => valueGivenBy(operations, path), argumentOf);
     const completion = this.#completion(argumentOf, (defined, stored) => straysBeforeUpdate(defined, stored, allowed));
     const after = this.#writer.update(this.#collection, id, operations, this.#isCounter, completion);
     if (this.#definition?.strict) checkDefinedOperations(this.#definition, operations, argumentOf);
-    return this.#checked(before, after, argumentOf);
+    return this.#limited.length === 0 ? after : yield* this.#checked(before, after, argumentOf);
   }
 
   #completion(argumentOf: ArgumentOf, convert: Convert, discarded?: readonly Path[]): Completion | undefined {
@@ -109,24 +117,32 @@ export class DefinedWriter {
 
   /** The document before a write, if a check needs it. */
   #before(id: string): StoredDocument | undefined {
-    const definition = this.#definition;
-    const isNeeded = definition !== undefined && hasLimitedFields(definition);
-    return isNeeded || this.#sets.length > 0 ? this.#writer.get(this.#collection, id) : undefined;
+    return this.#limited.length + this.#sets.length > 0 ? this.#writer.get(this.#collection, id) : undefined;
   }
 
-  #checked(before: StoredDocument | undefined, after: StoredDocument, argumentOf: ArgumentOf): StoredDocument {
-    const definition = this.#definition;
-    if (definition === undefined) return after;
+  /** What was given is within the limits, but it may add to what the document has. */
+  *#checked(before: StoredDocument | undefined, after: StoredDocument, argumentOf: ArgumentOf): Steps<StoredDocument> {
     const won = this.#writer.asIfWon(after.collection, after.id);
-    const overfull = overfullField(definition, before, after) ?? (won && overfullField(definition, before, won));
-    if (overfull !== undefined) {
-      const { path, kind, most, count } = overfull;
-      throw new BadUserInputError(
-        argumentOf(path),
-        `${formatKeypath(path)} would have ${count} ${kind}, and its index takes at most ${most} of one document: keep them as documents of another collection, or remove the index`,
-      );
+    for (const { state } of won ? [after, won] : [after]) {
+      const changed = ({ path, mayDiffer }: LimitedField) =>
+        before === undefined || mayDiffer(before.state, state) ? valueAt(state, path) : undefined;
+      yield* this.#checkLimits(before, changed, argumentOf);
     }
     return after;
+  }
+
+  *#checkLimits(
+    before: StoredDocument | undefined,
+    written: (field: LimitedField) => Value | undefined,
+    argumentOf: ArgumentOf,
+  ): Steps<void> {
+    const overfull = yield* overfullField(this.#limited, before, written);
+    if (overfull === undefined) return;
+    const { path, kind, most } = overfull;
+    throw new BadUserInputError(
+      argumentOf(path),
+      `${formatKeypath(path)} would have more than ${most} ${kind}, and its index takes at most ${most} of one document: keep them as documents of another collection, or remove the index`,
+    );
   }
 
   /** Judges whole documents: a write may hide a field from its writer, and the field keeps its value. */

@@ -30,6 +30,11 @@ export class OperationTurns {
     return this.#run(this.profile?.steps(work) ?? work);
   }
 
+  /** Like `run`, but begins in this turn: many small writes of one operation then commit without a second run. */
+  runNow<Result>(work: Steps<Result>): MaybePromise<Result> {
+    return this.#turns.run(this.profile?.steps(work) ?? work, this.#meter);
+  }
+
   /** Runs work after a wait. It counts for the field that calls this, whichever others are resolved meanwhile. */
   async runAfter<Result>(waiting: Promise<void>, work: Steps<Result>): Promise<Result> {
     const steps = this.profile?.steps(work) ?? work;

@@ -5,7 +5,7 @@ import { idPath } from '../replica/query/filters/fields.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import type { OrderField } from '../replica/query/filters/order.ts';
 import { searchPath } from '../replica/query/text/search.ts';
-import { wordsOf } from '../replica/query/text/words.ts';
+import { searchWordsOf } from '../replica/query/text/words.ts';
 import { overlaps } from '../replica/values/keypath.ts';
 import type { Context } from './context.ts';
 
@@ -42,7 +42,7 @@ export function checkSearch(
   if (search.length > limits.searchCharacters)
     throw new BadUserInputError('search', `may have at most ${limits.searchCharacters} characters`);
   if (search.trim() === '') return noSearch;
-  const words = wordsOf(search);
+  const { words, variants } = searchWordsOf(search);
   if (words.length > limits.searchWords)
     throw new BadUserInputError('search', `may have at most ${limits.searchWords} words, not ${words.length}`);
   const hidden = reader.hidden(collection);
@@ -53,7 +53,7 @@ export function checkSearch(
       `you may read none of the fields that it finds in ${collection}: leave it out`,
     );
   if (words.length === 0) return (query) => ({ ...query, filter: both(query.filter, nothing) });
-  const path = searchPath({ fields, words });
+  const path = searchPath({ fields, words, variants });
   return (query) => ({
     ...query,
     filter: both(query.filter, { kind: 'gt', path, value: 0 }),

@@ -80,14 +80,32 @@ export interface UpsertArguments {
   readonly strategy: WriteStrategy;
 }
 
-export function upsert(_: unknown, args: UpsertArguments, context: Context): DocumentPayload {
+export function upsert(_: unknown, args: UpsertArguments, context: Context): MaybePromise<DocumentPayload> {
   const collection = openCollection(context, args.collection);
   const request = upsertOf(context, collection, args.document, 'document', args.strategy);
-  return { document: transactionOf(context).request(request) };
+  return writeOne(context, request, (document) => ({ document }));
 }
 
-/** A request that upserts a document. */
-export type Upsert = (writer: GuardedWriter, newId: () => string) => StoredDocument;
+/** Makes the request that writes one document. */
+export const writeOne = <Payload>(
+  context: Context,
+  write: Write,
+  payloadOf: (document: StoredDocument) => Payload,
+): MaybePromise<Payload> => context.turns.runNow(converted(transactionOf(context).requestInSteps(write), payloadOf));
+
+/** Writes a document for each item. @param itemsAtOnce that are written in one step, unless a write pauses */
+function* writeEach<Item>(
+  items: readonly Item[],
+  write: (item: Item, index: number) => Steps<StoredDocument>,
+  itemsAtOnce: number,
+): Steps<StoredDocument[]> {
+  const documents: StoredDocument[] = [];
+  for (const item of items) if (documents.push(yield* write(item, documents.length)) % itemsAtOnce === 0) yield;
+  return documents;
+}
+
+/** A request that upserts or updates a document. */
+export type Write = (writer: GuardedWriter, newId: () => string) => Steps<StoredDocument>;
 
 /** @param argument the document's name in errors @param attachments those that must exist @see checkDefined */
 export function upsertOf(
@@ -97,7 +115,7 @@ export function upsertOf(
   argument: string,
   strategy: WriteStrategy,
   attachments: readonly string[] = [],
-): Upsert {
+): Write {
   const { id, fields } = checkDefined(context, collection, json, argument);
   return (writer, newId) => {
     checkAttachments(writer, attachments);
@@ -122,13 +140,13 @@ const upsertedAtOnce = 512;
 export function* upsertAll<Input>(
   inputs: readonly Input[],
   context: Context,
-  check: (input: Input, argument: string) => Upsert,
+  check: (input: Input, argument: string) => Write,
 ): Steps<readonly StoredDocument[]> {
   checkDocumentCount(inputs.length);
   const nameOf = (index: number) => `documents.${index}`;
   const upserts = yield* mapped(inputs, (input, index) => check(input, nameOf(index)), upsertedAtOnce);
   return yield* transactionOf(context).requestInSteps((writer, newId) =>
-    mapped(upserts, (upsert, index) => namingMember(nameOf(index), () => upsert(writer, newId)), upsertedAtOnce),
+    writeEach(upserts, (upsert, index) => namingMember(nameOf(index), () => upsert(writer, newId)), upsertedAtOnce),
   );
 }
 
@@ -140,9 +158,9 @@ export function upsertMany(_: unknown, args: UpsertManyArguments, context: Conte
 }
 
 /** Adds the index of the document to a type mismatch or a refusal in one of many. */
-function namingMember<Result>(member: string, write: () => Result): Result {
+function* namingMember<Result>(member: string, write: () => Steps<Result>): Steps<Result> {
   try {
-    return write();
+    return yield* write();
   } catch (error) {
     if (error instanceof ForbiddenError)
       throw new ForbiddenError(error.message, { argument: member, refusal: error.refusal });
@@ -155,21 +173,16 @@ export interface UpdateArguments extends DocumentArguments, PreconditionArgument
   readonly operations: readonly UpdateOperationInput[];
 }
 
-export function update(_: unknown, args: UpdateArguments, context: Context): DocumentPayload {
+export function update(_: unknown, args: UpdateArguments, context: Context): MaybePromise<DocumentPayload> {
   const collection = openCollection(context, args.collection);
   const name = checkName(context, collection, args.id);
   const updater = checkUpdate(collection, args.operations, context);
-  return { document: updateNamed(context, name, updater, args) };
+  return writeOne(context, updateOf(name, updater, args), (document) => ({ document }));
 }
 
-export function updateNamed(
-  context: Context,
-  name: DocumentName,
-  updater: Updater,
-  args: PreconditionArguments,
-): StoredDocument {
+export function updateOf(name: DocumentName, updater: Updater, args: PreconditionArguments): Write {
   const unchanged = checkPrecondition(name.collection, args);
-  return transactionOf(context).request((writer) => updater(writer)(unchanged(writer, writableId(writer, name))));
+  return (writer) => updater(writer)(unchanged(writer, writableId(writer, name)));
 }
 
 export interface ManyArguments {
@@ -189,7 +202,7 @@ export function updateMany(_: unknown, args: UpdateManyArguments, context: Conte
 }
 
 /** Begins an update in a request, and returns the function that updates one document. */
-export type Updater = (writer: GuardedWriter) => (id: string) => StoredDocument;
+export type Updater = (writer: GuardedWriter) => (id: string) => Steps<StoredDocument>;
 
 /** @param attachments those that must exist */
 export function updaterOf(
@@ -236,7 +249,7 @@ export function updateSelected<Payload>(
   payloadOf: (documents: readonly StoredDocument[]) => Payload,
 ): MaybePromise<Payload> {
   const updated = transactionOf(context).requestMany(collection, filterIn, (writer, ids) =>
-    mapped(ids, updater(writer), writtenAtOnce),
+    writeEach(ids, updater(writer), writtenAtOnce),
   );
   return context.turns.run(converted(updated, payloadOf));
 }

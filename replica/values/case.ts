@@ -2,9 +2,17 @@
 
 /**
  * Equal for texts that differ only in case: `Straße` and `STRASSE`, too. Each character is folded by itself, so a part
- * of a text folds to a part of the folded text. Only the final sigma depends on its neighbours, and is replaced.
+ * of a text folds to a part of the folded text. Only the final sigma depends on its neighbours, and is replaced. The
+ * lower case of the Turkish İ is an i with a second dot, which nobody types.
  */
 export const foldCase = (text: string): string =>
-  isAscii(text) ? text.toLowerCase() : text.toLowerCase().toUpperCase().toLowerCase().replaceAll('ς', 'σ');
+  isAscii(text)
+    ? text.toLowerCase()
+    : text
+        .toLowerCase()
+        .toUpperCase()
+        .toLowerCase()
+        .replaceAll('ς', 'σ')
+        .replace(/i\u0307+/g, 'i');
 
 export const isAscii = (text: string): boolean => !/[\u0080-\uffff]/.test(text);

@@ -62,13 +62,15 @@ export const writerOf = (context: Context, writer: GuardedWriter, newId: () => s
 
   upsert(collection: string, document: TypedInput): ResolverDocument {
     const upsert = checkUpsert(definitionOf(context, collection), document, 'document', 'MERGE', context);
-    return writer.atomically(() => shown(upsert(writer, newId), context));
+    return writer.atomically(() => shown(atOnce(upsert(writer, newId)), context));
   },
 
   update(collection: string, id: string, changes: TypedChanges & PreconditionArguments): ResolverDocument {
     const update = checkChanges(definitionOf(context, collection), changes, context)(writer);
     const named = writableId(writer, checkName(context, collection, id));
-    return writer.atomically(() => shown(update(checkPrecondition(collection, changes)(writer, named)), context));
+    return writer.atomically(() =>
+      shown(atOnce(update(checkPrecondition(collection, changes)(writer, named))), context),
+    );
   },
 
   remove(collection: string, id: string, options: PreconditionArguments = {}): boolean {

@@ -20,14 +20,14 @@ import {
   type Selection,
   takeAway,
   takeAwayMany,
-  transactionOf,
   type Updater,
-  type Upsert,
-  updateNamed,
+  updateOf,
   updaterOf,
   updateSelected,
   upsertAll,
   upsertOf,
+  type Write,
+  writeOne,
 } from '../writes.ts';
 import { isTypedInput, type TypedInput } from './filters.ts';
 import { incrementOperations, typedJson, typedMemberOperations } from './inputs.ts';
@@ -65,10 +65,10 @@ export function typedWrites(definition: CollectionDefinition) {
     filterIn: selectingFilter(definition, selection, definitions),
   });
   return {
-    upsert(_: unknown, args: { readonly strategy: WriteStrategy }, context: Context): TypedDocument {
+    upsert(_: unknown, args: { readonly strategy: WriteStrategy }, context: Context): MaybePromise<TypedDocument> {
       const input: unknown = Reflect.get(args, argument);
       const upsert = checkUpsert(definition, isTypedInput(input) ? input : {}, argument, args.strategy, context);
-      return typed(transactionOf(context).request(upsert));
+      return writeOne(context, upsert, typed);
     },
 
     upsertMany(_: unknown, args: TypedUpsertManyArguments, context: Context): MaybePromise<readonly TypedDocument[]> {
@@ -78,10 +78,10 @@ export function typedWrites(definition: CollectionDefinition) {
       return context.turns.run(converted(upserted, (documents) => documents.map(typed)));
     },
 
-    update(_: unknown, args: TypedUpdateArguments, context: Context): TypedDocument {
+    update(_: unknown, args: TypedUpdateArguments, context: Context): MaybePromise<TypedDocument> {
       const name = checkName(context, collection, args.id);
       const updater = checkChanges(definition, args, context);
-      return typed(updateNamed(context, name, updater, args));
+      return writeOne(context, updateOf(name, updater, args), typed);
     },
 
     updateMany(_: unknown, args: TypedUpdateManyArguments, context: Context): MaybePromise<readonly TypedDocument[]> {
@@ -105,7 +105,7 @@ export function checkUpsert(
   argument: string,
   strategy: WriteStrategy,
   context: Context,
-): Upsert {
+): Write {
   const { json, attachments } = typedJson(fields, input);
   return upsertOf(context, collection, json, argument, strategy, attachments);
 }

@@ -83,7 +83,7 @@ describe('store/find', () => {
 describe('Q17: a list with more members than its index takes', () => {
   const tags = (length: number) => Array.from({ length }, (_, at) => `t${at}`);
   const [most, tooMany] = [tags(limits.indexEntries), tags(limits.indexEntries + 1)];
-  const problem = `tags would have ${tooMany.length} members, and its index takes at most ${most.length}`;
+  const problem = `tags would have more than ${most.length} members, and its index takes at most ${most.length}`;
   const titled = (title: string) => find('posts', { where: { path: 'title', eq: title } });
 
   it('refuses all commands of a write, and all rows of a push', async () => {

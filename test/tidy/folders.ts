@@ -46,7 +46,7 @@ export const folders: readonly Folder[] = [
     packages: nothing,
     seenBy: ['replica/query/', 'replica/table/', 'replica/state/'],
   },
-  { path: 'replica/query/text/', packages: nothing },
+  { path: 'replica/query/text/', packages: hashing },
   { path: 'replica/query/filters/', packages: nothing },
   { path: 'replica/query/indexes/', packages: nothing },
   { path: 'replica/query/plans/', packages: nothing },

@@ -5,9 +5,9 @@ import { partitionPoint } from '../../values/binary-search.ts';
 import { formatKeypath } from '../../values/keypath.ts';
 import { compareStrings } from '../../values/value.ts';
 import type { SortedIndex } from '../indexes/sorted-index.ts';
-import { raised, type Search } from '../text/search.ts';
+import { raised, type Search, weighed } from '../text/search.ts';
 import { occurrencesIn, partsOf, patternOf, type WordsField, wordLengthIn } from '../text/word-keys.ts';
-import { readingsOf } from '../text/words.ts';
+import { readingsOf, type Wanted } from '../text/words.ts';
 
 export interface WordLookup {
   readonly search: Search;
@@ -25,7 +25,7 @@ export interface WordLookup {
 
 /** The entries of one word of a search. */
 interface Entries {
-  readonly word: string;
+  readonly wanted: Wanted;
   readonly ranges: readonly (readonly [from: number, to: number])[];
   readonly count: number;
 }
@@ -44,7 +44,7 @@ const stepsBeforeSeek = 3;
  */
 export function* lookUp(lookup: WordLookup): Steps<ReadonlyMap<string, number> | undefined> {
   let best: Map<string, number> | undefined;
-  for (const words of readingsOf(lookup.search.words)) {
+  for (const words of readingsOf(lookup.search)) {
     const found = yield* matchesOf(lookup, words);
     if (found === undefined) return;
     if (best !== undefined) {
@@ -60,11 +60,11 @@ export function* lookUp(lookup: WordLookup): Steps<ReadonlyMap<string, number> |
  * Q66. Intersects the entries of the words, the rarest first. It reads documents only if those that are left are
  * cheaper than the entries of the next word.
  */
-function* matchesOf(lookup: WordLookup, words: readonly string[]): Steps<Map<string, number> | undefined> {
+function* matchesOf(lookup: WordLookup, words: readonly Wanted[]): Steps<Map<string, number> | undefined> {
   const { documents } = lookup;
   const all: Entries[] = [];
-  for (const [place, word] of words.entries()) {
-    const entries = yield* entriesOf(lookup, word, place === words.length - 1);
+  for (const wanted of words) {
+    const entries = yield* entriesOf(lookup, wanted);
     if (entries.count === 0) return new Map();
     all.push(entries);
   }
@@ -75,6 +75,8 @@ function* matchesOf(lookup: WordLookup, words: readonly string[]): Steps<Map<str
     if (entries.count > found.size * entriesPerDocument) return yield* tested(lookup, found.keys());
     found = yield* scoresOf(lookup, entries, found);
   }
+  if (words.length > lookup.search.words.length)
+    yield* each(found, ([id, sum]) => found.set(id, weighed(sum, words, lookup.search)), entriesAtOnce);
   return found;
 }
 
@@ -82,9 +84,9 @@ function* matchesOf(lookup: WordLookup, words: readonly string[]): Steps<Map<str
  * Skips through the keys that begin like the word, from one wanted tenant to the next. Once that has cost as much as
  * the documents would, it gives up, and counts the entries as too many.
  */
-function* entriesOf(lookup: WordLookup, word: string, isPrefix: boolean): Steps<Entries> {
+function* entriesOf(lookup: WordLookup, wanted: Wanted): Steps<Entries> {
   const { tenants, documents } = lookup;
-  const pattern = patternOf(word, isPrefix);
+  const pattern = patternOf(wanted.word, wanted.isPrefix);
   const ranges: [number, number][] = [];
   let count = 0;
   let index = lookup.index();
@@ -92,7 +94,7 @@ function* entriesOf(lookup: WordLookup, word: string, isPrefix: boolean): Steps<
   for (let skips = 1; place < index.length; skips += 1) {
     const key = String(index.keyAt(place));
     if (!key.startsWith(pattern.head)) break;
-    if (skips > documents) return { word, ranges: [], count: Number.MAX_VALUE };
+    if (skips > documents) return { wanted, ranges: [], count: Number.MAX_VALUE };
     const { head, tenant } = partsOf(key);
     const passed = partitionPoint(0, tenants?.length ?? 0, (at) => (tenants?.[at] ?? '') <= tenant);
     if (tenants === undefined || tenants[passed - 1] === tenant) {
@@ -102,8 +104,8 @@ function* entriesOf(lookup: WordLookup, word: string, isPrefix: boolean): Steps<
       count += place - from;
     }
     // Each seek may decode a leaf, so it goes straight to where the next entries can be.
-    const wanted = tenants?.[passed];
-    if (wanted !== undefined) place = placeOf(index, place, head + wanted + pattern.tail);
+    const next = tenants?.[passed];
+    if (next !== undefined) place = placeOf(index, place, head + next + pattern.tail);
     else if (tenants === undefined) place = placeAfter(index, place, head + tenant);
     else if (head === pattern.head) break;
     else place = placeAfter(index, place, head);
@@ -111,7 +113,7 @@ function* entriesOf(lookup: WordLookup, word: string, isPrefix: boolean): Steps<
     yield;
     index = lookup.index();
   }
-  return { word, ranges, count };
+  return { wanted, ranges, count };
 }
 
 /** The first place, from one on, that is not before a key. */
@@ -136,7 +138,7 @@ function placeBeyond(index: SortedIndex, from: number, passes: (key: string) => 
  */
 function* scoresOf(
   lookup: WordLookup,
-  { word, ranges }: Entries,
+  { wanted: { word, isLast }, ranges }: Entries,
   among: ReadonlyMap<string, number> | undefined,
 ): Steps<Map<string, number>> {
   const stored = lookup.field.paths.map(formatKeypath);
@@ -153,7 +155,7 @@ function* scoresOf(
         const before = among === undefined ? 0 : among.get(id);
         if (before === undefined) continue;
         const key = String(index.keyAt(place - 1));
-        const isWhole = wordLengthIn(key, stored.length) === word.length;
+        const isWhole = !isLast || wordLengthIn(key, stored.length) === word.length;
         let score = (sums.get(id) ?? before) - before;
         for (const [rank, fromEnd] of fromEnds.entries()) {
           const occurrences = occurrencesIn(key, fromEnd);

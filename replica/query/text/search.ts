@@ -1,7 +1,8 @@
 /**
  * A search, and the relevance of a document for it. The relevance is the value at a computed keypath, so filters,
  * orders, cursors and live queries treat it like any number.
- * Q61. A document matches if its fields together have every word of the search; the last word may be a prefix.
+ * Q61. A document matches if its fields together have every word of the search; the last word, and each Korean
+ *      word, may be a prefix.
  * Q62. Relevance depends on the document and the search only: statistics of the collection would tell of hidden
  *      documents, and would reorder live results at every write. The fields of the words count first, then whether the
  *      last word is whole, then how often the words occur.
@@ -11,74 +12,67 @@ import { limits } from '../../../common/limits.ts';
 import { memoized } from '../../../common/memoized.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import { formatKeypath, type Path, parseKeypath } from '../../values/keypath.ts';
-import { isValueObject } from '../../values/value.ts';
-import { readAt } from '../members.ts';
 import type { StoredDocument } from '../stored-document.ts';
-import { readingsOf, wordsOf } from './words.ts';
+import { type Occurrences, occurrencesAt } from './word-counts.ts';
+import { readingsOf, type SearchWords, type Wanted } from './words.ts';
 
-export interface Search {
+/** A search has at least one word. */
+export interface Search extends SearchWords {
   /** The most important first. */
   readonly fields: readonly Path[];
-  /** At least one. */
-  readonly words: readonly string[];
 }
 
 /** Keypaths refuse half of a surrogate pair, so no client can spell a search of fields that it may not read. */
 const searchKey = '\ud800search';
 
 /** The keypath at which a document has its relevance: 0 if it does not match. */
-export const searchPath = ({ fields, words }: Search): Path => [
+export const searchPath = ({ fields, words, variants = [] }: Search): Path => [
   searchKey,
-  words.join(' '),
+  [words, ...variants].map((spelling) => spelling.join(' ')).join('|'),
   ...fields.map(formatKeypath),
 ];
 
 export const isSearchPath = (path: Path): boolean => path[0] === searchKey;
 
 /** The inverse of searchPath. */
-export const searchAt = ([, words = '', ...fields]: Path): Search => ({
-  words: words.split(' '),
-  fields: fields.map((field) => parseKeypath(field, 'search')),
-});
+export function searchAt([, spellings = '', ...fields]: Path): Search {
+  const [words = [], ...variants] = spellings.split('|').map((spelling) => spelling.split(' '));
+  return { words, variants, fields: fields.map((field) => parseKeypath(field, 'search')) };
+}
 
 /** Sorting a live result reads the same matches again and again, so their relevance is kept as long as they are. */
 export const relevanceReader = memoized((path: Path): ((document: StoredDocument) => number) => {
-  const { fields, words } = searchAt(path);
-  const readings = readingsOf(words);
+  const search = searchAt(path);
+  const readings = readingsOf(search);
   const ofMatches = new WeakMap<DocumentState, number>();
   return ({ state }) => {
     const known = ofMatches.get(state);
     if (known !== undefined) return known;
-    const found = fields.map((field) => wordsAt(state, field));
-    const relevance = Math.max(...readings.map((reading) => relevanceOf(found, reading)));
+    const found = search.fields.map((field) => occurrencesAt(state, field));
+    const relevance = Math.max(...readings.map((reading) => weighed(relevanceOf(found, reading), reading, search)));
     if (relevance > 0) ofMatches.set(state, relevance);
     return relevance;
   };
 });
 
 /** @param found the words of each field of a document */
-function relevanceOf(found: readonly (readonly string[])[], words: readonly string[]): number {
+function relevanceOf(found: readonly Occurrences[], reading: readonly Wanted[]): number {
   let relevance = 0;
-  for (const [place, wanted] of words.entries()) {
-    const isPrefix = place === words.length - 1;
+  for (const { word: wanted, isPrefix, isLast } of reading) {
     let score = 0;
     for (const [field, ofField] of found.entries())
-      for (const word of ofField)
+      for (const [word, occurrences] of ofField)
         if (isPrefix ? word.startsWith(wanted) : word === wanted)
-          score = raised(score, found.length - field, word === wanted, 1);
+          score = raised(score, found.length - field, !isLast || word === wanted, occurrences);
     if (score === 0) return 0;
     relevance += score;
   }
   return relevance;
 }
 
-/** The words of a string, or of the strings in a list, a set or a map. */
-export function wordsAt(state: DocumentState, path: Path): string[] {
-  const value = readAt(state, path);
-  if (typeof value === 'string') return wordsOf(value);
-  const members: readonly unknown[] = isValueObject(value) ? Object.values(value) : Array.isArray(value) ? value : [];
-  return members.flatMap((member) => (typeof member === 'string' ? wordsOf(member) : []));
-}
+/** The relevance is a sum, and a reading must not gain by having more words than were typed. */
+export const weighed = (sum: number, reading: readonly Wanted[], { words }: Search): number =>
+  reading.length > words.length ? Math.floor((sum * words.length) / reading.length) : sum;
 
 /** A word that occurs more often is no more relevant. */
 export const mostOccurrences = 30;

@@ -2,12 +2,14 @@
  * Splits a text into words.
  * Q60. A word consists of letters, digits and marks, with case and accents folded. All else separates words, and so
  *      does `Intl.Segmenter` within scripts that have no spaces. The time is linear in the length of the text.
+ * Q68. A text is also found by the variants of its words: `wifi` for Wi-Fi, and `c++` beside `c`.
  */
 import { limits } from '../../../common/limits.ts';
-import { foldCase, isAscii } from '../../values/case.ts';
+import { isAscii } from '../../values/case.ts';
+import { fold, withWholeLetters } from './folding.ts';
 
 /** Raise it when the same text gives other words or keys: indexes are then built again. */
-export const wordsVersion = 1;
+export const wordsVersion = 2;
 
 /** The locale is fixed, so that the words do not depend on the machine's. */
 const segmenter = new Intl.Segmenter('en', { granularity: 'word' });
@@ -16,55 +18,162 @@ const segmenter = new Intl.Segmenter('en', { granularity: 'word' });
  * Soft hyphens and joiners stand within words. The segmenter takes quadratic time, and so does `normalize` with many
  * marks in a row, so both get short runs.
  */
-const runs = new RegExp(`(?:[\\p{L}\\p{N}\\p{M}]|\u00ad|\u200c|\u200d|\u2060){1,${4 * limits.wordCharacters}}`, 'gu');
+const run = `[\\p{L}\\p{N}\\p{M}\\p{Join_Control}\u00ad\u2060]{1,${4 * limits.wordCharacters}}`;
+const runs = new RegExp(run, 'gu');
+/** A mark that people leave out when they type. Without its mark, 3.14 or 1/2 would be another number. */
+const link = "(?:[-‐‑'’‘`´_&·׳״]|(?<!\\p{N})[./]|[./](?!\\p{N}))";
+/** As in C++, C# and A+, but not in a+b or x+1. */
+const sign = '(?:[+＋]{2}|[#＃♯]|[+＋](?![+＋0-9]))(?![a-zA-Z])';
+const terms = new RegExp(`(${run}(?:${link}${run}){0,7})(${sign})?`, 'gu');
+
+/** Most texts have neither a link nor a sign, and are split several times as fast in one piece. */
+const notPlain = /[\u0080-\uffff+#]|[a-zA-Z0-9][-'`_&./][a-zA-Z0-9]/;
+const plainCharacters = 4_096;
+const plainWords = new RegExp(`[a-z0-9]{1,${limits.wordCharacters}}`, 'g');
+
 const foldedRuns = /[\p{L}\p{N}\p{M}]+/gu;
 const pieces = new RegExp(`.{1,${limits.wordCharacters}}`, 'gu');
-const asciiWords = new RegExp(`[a-z0-9]{1,${limits.wordCharacters}}`, 'g');
+const asciiWord = new RegExp(`^[a-zA-Z0-9]{1,${limits.wordCharacters}}$`);
 /** The segmenter leaves these whole, and takes longer than all else together. */
 const alphabetic = /^[a-z0-9α-ωа-я]+$/;
 
-/**
- * Accents, the vowel points of Hebrew and Arabic, and what is invisible. The marks of other scripts, such as the vowels
- * of Hindi, tell words apart.
- */
-const ignored = /[\u0300-\u036f]|[\u0591-\u05c7]|[\u064b-\u065f]|\u0670|\u0640|\p{Default_Ignorable_Code_Point}/gu;
+const southeastAsian = '\\p{scx=Thai}\\p{scx=Laoo}\\p{scx=Khmr}\\p{scx=Mymr}';
+const hasSoutheastAsian = new RegExp(`[${southeastAsian}]`, 'u');
+/** The segmenter does not part these scripts from digits or Latin letters. */
+const byScript = new RegExp(`[${southeastAsian}]+|[^${southeastAsian}]+`, 'gu');
+const withoutSpaces = new RegExp(`^[\\p{scx=Han}\\p{scx=Hira}\\p{scx=Kana}${southeastAsian}]+$`, 'u');
 
-/** Letters that Unicode does not take apart. */
-const plainLetters = new Map(Object.entries({ æ: 'ae', œ: 'oe', ø: 'o', ł: 'l', đ: 'd', ð: 'd', ħ: 'h', þ: 'th' }));
-const specialLetters = new RegExp(`[${[...plainLetters.keys()].join('')}]`, 'g');
-
-/** In the order of the text, with repetitions. A longer word than `limits.wordCharacters` counts as several. */
-export function wordsOf(text: string): string[] {
-  if (isAscii(text)) return text.toLowerCase().match(asciiWords) ?? [];
-  const words: string[] = [];
-  for (const run of text.match(runs) ?? [])
-    for (const word of isAscii(run) ? [run.toLowerCase()] : (fold(run).match(foldedRuns) ?? []).flatMap(segments))
-      words.push(...(word.length > limits.wordCharacters ? (word.match(pieces) ?? []) : [word]));
-  return words;
+/** A piece of a text: most often a word, or some that stand together without a space. */
+export interface Term {
+  /** In their order, with repetitions. A longer word than `limits.wordCharacters` counts as several. */
+  readonly words: readonly string[];
+  /** The other words by which a search finds the term. */
+  readonly variants: readonly string[];
+  /** What the term asks for in a search, and the same without the marks within it. */
+  readonly typed: readonly string[];
+  readonly joined: readonly string[];
 }
 
-const fold = (run: string): string =>
-  foldCase(run.normalize('NFKD').replace(ignored, ''))
-    .replace(specialLetters, (letter) => plainLetters.get(letter) ?? letter)
-    .normalize('NFC');
+const none: readonly string[] = [];
 
-const segments = (run: string): readonly string[] =>
-  alphabetic.test(run) ? [run] : Array.from(segmenter.segment(run), ({ segment }) => segment);
+const plainTerm = (words: readonly string[]): Term => ({ words, variants: none, typed: words, joined: words });
 
-const withoutSpaces = /^[\p{scx=Han}\p{scx=Hira}\p{scx=Kana}\p{scx=Thai}\p{scx=Laoo}\p{scx=Khmr}\p{scx=Mymr}]+$/u;
+export function* termsOf(text: string): Generator<Term, void, undefined> {
+  if (text.length <= plainCharacters && !notPlain.test(text)) {
+    yield plainTerm(text.toLowerCase().match(plainWords) ?? none);
+    return;
+  }
+  // Several texts are split in turns, so each keeps its own place.
+  for (let place = 0; ; ) {
+    terms.lastIndex = place;
+    const found = terms.exec(text);
+    if (found === null) return;
+    place = terms.lastIndex;
+    yield termOf(found[1] ?? '', found[2]);
+  }
+}
+
+function termOf(text: string, sign: string | undefined): Term {
+  if (sign === undefined && asciiWord.test(text)) return plainTerm([text.toLowerCase()]);
+  const parts = (text.match(runs) ?? []).map(divisionsOf);
+  const words = parts.flatMap((part) => part.words);
+  if (sign === undefined && parts.length === 1 && parts[0]?.typed === parts[0]?.words) return plainTerm(words);
+  const chains = chainsOf(parts.map((part) => part.typed));
+  const unsigned = chains.flat();
+  const last = unsigned.at(-1) ?? '';
+  // A longer word is told apart without its sign, which may also be that of issue#12.
+  const signed = sign && /^[a-z]$/.test(last) && last + sign.normalize('NFKC').replace('♯', '#');
+  const typed = signed ? unsigned.with(-1, signed) : unsigned;
+  const variants = new Set([...unsigned, ...typed, ...chains.flatMap(joinsOf)]);
+  for (const word of words) variants.delete(word);
+  return { words, variants: [...variants], typed, joined: signed ? typed : chains.flatMap(asOneWord) };
+}
+
+/**
+ * Thai and Lao are divided twice. With whole letters, they give the words of the dictionary. With the letters apart,
+ * compounds open: งาน finds ทำงาน.
+ */
+function divisionsOf(run: string): Pick<Term, 'words' | 'typed'> {
+  const folded = isAscii(run) ? [run.toLowerCase()] : (fold(run).match(foldedRuns) ?? []);
+  const words = folded.flatMap(segments);
+  if (!hasSoutheastAsian.test(run)) return { words, typed: words };
+  const whole = folded.flatMap((part) => withWholeLetters(part).match(byScript) ?? []);
+  if (whole.join(' ') === folded.join(' ')) return { words, typed: words };
+  return { words: words.map(withWholeLetters), typed: whole.flatMap(segments) };
+}
+
+function segments(run: string): readonly string[] {
+  const words = alphabetic.test(run) ? [run] : Array.from(segmenter.segment(run), ({ segment }) => segment);
+  return run.length > limits.wordCharacters ? words.flatMap((word) => word.match(pieces) ?? []) : words;
+}
+
+/** Groups the words that a mark links. @param parts the words between the marks */
+function chainsOf(parts: readonly (readonly string[])[]): string[][] {
+  const chains: string[][] = [];
+  for (const words of parts)
+    for (const [place, word] of words.entries()) {
+      const chain = place === 0 ? chains.at(-1) : undefined;
+      if (chain && !withoutSpaces.test(word) && !withoutSpaces.test(chain[0] ?? '')) chain.push(word);
+      else chains.push([word]);
+    }
+  return chains;
+}
+
+/** Wi-Fi-Router is found by `wifirouter`, and by `wifi router`. */
+const joinsOf = (chain: readonly string[]): readonly string[] =>
+  [chain, ...chain.slice(1).map((_, place) => chain.slice(place, place + 2))].flatMap(asOneWord);
+
+function asOneWord(chain: readonly string[]): readonly string[] {
+  const word = chain.join('');
+  return word.length > limits.wordCharacters ? chain : [word];
+}
+
+/** What the text of a search asks for. */
+export interface SearchWords {
+  readonly words: readonly string[];
+  /** Q68. The other ways to divide the text. */
+  readonly variants?: readonly (readonly string[])[] | undefined;
+}
+
+export function searchWordsOf(text: string): SearchWords {
+  const all = [...termsOf(text)];
+  const words = all.flatMap(({ typed }) => typed);
+  const apart = all.flatMap((term) =>
+    term.words.some((word) => hasSoutheastAsian.test(word)) ? term.words : term.typed,
+  );
+  const others = [all.flatMap(({ joined }) => joined), apart];
+  return { words, variants: others.filter((other) => other.join(' ') !== words.join(' ')) };
+}
+
 /** Each reading is a lookup of its own, and the beginning of a word rarely falls into more pieces. */
 const mostPieces = 4;
+
+/** One word of a search. */
+export interface Wanted {
+  readonly word: string;
+  /** Whether a longer word that begins with it matches. */
+  readonly isPrefix: boolean;
+  /** Only for the last word is such a match less relevant. */
+  readonly isLast: boolean;
+}
 
 /**
  * Q67. The dictionaries lack unfinished words, so the segmenter splits the ラー of ラーメン into ラ and ー. The last
  * words of a search therefore also count as the beginning of one word, if their script has no spaces.
- * @returns the words as they are, and with the last two or more of them joined
+ * @returns the words as they are, their variants, and the words with the last two or more of them joined
  */
-export function readingsOf(words: readonly string[]): (readonly string[])[] {
-  const readings = [words];
+export function readingsOf({ words, variants = [] }: SearchWords): (readonly Wanted[])[] {
+  const readings = [words, ...variants];
   for (let count = 2; count <= Math.min(words.length, mostPieces); count += 1) {
-    const joined = words.slice(-count).join('');
-    if (withoutSpaces.test(joined)) readings.push([...words.slice(0, -count), joined]);
+    const unfinished = words.slice(-count).join('');
+    if (withoutSpaces.test(unfinished)) readings.push([...words.slice(0, -count), unfinished]);
   }
-  return readings;
+  return readings.map((reading) => reading.map((word, place) => wanted(word, place === reading.length - 1)));
 }
+
+/** Q61. Korean writes a particle or an ending onto nearly every word. */
+const wanted = (word: string, isLast: boolean): Wanted => ({
+  word,
+  isLast,
+  isPrefix: isLast || /\p{sc=Hangul}$/u.test(word),
+});

@@ -31,8 +31,10 @@ describe('Q17: an indexed list or map', () => {
     ];
 
     expect(refusals.map(({ code }) => code)).toEqual(Array(3).fill('BAD_USER_INPUT'));
-    expect(refusals[0]?.message).toContain(`tags would have ${most + 1} members, and its index takes at most ${most}`);
-    expect(refusals[1]?.message).toContain(`votes would have ${most + 1} keys`);
+    expect(refusals[0]?.message).toContain(
+      `tags would have more than ${most} members, and its index takes at most ${most}`,
+    );
+    expect(refusals[1]?.message).toContain(`votes would have more than ${most} keys`);
     expect(await api.run('{ notes { totalCount } }')).toEqual({ notes: { totalCount: 1 } });
   });
 

@@ -227,5 +227,20 @@ it('Q17: a write may leave as many distinct words in a field as the limit says, 
 
   expect(idsAt(await admin.run('{ books(search: "w0 w9999") { nodes { _id } } }'), 'books.nodes')).toBe('g');
   expect(refusal).toMatchObject({ code: 'BAD_USER_INPUT', argument: 'set.title' });
-  expect(refusal.message).toContain('title would have 10001 distinct words, and its index takes at most 10000');
+  expect(refusal.message).toContain(
+    'title would have more than 10000 distinct words, and its index takes at most 10000',
+  );
+});
+
+it.each([
+  'search: "wifi e-mail"',
+  'where: { title: { contains: "istanbul", mode: INSENSITIVE } }',
+  'where: { title: { startsWith: "İSTANBUL Wİ", mode: INSENSITIVE } }',
+])('%s finds another spelling', async (args) => {
+  await using api = await openLibrary();
+  const admin = api.as(operator);
+
+  await put(admin, 'books', [{ _id: 'g', title: 'İstanbul Wi-Fi, email' }]);
+
+  expect(idsAt(await admin.run(`{ books(${args}) { nodes { _id } } }`), 'books.nodes')).toBe('g');
 });

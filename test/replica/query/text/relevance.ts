@@ -2,7 +2,7 @@
 import { valueAt } from '../../../../replica/crdt/document.ts';
 import type { StoredDocument } from '../../../../replica/query/stored-document.ts';
 import { searchAt } from '../../../../replica/query/text/search.ts';
-import { wordsOf } from '../../../../replica/query/text/words.ts';
+import { searchWordsOf } from '../../../../replica/query/text/words.ts';
 import type { Path } from '../../../../replica/values/keypath.ts';
 
 /**
@@ -11,7 +11,7 @@ import type { Path } from '../../../../replica/values/keypath.ts';
  */
 export function relevanceIn({ state }: StoredDocument, path: Path): number {
   const { fields, words } = searchAt(path);
-  const byField = fields.map((field) => wordsOf([valueAt(state, field)].flat().filter(isText).join(' ')));
+  const byField = fields.map((field) => searchWordsOf([valueAt(state, field)].flat().filter(isText).join(' ')).words);
   const [one = '', other = ''] = words.slice(-2);
   const joined = /^[ァ-ー]+ [ァ-ー]+$/.test(`${one} ${other}`) ? [...words.slice(0, -2), one + other] : words;
   return Math.max(relevanceOf(words, byField), relevanceOf(joined, byField));

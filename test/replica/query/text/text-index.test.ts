@@ -5,7 +5,7 @@ import type { Filter } from '../../../../replica/query/filters/filter.ts';
 import { shapeOfOption } from '../../../../replica/query/indexes/index-shape.ts';
 import { PagedIndex } from '../../../../replica/query/indexes/paged-index.ts';
 import { searchPath } from '../../../../replica/query/text/search.ts';
-import { wordsOf } from '../../../../replica/query/text/words.ts';
+import { searchWordsOf } from '../../../../replica/query/text/words.ts';
 import { scaled } from '../../../seed.ts';
 import { pageOf } from '../at-once.ts';
 import { freshly } from '../queries.ts';
@@ -53,7 +53,7 @@ it.each(['新しい', 'ラーメン', 'コミュニケーション', 'スケジ�
     const store = cards(2, (number) => ({ c: number === 0 ? `fire ${word}` : 'fire' }));
 
     for (let length = 1; length <= word.length; length += 1) {
-      const typed = wordsOf(`fire ${word.slice(0, length)}`).join(' ');
+      const typed = searchWordsOf(`fire ${word.slice(0, length)}`).words.join(' ');
       expect(searched(store, typed).ids, typed).toEqual(['d0']);
     }
   },

@@ -1,9 +1,11 @@
 import fc from 'fast-check';
 import { afterEach, expect, it, vi } from 'vitest';
 import { limits } from '../../../../common/limits.ts';
-import { wordsOf } from '../../../../replica/query/text/words.ts';
+import { searchWordsOf } from '../../../../replica/query/text/words.ts';
 import { foldCase } from '../../../../replica/values/case.ts';
 import { isWellFormed } from '../../../../replica/values/value.ts';
+
+const wordsOf = (text: string) => searchWordsOf(text).words;
 
 /** Most code points are unassigned, so those of the scripts in use get more weight. */
 const characters = fc

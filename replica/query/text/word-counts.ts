@@ -1,0 +1,94 @@
+/**
+ * Counts the words of a field.
+ * Q69. A long text is split in steps, and its counts are kept for a while. So whatever cannot pause, such as the change
+ *      of an index or of a live result, finds the counts that were made in earlier turns.
+ */
+import { createHash } from 'node:crypto';
+import { limits } from '../../../common/limits.ts';
+import type { DocumentState } from '../../crdt/document-node.ts';
+import { atOnce, type Steps } from '../../environment/turns.ts';
+import { isAscii } from '../../values/case.ts';
+import type { Path } from '../../values/keypath.ts';
+import { isValueObject, type Value } from '../../values/value.ts';
+import { readAt } from '../members.ts';
+import { termsOf } from './words.ts';
+
+/** How often each word or variant occurs. */
+export type Occurrences = ReadonlyMap<string, number>;
+
+interface WordCounts {
+  readonly occurrences: Occurrences;
+  /** The number of distinct words, without variants. */
+  readonly distinct: number;
+}
+
+/** A string, or the strings in a list or a map. */
+export function textsIn(value: Value | undefined): readonly string[] {
+  if (typeof value === 'string') return [value];
+  const members: readonly unknown[] = isValueObject(value) ? Object.values(value) : Array.isArray(value) ? value : [];
+  return members.filter((member) => typeof member === 'string');
+}
+
+export const textsAt = (state: DocumentState, path: Path): readonly string[] => textsIn(readAt(state, path));
+
+/** About the time that splitting takes, in characters of ASCII. Others may need the segmenter. */
+export const effortOf = (texts: readonly string[]): number =>
+  texts.reduce((sum, text) => sum + text.length * (isAscii(text) ? 1 : 16), 0);
+
+export const isLong = (texts: readonly string[]): boolean => effortOf(texts) > limits.longTextEffort;
+
+export const occurrencesAt = (state: DocumentState, path: Path): Occurrences =>
+  atOnce(countWords(textsAt(state, path))).occurrences;
+
+/** @param most the count ends as soon as there are more distinct words */
+export function* countWords(texts: readonly string[], most = Number.POSITIVE_INFINITY): Steps<WordCounts> {
+  if (!isLong(texts)) return yield* split(texts, most);
+  const digest = createHash('sha256').update(texts.join(' '), 'utf16le').digest('base64');
+  // A word is a slice of its text, and would keep all of that in memory: the clone has strings of its own.
+  const counts = kept.get(digest) ?? structuredClone(yield* split(texts, most));
+  if (counts.distinct <= most) keep(digest, counts);
+  return counts;
+}
+
+/** A millisecond with the segmenter. */
+const wordsAtOnce = 256;
+
+function* split(texts: readonly string[], most: number): Steps<WordCounts> {
+  const occurrences = new Map<string, number>();
+  const ofVariants = new Map<string, number>();
+  let sincePause = 0;
+  for (const text of texts)
+    for (const { words, variants } of termsOf(text)) {
+      for (const word of words) add(occurrences, word, 1);
+      if (occurrences.size > most) return { occurrences, distinct: most + 1 };
+      for (const word of variants)
+        if (ofVariants.size < limits.searchFieldVariants || ofVariants.has(word)) add(ofVariants, word, 1);
+      sincePause += words.length || 1;
+      if (sincePause < wordsAtOnce) continue;
+      sincePause = 0;
+      yield;
+    }
+  const distinct = occurrences.size;
+  for (const [word, count] of ofVariants) add(occurrences, word, count);
+  return { occurrences, distinct };
+}
+
+const add = (counts: Map<string, number>, word: string, count: number) =>
+  counts.set(word, (counts.get(word) ?? 0) + count);
+
+/** By the digest of the text, the least recently used first. */
+const kept = new Map<string, WordCounts>();
+let keptWords = 0;
+
+/** An entry itself takes the memory of some words. */
+const sizeOf = ({ occurrences }: WordCounts): number => occurrences.size + 8;
+
+function keep(digest: string, counts: WordCounts): void {
+  if (!kept.delete(digest)) keptWords += sizeOf(counts);
+  kept.set(digest, counts);
+  for (const [oldest, ofOldest] of kept) {
+    if (keptWords <= limits.keptWords || oldest === digest) return;
+    kept.delete(oldest);
+    keptWords -= sizeOf(ofOldest);
+  }
+}
