@@ -14,7 +14,15 @@ import { fieldReader } from './fields.ts';
 export interface OrderField {
   readonly path: Path;
   readonly direction: 'ASC' | 'DESC';
+  /** Q28. Whether a missing value ties with null, as in the typed API, which shows both alike. */
+  readonly isMissingNull?: boolean;
 }
+
+const compareAsNull: typeof compareValues = (a, b) => compareValues(a ?? null, b ?? null);
+
+/** Compares the values of a field, ascending. */
+export const comparerOf = ({ isMissingNull }: Pick<OrderField, 'isMissingNull'>): typeof compareValues =>
+  isMissingNull ? compareAsNull : compareValues;
 
 /** The values at the order's keypaths; undefined where a document has none. */
 export type OrderKeys = readonly (Value | undefined)[];
@@ -35,9 +43,10 @@ export function compileKeys(order: readonly OrderField[]): (document: StoredDocu
 
 export function compileRankedOrder(order: readonly OrderField[]): (a: Ranked, b: Ranked) => number {
   const descending = order.map(({ direction }) => direction === 'DESC');
+  const comparers = order.map(comparerOf);
   return (a, b) => {
     for (let field = 0; field < descending.length; field += 1) {
-      const compared = compareValues(a.keys[field], b.keys[field]);
+      const compared = (comparers[field] ?? compareValues)(a.keys[field], b.keys[field]);
       if (compared !== 0) return descending[field] ? -compared : compared;
     }
     return compareValues(a.document.id, b.document.id);
@@ -48,12 +57,16 @@ export function compileRankedOrder(order: readonly OrderField[]): (a: Ranked, b:
 export type Precedes = (document: StoredDocument) => (other: StoredDocument) => boolean;
 
 export function compilePrecedes(order: readonly OrderField[]): Precedes {
-  const fields = order.map(({ path, direction }) => ({ read: fieldReader(path), descending: direction === 'DESC' }));
+  const fields = order.map((field) => ({
+    read: fieldReader(field.path),
+    compare: comparerOf(field),
+    descending: field.direction === 'DESC',
+  }));
   return (document) => {
     const keys = fields.map(({ read }) => read(document));
     return (other) => {
-      for (const [index, { read, descending }] of fields.entries()) {
-        const compared = compareValues(read(other), keys[index]);
+      for (const [index, { read, compare, descending }] of fields.entries()) {
+        const compared = compare(read(other), keys[index]);
         if (compared !== 0) return compared < 0 !== descending;
       }
       return compareValues(other.id, document.id) < 0;

@@ -14,8 +14,9 @@ import { jsonFromValue, objectFromJson, valueFromJson } from '../../values/json.
 import type { Path } from '../../values/keypath.ts';
 import { AttachmentToken, compareValues, isValueObject, type Value } from '../../values/value.ts';
 import { formAt, storedPath, valueType } from '../filters/fields.ts';
-import { compileKeys, type OrderField, type OrderKeys, type Ranked } from '../filters/order.ts';
+import { comparerOf, compileKeys, type OrderField, type OrderKeys, type Ranked } from '../filters/order.ts';
 import type { StoredDocument } from '../stored-document.ts';
+import { isSearchPath, searchAt, searchPath } from '../text/search.ts';
 
 /** Types whose values can be too large for a cursor. */
 type ShortenedType = 'string' | 'array' | 'object' | 'attachment';
@@ -77,9 +78,10 @@ export function compileCursorOrder(
   order: readonly OrderField[],
 ): (ranked: Ranked, cursor: Cursor) => number | undefined {
   const descending = order.map(({ direction }) => direction === 'DESC');
+  const comparers = order.map(comparerOf);
   return ({ document, keys }, cursor) => {
     for (const [field, key] of cursor.keys.entries()) {
-      const compared = compareToKey(keys[field], key);
+      const compared = compareToKey(keys[field], key, comparers[field]);
       if (compared === undefined) return undefined;
       if (compared !== 0) return descending[field] ? -compared : compared;
     }
@@ -88,12 +90,12 @@ export function compileCursorOrder(
 }
 
 /** @returns less than 0 if the value is before the cursor's; undefined if the cursor cannot tell */
-function compareToKey(value: Value | undefined, key: CursorKey): number | undefined {
+function compareToKey(value: Value | undefined, key: CursorKey, compare = compareValues): number | undefined {
   if (key.shortened !== undefined && value !== undefined && valueType(value) === key.shortened) {
     const known = typeof value === 'string' && typeof key.value === 'string' && !value.startsWith(key.value);
     if (!known) return undefined;
   }
-  return compareValues(value, key.value);
+  return compare(value, key.value);
 }
 
 function encodeKey(value: OrderKeys[number]): unknown {
@@ -170,9 +172,11 @@ function markOf(order: readonly OrderField[]): string {
   return createHash('sha256').update(text).digest('base64url').slice(0, 8);
 }
 
-/** Clients keep cursors from one release to the next, so a mark does not follow the names of forms. */
-const markedPath = (path: Path): Path =>
-  formAt(path) === 'decimal' ? [...storedPath(path), '\u0000decimal'] : storedPath(path);
+/** Clients keep cursors from one release to the next, so a mark follows neither variants nor the names of forms. */
+function markedPath(path: Path): Path {
+  if (isSearchPath(path)) return searchPath({ ...searchAt(path), variants: [] });
+  return formAt(path) === 'decimal' ? [...storedPath(path), '\u0000decimal'] : storedPath(path);
+}
 
 function parse(text: string, argument: string): unknown {
   if (text.length > limits.cursorCharacters || !/^[\w-]+$/.test(text)) throw noCursor(argument);

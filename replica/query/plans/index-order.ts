@@ -13,31 +13,33 @@ export interface PlainOrder extends Omit<IndexOrder, 'leading'> {
   readonly paths: readonly Path[];
 }
 
-/** Undefined if no index can have the order: its fields go in both directions, or one comes after `_id`. */
+/** Undefined if no index can have the order: its fields differ in direction or in Q28, or one comes after `_id`. */
 export function plainOrder(order: readonly OrderField[], conjunction: Conjunction): PlainOrder | undefined {
   const last = order.at(-1);
   const tie = last !== undefined && isIdPath(last.path) ? last : undefined;
   const areIdsFalling = tie?.direction === 'DESC';
   const paths: Path[] = [];
   let areKeysFalling: boolean | undefined;
-  for (const { path, direction } of tie === undefined ? order : order.slice(0, -1)) {
+  let tiesNull: boolean | undefined;
+  for (const { path, direction, isMissingNull = false } of tie === undefined ? order : order.slice(0, -1)) {
     if (isIdPath(path)) return undefined;
     if (fixedKeyAt(conjunction, path) !== undefined || paths.some((other) => samePath(other, path))) continue;
     areKeysFalling ??= direction === 'DESC';
-    if (areKeysFalling !== (direction === 'DESC')) return undefined;
+    tiesNull ??= isMissingNull;
+    if (areKeysFalling !== (direction === 'DESC') || tiesNull !== isMissingNull) return undefined;
     paths.push(path);
   }
-  return { paths, areKeysFalling: areKeysFalling ?? areIdsFalling, areIdsFalling };
+  return { paths, areKeysFalling: areKeysFalling ?? areIdsFalling, areIdsFalling, isMissingNull: tiesNull ?? false };
 }
 
 /** Q1. The index must end with the order's fields. A plan also needs a list of the keys of each leading field. */
 export function orderIn(
   shape: IndexShape,
-  { paths, areKeysFalling, areIdsFalling }: PlainOrder,
+  { paths, areKeysFalling, areIdsFalling, isMissingNull }: PlainOrder,
 ): IndexOrder | undefined {
   const leading = (isIdPath(shape.path) ? 0 : shape.fields.length) - paths.length;
   const hasOrder = leading >= 0 && paths.every((path, at) => placeOfValue(shape, path) === leading + at);
-  return hasOrder ? { leading, areKeysFalling, areIdsFalling } : undefined;
+  return hasOrder ? { leading, areKeysFalling, areIdsFalling, isMissingNull } : undefined;
 }
 
 /** Reads from an entry the keys that its match has at some keypaths. @param paths see `Planner.isFromKeys` */

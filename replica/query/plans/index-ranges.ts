@@ -181,7 +181,7 @@ export function prefixesIn(found: IndexRanges, fields: number, most: number): re
   return prefixes;
 }
 
-const prefixOf = (shape: IndexShape, key: Key, length: number): readonly Key[] =>
+export const prefixOf = (shape: IndexShape, key: Key, length: number): readonly Key[] =>
   Array.from({ length }, (_, place) => shape.keyAt(key, place));
 
 function endOfPrefix(index: SortedIndex, shape: IndexShape, prefix: readonly Key[], from: number, to: number): number {

@@ -6,9 +6,11 @@ import { invariant } from '../../../common/invariant.ts';
 import { partitionPoint } from '../../values/binary-search.ts';
 import { compareStrings, compareValues } from '../../values/value.ts';
 import type { Key } from '../filters/key-set.ts';
+import { comparerOf } from '../filters/order.ts';
 import type { IndexEntry } from '../indexes/sorted-index.ts';
 import { entriesAtOnce, type IndexRanges, type Range } from './index-ranges.ts';
-import { type IsBefore, SortedRun } from './sorted-run.ts';
+import { type NullOrder, NullRun } from './null-run.ts';
+import { type IsBefore, type Run, SortedRun } from './sorted-run.ts';
 
 /** How the fields of an index give the order of a query. */
 export interface IndexOrder {
@@ -16,6 +18,7 @@ export interface IndexOrder {
   readonly leading: number;
   readonly areKeysFalling: boolean;
   readonly areIdsFalling: boolean;
+  readonly isMissingNull: boolean;
 }
 
 /** A point in the merged runs: its offset in each, and their sum. */
@@ -28,7 +31,7 @@ const pointOf = (offsets: readonly number[]): Point => ({ offsets, place: offset
 
 /** One run during a merge. */
 interface Stream {
-  readonly run: SortedRun;
+  readonly run: Run;
   /** Where the next block begins. */
   offset: number;
   size: number;
@@ -43,18 +46,22 @@ export class OrderedEntries {
   /** Falling ids are read as the reverse of the opposite order. The private members know only rising ones. */
   readonly #isReversed: boolean;
   readonly #isFalling: boolean;
-  readonly #runs: readonly SortedRun[];
+  readonly #runs: readonly Run[];
+  readonly #compareValues: typeof compareValues;
   /** The points that were found besides the two ends. A page begins at one. */
   readonly #known: Point[] = [];
 
-  constructor(ranges: IndexRanges, { leading, areKeysFalling, areIdsFalling }: IndexOrder) {
+  constructor(ranges: IndexRanges, { leading, areKeysFalling, areIdsFalling, isMissingNull }: IndexOrder) {
     this.length = ranges.length;
     this.#ranges = ranges;
     this.#leading = leading;
     this.#isReversed = areIdsFalling;
     this.#isFalling = areKeysFalling !== areIdsFalling;
-    this.#runs = byPrefix(ranges.ranges, leading).map(
-      ({ prefix, members }) => new SortedRun(ranges.fit.shape, prefix, members, this.#isFalling),
+    this.#compareValues = comparerOf({ isMissingNull });
+    const { shape } = ranges.fit;
+    const order: NullOrder = { shape, isFalling: this.#isFalling, compare: (a, b) => this.#compare(a.key, a.id, b) };
+    this.#runs = byPrefix(ranges.ranges, leading).map(({ prefix, members }) =>
+      isMissingNull ? new NullRun(order, prefix, members) : new SortedRun(shape, prefix, members, this.#isFalling),
     );
   }
 
@@ -173,7 +180,7 @@ export class OrderedEntries {
   #compare(key: Key, id: string, other: IndexEntry): number {
     const { shape } = this.#ranges.fit;
     for (let place = this.#leading; place < shape.fields.length; place += 1) {
-      const compared = compareValues(shape.keyAt(key, place), shape.keyAt(other.key, place));
+      const compared = this.#compareValues(shape.keyAt(key, place), shape.keyAt(other.key, place));
       if (compared !== 0) return this.#isFalling ? -compared : compared;
     }
     return compareStrings(id, other.id);

@@ -12,6 +12,8 @@ import { compareToPrefix, entriesAt, type Range } from './index-ranges.ts';
 /** Holds for the entries before some point of an order, and for no others; also for entries that no index has. */
 export type IsBefore = (key: Key, id: string) => boolean;
 
+export type Run = Pick<SortedRun, 'length' | 'countWhile' | 'read'>;
+
 export class SortedRun {
   readonly #shape: IndexShape;
   readonly #prefix: readonly Key[];

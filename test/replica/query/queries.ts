@@ -45,10 +45,12 @@ export const filters: fc.Arbitrary<Filter> = fc.letrec<{ filter: Filter }>((tie)
   ),
 })).filter;
 
-export const orders: fc.Arbitrary<OrderField[]> = fc.array(
-  fc.record({ path: filterPaths, direction: fc.constantFrom('ASC', 'DESC') }),
-  { maxLength: 2 },
-);
+export const orders: fc.Arbitrary<OrderField[]> = fc
+  .tuple(
+    fc.array(fc.record({ path: filterPaths, direction: fc.constantFrom('ASC', 'DESC') }), { maxLength: 2 }),
+    fc.boolean(),
+  )
+  .map(([fields, isMissingNull]) => fields.map((field) => ({ ...field, isMissingNull })));
 
 function read(document: StoredDocument, path: Path): Value | undefined {
   if (isSearchPath(path)) return relevanceIn(document, path);
@@ -106,8 +108,9 @@ export function freshly(
   return documents
     .filter((document) => filter === undefined || holds(filter, document))
     .sort((a, b) => {
-      for (const { path, direction } of order) {
-        const compared = compareValues(read(a, path), read(b, path));
+      for (const { path, direction, isMissingNull } of order) {
+        const [one, other] = [read(a, path), read(b, path)];
+        const compared = isMissingNull ? compareValues(one ?? null, other ?? null) : compareValues(one, other);
         if (compared !== 0) return direction === 'ASC' ? compared : -compared;
       }
       return compareValues(a.id, b.id);
