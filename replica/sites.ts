@@ -3,6 +3,7 @@ import type { DocumentName } from './crdt/delta.ts';
 import type { Head } from './crdt/version.ts';
 import type { Filter } from './query/filters/filter.ts';
 import type { StoredDocument } from './query/stored-document.ts';
+import type { Value } from './values/value.ts';
 
 /** An open connection between two sites. It delivers whole messages in order, until it ends. */
 export interface SiteSocket {
@@ -26,6 +27,16 @@ export interface SharedCollection {
   /** Reads only the document's own fields. Undefined for all documents. */
   readonly filter: Filter | undefined;
   readonly mayWrite: boolean;
+  /** With it, the hub stores no such collection, and derives the documents as it sends them. */
+  readonly shadows?: Shadows;
+}
+
+/** S41. Stands for the documents of another collection that match a filter, but are outside the scope. */
+export interface Shadows {
+  readonly collection: string;
+  readonly filter: Filter;
+  /** Those of a document's shadow, which has its id. Without any, the document has no shadow. */
+  fieldsOf(document: StoredDocument): readonly (readonly [string, Value])[];
 }
 
 /** S21. What a hub must know about the attachments of one spoke. */

@@ -5,6 +5,7 @@ import { limits } from '../common/limits.ts';
 import type { Intent } from './crdt/delta.ts';
 import type { Time } from './crdt/version.ts';
 import type { UpdateOperation, WriteStrategy } from './crdt/writes.ts';
+import type { Timers } from './environment/timers.ts';
 import type { Steps } from './environment/turns.ts';
 import type { Filter } from './query/filters/filter.ts';
 import type { DocumentReader } from './query/indexes/document-reader.ts';
@@ -34,6 +35,14 @@ export interface RemoveOptions {
   readonly endsCreation?: boolean;
 }
 
+/** S42. Fetches from another site what a run of a transaction lacks. */
+export interface Errand {
+  /** Whatever it throws refuses the transaction. */
+  run(timers: Timers): Promise<void>;
+  /** Called after `run`, when the commit has its outcome. */
+  end(): void;
+}
+
 /** Reads and writes the transaction's private view. Reads include its own writes. */
 export interface DocumentWriter extends DocumentReader {
   /** The time of this run. Its writes get it, unless they were made earlier. */
@@ -56,6 +65,8 @@ export interface DocumentWriter extends DocumentReader {
   atCommit(check: () => void): void;
   /** Does `work` after the last request of this run, before the checks. It may write, and call `require`. */
   atEnd(work: () => Steps<void>): void;
+  /** This run is not committed. If it passes all checks, the commit does the errand, and runs the requests again. */
+  postpone(errand: Errand): void;
   /**
    * C1. The transaction counts only if the document, at the transaction's place in the log, is as this run finds it
    * without its own writes: absent, or unchanged. Otherwise the requests run again over the newer state, and what they
@@ -70,8 +81,8 @@ export interface DocumentWriter extends DocumentReader {
    */
   requireUnchanged(collection: string, id: string, token: Token): void;
   /**
-   * S31. Whether this site may decide that no other document has the values of this one at these paths. A spoke may in
-   * a shared collection only if its filter fixes one of them.
+   * S23. Whether this site may give a document its values at these paths, if the hub appoints no decider for them. A
+   * spoke may in a shared collection only if its filter fixes one of them.
    */
   decides(document: StoredDocument, paths: readonly Path[]): boolean;
   /** Like `index`, as the log has it now: with evicted documents, and without writes that are not in the log. */

@@ -2,6 +2,7 @@
 
 import { limits } from '../common/limits.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
+import type { Part } from './constraints/deciders.ts';
 
 /** The site's records of its link to the hub, and of its spokes, by the name of the spoke. */
 export const hubLinkCollection = '__hubLink';
@@ -51,7 +52,28 @@ export interface AppliedWrites {
   readonly problem?: string;
 }
 
+/** S46. Documents that have the same values in a unique key. */
+export interface Duplicate {
+  readonly collection: string;
+  readonly fields: readonly string[];
+  readonly ids: readonly string[];
+}
+
+/** S45 */
+export interface HandOver {
+  readonly from: string;
+  readonly to: string;
+  readonly isForced: boolean;
+}
+
 export interface Links {
+  /** S40. At a spoke, only those that it decides. */
+  keyParts(): readonly Part[];
+  /** @returns the number of parts that go to the other site */
+  handOverKeys(handOver: HandOver, isDryRun: boolean): Promise<number>;
+  /** Takes all parts and reservations from a spoke. */
+  dismissDecider(spoke: string): Promise<void>;
+  duplicates(): readonly Duplicate[];
   /** Undefined unless the site is a spoke. */
   hub(): HubLinkStatus | undefined;
   /** By name. */

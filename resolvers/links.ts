@@ -1,6 +1,5 @@
 /** Resolvers that show the links between sites, and the commands of their operators. docs/guide/watching-links.md. */
 import { BadUserInputError } from '../common/errors.ts';
-import type { MaybePromise } from '../replica/environment/turns.ts';
 import { checkAdmin } from './admin-only.ts';
 import { checkId } from './arguments.ts';
 import type { Context } from './context.ts';
@@ -30,10 +29,11 @@ export async function acceptLoss(_: unknown, __: unknown, context: Context): Pro
 }
 
 /** @throws {ForbiddenError} */
-export function forgetSpoke(_: unknown, args: { readonly name: string }, context: Context): MaybePromise<boolean> {
+export async function forgetSpoke(_: unknown, args: { readonly name: string }, context: Context): Promise<boolean> {
   checkAdmin(context, 'forgetSpoke');
   const name = checkId(args.name, 'name');
-  return context.turns.run(forgetting(context, name));
+  if (!context.isDryRun) await context.inspection?.().links.dismissDecider(name);
+  return await context.turns.run(forgetting(context, name));
 }
 
 function* forgetting(context: Context, name: string) {

@@ -19,6 +19,7 @@ import { addAggregates } from './types/aggregate.ts';
 import { addAttachment } from './types/attachment.ts';
 import { addChanges } from './types/changes.ts';
 import { addConflicts } from './types/conflict.ts';
+import { addDeciders } from './types/deciders.ts';
 import { addDocument } from './types/document.ts';
 import { addFilter } from './types/filter.ts';
 import { addInspection } from './types/inspection.ts';
@@ -117,5 +118,6 @@ function addGeneric(builder: Builder, names: ApiNames): void {
   addAggregates(builder);
   addPresence(builder);
   addLinks(builder);
+  addDeciders(builder);
   addRefusedWrites(builder);
 }

@@ -40,6 +40,7 @@ export function openJobs(parts: JobParts, endpoints: Endpoints) {
       if (expiry.hasWork) jobs.run('expiry', (signal) => expiry.work(signal));
     },
     run: (name: string, work: Work) => jobs.run(name, work),
+    runHere: jobs.runHere.bind(jobs),
     close: () => jobs.close(),
   };
 }

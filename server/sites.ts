@@ -1,9 +1,12 @@
 /** Wires the links of a server to other sites: as a spoke to its hub, or as a hub to its spokes. */
 import { StoreUnavailableError } from '../common/errors.ts';
 import { limits as allLimits } from '../common/limits.ts';
+import { haveUniqueKeys } from '../definitions/unique-keys.ts';
 import type { Closers } from '../replica/store/closers.ts';
+import { hubSite } from '../resolvers/constraints/deciders.ts';
 import type { Links } from '../resolvers/link-status.ts';
 import type { AttachmentParts, openAttachments } from './attachments.ts';
+import { Duplicates } from './duplicates.ts';
 import { isLoopback } from './http/origin-policy.ts';
 import { keepEndedSessions } from './identity/ended-sessions.ts';
 import { spokeSecretOf } from './identity/spoke-tokens.ts';
@@ -14,7 +17,7 @@ import { wait } from './jobs/waiting.ts';
 import type { AuditLog } from './operation/audit-log.ts';
 import { Admission, lacksSecret } from './sites/admission.ts';
 import { makeReceiptKey } from './sites/attachment-receipts.ts';
-import { watchDuplicates } from './sites/duplicates.ts';
+import { decide, keepLostNumbers } from './sites/deciding.ts';
 import { FileSender } from './sites/file-sender.ts';
 import { HubLink } from './sites/hub-link.ts';
 import { SpokeSockets } from './sites/spoke-sockets.ts';
@@ -27,6 +30,7 @@ export interface Sites {
   readonly admission: Admission;
   /** Their status, which is the same at all replicas. */
   readonly links: Links;
+  readonly duplicates: Duplicates;
   /** Why a new spoke serves nothing yet. */
   readonly awaited: () => string | undefined;
   /** Why the settings do not fit the site. */
@@ -39,7 +43,12 @@ interface SiteParts extends AttachmentParts, Awaited<ReturnType<typeof openAttac
   readonly audit: AuditLog | undefined;
 }
 
-export function openSites(parts: SiteParts, jobs: Pick<Jobs, 'run'>, dismissals: Dismissals, closers: Closers): Sites {
+export function openSites(
+  parts: SiteParts,
+  jobs: Pick<Jobs, 'run' | 'runHere'>,
+  dismissals: Dismissals,
+  closers: Closers,
+): Sites {
   const { configuration, definitions, identity, attachments, hubFiles, audit } = parts;
   const { replica } = parts.store;
   const { logger, timers, random, linkLimits } = parts.system;
@@ -58,9 +67,11 @@ export function openSites(parts: SiteParts, jobs: Pick<Jobs, 'run'>, dismissals:
   let isStarted = false;
   const awaited = () => (isStarted ? awaitedRefresh(replica, hub) : undefined);
   const misfit = () => (isStarted ? misfitOf(replica, hub) : undefined);
-  const links = new SiteLinks({ replica, timers, hub: configuration.hub, misfit, definitions, audit });
+  const isLinked = hub !== undefined || definitions.spokes !== undefined;
+  const duplicates = new Duplicates({ replica, definitions, logger, timers, isLinked, signal: closing.signal });
+  const links = new SiteLinks({ duplicates, replica, timers, hub: configuration.hub, misfit, definitions, audit });
   return {
-    ...{ spokes, admission, links, awaited, misfit },
+    ...{ spokes, admission, links, duplicates, awaited, misfit },
     async start() {
       isStarted = true;
       const problem = misfit();
@@ -71,13 +82,24 @@ export function openSites(parts: SiteParts, jobs: Pick<Jobs, 'run'>, dismissals:
         jobs.run('files', (signal) => new FileSender(sending, signal).run());
       } else if (definitions.spokes)
         await makeReceiptKey(replica, random).catch((err: unknown) => logger.warn({ err }, lacksKey));
-      if (!hub) watchDuplicates(replica, definitions, logger);
+      if (problem === undefined) startDeciding(parts, jobs);
       if (awaited() !== undefined) logger.info({}, `${awaited()}, and is not ready before`);
       while (awaited() !== undefined)
         if (!(await wait(timers, common.limits.refreshLookMilliseconds, closing.signal)))
           throw new StoreUnavailableError('this replica is stopping');
     },
   };
+}
+
+function startDeciding(parts: SiteParts, jobs: Pick<Jobs, 'run' | 'runHere'>): void {
+  const { configuration, definitions, store, system } = parts;
+  const site = configuration.hub?.name ?? (definitions.spokes && hubSite);
+  if (site === undefined || !haveUniqueKeys(definitions.collections)) return;
+  const deciding = { replica: store.replica, definitions, timers: system.timers, site };
+  jobs.run('decider', (signal) => decide(deciding, signal));
+  const failed = (err: unknown) => system.logger.error({ err }, 'the numbers of removed documents could not be kept');
+  // Under a lease, the job would miss the removals between two holders.
+  if (site === hubSite) jobs.runHere((signal) => keepLostNumbers(deciding, signal).catch(failed));
 }
 
 export const lacksTls = (url: string): boolean => url.startsWith('http:') && !isLoopback(new URL(url).hostname);

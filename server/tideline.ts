@@ -13,6 +13,7 @@ import { replicaNameAt, replicaNameAtHub } from '../replica/sites/names.ts';
 import { type Closers, openParts } from '../replica/store/closers.ts';
 import { recentDocumentBytesIn } from '../replica/store/machine.ts';
 import type { Store, StoreOptions } from '../replica/store/store.ts';
+import { indexesOfShadows } from '../resolvers/constraints/shadows.ts';
 import { buildSchema } from '../schema/schema.ts';
 import { contentPath } from '../uploads/records/attachments.ts';
 import { createApi } from './api.ts';
@@ -20,7 +21,6 @@ import { openAttachments } from './attachments.ts';
 import type { Configuration } from './config/configuration.ts';
 import { readTrustedDocuments } from './config/trusted-documents.ts';
 import { type DrainOptions, drain } from './drain.ts';
-import { reportDuplicates } from './duplicates.ts';
 import type { RequestHandler } from './http/listener.ts';
 import { watchEndedSessions } from './identity/ended-sessions.ts';
 import { openIdentity } from './identity/identity.ts';
@@ -140,7 +140,12 @@ async function openWatchedStore(
     random,
     memoryProblem: () => heap.problem,
     logger,
-    indexes: [...indexes, ...indexesOfConflicts(collections), contentPath],
+    indexes: [
+      ...indexes,
+      ...indexesOfConflicts(collections),
+      ...(hub ? indexesOfShadows(collections) : []),
+      contentPath,
+    ],
     turns,
     timing,
     reads,
@@ -166,7 +171,7 @@ function startOnceReady(
 ): Promise<void> {
   const { definitions, identity, attachments, collector } = parts;
   const { replica } = parts.store;
-  const { logger, timers } = parts.system;
+  const { logger } = parts.system;
   let isClosing = false;
   closers.push(async () => {
     isClosing = true;
@@ -183,7 +188,7 @@ function startOnceReady(
     reportMisfits(replica, definitions, logger, () => isClosing).catch((err: unknown) => {
       logger.error({ err }, 'stored documents could not be checked against their definitions');
     });
-    reportDuplicates({ replica, definitions, logger, timers, isOver: () => isClosing }).catch((err: unknown) => {
+    sites.duplicates.run().catch((err: unknown) => {
       if (!isClosing) logger.error({ err }, 'stored documents could not be checked for duplicates');
     });
   });

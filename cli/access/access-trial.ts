@@ -137,6 +137,8 @@ export class SampleDocuments implements DocumentWriter {
 
   asIfWon(): undefined {}
 
+  postpone(): void {}
+
   decides(): boolean {
     return true;
   }

@@ -2,6 +2,7 @@
 import { compileFilter, type Filter, type Predicate } from '../query/filters/filter.ts';
 import type { SharedCollection } from '../sites.ts';
 import type { Path } from '../values/keypath.ts';
+import type { Value } from '../values/value.ts';
 import type { Settings } from './records.ts';
 
 export interface ScopeFilter {
@@ -29,11 +30,12 @@ function* parsed(text: string): Generator<readonly [string, ScopeFilter]> {
     typeof value?.$bigint === 'string' ? BigInt(value.$bigint) : value,
   );
   for (const [collection, filter] of all)
-    if (filter) yield [collection, { isMatch: compileFilter(filter), fixed: fixedBy(filter) }];
+    if (filter) yield [collection, { isMatch: compileFilter(filter), fixed: fixedBy(filter).map(({ path }) => path) }];
 }
 
-function fixedBy(filter: Filter): readonly Path[] {
+/** The comparisons with `eq` that all matches pass. */
+export function fixedBy(filter: Filter): readonly (Filter & { readonly path: Path; readonly value: Value })[] {
   if (filter.kind === 'and') return filter.filters.flatMap(fixedBy);
   if (filter.kind === 'certain') return fixedBy(filter.filter);
-  return filter.kind === 'eq' ? [filter.path] : [];
+  return filter.kind === 'eq' ? [filter] : [];
 }

@@ -4,7 +4,7 @@ import type { Context, Head, Origin } from '../crdt/version.ts';
 import type { StagingObserver } from '../environment/write-observer.ts';
 import type { StagedTransaction } from '../history/staged.ts';
 import type { UnbuiltIndexError } from '../query/indexes/unbuilt-index.ts';
-import type { CommitCheck } from '../transaction.ts';
+import type { CommitCheck, Errand } from '../transaction.ts';
 import type { PrivateView } from './private-view.ts';
 import type { RequestTransaction, Run } from './requests.ts';
 
@@ -23,8 +23,8 @@ export interface Prepared extends Pick<Run, 'again'> {
   readonly staged: StagedTransaction | undefined;
 }
 
-/** A promise: try again once it has settled. Undefined: try again now. */
-export type Attempt = Prepared | Promise<void> | undefined;
+/** A promise or an errand: try again after it. Undefined: try again now. */
+export type Attempt = Prepared | Promise<void> | Errand | undefined;
 
 /** The arguments of a commit, and what its attempts have found. */
 export interface Commit {

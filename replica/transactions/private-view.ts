@@ -19,7 +19,7 @@ import { DocumentMap } from '../state/prefix/document-map.ts';
 import type { Undecided } from '../state/undecided.ts';
 import { type FormerState, type OpenView, shown } from '../state/views.ts';
 import type { Token } from '../token.ts';
-import type { CommitCheck, CounterPaths, DocumentWriter, RemoveOptions } from '../transaction.ts';
+import type { CommitCheck, CounterPaths, DocumentWriter, Errand, RemoveOptions } from '../transaction.ts';
 import { isSystemCollection } from '../values/collections.ts';
 import type { Path } from '../values/keypath.ts';
 import type { ValueObject } from '../values/value.ts';
@@ -55,6 +55,7 @@ export class PrivateView implements DocumentWriter {
   hasMissed = false;
   /** Whether it has seen an undecided write. */
   hasBuiltOn = false;
+  errand: Errand | undefined;
   /** The document that was last read from the base: requests read the one that they write several times. */
   #lastCollection: string | undefined;
   #lastId: string | undefined;
@@ -187,6 +188,10 @@ export class PrivateView implements DocumentWriter {
   /** Does the work that its requests have left. Call it once. */
   *end(): Steps<void> {
     for (const work of this.#ends ?? []) yield* work();
+  }
+
+  postpone(errand: Errand): void {
+    this.errand = errand;
   }
 
   atCommit(check: () => void): void {

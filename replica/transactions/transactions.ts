@@ -143,6 +143,7 @@ export class Transactions {
       return Promise.resolve(this.#replay(counted));
     }
     if (attempt instanceof Promise) return this.#commitAfter(attempt, commit);
+    if ('run' in attempt) return this.#commitAfter(attempt.run(this.#options.timers), commit).finally(attempt.end);
     if (attempt.staged) commit.observer?.(attempt.staged.delta);
     if (attempt.staged?.delta.conditions) return this.#decide(attempt, attempt.staged, commit);
     // Close the view before the transaction is staged: an open view keeps former document states in memory.
@@ -157,7 +158,10 @@ export class Transactions {
   async #commitAfter(waited: Promise<void> | undefined, commit: Commit): Promise<Committed> {
     const { timers } = this.#options;
     commit.since ??= timers.now();
-    await waited;
+    await waited?.catch((error: unknown) => {
+      commit.transaction.close();
+      throw error;
+    });
     if (timers.now() - commit.since <= limits.contentionMilliseconds) return this.#line.run(this.#commit(commit));
     commit.transaction.close();
     if (commit.unbuilt) throw commit.unbuilt;
@@ -248,7 +252,7 @@ export class Transactions {
       const waited =
         (commit.conditions && order.waitToStage(commit.conditions)) ??
         (isInDoubt ? order.waitForDecisions() : undefined);
-      if (waited) return waited;
+      if (waited || view.errand) return waited ?? view.errand;
       prepared = { view, again, staged };
       return prepared;
     } catch (error) {

@@ -4,10 +4,9 @@
  * C20. Values are taken only while a document holds them. A claim or an index names who may; the document says who
  *      does. So a removal needs no condition, and documents from before the key need no claims.
  */
-import { ForbiddenError, NotUniqueError } from '../../common/errors.ts';
+import { NotUniqueError } from '../../common/errors.ts';
 import { namesOf, type UniqueKey } from '../../definitions/unique-keys.ts';
 import { valueAt } from '../../replica/crdt/document.ts';
-import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
 import { hasOnly, holds, idOfValues, type KeyValues } from './key-values.ts';
 
@@ -24,26 +23,29 @@ export interface Holding {
 
 /** @param others at least all documents that hold the values @throws {NotUniqueError} */
 export function checkFree(writer: DocumentWriter, { key, id, values }: Holding, others: Iterable<string>): void {
-  const { collection } = key;
-  for (const other of others) {
-    if (other === id) continue;
-    if (holds(writer.stored(collection, other), key, values)) throw new NotUniqueError(collection, id, namesOf(key));
+  const rivals = [...others].filter((other) => other !== id);
+  if (isHeld(writer, key, values, rivals)) throw new NotUniqueError(key.collection, id, namesOf(key));
+}
+
+export function isHeld(writer: DocumentWriter, key: UniqueKey, values: KeyValues, ids: readonly string[]): boolean {
+  for (const id of ids) {
+    if (holds(writer.stored(key.collection, id), key, values)) return true;
     // The write by which it lost the values may not be in the log yet.
-    writer.require(collection, other);
+    writer.require(key.collection, id);
   }
+  return false;
 }
 
-/** S31. @throws {ForbiddenError} this site is a spoke, and another site may give the same values at the same time */
-export function checkDecider(writer: DocumentWriter, key: UniqueKey, document: StoredDocument): void {
-  const paths = key.fields.map(({ path }) => path);
-  if (writer.decides(document, paths)) return;
-  throw new ForbiddenError(
-    `only the hub can keep ${namesOf(key).join(' and ')} of ${key.collection} unique, as other sites write them too: send this write to the hub`,
-  );
+/** The holder that the claim names, on condition that the claim stays as it is. */
+export function claimants(writer: DocumentWriter, key: UniqueKey, values: KeyValues): readonly string[] {
+  return holdersIn(writer, idOfValues(key, values));
 }
 
-const holdersIn = (claim: StoredDocument | undefined): readonly string[] =>
-  claim === undefined ? [] : [String(valueAt(claim.state, holderPath))];
+function holdersIn(writer: DocumentWriter, claimId: string): readonly string[] {
+  writer.require(claimsCollection, claimId);
+  const claim = writer.stored(claimsCollection, claimId);
+  return claim === undefined ? [] : [String(valueAt(claim.state, holderPath))];
+}
 
 /**
  * @param indexed the documents that have the values in the log; undefined if this document had them already, as
@@ -52,11 +54,8 @@ const holdersIn = (claim: StoredDocument | undefined): readonly string[] =>
  */
 export function claim(writer: DocumentWriter, holding: Holding, indexed: Iterable<string> | undefined): void {
   const claimId = idOfValues(holding.key, holding.values);
-  writer.require(claimsCollection, claimId);
-  if (indexed) {
-    checkFree(writer, holding, holdersIn(writer.stored(claimsCollection, claimId)));
-    checkFree(writer, holding, indexed);
-  }
+  const holders = holdersIn(writer, claimId);
+  if (indexed) checkFree(writer, holding, [...holders, ...indexed]);
   writer.upsert(claimsCollection, claimId, { holder: holding.id }, 'MERGE', () => false);
 }
 

@@ -10,17 +10,25 @@ import type { UpdateOperation } from '../../replica/crdt/writes.ts';
 import type { DocumentWriter, Requests } from '../../replica/transaction.ts';
 import type { Path } from '../../replica/values/keypath.ts';
 import { Constraints } from './constraints.ts';
+import type { OwnSite } from './key-requests.ts';
+import { Answers } from './linked-keys.ts';
 import { changedFields, changingOperations } from './unchanged-values.ts';
 
 /** @returns what makes the requests of a transaction keep the unique keys of the definitions */
-export function constraining(definitions: Definitions): (requests: Requests) => Requests {
+export function constraining(definitions: Definitions, site: OwnSite): (requests: Requests) => Requests {
   if (!haveUniqueKeys(definitions.collections)) return (requests) => requests;
-  // All requests of a run get the same writer.
-  const over = memoized((writer: DocumentWriter) => constrainedWriter(writer, new Constraints(writer, definitions)));
-  return (requests) => ({
-    requestInSteps: (run) => requests.requestInSteps((writer, newId) => run(over(writer), newId)),
-    requestMany: (collection, filterIn, run) =>
-      requests.requestMany(collection, filterIn, (writer, ids) => run(over(writer), ids)),
+  return memoized((requests: Requests): Requests => {
+    const { name } = site;
+    const linking = name === undefined ? undefined : { site, name, answers: new Answers() };
+    // All requests of a run get the same writer.
+    const over = memoized((writer: DocumentWriter) =>
+      constrainedWriter(writer, new Constraints(writer, definitions, linking)),
+    );
+    return {
+      requestInSteps: (run) => requests.requestInSteps((writer, newId) => run(over(writer), newId)),
+      requestMany: (collection, filterIn, run) =>
+        requests.requestMany(collection, filterIn, (writer, ids) => run(over(writer), ids)),
+    };
   });
 }
 
@@ -60,6 +68,7 @@ const constrainedWriter = (writer: DocumentWriter, constraints: Constraints): Do
   asOfNow: (write) => writer.asOfNow(write),
   asIfWon: (collection, id) => writer.asIfWon(collection, id),
   atEnd: (work) => writer.atEnd(work),
+  postpone: (errand) => writer.postpone(errand),
   atCommit: (check) => writer.atCommit(check),
   requireUnchanged: (collection, id, token) => writer.requireUnchanged(collection, id, token),
   decides: (document, paths) => writer.decides(document, paths),

@@ -6,18 +6,18 @@
  */
 
 import type { Definitions } from '../../definitions/definitions.ts';
-import { namesOf, type UniqueKey, uniqueKeysOf } from '../../definitions/unique-keys.ts';
+import { type UniqueKey, uniqueKeysOf } from '../../definitions/unique-keys.ts';
 import { each, type Steps } from '../../replica/environment/turns.ts';
-import { UnbuiltIndexError } from '../../replica/query/indexes/unbuilt-index.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
 import type { Path } from '../../replica/values/keypath.ts';
 import { equalValues } from '../../replica/values/value.ts';
-import { checkDecider, checkFree, claim, type Holding, release } from './claims.ts';
+import { checkFree, claim, type Holding, release } from './claims.ts';
 import { checkUndisputed } from './disputed-values.ts';
-import { KeyIndex, scannedIndex, shapeFor } from './key-index.ts';
-import { heldValues, isAssigned, type KeyValues } from './key-values.ts';
-import { OneSequence, partsOf } from './sequences.ts';
+import { heldValues, isAssigned } from './key-values.ts';
+import { LinkedKeys, type Linking } from './linked-keys.ts';
+import { RunIndexes } from './run-indexes.ts';
+import { partsOf } from './sequences.ts';
 
 /** A document whose values in a key the transaction has written or taken away. */
 interface Written {
@@ -36,11 +36,13 @@ export class Constraints {
   readonly #writer: DocumentWriter;
   readonly #definitions: Pick<Definitions, 'get'>;
   readonly #written = new Map<UniqueKey, Map<string, Written>>();
-  readonly #scanned = new Map<UniqueKey, KeyIndex | undefined>();
-  /** C25. A sequence that lacked its index, and gave a provisional number. */
-  #unbuilt: UniqueKey | undefined;
+  readonly #indexes: RunIndexes;
+  /** Undefined in a site without links. */
+  readonly #linked: LinkedKeys | undefined;
 
-  constructor(writer: DocumentWriter, definitions: Pick<Definitions, 'get'>) {
+  constructor(writer: DocumentWriter, definitions: Pick<Definitions, 'get'>, linking: Linking | undefined) {
+    this.#indexes = new RunIndexes(writer);
+    this.#linked = linking && new LinkedKeys(writer, this.#indexes, linking);
     this.#writer = writer;
     this.#definitions = definitions;
   }
@@ -85,13 +87,7 @@ export class Constraints {
     const { perFields, path } = partsOf(key);
     const per = heldValues(perFields, after);
     if (per === undefined) return after;
-    const indexOf = (isOptional: boolean) => {
-      const index = isOptional ? this.#loggedIndexOf(key) : this.#availableIndexOf(key);
-      // What a request throws would reach the client at once.
-      if (index === undefined && !isOptional) this.#unbuilt = key;
-      return index;
-    };
-    const sequence = () => new OneSequence(this.#writer, key, per, indexOf);
+    const sequence = () => this.#indexes.sequence(key, per, false);
     const values = heldValues(key.fields, after);
     if (isGiven(path)) {
       if (equalValues(values, heldValues(key.fields, before))) return after;
@@ -100,7 +96,8 @@ export class Constraints {
       return after;
     }
     if (equalValues(per, heldValues(perFields, before))) return after;
-    const set = { kind: 'set', path, value: sequence().take(), as: undefined } as const;
+    const value = this.#linked ? this.#linked.take(key, per, after.id) : sequence().take();
+    const set = { kind: 'set', path, value, as: undefined } as const;
     return this.#writer.asOfNow(() => this.#writer.update(after.collection, after.id, [set], () => false));
   }
 
@@ -114,13 +111,12 @@ export class Constraints {
 
   /** Claims come first: a transaction cannot remove a document and then write it. @throws {NotUniqueError} */
   *#settle(): Steps<void> {
-    if (this.#unbuilt) throw this.#unbuiltError(this.#unbuilt);
-    // They lack what the transaction has written since.
-    this.#scanned.clear();
+    this.#indexes.endNumbering();
     const freed: Holding[] = [];
     const all = [...this.#written.values()].flatMap((byId) => [...byId.values()]);
     yield* each(all, (written) => this.#settleOne(written, freed), checkedAtOnce);
     yield* each(freed, (holding) => release(this.#writer, holding), checkedAtOnce);
+    this.#linked?.end();
   }
 
   /** @param freed takes the values that the document has lost */
@@ -130,48 +126,13 @@ export class Constraints {
     const [former, values] = [heldValues(key.fields, before), heldValues(key.fields, after)];
     const isKept = equalValues(former, values);
     const isNew = values !== undefined && after !== undefined && isAssigned(key.fields, before, after);
-    if (isNew) checkDecider(writer, key, after);
-    if (key.isSequence) {
-      if (isGiven && values && !isKept) checkFree(writer, { key, id, values }, this.#numberedLike(key, values));
-      return;
-    }
-    if (former && !isKept) freed.push({ key, id, values: former });
-    if (isNew) claim(writer, { key, id, values }, isKept ? undefined : this.#indexOf(key).idsWith(values));
-  }
-
-  /** Numbers have no claims, so those that are not in the log yet are found in the transaction's own index. */
-  *#numberedLike(key: UniqueKey, values: KeyValues): Generator<string> {
-    const shape = shapeFor(this.#writer, key);
-    const entries = this.#writer.index(key.collection, shape.path);
-    if (entries !== undefined) yield* new KeyIndex(shape, entries).idsWith(values);
-    yield* this.#indexOf(key).idsWith(values);
-  }
-
-  /** The index of the log has evicted documents too, and needs no overlay. It may be read only in this turn. */
-  #loggedIndexOf(key: UniqueKey): KeyIndex | undefined {
-    const shape = shapeFor(this.#writer, key);
-    const entries = this.#writer.loggedIndex(key.collection, shape.path);
-    return entries && new KeyIndex(shape, entries);
-  }
-
-  /** Undefined if the index is not whole, and the collection is too large to be scanned. */
-  #availableIndexOf(key: UniqueKey): KeyIndex | undefined {
-    const known = this.#loggedIndexOf(key) ?? this.#scanned.get(key);
-    if (known !== undefined) return known;
-    const scanned = scannedIndex(this.#writer, key);
-    this.#scanned.set(key, scanned);
-    return scanned;
-  }
-
-  /** @throws {UnbuiltIndexError} */
-  #indexOf(key: UniqueKey): KeyIndex {
-    const index = this.#availableIndexOf(key);
-    if (index === undefined) throw this.#unbuiltError(key);
-    return index;
-  }
-
-  #unbuiltError(key: UniqueKey): UnbuiltIndexError {
-    const index = { collection: key.collection, path: shapeFor(this.#writer, key).path };
-    return new UnbuiltIndexError(index, `keeps ${namesOf(key).join(' and ')} unique`);
+    if (isNew && !isKept) this.#linked?.checkDecidable(key, values, after);
+    if (!key.isSequence && former && !isKept) freed.push({ key, id, values: former });
+    if (values === undefined || !(key.isSequence ? isGiven : isNew)) return;
+    const holding = { key, id, values };
+    const rivals = isKept ? undefined : this.#indexes.idsWith(key, values);
+    if (!key.isSequence) claim(writer, holding, rivals);
+    else if (rivals) checkFree(writer, holding, rivals);
+    if (!isKept) this.#linked?.checkFree(holding);
   }
 }

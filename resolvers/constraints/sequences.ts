@@ -29,29 +29,25 @@ export class OneSequence {
   readonly #id: string;
   readonly #last: number;
 
-  /** @param indexOf is told whether the sequence can do without an index that is not whole */
-  constructor(
-    writer: DocumentWriter,
-    key: UniqueKey,
-    per: KeyValues,
-    indexOf: (isOptional: boolean) => KeyIndex | undefined,
-  ) {
+  /** @param highest finds the highest number in use; it is told whether the sequence has its document */
+  constructor(writer: DocumentWriter, key: UniqueKey, per: KeyValues, highest: (isStored: boolean) => number) {
     this.#writer = writer;
     this.#key = key;
     this.#id = idOfValues(key, per);
     writer.require(sequencesCollection, this.#id);
     const stored = writer.stored(sequencesCollection, this.#id);
-    const index = indexOf(stored !== undefined);
-    this.#last = Math.max(stored ? Number(valueAt(stored.state, ['last'])) : 0, index ? highestIn(index, per) : 0);
+    this.#last = Math.max(stored ? Number(valueAt(stored.state, ['last'])) : 0, highest(stored !== undefined));
   }
 
   /** @throws {BadUserInputError} the numbers are used up */
   take(): number {
-    if (this.#last === greatestNumber) {
-      const { name } = partsOf(this.#key);
-      throw new BadUserInputError(name, `its sequence has reached ${greatestNumber}: define a new one`);
-    }
-    this.continueAfter(this.#last + 1);
+    checkNumber(this.#key, this.#last + 1);
+    return this.grant(1);
+  }
+
+  /** @returns the first of the numbers, which their user must check */
+  grant(count: number): number {
+    this.continueAfter(this.#last + count);
     return this.#last + 1;
   }
 
@@ -61,8 +57,14 @@ export class OneSequence {
   }
 }
 
+/** @throws {BadUserInputError} the numbers are used up */
+export function checkNumber(key: UniqueKey, number: number): number {
+  if (number <= greatestNumber) return number;
+  throw new BadUserInputError(partsOf(key).name, `its sequence has reached ${greatestNumber}: define a new one`);
+}
+
 /** Documents may have numbers from a time when the field was no sequence. */
-function highestIn(index: KeyIndex, per: KeyValues): number {
+export function highestIn(index: KeyIndex, per: KeyValues): number {
   const place = index.placeAfter([...per, greatestNumber]) - 1;
   const number = index.hasAt(place, per) ? index.valuesAt(place, per.length + 1).at(-1) : undefined;
   return typeof number === 'number' ? Math.floor(number) : 0;

@@ -65,7 +65,7 @@ export function addLinks(builder: Builder): void {
     }),
     forgetSpoke: t.boolean({
       description:
-        'At a hub: takes a spoke off the list until it links again. False if it is not listed. Its token and its documents stay. Admin only.',
+        'At a hub: takes a spoke off the list until it links again. False if it is not listed. Its token and its documents stay, and other sites decide its unique keys. Admin only.',
       args: { name: t.arg.string({ required: true, description: 'The name of the spoke.' }) },
       resolve: links.forgetSpoke,
     }),

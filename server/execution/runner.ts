@@ -18,6 +18,7 @@ import { OperationTurns } from '../../resolvers/operation-turns.ts';
 import { RequestMemory } from '../../resolvers/request-memory.ts';
 import { Warnings } from '../../resolvers/warnings.ts';
 import type { Attachments } from '../../uploads/records/attachments.ts';
+import { Asker } from '../deciders/asker.ts';
 import { publicError } from '../operation/graphql-errors.ts';
 import { openSourceStream } from '../operation/graphql-versions.ts';
 import type { Operation } from '../operation/operation-cache.ts';
@@ -61,7 +62,7 @@ export class Runner {
 
   constructor(options: RunnerOptions) {
     this.#options = options;
-    this.#constrained = constraining(options.definitions);
+    this.#constrained = constraining(options.definitions, new Asker(options.replica, options.definitions));
   }
 
   /** Charges the client for the time of work in this turn. Its context charges for the later turns. */

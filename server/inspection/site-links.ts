@@ -10,8 +10,11 @@ import type { Replica } from '../../replica/replica.ts';
 import type { ReplicaStatus } from '../../replica/status.ts';
 import { refusedCollection } from '../../replica/values/collections.ts';
 import { compareStrings } from '../../replica/values/value.ts';
+import type { Part } from '../../resolvers/constraints/deciders.ts';
 import {
   type AppliedWrites,
+  type Duplicate,
+  type HandOver,
   type HubLinkStatus,
   hubLinkCollection,
   type Links,
@@ -19,6 +22,7 @@ import {
   spokeLinksCollection,
 } from '../../resolvers/link-status.ts';
 import { dismissedCollection, undismissed } from '../../resolvers/refused-writes.ts';
+import { dismiss, handOver, partsIn } from '../deciders/appointments.ts';
 import type { HubSettings } from '../sites/hub-settings.ts';
 import { RefusedApplier, type RefusedApplierOptions } from '../sites/refused-applier.ts';
 import { abandoned, type LinkRecord, neverLinked, statusOf } from './link-records.ts';
@@ -26,6 +30,7 @@ import { abandoned, type LinkRecord, neverLinked, statusOf } from './link-record
 export interface SiteLinksOptions extends Pick<RefusedApplierOptions, 'definitions' | 'audit'> {
   readonly replica: Replica;
   readonly timers: Timers;
+  readonly duplicates: { list(): readonly Duplicate[] };
   /** Undefined without HUB_URL. */
   readonly hub: HubSettings | undefined;
   /** Why the settings do not fit the site. */
@@ -70,6 +75,24 @@ export class SiteLinks implements Links {
     using view = replica.read();
     const all = Array.from(view.all(spokeLinksCollection), (one) => statusOf(one.id, recordIn(one, own), now));
     return all.sort((a, b) => compareStrings(a.name, b.name));
+  }
+
+  keyParts(): readonly Part[] {
+    using view = this.#options.replica.read();
+    const nameOf = ({ collection, fields, fixed }: Part) => `${collection} ${fields} ${fixed}`;
+    return [...partsIn(view).values()].sort((a, b) => compareStrings(nameOf(a), nameOf(b)));
+  }
+
+  handOverKeys(asked: HandOver, isDryRun: boolean): Promise<number> {
+    return handOver(this.#options.replica, asked, isDryRun);
+  }
+
+  dismissDecider(spoke: string): Promise<void> {
+    return dismiss(this.#options.replica, spoke);
+  }
+
+  duplicates(): readonly Duplicate[] {
+    return this.#options.duplicates.list();
   }
 
   async refusedCount(): Promise<number> {

@@ -5,6 +5,8 @@ import { ForbiddenError, StoreUnavailableError, UnauthenticatedError } from '../
 import type { Definitions } from '../../definitions/definitions.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Spoke } from '../../replica/sites.ts';
+import { dismiss, enrol } from '../deciders/appointments.ts';
+import { scopeWithKeys, writtenKeys } from '../deciders/key-scope.ts';
 import type { Identity } from '../identity/identity.ts';
 import { type SpokeToken, verifySpokeToken } from '../identity/spoke-tokens.ts';
 import { attachmentChecks } from './attachment-receipts.ts';
@@ -16,7 +18,7 @@ export interface AdmissionOptions {
   readonly secret: string | undefined;
   /** Whether the server has a HUB_URL. */
   readonly isSpoke: boolean;
-  readonly replica: Pick<Replica, 'hub' | 'status' | 'read'>;
+  readonly replica: Replica;
   /** Whether it serves requests, and so knows the ended sessions. */
   readonly isReady: () => boolean;
 }
@@ -59,6 +61,17 @@ export class Admission {
     if (refusal !== undefined) throw forSpoke(refusal, token);
     const scope = scopeOf(definitions.spokes, token.kind, token.claims);
     return { ...token, scope, attachments: attachmentChecks(replica, token.name) };
+  }
+
+  /**
+   * S40. Records what a spoke decides, before its link opens.
+   * @param decides false for a spoke of a release that neither asks nor answers (S23)
+   * @throws {StoreUnavailableError}
+   */
+  async enrolled(spoke: AdmittedSpoke, decides: boolean): Promise<AdmittedSpoke> {
+    const { definitions, replica } = this.#options;
+    await (decides ? enrol(replica, spoke.name, writtenKeys(definitions, spoke.scope)) : dismiss(replica, spoke.name));
+    return decides ? { ...spoke, scope: scopeWithKeys(definitions, spoke) } : spoke;
   }
 
   /** Calls back when the token expires or is revoked. Disposing the handle stops that. */

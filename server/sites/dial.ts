@@ -4,7 +4,7 @@ import type { Duplex } from 'node:stream';
 import { WebSocket } from 'ws';
 import { shortened } from '../jobs/problems.ts';
 import { agentFor, ProxyFailure } from './forward-proxy.ts';
-import { type HubSettings, linkPath, newSiteHeader, siteHeader } from './hub-settings.ts';
+import { decidesHeader, type HubSettings, linkPath, newSiteHeader, siteHeader } from './hub-settings.ts';
 import { type LinkEnd, type LinkLimits, offeredCompression } from './link-socket.ts';
 
 export interface DialOptions {
@@ -26,7 +26,12 @@ export function dial(
 ): Promise<LinkEnd> {
   // It follows no redirect, so the token goes to no other address.
   const socket = new WebSocket(hub.url + linkPath, {
-    headers: { authorization: hub.authorization, [siteHeader]: site, ...(isNew && { [newSiteHeader]: '1' }) },
+    headers: {
+      authorization: hub.authorization,
+      [siteHeader]: site,
+      [decidesHeader]: '1',
+      ...(isNew && { [newSiteHeader]: '1' }),
+    },
     agent: agentFor(hub),
     handshakeTimeout: limits.handshakeMilliseconds,
     maxPayload: limits.hubMessageBytes,

@@ -10,6 +10,9 @@ export const siteHeader = 'tideline-site';
 /** The header of a site that has not taken its name yet. */
 export const newSiteHeader = 'tideline-new-site';
 
+/** S23. The header of a spoke that asks and answers for unique keys. */
+export const decidesHeader = 'tideline-decides';
+
 export interface HubToken extends SpokeToken {
   /** The header of each request to the hub. It is a secret. */
   readonly authorization: string;

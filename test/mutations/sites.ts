@@ -76,7 +76,7 @@ export const ofSites: readonly Mutation[] = [
     {
       rule: 'S10',
       what: 'a connected spoke is not told what leaves its scope',
-      find: 'session.scope.has(change, change.before?.state) || ',
+      find: 'session.scope.has(name, before?.state) || ',
       replacement: '',
     },
   ]),
@@ -84,8 +84,8 @@ export const ofSites: readonly Mutation[] = [
     {
       rule: 'S1',
       what: 'a document outside the filter is sent',
-      find: 'this.has(name, document.state) ?',
-      replacement: 'true ?',
+      find: 'this.sent(name, document.state) ??',
+      replacement: 'document.state ??',
     },
   ]),
   ...inFile('replica/sites/hub/intake.ts', [

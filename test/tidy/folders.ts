@@ -101,6 +101,7 @@ export const folders: readonly Folder[] = [
   { path: 'server/operation/' },
   { path: 'server/traffic/' },
   { path: 'server/subscriptions/' },
+  { path: 'server/deciders/' },
   { path: 'server/execution/' },
   { path: 'server/jobs/' },
   { path: 'server/identity/' },

@@ -49,13 +49,15 @@ async function compareRange({ prefix, scope, pages, turns, since }: Comparing, l
   const shared = scope.get(collection);
   let { after } = range;
   let found: Found[] = [];
-  for (const matches of shared ? matchesIn(prefix, { ...range, collection }, selectionOf(shared.filter, [])) : []) {
-    for (const match of matches) {
-      const { id } = match;
-      const state = range.digest === '' ? undefined : prefix.documents.peek(collection, id);
-      if (state === undefined) pages.add(match);
-      else
-        found.push({ id, digest: digestOf(state), isTouched: touchPosition(state, prefix.head.log) > (since ?? -1) });
+  const source = { ...range, collection: scope.sourceOf(collection) };
+  for (const matches of shared ? matchesIn(prefix, source, selectionOf((shared.shadows ?? shared).filter, [])) : []) {
+    for (const { id } of matches) {
+      const name = { collection, id };
+      const state = range.digest === '' && !shared?.shadows ? undefined : prefix.documents.peek(source.collection, id);
+      const sent = shared?.shadows ? scope.sent(name, state) : state;
+      if (state && !sent) continue;
+      if (!state || !sent || range.digest === '') pages.add(name);
+      else found.push({ id, digest: digestOf(sent), isTouched: touchPosition(state, prefix.head.log) > (since ?? -1) });
       if (found.length < limits.sites.pageDocuments) continue;
       listing.add(listed(after, id, found));
       [after, found] = [id, []];

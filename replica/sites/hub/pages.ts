@@ -113,7 +113,9 @@ export class Pages {
     let hasDocument = false;
     page: for (const [key, name] of this.#waiting) {
       if (isFull()) break;
-      const listed = this.#scope.listed(name, () => this.#prefix.documents.peek(name.collection, name.id));
+      const listed = this.#scope.listed(name, () =>
+        this.#prefix.documents.peek(this.#scope.sourceOf(name.collection), name.id),
+      );
       if (typeof listed === 'object') {
         // S21. Before their document, so no reader finds an attachment without its record. They may fill many pages.
         for (const [id, record] of this.#attachments.recordsIn(name, listed, this.#sentRecords)) {
@@ -140,7 +142,7 @@ export class Pages {
 
   #isUntouched({ collection, id }: DocumentName): boolean {
     if (this.continuedAt === undefined || this.#toldUpTo || !this.#scope.get(collection)) return false;
-    return (this.#prefix.touchOf(collection, id) ?? 0) <= this.continuedAt;
+    return (this.#prefix.touchOf(this.#scope.sourceOf(collection), id) ?? 0) <= this.continuedAt;
   }
 
   #changed(): void {

@@ -9,6 +9,7 @@ import type { SharedCollection, Spoke } from '../../sites.ts';
 import { refusedCollection } from '../../values/collections.ts';
 import { compareStrings } from '../../values/value.ts';
 import { filtersText } from '../filters.ts';
+import { withFields } from '../records.ts';
 
 export class Scope {
   readonly collections: readonly SharedCollection[];
@@ -24,7 +25,7 @@ export class Scope {
     this.filters = filtersText(this.collections);
     this.hash = sha1(this.filters);
     this.#byName = new Map(
-      this.collections.map((one) => [one.collection, { ...one, isMatch: compileFilter(one.filter) }]),
+      this.collections.map((one) => [one.collection, { ...one, isMatch: compileFilter((one.shadows ?? one).filter) }]),
     );
   }
 
@@ -32,9 +33,23 @@ export class Scope {
     return this.#byName.get(collection);
   }
 
-  has({ collection, id }: DocumentName, state: DocumentState | undefined): boolean {
-    const document = storedDocument(collection, id, state);
-    return document !== undefined && (this.#byName.get(collection)?.isMatch(document) ?? false);
+  /** S41. The collection of the hub from which the documents of a collection come. The methods take its states. */
+  sourceOf(collection: string): string {
+    return this.#byName.get(collection)?.shadows?.collection ?? collection;
+  }
+
+  has(name: DocumentName, state: DocumentState | undefined): boolean {
+    return this.sent(name, state) !== undefined;
+  }
+
+  /** The state that the spoke gets; undefined if it gets none. */
+  sent({ collection, id }: DocumentName, state: DocumentState | undefined): DocumentState | undefined {
+    const shared = this.#byName.get(collection);
+    const document = storedDocument(shared?.shadows?.collection ?? collection, id, state);
+    if (document === undefined || !shared?.isMatch(document)) return undefined;
+    if (shared.shadows === undefined) return state;
+    const fields = this.has(document, state) ? [] : shared.shadows.fieldsOf(document);
+    return fields.length === 0 ? undefined : withFields(undefined, fields);
   }
 
   /** S11. @param read returns the state of the document; it is not asked about other collections */
@@ -42,6 +57,6 @@ export class Scope {
     if (!this.#byName.has(name.collection)) return 'LEFT';
     const document = storedDocument(name.collection, name.id, read());
     if (document === undefined) return 'REMOVED';
-    return this.has(name, document.state) ? document.state : 'LEFT';
+    return this.sent(name, document.state) ?? 'LEFT';
   }
 }

@@ -208,7 +208,7 @@ export class Session implements SiteConnection {
     if (cursor.log !== head.log || !this.#has(cursor)) return undefined;
     const changed = new Map<string, Formers>();
     for (const { collection } of this.scope.collections) {
-      const formers = recent.since(collection, cursor.position);
+      const formers = recent.since(this.scope.sourceOf(collection), cursor.position);
       if (formers === undefined) return undefined;
       changed.set(collection, formers);
     }
@@ -220,7 +220,8 @@ export class Session implements SiteConnection {
     for (const [collection, formers] of changed)
       for (const [id, [{ state }]] of formers) {
         const name = { collection, id };
-        if (this.scope.has(name, state) || this.scope.has(name, documents.peek(collection, id))) this.pages.add(name);
+        const present = () => documents.peek(this.scope.sourceOf(collection), id);
+        if (this.scope.has(name, state) || this.scope.has(name, present())) this.pages.add(name);
         yield;
       }
   }

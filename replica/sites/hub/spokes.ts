@@ -63,10 +63,10 @@ export class ConnectedSpokes implements Spokes, StateWatcher, LinkWatcher {
       throw new BadUserInputError('name', 'a spoke has a name of 1 to 32 letters, digits, _ or -');
     const watches: Watch[] = [];
     const watch = () => {
-      for (const { collection, filter } of session.scope.collections) {
+      for (const { collection, filter, shadows } of session.scope.collections) {
         const one = { session, collection };
         watches.push(one);
-        this.#index.add(one, collection, filter);
+        this.#index.add(one, session.scope.sourceOf(collection), shadows?.filter ?? filter);
       }
     };
     const pace = this.#paces.get(name) ?? new Pace(this.#site.timers);
@@ -77,7 +77,7 @@ export class ConnectedSpokes implements Spokes, StateWatcher, LinkWatcher {
     for (const oldest of sessions.slice(0, -limits.sites.connections))
       oldest.end('further connections of this spoke have come: give each spoke a token of its own');
     void session.ended.then(() => {
-      for (const watch of watches) this.#index.delete(watch, watch.collection);
+      for (const watch of watches) this.#index.delete(watch, session.scope.sourceOf(watch.collection));
       const others = this.#byName.get(name)?.filter((one) => one !== session) ?? [];
       if (others.length > 0) this.#byName.set(name, others);
       else this.#byName.delete(name);
@@ -95,10 +95,11 @@ export class ConnectedSpokes implements Spokes, StateWatcher, LinkWatcher {
       ...{ collection, id, evicted: false },
       ...{ before: storedDocument(collection, id, before), after: storedDocument(collection, id, state) },
     }));
-    for (const [{ session }, concerning] of this.#index.concerned(changes))
-      for (const change of concerning)
-        if (session.scope.has(change, change.before?.state) || session.scope.has(change, change.after?.state))
-          session.pages.add(change);
+    for (const [{ session, collection }, concerning] of this.#index.concerned(changes))
+      for (const { id, before, after } of concerning) {
+        const name = { collection, id };
+        if (session.scope.has(name, before?.state) || session.scope.has(name, after?.state)) session.pages.add(name);
+      }
   }
 
   /** S15. A loaded state may be of another history, and nobody knows what changed with it. */

@@ -102,6 +102,7 @@ describe('reading', () => {
   it('S13, S18: a large refresh is one live event, and a query sees all of it or nothing', async () => {
     using _ = lowered({ refreshDocuments: 3 });
     const ids = Array.from({ length: 20 }, (_, index) => `large${index}`);
+    await hub.bob.write(ids.map((id) => task(id)).join(' '));
     const selection = 'tasks(where: { title: { eq: "large" } }) { totalCount }';
     const next = await east.ann.subscribe(selection);
     await next();
@@ -235,9 +236,12 @@ describe('writing', () => {
   );
 
   it('S19: a spoke does not refuse for good an edit of what it has not got yet', async () => {
+    await east.ann.write(task('ahead'));
+    await settle();
     east.link.cut();
-    const offline = { basedOn: await hub.ann.write(task('ahead')) };
-    const rename = edit('ahead', 'set: { title: "new" }');
+    const comment = 'upsertComment(comment: { _id: "ahead", store: "east", task: "ahead" }) { __typename }';
+    const offline = { basedOn: await hub.ann.write(comment) };
+    const rename = 'updateComment(id: "ahead", set: { text: "new" }) { __typename }';
 
     expect((await east.ann.send(rename, offline)).outcome).toBe('REPLICA_BEHIND');
     east.link.heal();
@@ -256,10 +260,12 @@ describe('writing', () => {
     await east.bob.write(task('n2'));
     await east.ann.write(`${task('n3')} ${edit('n1', 'set: { code: "taken", text: "kept" }')}`);
     const refusals = [edit('n2', 'set: { code: "free" }'), edit('n2', 'set: { store: "west" }')];
-    for (const write of refusals)
-      expect((await east.ann.send(write)).errors[0]).toMatchObject({
-        message: expect.stringContaining('only the hub'),
-        extensions: { code: 'FORBIDDEN' },
+    const stateOfLink = async () => (await east.ann.query('{ replica { hub { state } } }')).replica.hub.state;
+    await eventually('the shop knows of the cut', async () => (await stateOfLink()) === 'OFFLINE');
+    for (const { errors } of await Promise.all(refusals.map((write) => east.ann.send(write))))
+      expect(errors[0]).toMatchObject({
+        message: expect.stringContaining('another site decides'),
+        extensions: { code: 'STORE_UNAVAILABLE' },
       });
     await east.ann.write(edit('n1', 'set: { code: null }'));
     await settle();

@@ -1,0 +1,19 @@
+/** S44. Linked sites share the highest number of a sequence that no document may show: a removed or a granted one. */
+import type { UniqueKey } from '../../definitions/unique-keys.ts';
+import type { DocumentWriter } from '../../replica/transaction.ts';
+import { putRecord, tagsOf } from './deciders.ts';
+import { idOfValues, type KeyValues } from './key-values.ts';
+
+export const lastNumbersCollection = '__lastNumbers';
+
+/** The hub and the decider may write at the same time, so the highest of the concurrent values counts. */
+export function lastNumberOf(writer: DocumentWriter, key: UniqueKey, per: KeyValues): number {
+  const stored = writer.stored(lastNumbersCollection, idOfValues(key, per));
+  const entries = stored?.state.root.map?.get('last')?.registers ?? [];
+  return Math.max(0, ...entries.map(({ value }) => (Number.isInteger(value) ? Number(value) : 0)));
+}
+
+export function raiseLastNumber(writer: DocumentWriter, key: UniqueKey, per: KeyValues, last: number): void {
+  if (last > lastNumberOf(writer, key, per))
+    putRecord(writer, lastNumbersCollection, idOfValues(key, per), { tags: tagsOf(key, per), last });
+}

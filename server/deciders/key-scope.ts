@@ -1,0 +1,84 @@
+/** S40 to S44. The parts of keys that the scope of a spoke fixes, and the system documents that it gets for them. */
+import type { Definitions } from '../../definitions/definitions.ts';
+import { sortedPath } from '../../definitions/field-comparison.ts';
+import { haveUniqueKeys, type UniqueKey, uniqueKeysOf } from '../../definitions/unique-keys.ts';
+import type { Filter } from '../../replica/query/filters/filter.ts';
+import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import { fixedBy } from '../../replica/sites/filters.ts';
+import type { SharedCollection, Spoke } from '../../replica/sites.ts';
+import { equalValues, type Value } from '../../replica/values/value.ts';
+import {
+  dividingFields,
+  idOfKey,
+  keysCollection,
+  partsCollection,
+  tagsOf,
+} from '../../resolvers/constraints/deciders.ts';
+import { answersCollection, requestsCollection } from '../../resolvers/constraints/key-requests.ts';
+import { heldValues } from '../../resolvers/constraints/key-values.ts';
+import { lastNumbersCollection } from '../../resolvers/constraints/last-numbers.ts';
+import { shadowKeyOf, shadowsOf, shadowValues } from '../../resolvers/constraints/shadows.ts';
+
+/** S45. A spoke says here that it has let go of a part. */
+export const releasesCollection = '__keyReleases';
+
+/** A key of a collection that a spoke may write. */
+export interface WrittenKey {
+  readonly key: UniqueKey;
+  /** For each field that can divide the key, the value that the scope fixes. */
+  readonly fixed: readonly (Value | undefined)[];
+  /** The conditions of the scope that fix them. Without any, the spoke has no part. */
+  readonly filters: readonly Filter[];
+}
+
+export function writtenKeys(definitions: Definitions, scope: Spoke['scope']): readonly WrittenKey[] {
+  return scope.flatMap(({ collection, filter, mayWrite }) => {
+    const definition = mayWrite ? definitions.get(collection) : undefined;
+    const conditions = filter ? fixedBy(filter).filter(({ value }) => value !== null) : [];
+    return (definition ? uniqueKeysOf(definition) : []).map((key) => {
+      const found = dividingFields(key).map(({ path, kind }) =>
+        conditions.find((condition) => equalValues(condition.path, sortedPath(path, kind))),
+      );
+      return { key, fixed: found.map((one) => one?.value), filters: found.filter((one) => one !== undefined) };
+    });
+  });
+}
+
+const is = (field: string, value: Value): Filter => ({ kind: 'eq', path: [field], value });
+const allOf = (filters: readonly Filter[]): Filter => ({ kind: 'and', filters });
+const anyOf = (filters: readonly Filter[]): Filter => ({ kind: 'or', filters });
+
+export function scopeWithKeys(definitions: Definitions, { name, scope }: Spoke): Spoke['scope'] {
+  if (!haveUniqueKeys(definitions.collections)) return scope;
+  const keys = writtenKeys(definitions, scope);
+  const values = keys.map(({ key }) => idOfKey(key));
+  const parts = keys.filter(({ filters }) => filters.length > 0);
+  const inParts = parts.map(({ key, fixed }) =>
+    allOf(tagsOf(key, fixed).flatMap((value) => (value === '' ? [] : { kind: 'contains', path: ['tags'], value }))),
+  );
+  const asked = anyOf([allOf([is('from', name), { kind: 'in', path: ['key'], values }]), ...inParts]);
+  return [
+    ...scope,
+    { collection: keysCollection, filter: { kind: 'in', path: ['_id'], values }, mayWrite: false },
+    { collection: partsCollection, filter: is('site', name), mayWrite: false },
+    { collection: releasesCollection, filter: is('site', name), mayWrite: true },
+    { collection: requestsCollection, filter: asked, mayWrite: true },
+    { collection: answersCollection, filter: asked, mayWrite: true },
+    { collection: lastNumbersCollection, filter: anyOf(inParts), mayWrite: true },
+    ...scope.flatMap(({ collection }) => shadowed(collection, parts)),
+  ];
+}
+
+function shadowed(collection: string, all: readonly WrittenKey[]): readonly SharedCollection[] {
+  const parts = all.filter(({ key }) => key.collection === collection);
+  if (parts.length === 0) return [];
+  const fieldsOf = (document: StoredDocument) =>
+    parts.flatMap(({ key, fixed }) => {
+      const values = heldValues(key.fields, document);
+      if (!values || fixed.some((value, place) => value !== undefined && !equalValues(value, values[place]))) return [];
+      const { fields } = shadowKeyOf(key);
+      return shadowValues(key, values).map((value, place) => [String(fields[place]?.path[0]), value] as const);
+    });
+  const shadows = { collection, filter: anyOf(parts.map(({ filters }) => allOf(filters))), fieldsOf };
+  return [{ collection: shadowsOf(collection), filter: undefined, mayWrite: false, shadows }];
+}

@@ -1,0 +1,244 @@
+/** Unique values and sequences at linked servers. The hub has two replicas, and each test has stores of its own. */
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer } from 'node:net';
+import { pipeline } from 'node:stream';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { limits } from '../../../common/limits.ts';
+import { decidesHeader } from '../../../server/sites/hub-settings.ts';
+import { startProxy } from '../../servers/proxy.ts';
+import { type RedisServer, startRedis } from '../../servers/redis.ts';
+import type { Site, SpokeOptions } from '../../servers/sites.ts';
+import { openHeadOffice, system, withPeople } from '../sites/shops.ts';
+
+let redis: RedisServer;
+let hub: Awaited<ReturnType<typeof openHeadOffice>>;
+type Person = typeof hub.ann;
+
+beforeAll(async () => {
+  redis = await startRedis({ appendOnly: false });
+  const environment = { COLLECTIONS: fileURLToPath(new URL('./collections.ts', import.meta.url)) };
+  hub = await openHeadOffice({ replicas: 2, redisUrl: redis.url, environment });
+});
+afterAll(async () => {
+  for (const part of [hub, redis]) await part?.[Symbol.asyncDispose]();
+});
+
+const soon = <Value>(read: () => Promise<Value>) => expect.poll(read, { timeout: 20_000 });
+
+/** Ann and Bob work at the store that ends the name. */
+async function openShop(name: string, options?: SpokeOptions) {
+  const store = name.replace(/^.*-/, '');
+  const staff = ['ann', 'bob'].map((user) => `{ _id: "${store}-${user}", store: "${store}", user: "${user}" }`);
+  await hub.admin.write(`upsertStore(store: { _id: "${store}" }) { __typename }
+    upsertMany(collection: "staff", documents: [${staff}]) { __typename }`);
+  return withPeople(await hub.openSpoke(name, { system, ...options }));
+}
+
+async function settle(...shops: readonly Site[]): Promise<void> {
+  const replicas = [hub, ...shops].flatMap((site) => site.replicas.map(({ tideline }) => tideline.replica));
+  for (const { token } of replicas) await Promise.all(replicas.map((replica) => replica.waitFor(token, 20_000)));
+}
+
+async function cut(shop: Awaited<ReturnType<typeof openShop>>): Promise<void> {
+  const name = shop.tideline.replica.hub.status?.name;
+  shop.link.cut();
+  const spokes = async () => (await hub.admin.query('{ replica { spokes { name state } } }')).replica.spokes;
+  await soon(spokes).toContainEqual({ name, state: 'OFFLINE' });
+  await soon(async () => (await shop.ann.query('{ replica { hub { state } } }')).replica.hub.state).toBe('OFFLINE');
+}
+
+/** @returns the field `it { it { it } }`, or the code of the error */
+async function outcomeOf(person: Person, fields: string): Promise<number | string> {
+  const { data, errors } = await person.post('graphql', { query: `mutation { ${fields} }` });
+  return errors?.[0].extensions.code ?? data.it.it.it;
+}
+
+const sell = (person: Person, store: string, fields = '') =>
+  outcomeOf(
+    person,
+    `it: upsertOrder(order: { store: "${store}", ${fields} }) { it: order { it: receipt } }
+    updateStore(id: "${store}", increment: { sold: 1 }) { __typename }`,
+  );
+
+const register = (person: Person, name: string) =>
+  outcomeOf(person, `it: upsertGuest(guest: { email: "${name}@example.com" }) { it: guest { it: card } }`);
+
+const change = (id: string, fields: string) => `${id}: updateOrder(id: "${id}", set: { ${fields} }) { __typename }`;
+
+async function receiptsOf(person: Person, store: string): Promise<Record<string, number>> {
+  const query = `{ orders(where: { storeId: { eq: "${store}" } }, first: 1000) { nodes { _id receipt } } }`;
+  return Object.fromEntries((await person.query(query)).orders.nodes.map(Object.values));
+}
+
+async function decidersOf(store: string) {
+  const { replica } = await hub.admin.query('{ replica { deciders { fixed spoke isHandingOver } } }');
+  const all: { fixed: { store: string }; spoke: string | null; isHandingOver: boolean }[] = replica.deciders;
+  return all.flatMap((one) => (one.fixed.store === store ? `${one.spoke}${one.isHandingOver ? ' leaves' : ''}` : []));
+}
+
+const duplicatesAt = async (admin: Person) =>
+  (await admin.query('{ replica { duplicates { collection fields ids } } }')).replica.duplicates;
+
+it('S40, S42: two shops sell through cuts beside web orders, and each sale keeps a number of its own', async () => {
+  await using east = await openShop('east', { replicas: 2, redisUrl: redis.url });
+  await using west = await openShop('west', { at: 1 });
+  const answered: Record<string, number | string>[] = [];
+
+  const trading = Object.entries({ east, west }).map(async ([store, shop], place) => {
+    const sales: Record<string, number | string> = {};
+    let count = 0;
+    const trade = async (person: Person) => {
+      for (let round = 0; round < 3; round += 1) {
+        const id = `${store}${count++}`;
+        sales[id] = await sell(person, store, `_id: "${id}"`);
+      }
+    };
+    for (let cuts = 0; cuts < 2; cuts += 1) {
+      await settle(shop);
+      await Promise.all([shop.ann, shop.bob, hub.ann, hub.bob].map(trade));
+      await cut(shop);
+      const [web] = await Promise.all([sell(hub.bob, store), trade(shop.ann), trade(shop.bob)]);
+      expect(web).toBe('STORE_UNAVAILABLE');
+      shop.link.heal();
+    }
+    answered[place] = sales;
+  });
+  await Promise.all(trading);
+  await settle(east, west);
+
+  for (const [place, [store, shop]] of Object.entries({ east, west }).entries())
+    for (const { ann, admin } of [hub, shop]) {
+      const receipts = await receiptsOf(ann, store);
+      expect(receipts).toEqual(answered[place]);
+      expect(Object.values(receipts).sort((a, b) => a - b)).toEqual(Array.from({ length: 36 }, (_, at) => at + 1));
+      expect([(await ann.read('stores', store)).sold, await admin.refused()]).toEqual([36, []]);
+    }
+}, 90_000);
+
+it('S41, S44: a wiped shop goes on after archived and removed receipts, and knows the archived codes', async () => {
+  {
+    await using shop = await openShop('north');
+    for (const id of ['n1', 'n2', 'n3']) await sell(shop.ann, 'north', `_id: "${id}", code: "${id}"`);
+    await settle(shop);
+    await hub.ann.write(['n1', 'n2', 'n3'].map((id) => change(id, 'archived: true')).join(' '));
+    await settle(shop);
+    expect([await receiptsOf(shop.ann, 'north'), await sell(shop.ann, 'north', 'code: "n1"')]).toEqual([
+      {},
+      'NOT_UNIQUE',
+    ]);
+  }
+  {
+    await using shop = await openShop('north');
+    shop.link.cut();
+    expect(await sell(shop.ann, 'north', 'code: "n2"')).toBe('NOT_UNIQUE');
+    expect(await sell(shop.ann, 'north', '_id: "n4"')).toBe(4);
+    await shop.ann.write('removeOrder(id: "n4") { __typename }');
+    await hub.ann.write(change('n2', 'code: null'));
+    shop.link.heal();
+    await settle(shop);
+  }
+  await using shop = await openShop('north');
+  shop.link.cut();
+  expect(await sell(shop.ann, 'north', 'code: "n2"')).toBe(5);
+});
+
+it('S42, S43: of tills that register the same guest at once, one wins, and a till without a link says so', async () => {
+  await using one = await openShop('one');
+  await using two = await openShop('two', { at: 1 });
+
+  const outcomes = await Promise.all([one.ann, one.bob, two.ann].map((person) => register(person, 'eva')));
+  expect(outcomes.sort()).toEqual([1, 'NOT_UNIQUE', 'NOT_UNIQUE']);
+  await cut(one);
+
+  expect(await register(one.ann, 'max')).toBe('STORE_UNAVAILABLE');
+  expect(await register(hub.ann, 'max')).toBe(2);
+});
+
+it('S42: a second spoke of a store asks the first, swaps values, and uses no number for a write that fails', async () => {
+  await using till = await openShop('till-south');
+  await using kiosk = await openShop('kiosk-south');
+  expect(await decidersOf('south')).toEqual(['till-south', 'till-south']);
+
+  expect(await sell(till.ann, 'south', '_id: "s1", code: "a"')).toBe(1);
+  expect(await sell(kiosk.ann, 'south', 'code: "a"')).toBe('NOT_UNIQUE');
+  expect(await sell(kiosk.eve, 'south')).toBe('FORBIDDEN');
+  expect(await sell(kiosk.ann, 'south', '_id: "s2", code: "b"')).toBe(2);
+  await kiosk.ann.write(`${change('s1', 'code: "b"')} ${change('s2', 'code: "a"')}`);
+
+  await settle(till, kiosk);
+  expect(await till.ann.read('orders', 's1')).toMatchObject({ code: 'b' });
+});
+
+it('S42: a shop goes on after the numbers that the admin imports at the hub', async () => {
+  await using shop = await openShop('old');
+  const length = limits.deciders.batchRecords + 1;
+  const documents = Array.from({ length }, (_, at) => `{ store: "old", archived: true, receipt: ${at + 1} }`);
+
+  await hub.admin.write(`upsertMany(collection: "orders", documents: [${documents}, { store: "old" }]) { __typename }`);
+
+  expect(await sell(shop.ann, 'old')).toBe(length + 2);
+});
+
+it('S45: a hand-over waits for the sales of a shop that is away, and a forgotten shop leaves its keys', async () => {
+  await using till = await openShop('till-port');
+  await using kiosk = await openShop('kiosk-port');
+  till.link.cut();
+
+  await hub.admin.write('handOverKeys(from: "till-port", to: "kiosk-port")');
+  expect(await decidersOf('port')).toEqual(['till-port leaves', 'till-port leaves']);
+  expect(await sell(till.ann, 'port')).toBe(1);
+  till.link.heal();
+  await soon(() => decidersOf('port')).toEqual(['kiosk-port', 'kiosk-port']);
+  expect(await sell(kiosk.ann, 'port')).toBe(2);
+  await settle(till, kiosk);
+  kiosk.link.cut();
+  await hub.admin.write('forgetSpoke(name: "kiosk-port")');
+
+  expect(await decidersOf('port')).toEqual(['till-port', 'till-port']);
+  expect(await sell(hub.bob, 'port')).toBe(3);
+  expect((await hub.admin.send('handOverKeys(to: "nobody")')).outcome).toBe('BAD_USER_INPUT');
+  expect((await hub.ann.send('handOverKeys(from: "till-port")')).outcome).toBe('FORBIDDEN');
+});
+
+it('S46: after a forced hand-over both documents with a value stay, can be edited, and are listed', async () => {
+  await using shop = await openShop('isle');
+  shop.link.cut();
+  await hub.admin.write('handOverKeys(from: "isle", force: true)');
+
+  expect([await sell(hub.bob, 'isle', '_id: "i1"'), await sell(shop.ann, 'isle', '_id: "i2"')]).toEqual([1, 1]);
+  shop.link.heal();
+  await settle(shop);
+
+  for (const { ann, admin } of [hub, shop]) {
+    const duplicate = { collection: 'orders', fields: ['store', 'receipt'], ids: ['i1', 'i2'] };
+    await soon(() => duplicatesAt(admin)).toEqual([duplicate]);
+    await ann.write(`${change('i1', 'note: "x", store: "isle"')} ${change('i2', 'note: "y"')}`);
+  }
+  await hub.admin.write('upsert(collection: "orders", document: { _id: "i1", receipt: 2 }) { __typename }');
+  expect([await duplicatesAt(hub.admin), await sell(shop.ann, 'isle')]).toEqual([[], 3]);
+});
+
+it('S23: sites that do not both know deciders link, and each gives numbers by itself', async () => {
+  // The handshake of the release 1d97a457 lacks only this header.
+  const door = createServer((socket) =>
+    socket.once('data', (request) => {
+      const onward = connect(Number(new URL(hub.url).port), '127.0.0.1');
+      onward.write(String(request).replace(`${decidesHeader}: 1\r\n`, ''));
+      pipeline(socket, onward, socket, () => {});
+    }),
+  );
+  onTestFinished(() => void door.close());
+  await once(door.listen(0, '127.0.0.1'), 'listening');
+  await using link = await startProxy({ port: (door.address() as AddressInfo).port });
+  await using shop = await openShop('past', { environment: { HUB_URL: `http://127.0.0.1:${link.port}` } });
+  link.cut();
+
+  await sell(hub.ann, 'past', '_id: "p1"');
+  await sell(shop.ann, 'past', '_id: "p2"');
+  link.heal();
+  await settle(shop);
+
+  expect(await receiptsOf(shop.ann, 'past')).toEqual({ p1: 1, p2: 1 });
+  expect([await decidersOf('past'), await register(shop.ann, 'tom')]).toEqual([[], 'FORBIDDEN']);
+});
