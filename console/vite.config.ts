@@ -37,8 +37,18 @@ export default defineConfig(({ command }) => ({
   html: { cspNonce: '{nonce}' },
   build: {
     assetsInlineLimit: 0,
-    // Each of these brings the same stand-in for Buffer, which one file has only once when it is compressed.
-    rolldownOptions: { output: { codeSplitting: { groups: [{ name: 'csv', test: /node_modules.csv-/ }] } } },
+    rolldownOptions: {
+      output: {
+        codeSplitting: {
+          groups: [
+            // What every page loads compresses better as one file.
+            { name: 'start', tags: ['$initial'] },
+            // Each of these brings the same stand-in for Buffer, which one file has only once when it is compressed.
+            { name: 'csv', test: /node_modules.csv-/ },
+          ],
+        },
+      },
+    },
     license: { fileName: 'licenses.md' },
     modulePreload: { polyfill: false },
     reportCompressedSize: false,
