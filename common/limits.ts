@@ -977,6 +977,10 @@ export const limits = {
   csvTitleRows: 30,
   /** The columns of a table, as in Excel. */
   csvColumns: 16_384,
+  /** A workbook's file, and its XML once unpacked. An import holds all of it in memory, several times over. */
+  workbookBytes: 100 * mebibyte,
+  /** The rows times the columns of a workbook's sheets: an empty cell between values takes memory too. */
+  workbookCells: 10_000_000,
   /** The keys up to which an exported object gets a column for each. One with more has data as keys. */
   csvObjectColumns: 50,
   /** The name of an exported file without its extension: file systems allow 255 bytes with all suffixes. */

@@ -8,6 +8,7 @@ const fieldType: z.ZodType<Field> = z.lazy(() =>
     kind: z.string(),
     renamed: z.string().optional(),
     interimNames: z.array(z.string()).optional(),
+    format: z.string().optional(),
     values: z.array(z.string()).optional(),
     of: fieldType.optional(),
     fields: z.record(z.string(), fieldType).optional(),

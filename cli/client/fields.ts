@@ -10,6 +10,8 @@ export interface Field {
   /** The present name of a field that documents store under its former one. */
   readonly renamed?: string | undefined;
   readonly interimNames?: readonly string[] | undefined;
+  /** Of a string, such as `email`. */
+  readonly format?: string | undefined;
   readonly values?: readonly string[] | undefined;
   readonly of?: Field | undefined;
   readonly fields?: Readonly<Record<string, Field>> | undefined;

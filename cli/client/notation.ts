@@ -7,12 +7,16 @@ export type DecimalMark = (typeof decimalMarks)[number];
 export const dateOrders = ['dmy', 'mdy', 'ymd'] as const;
 export type DateOrder = (typeof dateOrders)[number];
 
+export const epochUnits = ['seconds', 'milliseconds'] as const;
+
 /** Each member is named after the flag that sets it. */
 export interface Notation {
   readonly decimal?: DecimalMark | undefined;
   readonly dates?: DateOrder | undefined;
   /** For times that name no zone: `Europe/Berlin`, `+02:00`. */
   readonly timeZone?: string | undefined;
+  /** What a number counts since 1970, where an instant is expected. */
+  readonly epoch?: (typeof epochUnits)[number] | undefined;
   /** What stands between the items of a list in one cell. */
   readonly items?: string | undefined;
   /** Hears of a reading that a user should check. Only the first message on a topic is printed. */
@@ -33,6 +37,12 @@ export class Doubt {
 /** Users' text in a message. */
 export const shown = (text: string): string =>
   printable(JSON.stringify(text.length > 40 ? `${text.slice(0, 40)}…` : text));
+
+const namesListed = 20;
+
+/** Users' names in a message. */
+export const listed = (names: readonly string[]): string =>
+  `${names.slice(0, namesListed).map(shown).join(', ')}${names.length > namesListed ? ` and ${names.length - namesListed} more` : ''}`;
 
 /** An argument in the form in which one types it in a shell. */
 export const quoted = (text: string): string =>

@@ -23,8 +23,12 @@ export interface FileOptions extends Omit<Notation, 'warn'> {
   readonly separator?: string | undefined;
   /** The line that names the columns. */
   readonly header?: number | undefined;
-  /** The names of the columns, for a file that has none. */
+  /** The names of the columns, for a file that has none. An empty name leaves its column out. */
   readonly columns?: readonly string[] | undefined;
+  /** The columns without a definition that hold text, whatever their cells look like. */
+  readonly text?: readonly string[] | undefined;
+  /** The name of a workbook's sheet. */
+  readonly sheet?: string | undefined;
   /** The number of the last item to give. */
   readonly to?: number | undefined;
   readonly escapes?: 'quotes' | 'backslash' | 'none' | undefined;
@@ -52,4 +56,6 @@ export interface DocumentFile {
   /** The key that the documents have for `Reading.idField`. */
   readonly idField: string | undefined;
   readonly items: AsyncIterable<Item>;
+  /** The kinds and marks by which a table is read, as lines for the user. */
+  readonly choices?: readonly string[];
 }

@@ -2,7 +2,7 @@
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { limits } from '../../common/limits.ts';
 import { bearerIn, stopOnInterrupt, urlOption, userTokenIn, wholeNumber } from '../client/command-line.ts';
-import { dateOrders, decimalMarks, quoted } from '../client/notation.ts';
+import { dateOrders, decimalMarks, epochUnits, quoted } from '../client/notation.ts';
 import { characterOf, type FileOptions, listPathOf } from '../client/reading.ts';
 import { isEncoding } from '../formats/decoding.ts';
 import { isTimeZone } from '../formats/spelled-times.ts';
@@ -25,12 +25,13 @@ const checked = (holds: (text: string) => boolean, need: string) => (text: strin
 
 const separator = (text: string) =>
   checked((each) => /^[^"]+$/.test(each), 'a character, tab or newline')(characterOf(text));
+const names = (text: string) => text.split(',');
 const line = wholeNumber(1, Number.MAX_SAFE_INTEGER);
 
 export const command = new Command('import')
   .description('Upserts the documents of a file into a collection of a running server.')
   .argument('<collection>')
-  .argument('<file>', 'JSON, JSON Lines, CSV or TSV, optionally gzipped; - reads standard input')
+  .argument('<file>', 'JSON, JSON Lines, CSV, TSV or .xlsx, optionally gzipped; - reads standard input')
   .option('--id <field>', "the field whose value becomes the document's _id")
   .addOption(urlOption())
   .option(
@@ -54,6 +55,7 @@ export const command = new Command('import')
     'the zone of times that name none',
     checked(isTimeZone, 'UTC, a zone such as Europe/Berlin, or an offset such as +02:00'),
   )
+  .addOption(new Option('--epoch <unit>', 'what a number counts since 1970 in a dateTime field').choices(epochUnits))
   .option(
     '--list <keypath>',
     'JSON: where the documents are in the object that wraps them; . for its own members',
@@ -61,11 +63,11 @@ export const command = new Command('import')
   )
   .addOption(new Option('--single', 'JSON: the only object is a document, whatever it holds').conflicts('list'))
   .option('--separator <character>', 'CSV: what stands between cells, such as ; or tab', separator)
-  .option('--header <line>', 'CSV: the line with the names of the columns', line)
-  .option('--columns <names>', 'CSV: the names of the columns, such as a,b,c, if no line has them', (text) =>
-    text.split(','),
-  )
-  .option('--items <character>', 'CSV: what stands between the items of a list in one cell', separator)
+  .option('--header <line>', 'tables: the line with the names of the columns', line)
+  .option('--columns <names>', 'tables: the names of the columns, such as a,b,c, if no line has them', names)
+  .option('--text <names>', 'tables: the columns without a definition that hold text, such as a,b', names)
+  .option('--sheet <name>', '.xlsx: the sheet to read, instead of the first')
+  .option('--items <character>', 'tables: what stands between the items of a list in one cell', separator)
   .addOption(
     new Option('--escapes <kind>', 'CSV: how a cell holds a separator').choices(['quotes', 'backslash', 'none']),
   )

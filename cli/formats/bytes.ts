@@ -36,4 +36,6 @@ export async function peek(
   return { head, all: all() };
 }
 
+export const isZip = (head: Uint8Array): boolean => latin1Of(head.subarray(0, 4)) === 'PK\x03\x04';
+
 export const isGzip = (head: Uint8Array): boolean => head[0] === 0x1f && head[1] === 0x8b;

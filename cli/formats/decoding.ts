@@ -16,13 +16,13 @@ export function shownEncoding(head: Uint8Array): string | undefined {
 /** Like `shownEncoding`, for a file to import. @throws {Error} the file is not text */
 export function encodingOf(head: Uint8Array): string | undefined {
   const start = latin1Of(head.subarray(0, 4));
-  if (start === 'PK\x03\x04' || start === '\xd0\xcf\x11\xe0') {
-    throw new Error('the file is a workbook or an archive: save the sheet as CSV, or unpack the archive');
+  if (start === '\xd0\xcf\x11\xe0') {
+    throw new Error('the file is an .xls workbook, or has a password: save it as .xlsx without a password, or as CSV');
   }
   if (start === '\xff\xfe\0\0' || start === '\0\0\xfe\xff') throw new Error('the file is UTF-32: save it as UTF-8');
   const encoding = shownEncoding(head);
   if (encoding !== undefined || !head.subarray(0, 64).includes(0)) return encoding;
-  throw new Error('the file is not text: import reads JSON, JSON Lines, CSV and TSV');
+  throw new Error('the file is not text: import reads JSON, JSON Lines, CSV, TSV and .xlsx');
 }
 
 /**

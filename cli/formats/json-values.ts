@@ -5,7 +5,8 @@ import { type Field, memberOf, storedKey } from '../client/fields.ts';
 import { Doubt, type Notation } from '../client/notation.ts';
 import { isRecord } from '../client/server.ts';
 import { fromExtendedJson } from './extended-json.ts';
-import { isNumeric, isText, valueOfText } from './spelled-values.ts';
+import { countedInstant } from './spelled-times.ts';
+import { isNumeric, isText, takesEmptyText, valueOfText } from './spelled-values.ts';
 
 /**
  * What does not fit its field stays as it is, for the server to refuse.
@@ -23,14 +24,12 @@ const usualInstant = /^\d{4}-\d\d-\d\dT[\d:.]+Z$/;
 
 /** Changes lists and objects in place. */
 function read(value: unknown, field: Field | undefined, notation: Notation): unknown {
-  if (typeof value === 'number') return field === undefined ? value : readNumber(String(value), field, value);
+  if (typeof value === 'number') return field === undefined ? value : readNumber(String(value), field, notation, value);
   if (typeof value === 'string') {
     if (field === undefined || isText(field) || (field.kind === 'dateTime' && usualInstant.test(value))) return value;
     // In JSON, "1.234" has a decimal point.
     const isPlain = isNumeric(field) && notation.decimal === undefined && !value.includes(',');
-    const spelled = valueOfText(field, value, isPlain ? { ...notation, decimal: 'point' } : notation);
-    if (spelled instanceof Doubt) throw new JsonProblem(spelled.message, spelled.flag);
-    return spelled ?? value;
+    return certain(valueOfText(field, value, isPlain ? { ...notation, decimal: 'point' } : notation)) ?? value;
   }
   if (Array.isArray(value))
     return value.map((item) =>
@@ -41,15 +40,22 @@ function read(value: unknown, field: Field | undefined, notation: Notation): unk
   const [first = ''] = keys;
   if (keys.length === 1 && first.startsWith('$')) {
     const content = value[first];
-    if (first === '$number' && typeof content === 'string' && isJsonNumber(content)) return readNumber(content, field);
+    if (first === '$number' && typeof content === 'string' && isJsonNumber(content))
+      return readNumber(content, field, notation);
     const plain = fromExtendedJson(first, content);
-    if (first === '$numberDecimal' && field !== undefined && isNumeric(field)) return readNumber(String(plain), field);
+    if (first === '$numberDecimal' && field !== undefined && isNumeric(field))
+      return readNumber(String(plain), field, notation);
     if (plain !== undefined) return read(plain, field, notation);
   }
   // MongoDB's DBRef.
   if (field?.kind === 'reference' && '$ref' in value && '$id' in value) return read(value.$id, field, notation);
   if (field?.kind === 'dateTime') return firestoreInstant(value) ?? value;
   for (const key of keys) readMember(value, key, field, notation);
+  return value;
+}
+
+function certain(value: unknown): unknown {
+  if (value instanceof Doubt) throw new JsonProblem(value.message, value.flag);
   return value;
 }
 
@@ -65,8 +71,13 @@ function firestoreInstant(object: Record<string, unknown>): string | undefined {
 function readMember(object: Record<string, unknown>, key: string, field: Field | undefined, notation: Notation): void {
   const former = storedKey(field, key);
   const stored = Object.hasOwn(object, former) ? key : former;
+  const member = memberOf(field, stored);
+  if (object[key] === '' && !takesEmptyText(member)) {
+    delete object[key];
+    return;
+  }
   try {
-    object[stored] = read(object[key], memberOf(field, stored), notation);
+    object[stored] = read(object[key], member, notation);
   } catch (error) {
     throw error instanceof JsonProblem ? error.within(key) : error;
   }
@@ -74,7 +85,8 @@ function readMember(object: Record<string, unknown>, key: string, field: Field |
 }
 
 /** @param double the number, if it has all the digits of the text */
-function readNumber(text: string, field: Field | undefined, double?: number): unknown {
+function readNumber(text: string, field: Field | undefined, notation: Notation, double?: number): unknown {
+  if (field?.kind === 'dateTime') return certain(countedInstant(text, notation)) ?? double ?? numberOf(text);
   if (field?.kind === 'decimal' || field?.kind === 'string') return text;
   if (field?.kind === 'boolean' && (double === 0 || double === 1)) return double === 1;
   if (field !== undefined && (isText(field) || field.kind.endsWith('int64'))) {

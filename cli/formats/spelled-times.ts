@@ -5,9 +5,9 @@ import { type DateOrder, Doubt, type Notation, shown } from '../client/notation.
 /** What a text means in each order of its numbers, in the spelling of ISO 8601. */
 export type TimeReadings = Readonly<Partial<Record<DateOrder, string | undefined>>>;
 
-const longestText = 64;
+const longestText = 96;
 const clock =
-  /(?:T|,?\s+(?:at\s)?)(\d\d?):(\d\d)(:\d\d(?:[.,]\d+)?)?\s?(?:([ap])\.?m\.?)?\s?(?:(?:GMT|UTC)?([+-]\d\d(?::?\d\d)?)|(Z|UTC|GMT))?$/i;
+  /(?:T|,?\s+(?:at\s)?)(\d\d?):(\d\d)(:\d\d(?:[.,]\d+)?)?\s?(?:([ap])\.?m\.?)?\s?(?:\(?(?:(?:GMT|UTC)?([+-]\d\d?(?::?\d\d)?)|(Z|UTC|GMT))\)?)?(?:(?<=[+-]\d{4}) \([a-z ]+ time\))?$/i;
 const weekday = /^(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*,?\s/i;
 const months = 'january february march april may june july august september october november december'.split(' ');
 /** Spreadsheets on Windows take 49 for 2049, and 50 for 1950. */
@@ -47,7 +47,8 @@ export function timeReadings(text: string): TimeReadings {
   const [, hour = '', minute, seconds = '', half, offset = '', utc] = time;
   if (half !== undefined && Number(hour) > 12) return {};
   const hours = half === undefined ? hour : (Number(hour) % 12) + (half.toLowerCase() === 'p' ? 12 : 0);
-  const at = (day: string | undefined) => day && `${day}T${twoDigits(hours)}:${minute}${seconds}${utc ? 'Z' : offset}`;
+  const zone = utc ? 'Z' : offset.replace(/^([+-])(?=\d(?::?\d\d)?$)/, (sign) => `${sign}0`);
+  const at = (day: string | undefined) => day && `${day}T${twoDigits(hours)}:${minute}${seconds}${zone}`;
   return { dmy: at(days.dmy), mdy: at(days.mdy), ymd: at(days.ymd) };
 }
 
@@ -75,9 +76,21 @@ export function dayIn(text: string, notation: Notation): string | Doubt | undefi
   return typeof iso === 'string' ? dayFrom(iso) : iso;
 }
 
+/** A count since 1970. Its size does not tell its unit: seconds of today are milliseconds of January 1970. */
+export function countedInstant(text: string, { epoch }: Notation): string | Doubt | undefined {
+  if (epoch === undefined) {
+    if (!/^-?\d{9,13}(?:\.\d+)?$/.test(text)) return undefined;
+    const choices = 'seconds (--epoch seconds) or milliseconds (--epoch milliseconds)';
+    return new Doubt('--epoch', `${shown(text)} may count ${choices} since 1970: say which`);
+  }
+  if (!/^-?\d+(?:\.\d+)?$/.test(text)) return undefined;
+  const date = new Date(Math.floor(Number(epoch === 'seconds' ? `${text}e3` : text)));
+  return Number.isNaN(date.getTime()) ? undefined : instantFrom(date.toISOString());
+}
+
 /** A day alone stands for its beginning. Undefined if the text is no instant. */
 export function instantIn(text: string, notation: Notation): string | Doubt | undefined {
-  const instant = instantFrom(text);
+  const instant = instantFrom(text) ?? countedInstant(text, notation);
   if (instant !== undefined) return instant;
   const iso = isoIn(text, notation);
   if (typeof iso !== 'string') return iso;

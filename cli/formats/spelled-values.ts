@@ -7,13 +7,17 @@ import type { Notation } from '../client/notation.ts';
 import { numberIn } from './spelled-numbers.ts';
 import { dayIn, instantIn } from './spelled-times.ts';
 
-/** Those of spreadsheets in some languages, and of databases. */
-const truths = /^(?:true|t|yes|y|1|wahr|vrai|verdadero|verdadeiro|vero|waar)$/i;
-const falsehoods = /^(?:false|f|no|n|0|falsch|faux|falso|onwaar)$/i;
+/** Those of spreadsheets in some languages, of databases, and of Airtable's checkboxes. */
+const truths = /^(?:true|t|yes|y|1|checked|wahr|vrai|verdadero|verdadeiro|vero|waar)$/i;
+const falsehoods = /^(?:false|f|no|n|0|unchecked|falsch|faux|falso|onwaar)$/i;
 
 export const isNumeric = ({ kind }: Field): boolean => /^(?:u?int(?:64)?|float|counter|decimal)$/.test(kind);
 export const isTime = ({ kind }: Field): boolean => kind === 'date' || kind === 'dateTime';
 export const isText = ({ kind }: Field): boolean => kind === 'string' || kind === 'id' || kind === 'reference';
+
+/** Whether an empty text is a value of the field. Many programs write one for a missing date, address or reference. */
+export const takesEmptyText = (field: Field | undefined): boolean =>
+  field === undefined || (/^(?:string|json)$/.test(field.kind) && field.format === undefined);
 
 /** @returns a Doubt if the text has several meanings; undefined if it has none for this field */
 export function valueOfText(field: Field, text: string, notation: Notation): unknown {

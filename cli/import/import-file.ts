@@ -8,7 +8,7 @@ import { printable } from '../../common/printable.ts';
 import { interruptedExitCode } from '../client/command-line.ts';
 import { definitionOf } from '../client/definition.ts';
 import { count, reportProgress, timeAndRate } from '../client/progress.ts';
-import type { FileOptions } from '../client/reading.ts';
+import type { DocumentFile, FileOptions } from '../client/reading.ts';
 import { messageOf, RefusedError, Server, UnusableServerError } from '../client/server.ts';
 import { awaitIndexes } from './await-indexes.ts';
 import type { Place, Rejection } from './batcher.ts';
@@ -40,6 +40,8 @@ export interface FileImport extends FileOptions {
   readonly commandFrom: (next: number, id: string | undefined) => string;
 }
 
+type HowRead = Pick<DocumentFile, 'unit' | 'choices'>;
+
 /** @returns 0 if all are imported; 1 if any is not; 130 after an interruption */
 export async function importFile(work: FileImport): Promise<number> {
   const { stopped, url, bearer, from, fromId, collection } = work;
@@ -47,7 +49,7 @@ export async function importFile(work: FileImport): Promise<number> {
   const progress: Progress = { imported: 0, rejected: 0, withNewId: 0, repeated: 0, next: start };
   const started = performance.now();
   let failure: string | undefined;
-  let unit = 'line';
+  let read: HowRead = { unit: 'line' };
   try {
     await using source = await openSource(work.path);
     using report = reportProgress(source.bytes);
@@ -59,8 +61,8 @@ export async function importFile(work: FileImport): Promise<number> {
     const server = new Server({ url, bearer, stopped, onAway: (problem) => report.say(problem) });
     const definition = await definitionOf(server, collection, (message) => warn('fields', message));
     const file = await readDocuments(source, { ...work, definition, warn });
-    ({ unit } = file);
-    using rejections = new Rejections(unit, work.verbose === true, (line) => report.say(line));
+    read = file;
+    using rejections = new Rejections(file.unit, work.verbose === true, (line) => report.say(line));
     const onRejected = (rejection: Rejection) => rejections.add(rejection);
     const onProgress = (share: number) => report.update(source.bytesRead() * share, progress.imported);
     // A pipe may have no end.
@@ -80,18 +82,19 @@ export async function importFile(work: FileImport): Promise<number> {
     const isOfServer = error instanceof UnusableServerError || error instanceof RefusedError;
     if (!stopped.aborted && !isOfServer && progress.next === start) progress.next = undefined;
   }
-  return conclude(work, unit, progress, performance.now() - started, failure);
+  return conclude(work, read, progress, performance.now() - started, failure);
 }
 
 function conclude(
   { collection, stopped, commandFrom }: FileImport,
-  unit: string,
+  { unit, choices = [] }: HowRead,
   { imported, rejected, withNewId, repeated, next }: Progress,
   milliseconds: number,
   failure: string | undefined,
 ): number {
   const rate = timeAndRate(imported, milliseconds);
   console.log(`${count(imported)} documents imported into ${collection} (${rate}), ${count(rejected)} rejected`);
+  for (const choice of choices) console.log(`  ${choice}`);
   if (withNewId > 0) {
     console.log(`${count(withNewId)} had no _id and got a generated one: with --id <field> an import can be repeated`);
   }

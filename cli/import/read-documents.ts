@@ -1,10 +1,13 @@
-/** Tells JSON from CSV, and reads the documents of either. */
+/** Tells JSON, CSV and workbooks apart, and reads the documents of each. */
 import { limits } from '../../common/limits.ts';
 import { storedKey } from '../client/fields.ts';
 import { shown } from '../client/notation.ts';
 import type { DocumentFile, Reading } from '../client/reading.ts';
-import { latin1Of, peek } from '../formats/bytes.ts';
-import { csvDocuments } from '../formats/csv/csv-documents.ts';
+import { isZip, latin1Of, peek } from '../formats/bytes.ts';
+import { tableDocuments } from '../formats/csv/csv-documents.ts';
+import { headingOf } from '../formats/csv/csv-header.ts';
+import { isBlank } from '../formats/csv/csv-rows.ts';
+import { csvTable, type Table } from '../formats/csv/csv-table.ts';
 import { decode, encodingOf, guessEncoding } from '../formats/decoding.ts';
 import { jsonDocuments } from '../formats/json-documents.ts';
 
@@ -16,11 +19,37 @@ export interface Content {
   readonly keep: (content: AsyncIterable<Uint8Array>) => Promise<void>;
 }
 
-/** @throws {Error} the file is of no known format, or it is CSV that leaves open how to read it */
+/** @throws {Error} the file is of no known format, or it is a table that leaves open how to read it */
 export async function readDocuments(source: Content, reading: Reading): Promise<DocumentFile> {
+  const file = await opened(source, reading);
+  if (file === undefined) return { unit: 'line', idField: undefined, items: (async function* () {})() };
+  return 'items' in file ? file : tableDocuments(file, reading);
+}
+
+/** The keys of a table's header, or of the first documents. No open question about a cell gets in the way. */
+export async function readKeys(source: Content, stopped: AbortSignal): Promise<ReadonlySet<string>> {
+  const file = await opened(source, { definition: undefined, idField: undefined, from: 1, single: true, stopped });
+  if (file === undefined || !('items' in file)) {
+    const names = file?.header.cells.filter((cell) => !isBlank(cell));
+    return new Set(names?.flatMap((name) => headingOf(name, undefined).path.slice(0, 1)));
+  }
+  const keys = new Set<string>();
+  let count = 0;
+  for await (const { content } of file.items) {
+    if ('document' in content) for (const key of Object.keys(content.document)) keys.add(key);
+    count += 1;
+    if (count === limits.csvSampleRows) break;
+  }
+  return keys;
+}
+
+/** @returns undefined for a table without rows */
+async function opened(source: Content, reading: Reading): Promise<DocumentFile | Table | undefined> {
   const isEnough = (head: Uint8Array) =>
-    head.length >= limits.importPeekBytes || /[!-~][^!-~]*[!-~]./s.test(latin1Of(head));
+    head.length >= limits.importPeekBytes || (head.length >= 4 && /[!-~][^!-~]*[!-~]./s.test(latin1Of(head)));
   const { head, all } = await peek(source.read(), isEnough);
+  // The console loads the library only for a workbook.
+  if (isZip(head)) return (await import('../formats/workbook/workbook-table.ts')).workbookTable(all, reading);
   const marked = encodingOf(head);
   const named = reading.encoding ?? marked;
   const start = new TextDecoder(named).decode(head).trimStart();
@@ -34,7 +63,7 @@ export async function readDocuments(source: Content, reading: Reading): Promise<
   }
   await source.keep(all);
   const encoding = named ?? (await guessEncoding(source.read(), reading));
-  return csvDocuments(() => decode(source.read(), encoding), reading);
+  return csvTable(() => decode(source.read(), encoding), reading);
 }
 
 function formatOf(start: string, path: string): 'json' | 'csv' {

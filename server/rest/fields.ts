@@ -1,9 +1,11 @@
 /** The names and kinds of the fields of a collection, by which a program far from the definitions reads a file. */
 import type { Principal } from '../../access/principal.ts';
 import { isGranted } from '../../access/rule-list.ts';
-import type { CollectionDefinition } from '../../definitions/definitions.ts';
+import type { CollectionDefinition, FieldDefinition } from '../../definitions/definitions.ts';
 import type { Rule } from '../../definitions/rules.ts';
 import { shownFields } from '../../definitions/shown.ts';
+
+const formatOf = (field: FieldDefinition) => (field.kind === 'string' && field.format ? { format: field.format } : {});
 
 /**
  * Where the schema is closed, a user learns only the fields that they may read, of a collection in which a rule lets
@@ -17,7 +19,7 @@ export function fieldsAnswer(
   access: { readonly seesSchema: boolean; readonly isTrustedOnly: boolean },
 ): object {
   if (definition === undefined) return { fields: null };
-  if (access.seesSchema) return { fields: shownFields(definition.fields, []) };
+  if (access.seesSchema) return { fields: shownFields(definition.fields, [], formatOf) };
   const applies = ({ grantee }: Pick<Rule, 'grantee'>) => isGranted(grantee, { isSignedIn: true, roles });
   const { read = [], create = [], update = [] } = definition.access ?? {};
   const hasRule = [...read, ...create, ...update].some(applies);
@@ -25,5 +27,5 @@ export function fieldsAnswer(
   const hidden = (definition.fieldRules ?? [])
     .filter(({ read }) => read?.some(applies) === false)
     .map(({ path }) => path);
-  return { fields: isShown ? shownFields(definition.fields, hidden) : null };
+  return { fields: isShown ? shownFields(definition.fields, hidden, formatOf) : null };
 }

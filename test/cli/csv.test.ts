@@ -21,8 +21,8 @@ describe.each([
   const [header = '', ...rest] = clean.split('\n');
   it.each([
     ['clean', clean],
-    ['with CRLF', clean.replaceAll('\n', '\r\n')],
-    ['with CR', clean.replaceAll('\n', '\r')],
+    ['with CRLF', clean.replaceAll(/(?<!two)\n/g, '\r\n')],
+    ['with CR', clean.replaceAll(/(?<!two)\n/g, '\r')],
     ['without a last line end', clean.trimEnd()],
     ['with a byte order mark', `\uFEFF${clean}`],
     ['in UTF-16', Buffer.from(`\uFEFF${clean}`, 'utf16le')],

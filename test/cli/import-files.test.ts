@@ -16,7 +16,7 @@ import { openServer, type TestServer } from '../servers/tideline.ts';
 import { collect } from './collect.ts';
 
 const definitions = `
-import { claim, collection, counter, dateTime, decimal, defineCollections, int64, map, reference, role, signedIn, string } from 'tideline';
+import { claim, collection, counter, dateTime, decimal, defineCollections, email, int64, map, reference, role, signedIn, string } from 'tideline';
 const member = signedIn({ shop: { is: { owner: { eq: claim('sub') } } } });
 const sale = { price: decimal(), number: int64(), at: dateTime(), shop: reference('shops'), title: string({ was: 'name' }) };
 export default defineCollections({
@@ -24,6 +24,7 @@ export default defineCollections({
   sales: collection('Sale', { ...sale, margin: decimal({ read: role('boss') }) }, { access: { read: member, create: member, update: member } }),
   orders: collection('Purchase', sale),
   copies: collection('Copy', sale),
+  guests: collection('Guest', { name: string(), email: email({ unique: true }), at: dateTime() }),
   posts: collection('Post', { title: string(), votes: counter(), seen: map({ times: counter() }) }),
 });`;
 
@@ -192,6 +193,26 @@ it('prints one line for an open question, and a few for a common cause, unless i
   ]);
   const verbose = await importText('orders', lines.join('\n'), { verbose: true });
   expect(verbose.said.filter((line) => line.startsWith('rejected'))).toHaveLength(40);
+});
+
+it('takes an empty text for no value where the field can have none', async () => {
+  const guests = ['a', 'b'].map((_id) => ({ _id, name: '', email: '', at: '' }));
+
+  expect(await importText('guests', JSON.stringify(guests))).toEqual({ code: 0, said: [] });
+  expect(await stored('guests')).toEqual([
+    { _id: 'a', name: '' },
+    { _id: 'b', name: '' },
+  ]);
+});
+
+it('prints the kinds and marks that it chose', async () => {
+  await importText('parcels', '_id;kg;to\na;0,5;Oslo\n');
+
+  expect(vi.mocked(console.log).mock.calls.flat().slice(1)).toEqual([
+    '  separator: ";"',
+    '  numbers with a decimal comma: "kg"',
+    '  text: "to"',
+  ]);
 });
 
 it('warns of an _id that comes twice', async () => {

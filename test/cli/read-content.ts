@@ -30,7 +30,7 @@ export async function read(content: string | Buffer, { chunkBytes, ...options }:
   const usual = { definition: undefined, idField: undefined, from: 1, stopped: new AbortController().signal, warn };
   const file = await readDocuments({ ...source, read: cut }, { ...usual, ...options });
   const items = (await collect(file.items)).map(({ number, content }) => ({ number, ...content }));
-  return { unit: file.unit, items, warnings: [...warnings.values()] };
+  return { unit: file.unit, items, choices: file.choices, warnings: [...warnings.values()] };
 }
 
 /** A rejected one appears as its problem. */

@@ -124,6 +124,7 @@ export const folders: readonly Folder[] = [
   { path: 'cli/client/' },
   { path: 'cli/formats/' },
   { path: 'cli/formats/csv/' },
+  { path: 'cli/formats/workbook/' },
   { path: 'cli/import/' },
   { path: 'cli/export/' },
   { path: 'cli/check/' },

@@ -73,6 +73,16 @@ export function valueOfCell(field: Field, cell: string, notation: Notation): unk
   }
 }
 
+/** A spreadsheet shows so many digits, which hides that its 0.1 + 0.2 is 0.30000000000000004. */
+const shownDigits = 15;
+
+/** Like `valueOfCell`, for a number that a workbook stores as one. A double keeps all its digits. */
+export function valueOfNumber(field: Field, digits: string, notation: Notation): unknown {
+  const isKept = /^(?:number|float)$/.test(field.kind) || !digits.includes('.');
+  const text = isKept ? digits : String(Number(Number(digits).toPrecision(shownDigits)));
+  return valueOfCell(field, text, { ...notation, decimal: 'point' });
+}
+
 /** Undefined if the cell is not JSON. @throws {JsonProblem} */
 export function jsonOfCell(field: Field | undefined, cell: string, notation: Notation): unknown {
   try {
@@ -105,11 +115,16 @@ function listOfCell(of: Field, text: string, notation: Notation): unknown {
   return items?.includes(undefined) ? undefined : (items?.find((item) => item instanceof Doubt) ?? items);
 }
 
-/** PostgreSQL writes an array as `{a,"b c"}`. */
+/** PostgreSQL writes an array as `{a,"b c"}`. @throws {JsonProblem} it has a null, or another array */
 function postgresItems(text: string): readonly string[] | undefined {
+  const cast = (item: string, { quoting }: { readonly quoting: boolean }) => {
+    if (quoting || !/^null$|^\{/i.test(item)) return item;
+    throw new JsonProblem(`${shown(item)} cannot be an item of a list: remove it, or put it in quotes if it is text`);
+  };
   try {
-    return parse(text, { escape: '\\' }).flat();
-  } catch {
+    return parse(text, { escape: '\\', trim: true, cast }).flat();
+  } catch (error) {
+    if (error instanceof JsonProblem) throw error;
     return undefined;
   }
 }

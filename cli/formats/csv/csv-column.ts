@@ -5,14 +5,30 @@ import type { Field } from '../../client/fields.ts';
 import { type DateOrder, type DecimalMark, Doubt, type Notation, shown } from '../../client/notation.ts';
 import { isPlainNumber, numberReadings } from '../spelled-numbers.ts';
 import { timeReadings } from '../spelled-times.ts';
-import { isNumeric, isText, isTime } from '../spelled-values.ts';
-import { guessed, isNull, isTruthValue, jsonOfCell, valueOfCell } from './csv-cells.ts';
+import { isNumeric, isText, isTime, takesEmptyText } from '../spelled-values.ts';
+import { guessed, isNull, isTruthValue, jsonOfCell, valueOfCell, valueOfNumber } from './csv-cells.ts';
 import type { Heading } from './csv-header.ts';
+import { Marks, Versions } from './csv-numbers.ts';
+import type { CellKind } from './csv-rows.ts';
 
-/** The notations that some cell can only be in. */
+/** The notations that some cell of the file can only be in. */
 export interface Evidence {
-  readonly marks: ReadonlySet<DecimalMark>;
+  readonly shownMarks: ReadonlySet<DecimalMark>;
+  readonly provenMarks: ReadonlySet<DecimalMark>;
   readonly orders: ReadonlySet<DateOrder>;
+}
+
+interface Example {
+  readonly line: number;
+  readonly cell: string;
+}
+
+interface ColumnOptions {
+  /** Whether its values become ids, which only integers can be as numbers. */
+  readonly isId: boolean;
+  /** Whether the user says that it holds text. */
+  readonly holdsText: boolean;
+  readonly usualMarks: readonly DecimalMark[];
 }
 
 export interface Question {
@@ -21,45 +37,66 @@ export interface Question {
   readonly doubt: Doubt;
 }
 
-export class Column implements Evidence {
+export class Column {
   readonly heading: Heading;
   readonly orders = new Set<DateOrder>();
-  readonly #marks = new Set<DecimalMark>();
+  readonly #marks: Marks;
+  readonly #versions = new Versions();
   readonly #given: Notation;
-  readonly #isId: boolean;
+  readonly #options: ColumnOptions;
   /** For each flag, the first cell that needs it unless other cells settle it. */
-  readonly #doubtful = new Map<string, { readonly line: number; readonly cell: string }>();
-  #hasOnlyNumbers = true;
-  #hasOnlyTruthValues = true;
-  /** Whether a cell such as 1.234 has a point. */
-  #hasPoint = false;
+  readonly #doubtful = new Map<string, Example>();
+  #hasOnlyNumbers: boolean;
+  #hasOnlyTruthValues: boolean;
+  #hasValues = false;
   /** Whether each cell is like `7.0`: pandas writes integers so in a column that has an empty cell. */
   #hasOnlyFloatIds: boolean;
+  /** The first cell like `n/a`, and the first one that shows a decimal comma. */
+  #missing: Example | undefined;
+  #withComma: Example | undefined;
+  /** The first cell that is no number, if numbers came before it. */
+  #odd: Example | undefined;
   #currency: string | undefined;
   #notation: Notation;
 
-  /** @param isId whether its values become ids, which only integers can be as numbers */
-  constructor(heading: Heading, given: Notation, isId: boolean) {
+  constructor(heading: Heading, given: Notation, options: ColumnOptions) {
     this.heading = heading;
     this.#given = given;
     this.#notation = { ...given, warn: undefined };
-    this.#isId = isId;
+    this.#options = options;
+    this.#marks = new Marks(options.usualMarks, heading.field !== undefined);
+    this.#hasOnlyNumbers = !options.holdsText;
+    this.#hasOnlyTruthValues = !options.holdsText;
     this.#hasOnlyFloatIds = heading.field?.kind === 'reference';
   }
 
   /** The definition, or else what all cells so far are. */
   get field(): Field {
     if (this.heading.field !== undefined) return this.heading.field;
-    if (this.#hasOnlyNumbers && this.#marks.size < 2) return guessed.number;
+    if (this.#hasOnlyNumbers) return guessed.number;
     return this.#hasOnlyTruthValues ? guessed.boolean : guessed.text;
   }
 
-  get marks(): ReadonlySet<DecimalMark> {
-    return this.field === guessed.text ? new Set() : this.#marks;
+  get marks(): Marks | undefined {
+    return this.field === guessed.text ? undefined : this.#marks;
+  }
+
+  /** How the cells are read, in words; undefined if the definition leaves no choice. */
+  get choice(): string | undefined {
+    const { decimal, dates } = this.#notation;
+    if (this.marks?.matter) {
+      const marks = decimal ?? [...this.#marks.shown].join(' or ');
+      return marks === '' ? 'integers with a mark between thousands' : `numbers with a decimal ${marks}`;
+    }
+    if (this.orders.size > 0 || this.#doubtful.has('--dates'))
+      return `dates in the order ${dates ?? [...this.orders].join(' or ')}`;
+    if (this.heading.field !== undefined || this.heading.isJson) return undefined;
+    if (this.field !== guessed.text) return `${this.field.kind}s`;
+    return this.#odd === undefined ? 'text' : `text, as line ${this.#odd.line} has ${shown(this.#odd.cell)}`;
   }
 
   /** @param cell is not blank */
-  see(cell: string, line: number): void {
+  see(cell: string, line: number, kind: CellKind | undefined): void {
     const { field, isJson } = this.heading;
     if (isJson || isNull(cell, field)) return;
     const text = cell.trim();
@@ -67,15 +104,33 @@ export class Column implements Evidence {
     if (field?.kind === 'reference' && text !== cell)
       this.#warn('spaces', line, `the spaces of ${shown(cell)} are part of the id`);
     if (isText(this.field)) return;
-    if (field !== undefined && isNumeric(field)) this.#seeCurrency(text, line);
-    if (field === undefined) this.#hasOnlyTruthValues &&= isTruthValue(text);
-    if (field === undefined || isNumeric(field)) this.#seeNumber(text);
-    else if (isTime(field)) {
+    if (field === undefined) this.#seeUndefined(text, line, kind);
+    else if (isNumeric(field) && kind !== 'number') {
+      this.#seeCurrency(text, line);
+      const readings = numberReadings(text);
+      // A fraction in a column of integers is a fault, and shows nothing.
+      const isFault =
+        field.kind.includes('int') && Object.values(readings).every((each) => !Number.isInteger(Number(each)));
+      if (!isFault) this.#marks.see(text, readings);
+    } else if (isTime(field)) {
       const { dmy, mdy } = timeReadings(text);
       if ((dmy === undefined) !== (mdy === undefined)) this.orders.add(dmy === undefined ? 'mdy' : 'dmy');
     }
-    const doubt = this.#doubtIn(cell, this.#notation);
+    const doubt = this.#doubtIn(cell, this.#notation, kind);
     if (doubt !== undefined && !this.#doubtful.has(doubt.flag)) this.#doubtful.set(doubt.flag, { line, cell });
+  }
+
+  #seeUndefined(cell: string, line: number, kind: CellKind | undefined): void {
+    if (!this.#options.isId && isNull(cell, guessed.number)) {
+      this.#missing ??= { line, cell };
+      return;
+    }
+    this.#hasOnlyTruthValues &&= kind === undefined && isTruthValue(cell);
+    if (this.#hasOnlyNumbers && kind !== 'number') {
+      this.#hasOnlyNumbers = kind === undefined && this.#seeNumber(cell, line);
+      if (!this.#hasOnlyNumbers && this.#hasValues) this.#odd = { line, cell };
+    }
+    this.#hasValues = true;
   }
 
   #seeCurrency(text: string, line: number): void {
@@ -89,25 +144,65 @@ export class Column implements Evidence {
     this.#given.warn?.(topic, `line ${line}: ${this.heading.name}: ${problem}`);
   }
 
-  #seeNumber(text: string): void {
-    const readings = numberReadings(text);
+  /** @returns whether the column can still hold numbers */
+  #seeNumber(cell: string, line: number): boolean {
+    const readings = numberReadings(cell);
     const { point, comma } = readings;
     const { decimal } = this.#given;
-    const fits = (decimal === undefined || readings[decimal] !== undefined) && (!this.#isId || point === comma);
-    this.#hasOnlyNumbers &&= fits && isPlainNumber(text, readings);
-    if ((point === undefined) !== (comma === undefined)) this.#marks.add(point === undefined ? 'comma' : 'point');
-    else this.#hasPoint ||= text.includes('.');
+    this.#marks.see(cell, readings);
+    this.#versions.see(cell);
+    if (point === undefined) this.#withComma ??= { line, cell };
+    const fits = (decimal === undefined || readings[decimal] !== undefined) && (!this.#options.isId || point === comma);
+    return fits && this.#marks.shown.size < 2 && isPlainNumber(cell, readings);
+  }
+
+  /** Decides on the kind of a column without a definition. Cells that may be something else than numbers stay text. */
+  settleKind(provenMarks: ReadonlySet<DecimalMark>): void {
+    const { name, field } = this.heading;
+    if (field !== undefined || this.field === guessed.text) return;
+    const doubt =
+      this.#hasOnlyNumbers && this.#given.decimal === undefined ? this.#whyNoNumbers(provenMarks) : undefined;
+    if (doubt !== undefined) this.#given.warn?.(`kind of ${name}`, `${name}: ${doubt}`);
+    if (doubt !== undefined || !this.#hasValues) {
+      this.#hasOnlyNumbers = false;
+      this.#hasOnlyTruthValues = false;
+    } else if (this.#missing !== undefined) {
+      const { line, cell } = this.#missing;
+      const problem = `${shown(cell)} among ${this.field.kind}s is read as null`;
+      this.#warn('missing', line, `${problem}: to keep such cells, name their columns with --text`);
+    }
+  }
+
+  #whyNoNumbers(provenMarks: ReadonlySet<DecimalMark>): string | undefined {
+    const why = (cell: string, other: string, mark: DecimalMark) =>
+      `${shown(cell)} may be ${other}, so the column stays text: give --decimal ${mark} if it holds numbers`;
+    if (this.#withComma !== undefined && this.#marks.hasWeakComma(provenMarks))
+      return why(this.#withComma.cell, 'a list', 'comma');
+    const version = this.#versions.example(this.heading.name);
+    return version && why(version, 'a version', 'point');
+  }
+
+  #markBy({ shownMarks, provenMarks }: Evidence): DecimalMark | undefined {
+    const own = this.marks;
+    if (own === undefined || own.hasWeakComma(provenMarks)) return undefined;
+    if (own.shown.size > 0) return only(own.shown);
+    if (own.hasPoint && this.#options.usualMarks.includes('point') && !shownMarks.has('comma')) return 'point';
+    return shownMarks.size === 1 ? only(provenMarks) : undefined;
   }
 
   /**
    * Decides on the notation: by the flags, else by its own cells, else by those of the whole file.
-   * @param hasCommas whether commas separate the cells: a point is then a decimal point, unless a cell shows otherwise
    * @returns what remains open
    */
-  settle(file: Evidence, hasCommas: boolean): readonly Question[] {
-    const usual = hasCommas && this.#hasPoint && this.marks.size === 0 ? 'point' : undefined;
-    const { decimal = agreed(this.marks, file.marks) ?? usual, dates = agreed(this.orders, file.orders) } = this.#given;
+  settle(file: Evidence): readonly Question[] {
+    const { decimal = this.#markBy(file), dates = only(this.orders.size > 0 ? this.orders : file.orders) } =
+      this.#given;
     this.#notation = { ...this.#given, decimal, dates };
+    if (this.field === guessed.number && this.#marks.matter && this.#marks.mayBeLists) {
+      const { name } = this.heading;
+      const problem = 'each cell is read as one number: if its commas separate items, name the column with --text';
+      this.#given.warn?.(`kind of ${name}`, `${name}: ${problem}`);
+    }
     const quiet = { ...this.#notation, warn: undefined };
     // Behind the order of a date, its zone may be open too.
     return [...this.#doubtful.values()].flatMap(({ line, cell }) =>
@@ -118,10 +213,16 @@ export class Column implements Evidence {
     );
   }
 
+  /** Whether a blank cell is a value. */
+  takesBlank(kind: CellKind | undefined): boolean {
+    return kind === 'text' && !this.heading.isJson && !this.#options.isId && takesEmptyText(this.heading.field);
+  }
+
   /** @returns a Doubt if the cell has several meanings; undefined if it has none @throws {JsonProblem} */
-  read(cell: string, notation = this.#notation): unknown {
+  read(cell: string, kind: CellKind | undefined, notation = this.#notation): unknown {
     const { field, isJson } = this.heading;
-    if (isNull(cell, field)) return null;
+    if (isNull(cell, isJson ? field : this.field)) return null;
+    if (kind === 'number') return valueOfNumber(this.field, cell, notation);
     if (this.#hasOnlyFloatIds && !isJson) {
       const id = cell.slice(0, -'.0'.length);
       notation.warn?.(
@@ -130,12 +231,13 @@ export class Column implements Evidence {
       );
       return id;
     }
+    if (kind === 'text' && !isJson && isText(this.field)) return cell;
     return isJson ? jsonOfCell(field, cell, notation) : valueOfCell(this.field, cell, notation);
   }
 
-  #doubtIn(cell: string, notation: Notation): Doubt | undefined {
+  #doubtIn(cell: string, notation: Notation, kind?: CellKind): Doubt | undefined {
     try {
-      const value = this.read(cell, notation);
+      const value = this.read(cell, kind, notation);
       return value instanceof Doubt ? value : undefined;
     } catch (error) {
       if (error instanceof JsonProblem) return undefined;
@@ -144,7 +246,6 @@ export class Column implements Evidence {
   }
 }
 
-function agreed<Choice>(own: ReadonlySet<Choice>, all: ReadonlySet<Choice>): Choice | undefined {
-  const [choice, other] = own.size > 0 ? own : all;
+function only<Choice>([choice, other]: ReadonlySet<Choice>): Choice | undefined {
   return other === undefined ? choice : undefined;
 }

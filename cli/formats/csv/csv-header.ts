@@ -40,7 +40,7 @@ function keysOf(text: string): Path {
 }
 
 /** The field that a name means in any letter case, and with any spaces. `owner_id` means the reference `owner`. */
-function definedKey(map: Field | undefined, name: string): string {
+export function definedKey(map: Field | undefined, name: string): string {
   if (map?.fields === undefined || Object.hasOwn(map.fields, name)) return name;
   const fields = Object.entries(map.fields);
   const wanted = looseName(name);

@@ -5,24 +5,28 @@ import type { Reading } from '../../client/reading.ts';
 import { numberReadings } from '../spelled-numbers.ts';
 import { timeReadings } from '../spelled-times.ts';
 import { headingOf } from './csv-header.ts';
-import { type Dialect, firstRows, isBlank, isStrictly, type Row } from './csv-rows.ts';
+import { type Dialect, firstRows, isBlank, isStrictly, type Row, unclosedQuote } from './csv-rows.ts';
 
 export interface Layout {
-  readonly dialect: Dialect;
   /** The names of the columns, and the line behind which the values begin. */
   readonly header: Row;
   /** The usual number of cells in a row, with the empty ones at its end. */
   readonly width: number;
+  /** The first rows below the header. */
+  readonly below: readonly Row[];
 }
 
-interface Candidate extends Layout {
+interface Match extends Layout {
   /** How many columns are defined fields. */
   readonly known: number;
   /** How many rows are above the header. */
   readonly titles: number;
-  readonly below: readonly Row[];
   /** How many of the rows below have as many cells as the header. */
   readonly even: number;
+}
+
+interface Candidate extends Match {
+  readonly dialect: Dialect;
 }
 
 /** Commas come last: they are also in numbers and in sentences. */
@@ -36,25 +40,49 @@ export const noSeparator = '\x1f';
  * @returns undefined if it has no row
  * @throws {Error} no row looks like a header
  */
-export function layoutOf(head: string, reading: Reading): Layout | undefined {
+export function layoutOf(head: string, reading: Reading): (Layout & { readonly dialect: Dialect }) | undefined {
   const [declaration, declared] = /^"?sep=(.)"?[^\S\r\n]*[,;]*[\r\n]/i.exec(head) ?? [];
   const given = reading.separator ?? declared;
   const skipped = declaration === undefined ? 0 : 1;
-  const candidates = (given === undefined ? [...separators, noSeparator] : [given]).flatMap((separator) => {
-    const candidate = candidateOf(head, dialectOf(head, separator, reading), skipped, reading);
-    return candidate !== undefined && (given !== undefined || isPlausible(candidate)) ? [candidate] : [];
-  });
-  const [best] = candidates.sort(
+  const candidates = (given === undefined ? [...separators, noSeparator] : [given]).flatMap(
+    (separator) => candidateOf(head, dialectOf(head, separator, reading), skipped, reading) ?? [],
+  );
+  const plausible = candidates.filter((candidate) => given !== undefined || isPlausible(candidate));
+  const [best] = plausible.sort(
     (a, b) => b.known - a.known || rank(b) - rank(a) || b.header.cells.length - a.header.cells.length,
   );
   if (best === undefined) {
-    if (reading.header !== undefined) throw new Error(`--header: no row begins on line ${reading.header}`);
-    if (/[^\s,;]/.test(head.slice(declaration?.length)))
-      throw new Error('line 1: a quote is not closed: close it, or give --escapes none');
+    if (reading.header !== undefined) throw missingHeader(reading);
+    if (/[^\s,;]/.test(head.slice(declaration?.length))) throw unclosedQuote(1);
     return undefined;
   }
-  if (reading.header === undefined && reading.columns === undefined) checkHeader(best, reading);
+  if (isHeaderGiven(reading)) return best;
+  if (best.dialect.separator === noSeparator && best.known === 0) checkSingleColumn(best, candidates);
+  checkHeader(best, reading);
   return best;
+}
+
+/** Like `layoutOf`, for rows that are split into cells already. @param first has a row that is not empty */
+export function layoutOfRows(first: readonly Row[], reading: Reading): Layout {
+  const match = matchOf(first, 0, reading);
+  if (match === undefined) throw missingHeader(reading);
+  if (!isHeaderGiven(reading)) checkHeader(match, reading);
+  return match;
+}
+
+const isHeaderGiven = ({ header, columns }: Reading): boolean => header !== undefined || columns !== undefined;
+
+const missingHeader = ({ header }: Reading): Error => new Error(`--header: no row begins on line ${header}`);
+
+/** Keeps a table whose header was not found from becoming one column of whole lines. */
+function checkSingleColumn({ header, below }: Candidate, candidates: readonly Candidate[]): void {
+  for (const other of candidates) {
+    const { separator } = other.dialect;
+    const isSplit = (row: Row) => row.width > 1 && !hasSpaces(row) && !isValue(row.cells.join(separator));
+    if ([other.header, ...other.below].filter(isSplit).length * 2 <= below.length) continue;
+    const remedy = `give its line with --header, or give --header ${header.line} if the table has one column`;
+    throw new Error(`most lines have cells with ${shown(separator)} between them, but no header fits them: ${remedy}`);
+  }
 }
 
 /** The share of rows that fit. Any text fits one column, so that reading counts only if no other is plausible. */
@@ -77,8 +105,20 @@ function dialectOf(head: string, separator: string, { escapes }: Reading): Diale
 }
 
 function candidateOf(head: string, dialect: Dialect, skipped: number, reading: Reading): Candidate | undefined {
+  const match = matchOf(firstRows(head, dialect).slice(skipped), skipped, reading);
+  if (match === undefined) return undefined;
+  const { header } = match;
+  const isPadded = hasSpaces(header);
+  const padded = isPadded && reading.columns === undefined ? firstRows(head, { ...dialect, isPadded }) : [];
+  return {
+    ...match,
+    dialect: { ...dialect, isPadded },
+    header: padded.find(({ line }) => line === header.line) ?? header,
+  };
+}
+
+function matchOf(all: readonly Row[], skipped: number, reading: Reading): Match | undefined {
   const { columns, header: line, definition } = reading;
-  const all = firstRows(head, dialect).slice(skipped);
   const rows = all.filter(({ cells }) => cells.length > 0);
   const knownIn = ({ cells }: Row) => cells.filter((cell) => headingOf(cell, definition).field !== undefined).length;
   const named = line === undefined ? undefined : rows.find((row) => row.line === line);
@@ -89,13 +129,10 @@ function candidateOf(head: string, dialect: Dialect, skipped: number, reading: R
       : { line: line ?? skipped, cells: columns, width: columns.length };
   if (header === undefined) return undefined;
   const below = rows.filter((row) => row.line > header.line);
-  const isEven = ({ width, cells }: Row) => width >= header.cells.length && cells.length <= header.cells.length;
-  const isPadded = hasSpaces(header);
-  const padded = isPadded && columns === undefined ? firstRows(head, { ...dialect, isPadded }) : [];
+  const isEven = ({ width, cells }: Row) => width >= header.cells.length && cells.length <= header.width;
   const widths = below.map(({ width }) => width).sort((a, b) => a - b);
   return {
-    dialect: { ...dialect, isPadded },
-    header: padded.find((row) => row.line === header.line) ?? header,
+    header,
     width: Math.max(header.width, widths[Math.floor((widths.length - 1) / 2)] ?? 0),
     known: knownIn(header),
     titles: rows.filter((row) => row.line < header.line).length,
@@ -140,7 +177,7 @@ export function isValue(cell: string): boolean {
 
 const isAddress = (cell: string): boolean => /^(?:[^\s@]+@[^\s@]+\.[a-z]+|https?:\/\/\S+)$/i.test(cell.trim());
 
-function checkHeader({ header: { line, cells }, known, titles }: Candidate, { definition, warn }: Reading): void {
+function checkHeader({ header: { line, cells }, known, titles }: Match, { definition, warn }: Reading): void {
   // Columns may be named after years.
   const value =
     known > 0

@@ -18,7 +18,15 @@ export interface Row {
   readonly cells: readonly string[];
   /** The number of all its cells. */
   readonly width: number;
+  /** The kinds that the file itself gives cells: a workbook does, and CSV for the empty text `""`. */
+  readonly kinds?: readonly (CellKind | undefined)[];
+  /** Whether the file ends in this row, without a line end. */
+  readonly isUnended?: boolean;
+  /** Why the row is only a part of one. */
+  readonly damage?: string;
 }
+
+export type CellKind = 'text' | 'number';
 
 const optionsOf = (dialect: Dialect): Options => ({
   delimiter: dialect.separator,
@@ -53,14 +61,23 @@ export function isStrictly(text: string, dialect: Dialect): boolean {
   }
 }
 
-/** @throws {Error} a quote is not closed, so that rows would vanish in a cell */
-export async function* rowsOf(texts: AsyncIterable<string>, dialect: Dialect): AsyncGenerator<Row> {
+const quoteRemedy = 'close it, or give --escapes none if quotes are text';
+
+export const unclosedQuote = (line: number): Error =>
+  new Error(`line ${line}: a cell begins with a quote that is not closed: ${quoteRemedy}`);
+
+export function overlongRow(line: number, text: string): Error {
+  const problem = `line ${line}: the row is larger than a document may be (${limits.documentBytes / 2 ** 20} MiB)`;
+  return new Error(`${problem}: ${text.includes('"') ? `if a quote is open, ${quoteRemedy}` : 'shorten or remove it'}`);
+}
+
+/**
+ * @param headerLine if all its cells have quotes, the program quotes missing values too, and `""` is no empty text
+ * @throws {Error} a quote is not closed, so that rows would vanish in a cell
+ */
+export async function* rowsOf(texts: AsyncIterable<string>, dialect: Dialect, headerLine: number): AsyncGenerator<Row> {
   let line = 1;
-  let isConverted = false;
-  const unclosed = () =>
-    new Error(
-      `line ${line}: a cell begins with a quote that is not closed: close it, or give --escapes none if quotes are text`,
-    );
+  let quotesAll: boolean | undefined;
   const rows: Row[] = [];
   /** The cells of a row that continues on the next line. */
   let unfinished: string[] = [];
@@ -71,12 +88,15 @@ export async function* rowsOf(texts: AsyncIterable<string>, dialect: Dialect): A
     unfinished = hasEscapes(dialect) && endsInEscape(record.at(-1) ?? '') && /[\r\n]$/.test(raw) ? record : [];
     if (unfinished.length > 0) return;
     const breaks = breaksIn(record);
-    if (breaks > 0 && record.some((cell) => /^".*[\r\n]/s.test(cell)) && !isStrictly(raw, dialect)) throw unclosed();
-    // A file whose line ends were converted has the same ends within its cells.
-    if (raw.endsWith('\r') || raw.endsWith('\n')) isConverted = !/[^\r]\n$/.test(raw);
-    rows.push(
-      rowOf(breaks > 0 && isConverted ? record.map((cell) => cell.replace(/\r\n?/g, '\n')) : record, line, dialect),
-    );
+    if (breaks > 0 && record.some((cell) => /^".*[\r\n]/s.test(cell)) && !isStrictly(raw, dialect))
+      throw unclosedQuote(line);
+    if (line >= headerLine) quotesAll ??= quotedIn(raw, dialect).every((isQuoted, at) => isQuoted || record[at] === '');
+    let row = rowOf(record, line, dialect);
+    if (!quotesAll && record.includes('') && raw.includes('""')) {
+      const quoted = quotedIn(raw, dialect);
+      row = { ...row, kinds: record.map((cell, at) => (cell === '' && quoted[at] ? 'text' : undefined)) };
+    }
+    rows.push(raw.endsWith('\n') || raw.endsWith('\r') ? row : { ...row, isUnended: true });
     line += 1 + breaks;
   };
   const parser = parse({ ...relaxed(dialect), raw: true, on_record: take }).resume();
@@ -84,13 +104,20 @@ export async function* rowsOf(texts: AsyncIterable<string>, dialect: Dialect): A
   parser.on('error', () => {});
   const parsed = async (send: (done: (error?: Error | null) => void) => void) => {
     const error = await new Promise<Error | null | undefined>(send);
-    if (error != null) throw error instanceof CsvError ? unclosed() : error;
-    return rows.splice(0);
+    if (error == null) return rows.splice(0);
+    if (!(error instanceof CsvError)) throw error;
+    throw error.code === 'CSV_MAX_RECORD_SIZE' ? overlongRow(line, String(error.raw)) : unclosedQuote(line);
   };
   for await (const text of texts) yield* await parsed((done) => parser.write(text, done));
   yield* await parsed((done) => parser.end(done));
   if (unfinished.length > 0) yield rowOf(unfinished, line, dialect);
 }
+
+/** Which cells of a row have quotes. csv-parse tells that only at several times the cost of a plain reading. */
+const quotedIn = (raw: string, dialect: Dialect): readonly boolean[] =>
+  parseAll(raw, { ...relaxed(dialect), cast: (_, { quoting }) => quoting })
+    .flat()
+    .map(Boolean);
 
 /** In these tables a backslash escapes the next character, and quotes are text. */
 export const hasEscapes = ({ separator, escapes }: Dialect): boolean => escapes === 'backslash' && separator === '\t';
@@ -119,7 +146,7 @@ function breaksIn(record: readonly string[]): number {
 
 export const isBlank = (cell: string): boolean => !/\S/.test(cell);
 
-function rowOf(record: readonly string[], line: number, { isPadded }: Dialect): Row {
+export function rowOf(record: readonly string[], line: number, { isPadded }: Pick<Dialect, 'isPadded'>): Row {
   const cells = record.slice(0, record.findLastIndex((cell) => !isBlank(cell)) + 1);
   return { line, cells: isPadded ? cells.map((cell) => cell.trim()) : cells, width: record.length };
 }

@@ -1,0 +1,77 @@
+/**
+ * What the cells of a column show about its numbers. `38,40` is a number only with a decimal comma, but it may be two
+ * sizes, and a wrong mark scales `1.250` by 1,000. So a cell that shows a mark does not always prove it.
+ */
+import type { DecimalMark } from '../../client/notation.ts';
+import type { NumberReadings } from '../spelled-numbers.ts';
+
+/** No list of integers and no version looks like `1.234,5`, `3,05` or `2,50 €`. */
+const unmistakable = /\d[.,\s'’]\d{3}(?:(?<!,\d{3}),|(?<!\.\d{3})\.)\d|[.,]0\d|\p{Sc}/u;
+
+export class Marks {
+  readonly shown = new Set<DecimalMark>();
+  readonly proven = new Set<DecimalMark>();
+  /** Whether a cell such as 1.234, which shows no mark, has a point. */
+  hasPoint = false;
+  /** Whether the value of any cell depends on the mark. */
+  matter = false;
+  /** Whether all such cells are like `104,110`, which may be thousands or a list. */
+  mayBeLists = true;
+  readonly #usual: readonly DecimalMark[];
+  readonly #isDefined: boolean;
+
+  /** @param usual the marks that go with the separator @param isDefined whether the cells must be numbers */
+  constructor(usual: readonly DecimalMark[], isDefined: boolean) {
+    this.#usual = usual;
+    this.#isDefined = isDefined;
+  }
+
+  see(text: string, { point, comma }: NumberReadings): void {
+    if (point === comma) return;
+    this.matter = true;
+    this.mayBeLists &&= /^[1-9]\d\d(?:,[1-9]\d\d)+$/.test(text);
+    if (point !== undefined && comma !== undefined) {
+      this.hasPoint ||= text.includes('.');
+      return;
+    }
+    const mark = point === undefined ? 'comma' : 'point';
+    this.shown.add(mark);
+    if (!this.proven.has(mark) && this.#proves(text, mark)) this.proven.add(mark);
+  }
+
+  #proves(text: string, mark: DecimalMark): boolean {
+    if (unmistakable.test(text)) return true;
+    const isUnusual = this.#usual.length > 0 && !this.#usual.includes(mark);
+    if (mark === 'point' && !isUnusual) return true;
+    if (mark === 'comma' && isUnusual) return false;
+    return this.#isDefined || /^-?0?[.,]/.test(text);
+  }
+
+  /** Whether cells show a decimal comma that neither the separator nor any column backs. */
+  hasWeakComma(provenInFile: ReadonlySet<DecimalMark>): boolean {
+    if (!this.shown.has('comma') || this.proven.has('comma')) return false;
+    return provenInFile.has('point') || !(provenInFile.has('comma') || this.#usual.includes('comma'));
+  }
+}
+
+/** Tells versions and section numbers from fractions: as a number, `1.10` would be `1.1`. */
+export class Versions {
+  /** The cells like `1.1` and `1.10`, of which there are 1,800. Undefined once a cell can be no version. */
+  #cells: Set<string> | undefined = new Set();
+  #withZero: string | undefined;
+
+  see(text: string): void {
+    if (/^\d+\.\d*0$/.test(text)) this.#withZero ??= text;
+    if (/^[1-9]?\d\.[1-9]0?$/.test(text)) this.#cells?.add(text);
+    else if (!/^\d+(?:\.[1-9]?\d)?$/.test(text)) this.#cells = undefined;
+  }
+
+  /** @param name of the column @returns a cell whose last zero counts */
+  example(name: string): string | undefined {
+    if (/(?:^|[^a-z])(?:version|release)s?$/i.test(name) || /[a-z]Version$/.test(name)) return this.#withZero;
+    const cells = this.#cells ?? new Set();
+    const hasNeighbour = (cell: string) =>
+      cells.has(cell.slice(0, -1)) || (cell.endsWith('.10') && cells.has(`${cell.slice(0, -2)}9`));
+    return [...cells].find(hasNeighbour);
+  }
+}

@@ -1,0 +1,70 @@
+/** One sheet of a workbook as a table, whose cells then go the way of those of CSV. */
+import { limits } from '../../../common/limits.ts';
+import { listed, shown } from '../../client/notation.ts';
+import type { Reading } from '../../client/reading.ts';
+import { nullCell } from '../csv/csv-cells.ts';
+import { layoutOfRows } from '../csv/csv-layout.ts';
+import { type CellKind, isBlank, type Row, rowOf } from '../csv/csv-rows.ts';
+import type { Table } from '../csv/csv-table.ts';
+import { type Cell, errorMark, type Sheet, sheetsOf, uncalculatedMark } from './workbook-sheets.ts';
+import { type TimeWriter, timeWriterOf } from './workbook-times.ts';
+
+/** @returns undefined if no sheet has a cell @throws {Error} the workbook cannot be read, or lacks the sheet */
+export async function workbookTable(chunks: AsyncIterable<Uint8Array>, reading: Reading): Promise<Table | undefined> {
+  const sheet = chosenOf(await sheetsOf(chunks), reading);
+  if (sheet === undefined) return undefined;
+  const timeText = timeWriterOf(sheet);
+  const rows = () => rowsIn(sheet, timeText, reading);
+  const first: Row[] = [];
+  for (const row of rows()) {
+    if (first.length > 0 || row.cells.length > 0) first.push(row);
+    if (first.length === limits.csvSampleRows) break;
+  }
+  const description = `sheet: ${shown(sheet.name)}`;
+  return { ...layoutOfRows(first, reading), rows, dialect: undefined, usualMarks: [], description };
+}
+
+function chosenOf(sheets: readonly Sheet[], { sheet: wanted, warn }: Reading): Sheet | undefined {
+  const names = sheets.map(({ name }) => name);
+  const [first, ...others] = names;
+  if (first === undefined) return undefined;
+  if (wanted === undefined && others.length > 0)
+    warn?.(
+      'sheets',
+      `only the sheet ${shown(first)} is read, not ${listed(others)}: import each of the others with --sheet`,
+    );
+  const found = sheets.find(({ name }) => name.toLowerCase() === (wanted ?? first).toLowerCase());
+  if (found === undefined) throw new Error(`--sheet names no sheet with cells: choose from ${listed(names)}`);
+  return found;
+}
+
+function* rowsIn({ rows }: Sheet, timeText: TimeWriter, { warn }: Reading): Generator<Row> {
+  for (const [index, cells] of rows.entries()) {
+    const texts = cells.map((cell, at) => {
+      if (cell instanceof Date) return timeText(cell, at);
+      if (typeof cell !== 'string' || !(cell === uncalculatedMark || cell.startsWith(errorMark))) return textOf(cell);
+      const place = `line ${index + 1}, column ${at + 1}`;
+      if (cell !== uncalculatedMark) {
+        warn?.('errors', `${place}: errors such as ${shown(cell.slice(1))} are read as null`);
+        return nullCell;
+      }
+      warn?.(
+        'formulas',
+        `${place}: formulas without a saved result write nothing: save the file in a spreadsheet first`,
+      );
+      return '';
+    });
+    const kinds = cells.map((cell, at) => (isBlank(texts[at] ?? '') ? undefined : kindOf(cell)));
+    yield { ...rowOf(texts, index + 1, { isPadded: false }), kinds };
+  }
+}
+
+const kindOf = (cell: Cell): CellKind | undefined =>
+  typeof cell === 'boolean' ? undefined : typeof cell === 'string' || cell instanceof Date ? 'text' : 'number';
+
+function textOf(cell: Exclude<Cell, Date>): string {
+  if (cell === null) return '';
+  if (typeof cell !== 'object') return String(cell);
+  // Excel saves 1.1 as 1.1000000000000001.
+  return /^-?\d+$/.test(cell.digits) ? cell.digits : String(Number(cell.digits));
+}

@@ -1,0 +1,110 @@
+/** An import of .xlsx files. */
+import { zipSync } from 'fflate';
+import { expect, it } from 'vitest';
+import { limits } from '../../common/limits.ts';
+import { documentsIn, mapOf, read } from './read-content.ts';
+import { dated, formula, workbookOf } from './workbooks.ts';
+
+it('keeps the kinds that the cells have, and numbers the rows as the sheet does', async () => {
+  const long = { attributes: '', xml: '<v>9007199254740993</v>' };
+  const Stock = [
+    ['Stock in March'],
+    [],
+    ['code', 'kg', 'sold', 'note'],
+    ['12', 1.234, true, 'a\nb'],
+    ['1.10', long, false, "'=1"],
+  ];
+
+  expect((await read(workbookOf({ Stock }), { chunkBytes: 3 })).items).toEqual([
+    { number: 4, document: { code: '12', kg: 1.234, sold: true, note: 'a\nb' } },
+    { number: 5, document: { code: '1.10', kg: { $int64: '9007199254740993' }, sold: false, note: "'=1" } },
+  ]);
+});
+
+it('converts cells by the definition, and applies a decimal mark only to text', async () => {
+  const definition = mapOf({ price: 'decimal', shop: 'reference' });
+  const file = workbookOf({ A: [['Price', 'Shop ID'], [0.1 + 0.2, 7], [1.234], ['1.234']] });
+
+  await expect(read(file, { definition })).rejects.toThrow(/^line 4: .*--decimal/);
+  expect(await documentsIn(file, { definition, decimal: 'comma' })).toEqual([
+    { price: '0.3', shop: '7' },
+    { price: '1.234' },
+    { price: '1234' },
+  ]);
+});
+
+it('reads days, times and durations as the sheet shows them, and asks for the zone of an instant', async () => {
+  const file = workbookOf({
+    A: [['on', 'at', 'took'], [45_376, 45_376.5451388888, 0.25].map(dated), [1, 45_377, 1.5].map(dated)],
+  });
+  const definition = mapOf({ on: 'date', at: 'dateTime' });
+
+  expect(await documentsIn(file)).toEqual([
+    { on: '2024-03-25', at: '2024-03-25T13:05:00', took: '06:00:00' },
+    { on: '1900-01-01', at: '2024-03-26T00:00:00', took: '36:00:00' },
+  ]);
+  await expect(read(file, { definition })).rejects.toThrow(/--time-zone/);
+  expect(await documentsIn(file, { definition, timeZone: 'Europe/Berlin', to: 2 })).toMatchObject([
+    { on: '2024-03-25', at: '2024-03-25T12:05:00.000Z' },
+  ]);
+});
+
+it.each(['1', 'true'])('counts days from 1904 if date1904 is %s', async (value) => {
+  const file = workbookOf(
+    {
+      A: [
+        ['on', 'at'],
+        [dated(43_914), dated(0.25)],
+      ],
+    },
+    `date1904="${value}"`,
+  );
+  expect(await documentsIn(file)).toEqual([{ on: '2024-03-25', at: '06:00:00' }]);
+});
+
+it('takes the results of formulas, and warns of errors and of missing results', async () => {
+  const results = [
+    formula('n', '6'),
+    formula('str', 'ab'),
+    formula('str', ''),
+    formula('e', '#DIV/0!'),
+    formula('n', ''),
+  ];
+
+  const { items, warnings } = await read(workbookOf({ A: [[...'abcde'], results] }));
+
+  expect(items).toEqual([{ number: 2, document: { a: 6, b: 'ab', d: null } }]);
+  expect(warnings).toEqual([
+    'line 2, column 4: errors such as "#DIV/0!" are read as null',
+    expect.stringMatching(/^line 2, column 5: formulas without a saved result/),
+  ]);
+});
+
+it('reads the first sheet with cells and names the others, or reads the one that is asked for', async () => {
+  const file = workbookOf({ Empty: [], North: [['a'], [1]], South: [['a'], [2]] });
+
+  expect(await read(file)).toMatchObject({
+    items: [{ document: { a: 1 } }],
+    warnings: [expect.stringMatching(/^only the sheet "North" is read, not "South".*--sheet/)],
+  });
+  expect(await read(file, { sheet: 'south' })).toMatchObject({ items: [{ document: { a: 2 } }], warnings: [] });
+  await expect(read(file, { sheet: 'West' })).rejects.toThrow('choose from "North", "South"');
+});
+
+it('refuses a workbook by the size that its archive declares, and by the area of its sheets', async () => {
+  const large = Buffer.from(zipSync({ 'xl/workbook.xml': new Uint8Array(1) }, { level: 0 }));
+  const unpackedSizeAt = large.lastIndexOf('PK\x01\x02') + 24;
+  large.writeUInt32LE(limits.workbookBytes + 1, unpackedSizeAt);
+  const sparse = [[...Array(10_000).fill(null), 'far'], ...Array(limits.workbookCells / 10_000).fill([1])];
+
+  await expect(read(large)).rejects.toThrow(/may have 100 MiB.*CSV/);
+  await expect(read(workbookOf({ sparse }))).rejects.toThrow(/may have 10,000,000 cells.*CSV/);
+});
+
+it.each([
+  ['.xls', Buffer.from('d0cf11e0a1b11ae1', 'hex'), /\.xls workbook, or has a password: save it as \.xlsx/],
+  ['another archive', Buffer.from(zipSync({ 'content.xml': new Uint8Array(1) })), /no \.xlsx workbook/],
+  ['half a file', workbookOf({ A: [['a']] }).subarray(0, 300), /damaged or incomplete/],
+])('says what to do with %s', async (_, content, message) => {
+  await expect(read(content)).rejects.toThrow(message);
+});
