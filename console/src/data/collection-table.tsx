@@ -77,7 +77,7 @@ export function CollectionTable({ collection, definition, documentCount, isViewe
       if (isViewedAsUser) return <Empty icon={EyeOff} title="This user sees no document here" />;
       return (
         <Empty title="No documents yet">
-          Write one, or drop a CSV or JSON file here. What any client writes appears at once.
+          Write one, or drop a CSV, Excel or JSON file here. What any client writes appears at once.
         </Empty>
       );
     }

@@ -65,7 +65,7 @@ export default function DataPage() {
             </Group>
           }
         >
-          Write a first document, drop a CSV or JSON file here, or define your collections in{' '}
+          Write a first document, drop a CSV, Excel or JSON file here, or define your collections in{' '}
           <code>collections.ts</code>. What any client writes appears at once.
         </Empty>
       ) : (

@@ -1,5 +1,5 @@
-/** The flags of `tideline import` as the fields of a form. The messages about a file name them. */
-import { dateOrders, decimalMarks } from '../../../cli/client/notation.ts';
+/** The flags of `tideline import` as the fields of a form. */
+import { dateOrders, decimalMarks, epochUnits } from '../../../cli/client/notation.ts';
 import { characterOf, listPathOf, type Reading } from '../../../cli/client/reading.ts';
 import { isEncoding } from '../../../cli/formats/decoding.ts';
 import { isTimeZone } from '../../../cli/formats/spelled-times.ts';
@@ -31,9 +31,12 @@ const isCharacter = (text: string) => !text.includes('"');
 
 export const flags: readonly Flag[] = [
   { name: '--id', label: 'Field of the _id', ...text('email', always, (idField) => ({ idField })) },
+  { name: '--sheet', label: 'Sheet', ...text('Sheet2', always, (sheet) => ({ sheet })) },
+  { name: '--text', label: 'Text columns', ...text('a,b', always, (names) => ({ text: names.split(',') })) },
   { name: '--dates', label: 'Order of dates', ...choice(dateOrders, (dates) => ({ dates })) },
   { name: '--decimal', label: 'Decimal mark', ...choice(decimalMarks, (decimal) => ({ decimal })) },
   { name: '--time-zone', label: 'Time zone', ...text('Europe/Berlin', isTimeZone, (timeZone) => ({ timeZone })) },
+  { name: '--epoch', label: 'Time since 1970', ...choice(epochUnits, (epoch) => ({ epoch })) },
   { name: '--encoding', label: 'Encoding', ...text('windows-1251', isEncoding, (encoding) => ({ encoding })) },
   { name: '--format', label: 'Format', ...choice(['csv', 'json'], (format) => ({ format })) },
   {
@@ -55,14 +58,28 @@ export const flags: readonly Flag[] = [
   },
 ];
 
+/** Users' text, which stands in double quotes, or a flag with the word behind it. */
+const mention = /"(?:[^"\\]|\\.)*"|(\bgive )?(?<![\w-])(--[a-z-]+)(?: ('[^']*'|a,b,c|[\w./@-]+))?/g;
+
+/** The readers' messages name flags. This names the fields of the form instead. */
+export const withControls = (message: string): string =>
+  message.replace(mention, (all, give?: string, name?: string, word?: string) => {
+    const flag = flags.find((each) => each.name === name);
+    if (flag === undefined) return all;
+    const control = `${give ? 'set ' : ''}“${flag.label}”`;
+    if (word === undefined || word === 'a,b,c') return control;
+    const isValue = flag.choices?.includes(word) ?? (name === '--list' || /^(?:\d+|'.*'|newline)$/.test(word));
+    return isValue ? `${control} ${give ? 'to' : 'set to'} ${word}` : `${control} ${word}`;
+  });
+
 /** What is typed, by the name of the flag. */
 export type Typed = Readonly<Record<string, string>>;
 
-/** @throws {Error} names the flag that does not fit */
+/** @throws {Error} names the field that does not fit */
 export function flagsOf(typed: Typed): Flags {
-  const all = flags.map(({ name, example, read }) => {
+  const all = flags.map(({ name, label, example, read }) => {
     const value = typed[name] ? read(typed[name]) : {};
-    if (value === undefined) throw new Error(`${name} cannot be ${JSON.stringify(typed[name])}: try ${example}`);
+    if (value === undefined) throw new Error(`“${label}” cannot be ${JSON.stringify(typed[name])}: try ${example}`);
     return value;
   });
   return Object.assign({}, ...all);

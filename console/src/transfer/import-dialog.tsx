@@ -1,35 +1,38 @@
 /** An import: first a look at how the file is read, then the progress and the outcome. */
 import { Alert, Button, Group, Modal, NativeSelect, Progress, SimpleGrid, Stack, Text, TextInput } from '@mantine/core';
 import { useDebouncedValue, useForceUpdate, useWindowEvent } from '@mantine/hooks';
-import { useEffect, useMemo, useRef, useState } from 'react';
+import { useEffect, useEffectEvent, useMemo, useRef, useState } from 'react';
 import { useLocation } from 'wouter';
 import type { Document } from '../../../cli/client/reading.ts';
 import { useApi } from '../api/api.tsx';
 import { asError } from '../api/errors.ts';
 import { formatBytes, formatCount } from '../components/formats.ts';
 import { Failure, Loading } from '../components/states.tsx';
-import { flags, type Typed } from './flags.ts';
+import { useCollectionName } from '../data/address.ts';
+import { flags, type Typed, withControls } from './flags.ts';
 import { type FileImport, importFile, newReport, previewOf, type Report } from './import-file.ts';
 import { Findings, PreviewTable } from './import-tables.tsx';
+import { type Target, targetOf } from './target.ts';
 import classes from './transfer.module.css';
 
 interface ImportDialogProps {
   readonly file: File;
+  /** The collection whose table is open. */
   readonly collection: string | undefined;
   readonly onClose: () => void;
 }
-
-/** `Sales 2024.csv.gz` becomes `Sales_2024`. */
-const nameOf = ({ name }: File) => name.replace(/(\.\w{1,6})?(\.gz)?$/, '').replace(/[^\p{L}\p{N}_-]+/gu, '_');
 
 export default function ImportDialog({ file, collection, onClose }: ImportDialogProps) {
   const [work, setWork] = useState<FileImport>();
   const { report, isRunning, error, start, stop } = useImport();
   const [, navigate] = useLocation();
-  const show = ({ collection: imported }: FileImport) => {
-    if (imported !== collection && report.progress.imported > 0) navigate(`/data/${encodeURIComponent(imported)}`);
-    onClose();
-  };
+  const shown = useCollectionName();
+  // The table opens behind the dialog, and fills while the import runs.
+  const filled = report.progress.imported > 0 ? work?.collection : undefined;
+  const show = useEffectEvent((name: string) => name === shown || navigate(`/data/${encodeURIComponent(name)}`));
+  useEffect(() => {
+    if (filled !== undefined) show(filled);
+  }, [filled]);
   const begin = (chosen: FileImport) => {
     setWork(chosen);
     start(chosen);
@@ -45,11 +48,11 @@ export default function ImportDialog({ file, collection, onClose }: ImportDialog
       styles={{ title: { overflowWrap: 'anywhere' } }}
     >
       {work === undefined ? (
-        <Choices file={file} collection={collection ?? nameOf(file)} onClose={onClose} onImport={begin} />
+        <Offer file={file} collection={collection} onClose={onClose} onImport={begin} />
       ) : (
         <Stack>
           <Outcome work={work} report={report} isRunning={isRunning} />
-          {error && <Failure title="The import did not finish" error={error} />}
+          {error && <Failure title="The import did not finish" error={withControls(error.message)} />}
           <Findings report={report} />
           <Group justify="flex-end" gap="xs">
             {!isRunning && report.progress.next && (
@@ -57,7 +60,7 @@ export default function ImportDialog({ file, collection, onClose }: ImportDialog
                 Continue from {report.unit} {formatCount(report.progress.next.number)}
               </Button>
             )}
-            <Button autoFocus variant={isRunning ? 'default' : 'filled'} onClick={isRunning ? stop : () => show(work)}>
+            <Button autoFocus variant={isRunning ? 'default' : 'filled'} onClick={isRunning ? stop : onClose}>
               {isRunning ? 'Stop' : 'Done'}
             </Button>
           </Group>
@@ -132,23 +135,41 @@ function usePreview(typing: FileImport): Preview | undefined {
   return preview;
 }
 
-interface ChoicesProps extends ImportDialogProps {
-  readonly collection: string;
+interface OfferProps extends ImportDialogProps {
   readonly onImport: (work: FileImport) => void;
 }
 
-function Choices({ file, collection: offered, onClose, onImport }: ChoicesProps) {
+function Offer(props: OfferProps) {
+  const { file, collection } = props;
   const api = useApi({ asAdmin: true });
-  const [collection, setCollection] = useState(offered);
+  const [target, setTarget] = useState<Target | Error>();
+  useEffect(() => {
+    if (target !== undefined) return undefined;
+    const stop = new AbortController();
+    void targetOf(api, file, collection, stop.signal)
+      .catch(asError)
+      .then((found) => stop.signal.aborted || setTarget(found));
+    return () => stop.abort();
+  }, [api, file, collection, target]);
+  if (target === undefined) return <Loading what="the file" />;
+  if (target instanceof Error) return <Failure error={target} onRetry={() => setTarget(undefined)} />;
+  return <Choices {...props} offered={target} />;
+}
+
+function Choices({ file, collection: open, offered, onClose, onImport }: OfferProps & { readonly offered: Target }) {
+  const api = useApi({ asAdmin: true });
+  const [collection, setCollection] = useState(offered.collection);
   const [typed, setTyped] = useState<Typed>({});
   const work = useMemo(() => ({ api, file, collection, typed }), [api, file, collection, typed]);
   const preview = usePreview(work);
   const { documents, error, report } = preview ?? {};
-  const messages = [error, ...(report?.rejections ?? [])].map((each) => each?.message).join(' ');
+  const problems = [error, ...(report?.rejections ?? [])].map((each) => each?.message ?? '');
+  const namesControl = [...problems, ...(report?.warnings.values() ?? [])].some((text) => withControls(text) !== text);
   const isEmpty = documents?.length === 0 && report?.rejections.length === 0;
   const isReady = preview?.work === work && documents !== undefined && !isEmpty;
-  const [isOpen, setIsOpen] = useState(false);
-  if (!isOpen && messages.includes('--') && preview?.work === work && Object.keys(typed).length === 0) setIsOpen(true);
+  // The options open once by themselves, when a message names one.
+  const [isOpen, setIsOpen] = useState<boolean>();
+  if (isOpen === undefined && namesControl) setIsOpen(true);
   return (
     <Stack
       component="form"
@@ -159,14 +180,27 @@ function Choices({ file, collection: offered, onClose, onImport }: ChoicesProps)
     >
       <TextInput
         label="Collection"
-        description="A document whose _id exists already is merged into the stored one."
+        description={
+          offered.existing.has(collection)
+            ? 'A document whose _id exists already is merged into the stored one.'
+            : 'The import makes this new collection.'
+        }
+        autoFocus
         data-autofocus
         value={collection}
         onChange={({ target }) => setCollection(target.value)}
         error={collection === '' && 'Name a collection. It need not exist yet.'}
       />
+      {open !== undefined && open !== offered.collection && open !== collection && (
+        <Group gap="xs">
+          <Text c="dimmed">The file does not seem to have the fields of {open}.</Text>
+          <Button variant="default" size="compact-xs" onClick={() => setCollection(open)}>
+            Use {open} anyway
+          </Button>
+        </Group>
+      )}
       {preview === undefined && collection !== '' && <Loading what="the file" />}
-      {error && <Failure title="The file cannot be read like this" error={error} />}
+      {error && <Failure title="The file cannot be read like this" error={withControls(error.message)} />}
       {isEmpty && <Alert color="orange">The file has no documents.</Alert>}
       {documents && documents.length > 0 && <PreviewTable documents={documents} />}
       {report && <Findings report={report} />}
@@ -200,7 +234,6 @@ function FlagFields({ typed, onChange }: { readonly typed: Typed; readonly onCha
         const field = {
           size: 'xs',
           label,
-          description: name,
           value: typed[name] ?? '',
           onChange: ({ target }: { target: { value: string } }) => onChange({ ...typed, [name]: target.value }),
         };

@@ -22,6 +22,8 @@ export interface FileImport {
 /** What is known of an import so far. The functions below change it. */
 export interface Report {
   unit: DocumentFile['unit'];
+  /** The kinds and marks by which the file is read. */
+  choices: readonly string[];
   /** By their topics. */
   readonly warnings: Map<string, string>;
   /** The first ones. */
@@ -32,6 +34,7 @@ export interface Report {
 
 export const newReport = (): Report => ({
   unit: 'line',
+  choices: [],
   warnings: new Map(),
   rejections: [],
   progress: { imported: 0, rejected: 0, withNewId: 0, repeated: 0, next: { number: 1, id: undefined } },
@@ -51,6 +54,7 @@ async function open({ api, file, collection, typed }: FileImport, report: Report
   const reading = { idField: undefined, ...flags, definition, from, stopped, warn };
   const documents = await readDocuments({ path: file.name, read, keep: async () => {} }, reading);
   report.unit = documents.unit;
+  report.choices = documents.choices ?? [];
   return { ...documents, warn, keptCounters: flags.keepCounters ? definition : undefined };
 }
 

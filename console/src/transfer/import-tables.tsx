@@ -5,6 +5,7 @@ import { withNumbersUnmarked } from '../../../cli/client/exact-json.ts';
 import type { Document } from '../../../cli/client/reading.ts';
 import { formatCount } from '../components/formats.ts';
 import { sentenceOf } from '../components/states.tsx';
+import { withControls } from './flags.ts';
 import type { Report } from './import-file.ts';
 import classes from './transfer.module.css';
 
@@ -53,15 +54,22 @@ export function PreviewTable({ documents }: { readonly documents: readonly Docum
   );
 }
 
-/** The warnings about a file, and its rejected lines. */
-export function Findings({ report: { warnings, rejections, unit, progress } }: { readonly report: Report }) {
+/** How a file is read, the warnings about it, and its rejected lines. */
+export function Findings({ report: { choices, warnings, rejections, unit, progress } }: { readonly report: Report }) {
   const isCut = progress.rejected > rejections.length;
   const sorted = rejections.toSorted((one, other) => one.number - other.number);
   return (
     <>
+      {choices.length > 0 && (
+        <ul aria-label="How the file is read" className={classes.choices}>
+          {choices.map((choice) => (
+            <li key={choice}>{choice}</li>
+          ))}
+        </ul>
+      )}
       {[...warnings].map(([topic, message]) => (
         <Alert key={topic} color="yellow" p="xs" icon={<TriangleAlert size={16} aria-hidden />}>
-          {sentenceOf(message)}
+          {sentenceOf(withControls(message))}
         </Alert>
       ))}
       {rejections.length > 0 && (
@@ -72,7 +80,7 @@ export function Findings({ report: { warnings, rejections, unit, progress } }: {
           {[...sorted.entries()].map(([place, { number, message }]) => (
             <Table.Tr key={place}>
               <Table.Td w={72}>{number}</Table.Td>
-              <Table.Td style={{ overflowWrap: 'anywhere' }}>{message}</Table.Td>
+              <Table.Td style={{ overflowWrap: 'anywhere' }}>{withControls(message)}</Table.Td>
             </Table.Tr>
           ))}
         </Titled>

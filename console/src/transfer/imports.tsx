@@ -7,7 +7,7 @@ import classes from './transfer.module.css';
 
 const ImportDialog = lazy(() => import('./import-dialog.tsx'));
 
-let begin: ((file: File) => void) | undefined;
+let begin: ((files: readonly File[]) => void) | undefined;
 /** The collection of the `ImportZone` that is shown. */
 let shownCollection: string | undefined;
 
@@ -16,7 +16,7 @@ interface ImportZoneProps extends ButtonProps {
   readonly collection?: string | undefined;
 }
 
-/** A button that chooses a file. While it is shown, a file that is dropped on the page goes to its collection, too. */
+/** A button that chooses a file. While it is shown, a dropped file goes to its collection, if it fits. */
 export function ImportZone({ collection, children = 'Import', ...button }: ImportZoneProps) {
   const reset = useRef<() => void>(null);
   useEffect(() => {
@@ -27,7 +27,7 @@ export function ImportZone({ collection, children = 'Import', ...button }: Impor
     };
   }, [collection]);
   const chosen = (file: File | null) => {
-    if (file !== null) begin?.(file);
+    if (file !== null) begin?.([file]);
     // So that the same file can be chosen again.
     reset.current?.();
   };
@@ -47,12 +47,12 @@ const hasFiles = ({ dataTransfer }: DragEvent) => dataTransfer?.types.includes('
 /** An open dialog may take files itself, as attachments. */
 const isFree = () => document.querySelector('[aria-modal=true]') === null;
 
-/** Takes files that are dropped anywhere, and shows the dialog. The app has one. */
+/** Takes files that are dropped anywhere, and shows the dialog for each in turn. The app has one. */
 export function Imports() {
-  const [chosen, setChosen] = useState<{ file: File; collection: string | undefined }>();
+  const [[chosen, ...waiting], setChosen] = useState<readonly { file: File; collection: string | undefined }[]>([]);
   const [isOver, setIsOver] = useState(false);
   useEffect(() => {
-    begin = (file) => setChosen({ file, collection: shownCollection });
+    begin = (files) => setChosen(files.map((file) => ({ file, collection: shownCollection })));
   }, []);
   // A browser would leave the page to show a file that nothing takes.
   useWindowEvent('dragover', (event) => {
@@ -62,21 +62,23 @@ export function Imports() {
   });
   useWindowEvent('dragleave', ({ relatedTarget }) => relatedTarget === null && setIsOver(false));
   useWindowEvent('drop', (event) => {
-    const file = event.dataTransfer?.files[0];
+    const files = [...(event.dataTransfer?.files ?? [])];
     setIsOver(false);
-    if (file === undefined) return;
+    if (files.length === 0) return;
     event.preventDefault();
-    if (isFree()) begin?.(file);
+    if (isFree()) begin?.(files);
   });
   return (
     <>
       {isOver && (
         <div className={classes.drop}>
           <Upload size={28} aria-hidden />
-          Drop a CSV or JSON file to import it{shownCollection && ` into ${shownCollection}`}
+          Drop a CSV, Excel or JSON file to import it
         </div>
       )}
-      <Suspense>{chosen && <ImportDialog {...chosen} onClose={() => setChosen(undefined)} />}</Suspense>
+      <Suspense>
+        {chosen && <ImportDialog key={waiting.length} {...chosen} onClose={() => setChosen(waiting)} />}
+      </Suspense>
     </>
   );
 }

@@ -5,10 +5,11 @@ import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { gzipSync } from 'node:zlib';
+import { gunzipSync, gzipSync } from 'node:zlib';
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { createTideline, type EmbeddedTideline, type TidelineOptions } from '../../../server/embedded.ts';
+import { dated, workbookOf } from '../../cli/workbooks.ts';
 import { adminSecret, bearer, jwtSecret, tokenOf } from '../../server/identity/tokens.ts';
 import { startProxy } from '../../servers/proxy.ts';
 import { openServer } from '../../servers/tideline.ts';
@@ -69,6 +70,28 @@ describe('the console', () => {
     const { length } = Buffer.concat(await Promise.all(names.map((name) => readFile(join(folder, name)))));
     expect(length).toBeGreaterThan(100_000);
     expect(length).toBeLessThan(500_000);
+  });
+
+  it('has the styles of each component of Mantine that it uses', async () => {
+    const [assets, styles] = [
+      join(root, 'console/dist/assets'),
+      join(root, 'console/node_modules/@mantine/core/styles'),
+    ];
+    const classesIn = (content: Buffer): readonly string[] => String(content).match(/\bm_[\da-f]{6,8}\b/g) ?? [];
+    const built = async (ending: string) => {
+      const names = (await readdir(assets)).filter((name) => name.endsWith(ending));
+      const files = await Promise.all(names.map((name) => readFile(join(assets, name))));
+      return new Set(files.flatMap((file) => classesIn(gunzipSync(file))));
+    };
+    const [used, styled] = [await built('.js.gz'), await built('.css.gz')];
+
+    expect(used.size).toBeGreaterThan(0);
+    for (const name of await readdir(styles)) {
+      const missing = classesIn(await readFile(join(styles, name))).filter(
+        (each) => used.has(each) && !styled.has(each),
+      );
+      expect(missing, `add ${name} to console/src/app/mantine.css`).toEqual([]);
+    }
   });
 
   it('opens at the data, and keeps the theme that was chosen by keyboard', async () => {
@@ -195,7 +218,7 @@ describe('import and export', () => {
       buffer: Buffer.from(lines.join('\r\n'), 'latin1'),
     });
     const dialog = page.getByRole('dialog');
-    await dialog.getByText('(--dates dmy)').first().waitFor();
+    await dialog.getByText('(“Order of dates” set to dmy)').first().waitFor();
     await dialog.getByLabel('Order of dates').selectOption('dmy');
     await dialog.getByRole('cell', { name: '"Café menu"' }).waitFor();
     expect(await faultsOf(page, 'import')).toEqual([]);
@@ -211,6 +234,55 @@ describe('import and export', () => {
     const stored = () => stage.run('{ issue(id: "new-1") { title status points due } }', {}, stage.b);
     const issue = { title: 'Café menu', status: 'TODO', points: 3, due: '2027-02-01T12:00:00.000Z' };
     await expect.poll(stored).toEqual({ issue });
+  });
+
+  it('make a new collection of a file that does not fit the first page, and open its table, live', async () => {
+    await using server = await openServer({ COLLECTIONS: join(root, 'collections.ts') });
+    const page = await stage.visit(`${server.url}/console`);
+    await page.getByRole('heading', { name: 'cars' }).waitFor();
+
+    await drop(page, 'harvests.csv', 'year,crop,tons\n2024,Barley,1.5\n');
+    await button(page, 'Use cars anyway').waitFor();
+    await page.getByText('numbers with a decimal point: "tons"').waitFor();
+    await page.getByRole('dialog').getByRole('button', { name: 'Import' }).click();
+    await button(page, 'Done').click();
+
+    await page.getByRole('grid', { name: 'harvests' }).getByText('Barley').waitFor();
+    await server.ask('mutation { upsert(collection: "harvests", document: { crop: "Rye" }) { __typename } }');
+    await page.getByRole('grid').getByText('Rye').waitFor();
+    for (const [name, content, offered] of [
+      ['more.csv', 'crop,tons\nOats,2', 'harvests'],
+      ['cars.json', '[{"year":1970,"weight":3504,"origin":"USA"}]', 'cars_2'],
+    ] as const) {
+      await drop(page, name, content);
+      expect(await page.getByRole('textbox', { name: 'Collection' }).inputValue()).toBe(offered);
+      await button(page, 'Cancel').click();
+    }
+  });
+
+  it('read the chosen sheet of a workbook', async () => {
+    // The library would unpack a sheet of this size in a worker, which the page's policy forbids.
+    const Notes = [['note'], ...Array(40).fill(['long '.repeat(4_000)])];
+    const page = await stage.open('/data/users');
+    await button(page, 'Import').waitFor();
+
+    await drop(
+      page,
+      'trips.xlsx',
+      workbookOf({
+        Notes,
+        Days: [
+          ['to', 'on'],
+          ['Oslo', dated(45_376)],
+        ],
+      }),
+    );
+    await page.getByText('not "Days": import each of the others with “Sheet”').waitFor();
+    await page.getByLabel('Sheet', { exact: true }).fill('Days');
+    await page.getByRole('dialog').getByRole('button', { name: 'Import' }).click();
+    await button(page, 'Done').click();
+
+    await page.getByRole('grid', { name: 'trips' }).getByText('2024-03-25').waitFor();
   });
 
   it('stop, and continue without adding a document twice', async () => {

@@ -1,0 +1,39 @@
+/** Whether a file belongs in a collection, and what a collection of its own is called. */
+import type { Field } from '../../../cli/client/fields.ts';
+import { definedKey } from '../../../cli/formats/csv/csv-header.ts';
+import { limits } from '../../../common/limits.ts';
+
+/** Leaves room for a number, as in `cars_2`. */
+const longestName = limits.collectionCharacters - 10;
+
+/** `Sales 2024.csv.gz` becomes `Sales_2024`. */
+export function collectionNameOf(fileName: string): string {
+  const stem = fileName
+    .normalize()
+    .replace(/(\.\w{1,6})?(\.gz)?$/i, '')
+    .slice(0, longestName);
+  return stem.replace(/[^\p{L}\p{M}\p{N}_-]+/gu, '_').replace(/^_+|_+$/g, '') || 'imported';
+}
+
+/** Unrelated tables often share so many names, such as `name` and `year`. */
+const sharedByChance = 2;
+
+export interface Shape {
+  readonly definition: Field | undefined;
+  /** The keys of some stored documents. */
+  readonly storedKeys: readonly string[];
+}
+
+/** @param keys of the file @param isNamesake whether the file is named after the collection */
+export function fits(keys: ReadonlySet<string>, { definition, storedKeys }: Shape, isNamesake: boolean): boolean {
+  const fields = new Set([...Object.keys(definition?.fields ?? {}), ...storedKeys]);
+  fields.delete('_id');
+  if (fields.size === 0) return true;
+  // A file whose keys cannot be read has only its name to go by.
+  if (keys.size === 0) return isNamesake;
+  const own = [...keys].filter((key) => key !== '_id');
+  const shared = own.filter((key) => fields.has(definedKey(definition, key))).length;
+  if (isNamesake) return shared * 2 >= own.length;
+  if (shared === own.length && (keys.has('_id') || shared > 1)) return true;
+  return shared * 2 > own.length && (shared > sharedByChance || shared === fields.size);
+}

@@ -1,0 +1,46 @@
+/** Chooses the collection that an import offers for a file. */
+import { readKeys } from '../../../cli/import/read-documents.ts';
+import type { Api } from '../api/client.ts';
+import { operation } from '../api/operation.ts';
+import { contentOf } from './chunks.ts';
+import { fieldsOf } from './fields.ts';
+import { collectionNameOf, fits } from './fit.ts';
+
+const namesQuery = operation<{ collections: readonly { name: string }[] }>(
+  'query ConsoleImportNames { collections(includeEmpty: true) { name } }',
+);
+
+const sampleQuery = operation<{ documents: { nodes: readonly { value: object }[] } }, { collection: string }>(
+  'query ConsoleImportSample($collection: String!) { documents(collection: $collection, first: 20) { nodes { value } } }',
+);
+
+export interface Target {
+  readonly collection: string;
+  /** The collections that have documents or a definition. */
+  readonly existing: ReadonlySet<string>;
+}
+
+/** The open collection if the file fits it, else one with the file's name. */
+export async function targetOf(api: Api, file: File, open: string | undefined, signal: AbortSignal): Promise<Target> {
+  const content = { path: file.name, read: () => contentOf(file, () => signal.throwIfAborted()), keep: async () => {} };
+  const [{ collections }, keys] = await Promise.all([
+    api.request(namesQuery, {}, { signal }),
+    // The preview says what is wrong with the file.
+    readKeys(content, signal).catch(() => new Set<string>()),
+  ]);
+  const existing = new Set(collections.map(({ name }) => name));
+  const own = collectionNameOf(file.name);
+  const takesFile = async (collection: string) => {
+    if (!existing.has(collection)) return true;
+    const [definition, { documents }] = await Promise.all([
+      fieldsOf(api, collection, signal),
+      api.request(sampleQuery, { collection }, { signal }),
+    ]);
+    const storedKeys = documents.nodes.flatMap(({ value }) => Object.keys(value));
+    return fits(keys, { definition, storedKeys }, collection.toLowerCase() === own.toLowerCase());
+  };
+  if (open !== undefined && (await takesFile(open))) return { collection: open, existing };
+  let collection = own;
+  for (let number = 2; !(await takesFile(collection)); number += 1) collection = `${own}_${number}`;
+  return { collection, existing };
+}
