@@ -18,7 +18,7 @@ import {
 import { hubLinkCollection, spokeLinksCollection } from '../../resolvers/link-status.ts';
 import { watch, writeEach } from './records.ts';
 
-/** The requests that each replica has made. With its id, the count names a request. */
+/** The requests that each replica has made. With the time and its id, the count names a request. */
 const counts = new WeakMap<Replica, number>();
 
 const watched = [requestsCollection, answersCollection, hubLinkCollection, spokeLinksCollection];
@@ -47,8 +47,8 @@ export class Asker implements OwnSite {
         from === hubSite ? this.#reaches(read, decider) : !isDown(read, hubLinkCollection, from),
       );
       if (away) throw unavailable(away.key, from, away.decider, 'cannot be reached');
-      sent = requests.map((request) => ({ ...request, id: this.#nextId() }));
       const at = Math.floor(timers.now());
+      sent = requests.map((request) => ({ ...request, id: this.#nextId(at) }));
       await writeEach(replica, sent, (writer, { id, key, values, count, holders }) => {
         const fields = { from, at, key: idOfKey(key), tags: tagsOf(key, values), values, count, holders };
         putRecord(writer, requestsCollection, id, fields);
@@ -84,10 +84,10 @@ export class Asker implements OwnSite {
   }
 
   /** The ids sort as they were made, so a decider serves the requests of one transaction together. */
-  #nextId(): string {
+  #nextId(milliseconds: number): string {
     const count = (counts.get(this.#replica) ?? 0) + 1;
     counts.set(this.#replica, count);
-    return `${this.#replica.id}:${count.toString(16).padStart(12, '0')}`;
+    return `${milliseconds}:${this.#replica.id}:${count.toString(16).padStart(12, '0')}`;
   }
 
   /** Waits for one item after the other. @returns the item for which it has waited too long, if any */

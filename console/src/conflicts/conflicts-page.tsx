@@ -11,6 +11,7 @@ import { useAddress } from '../data/address.ts';
 import { useCollections } from '../data/collections.ts';
 import { DataLink, documentUrl, tableUrl } from '../document/references/links.tsx';
 import classes from './conflicts.module.css';
+import { DuplicateList } from './duplicate-list.tsx';
 import { type Unsettled, unsettledFields } from './unsettled.ts';
 import { Kinds, UnsettledView } from './unsettled-view.tsx';
 
@@ -30,11 +31,12 @@ const mostDocuments = 20;
 const mostCollections = 10;
 
 export default function ConflictsPage() {
-  const { collections, error, reload } = useCollections();
+  const { collections, duplicates, error, reload } = useCollections();
   const [parameters, change] = useAddress();
   const chosen = parameters.get('collection') ?? '';
   const affected = collections?.filter(({ name, conflictCount }) => conflictCount || name === chosen) ?? [];
   const shown = affected.filter(({ name }) => chosen === '' || name === chosen);
+  const doubled = duplicates.filter(({ collection }) => chosen === '' || collection === chosen);
   const unindexed = collections?.filter(({ conflictCount }) => conflictCount === null) ?? [];
   const choice = (affected.length > 1 || chosen !== '') && (
     <NativeSelect
@@ -64,7 +66,8 @@ export default function ConflictsPage() {
           This replica is still indexing {formatCount(unindexed.length, 'collection')}. More conflicts may appear.
         </Alert>
       )}
-      {collections && shown.length + unindexed.length === 0 && <NoConflicts />}
+      {collections && shown.length + unindexed.length + doubled.length === 0 && <NoConflicts />}
+      {doubled.length > 0 && <DuplicateList duplicates={doubled} />}
       {shown.slice(0, mostCollections).map(({ name }) => (
         <OfCollection key={name} collection={name} />
       ))}

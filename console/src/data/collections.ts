@@ -8,12 +8,20 @@ export interface CountedCollection {
   readonly conflictCount: number | null;
 }
 
-const liveCounts = operation<{ replica: { collections: readonly CountedCollection[] } }>(
-  'subscription ConsoleCollections { replica { collections { name documentCount conflictCount } } }',
+export interface Duplicate {
+  readonly collection: string;
+  readonly fields: readonly string[];
+  readonly ids: readonly string[];
+}
+
+const liveCounts = operation<{
+  replica: { collections: readonly CountedCollection[]; duplicates: readonly Duplicate[] | null };
+}>(
+  'subscription ConsoleCollections { replica { collections { name documentCount conflictCount } duplicates { collection fields ids } } }',
 );
 
-/** The collections that have documents, with live counts. */
+/** The collections that have documents, with live counts and duplicates. */
 export function useCollections() {
   const { data, error, reload } = useLive(liveCounts, {});
-  return { collections: data?.replica.collections, error, reload };
+  return { collections: data?.replica.collections, duplicates: data?.replica.duplicates ?? [], error, reload };
 }
