@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 /** The command `tideline`. It loads only the subcommand that runs: a server needs many packages, and `--help` none. */
 import { Command } from 'commander';
+import { allowSlowHandshakesInProcess } from '../common/handshakes.ts';
 import { release } from '../server/inspection/release.ts';
 import { messageOf } from './client/server.ts';
 
@@ -46,6 +47,7 @@ defines, if there is one, with the data in ./data. Settings are environment vari
 \`tideline serve --help\` lists all settings. The guide is in node_modules/tideline/docs/guide.`,
   );
 
+allowSlowHandshakesInProcess();
 const given = process.argv.slice(2);
 if (given.length === 0) given.push('serve');
 const chosen = given[0] === 'help' ? given[1] : given[0];

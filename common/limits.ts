@@ -290,10 +290,17 @@ export const limits = {
   headersMilliseconds: 15_000,
   requestMilliseconds: 3_600_000,
   /**
-   * How long a connection may be idle. Proxies keep theirs for a minute: if the server closed them first, a proxy would
-   * send requests on connections that are just being closed, and answer 502.
+   * The default of IDLE_TIMEOUT_SECONDS. Many proxies keep connections for a minute: if the server closed them first, a
+   * proxy would send requests on connections that are just being closed, and answer 502.
    */
   idleConnectionMilliseconds: 75_000,
+  /**
+   * The handshake with one of a name's addresses, before the next is tried: three round trips by satellite. A dead
+   * address delays each connection by so much, so this stays below the deadline of a bucket.
+   */
+  addressMilliseconds: 2_000,
+  /** The same for all other connections of a process. Those to Redis must open within redisSilenceMilliseconds. */
+  usualAddressMilliseconds: 900,
   /** Subscriptions in total: about 2 kB of memory each, besides their sockets. */
   subscriptions: 100_000,
   /** The query and variables of one subscription together: they are kept as long as it is open. */
@@ -933,6 +940,13 @@ export const limits = {
     sentAtOnce: 4,
     connections: 16,
     requestsAtOnce: 64,
+    /** The most bytes of a file in one request, and the least to which a spoke halves that for a proxy. */
+    pieceBytes: 64 * mebibyte,
+    leastPieceBytes: 32 * kibibyte,
+    /** The least after a cut, which may as well come from a bad line: each piece costs a round trip. */
+    leastCutPieceBytes: 512 * kibibyte,
+    /** How often a piece seeks the hub's replica that has the pieces before it: more than a hub has replicas. */
+    pieceOffers: 8,
     /** A question of which files the hub has: its size, and how long `state` waits for the answer. */
     questionBytes: mebibyte,
     questionMilliseconds: 3_000,

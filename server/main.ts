@@ -1,6 +1,7 @@
 /** The server process: configuration, start, signals and exit. */
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { allowSlowHandshakesInProcess } from '../common/handshakes.ts';
 import { limits } from '../common/limits.ts';
 import { type ProcessConfiguration, readConfiguration } from './config/configuration.ts';
 import { checkSettingsFiles } from './config/settings-file.ts';
@@ -24,6 +25,7 @@ function configure(): ProcessConfiguration {
 }
 
 async function start(configuration: ProcessConfiguration, system: System): Promise<Server> {
+  allowSlowHandshakesInProcess();
   const unlistenable = await faultOfListening(configuration);
   // If only the port is taken, the folder may be in use too: after starting a second server by mistake one should see
   // both faults.

@@ -87,6 +87,13 @@ export const processSettings = {
     kind: existingFile('its private key in PEM form'),
     help: 'The private key of that certificate.',
   },
+  idleSeconds: {
+    variable: 'IDLE_TIMEOUT_SECONDS',
+    kind: wholeNumber(1, 86_400, 'give a number of seconds from 1 to 86400'),
+    default: String(limits.idleConnectionMilliseconds / 1_000),
+    help: 'The server closes an HTTP connection that is idle for so long. Give it more time than your proxy has.',
+    see: 'deploy.md#other-proxies',
+  },
 } satisfies Settings;
 
 const leastMilliseconds = limits.leastClientMillisecondsPerMinute;

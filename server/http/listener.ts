@@ -1,5 +1,5 @@
 /** Node's HTTP server, with or without TLS. */
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { createServer, type IncomingMessage, type Server, type ServerOptions, type ServerResponse } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -28,8 +28,17 @@ export interface Listener {
 }
 
 /** @param certificate undefined for plain HTTP */
-export function createListener({ handler, upgrade }: RequestHandler, certificate: Certificate | undefined): Listener {
-  const { server, cutConnections } = certificate === undefined ? plain() : overTls(certificate);
+export function createListener(
+  { handler, upgrade }: RequestHandler,
+  certificate: Certificate | undefined,
+  idleMilliseconds: number = limits.idleConnectionMilliseconds,
+): Listener {
+  const times = {
+    headersTimeout: limits.headersMilliseconds,
+    requestTimeout: limits.requestMilliseconds,
+    keepAliveTimeout: idleMilliseconds,
+  };
+  const { server, cutConnections } = certificate === undefined ? plain(times) : overTls(times, certificate);
   server.maxConnections = limits.connections;
   /** The requests that wait until the port is closed. */
   let held: (() => void)[] | undefined;
@@ -98,18 +107,12 @@ interface Connections {
   cutConnections(): void;
 }
 
-const times = {
-  headersTimeout: limits.headersMilliseconds,
-  requestTimeout: limits.requestMilliseconds,
-  keepAliveTimeout: limits.idleConnectionMilliseconds,
-};
-
-function plain(): Connections {
+function plain(times: ServerOptions): Connections {
   const server = createServer(times);
   return { server, cutConnections: () => server.closeAllConnections() };
 }
 
-function overTls(certificate: Certificate): Connections {
+function overTls(times: ServerOptions, certificate: Certificate): Connections {
   const server = createTlsServer({ ...times, ...certificate.served, handshakeTimeout: limits.headersMilliseconds });
   certificate.renewed = (pair) => server.setSecureContext(pair);
   // Node's closeAllConnections leaves out those whose handshake is not finished.

@@ -37,7 +37,7 @@ export function serve(
     const certificate = files && (await openCertificate({ files, logger: system.logger }));
     closers.push(async () => certificate?.close());
     const tideline = await openTideline(configuration, definitions, system);
-    const listener = createListener(tideline, certificate);
+    const listener = createListener(tideline, certificate, configuration.idleSeconds * 1_000);
     const nextTurn = shutdownDelaySeconds > 0 ? () => tideline.replica.turns.later() : undefined;
     closers.push(() => listener.close(tideline.close, nextTurn));
     const { replica, ready, drain } = tideline;

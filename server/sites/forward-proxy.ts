@@ -3,6 +3,7 @@ import * as http from 'node:http';
 import * as https from 'node:https';
 import * as querystring from 'node:querystring';
 import { Duplex, PassThrough, pipeline } from 'node:stream';
+import { slowHandshakes } from '../../common/handshakes.ts';
 import type { HubSettings } from './hub-settings.ts';
 
 /** Its message is a line for the operator, without the proxy's password. */
@@ -16,7 +17,9 @@ export const agentFor = (
   { url, proxy }: Pick<HubSettings, 'url' | 'proxy'>,
   options?: http.AgentOptions,
 ): http.Agent =>
-  proxy === undefined ? new (protocolOf(url).Agent)(options) : new TunnelAgent(proxy, new URL(url), options);
+  proxy === undefined
+    ? new (protocolOf(url).Agent)({ ...slowHandshakes, ...options })
+    : new TunnelAgent(proxy, new URL(url), options);
 
 /** TLS goes from end to end, so the proxy sees neither the token nor a document. */
 class TunnelAgent extends https.Agent {
@@ -42,7 +45,7 @@ function tunnel(proxy: URL, target: string): Duplex {
   const stream = Duplex.from(Object({ writable: up, readable: down }));
   const fail = (problem: string) => stream.destroy(new ProxyFailure(`the proxy at ${proxy.origin} ${problem}`));
   const headers = { host: target, ...(proxy.username !== '' && { 'proxy-authorization': credentialsOf(proxy) }) };
-  const options = { method: 'CONNECT', path: target, headers, agent: false };
+  const options = { ...slowHandshakes, method: 'CONNECT', path: target, headers, agent: false };
   // Node would check the proxy's certificate against the header `host`.
   const request = protocolOf(proxy.origin).request(proxy.origin, { ...options, servername: nameOf(proxy) });
   stream.once('close', () => request.destroy());

@@ -9,6 +9,12 @@ it('keeps idle connections for longer than the minute after which proxies close 
   expect(headers.get('keep-alive')).toBe('timeout=75');
 });
 
+it('keeps idle connections for IDLE_TIMEOUT_SECONDS', async () => {
+  await using server = await openServer({ IDLE_TIMEOUT_SECONDS: '620' });
+  const { headers } = await fetch(`${server.url}/health/live`);
+  expect(headers.get('keep-alive')).toBe('timeout=620');
+});
+
 it('closes although a client whose WebSocket was refused stays connected', { timeout: 20_000 }, async () => {
   const server = await openServer();
   const { host, hostname, port } = new URL(server.url);
