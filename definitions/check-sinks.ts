@@ -11,7 +11,7 @@ const ofAll = ['collections', 'before', 'filter', 'role', 'read', 'keepHours', '
 const ofPushed = [...ofAll, 'batch', 'deadLetterAfter', 'timeoutSeconds'];
 const optionsByKind = new Map<unknown, readonly string[]>([
   ['sink', [...ofPushed, 'handle', 'handleBatch']],
-  ['webhook', [...ofPushed, 'urlFrom', 'secretFrom']],
+  ['webhook', [...ofPushed, 'urlFrom', 'secretFrom', 'batchKibibytes']],
   ['feed', ofAll],
 ]);
 
@@ -111,7 +111,9 @@ function checkWebhook(options: Members): WebhookTarget {
     return refuse(`${option} must be the name of an environment variable, such as '${example}'`);
   };
   const [urlFrom, secretFrom] = [variable('urlFrom', 'CRM_URL'), variable('secretFrom', 'CRM_SECRET')];
-  return { ...checkPushed(options), kind: 'webhook', urlFrom, secretFrom };
+  const batchBytes = checkAmount(options, 'batchKibibytes', 1_024, limits.sinks.batchBytes / 1_024);
+  if (batchBytes !== undefined && options.batch === undefined) refuse('batchKibibytes needs batch, such as batch: 100');
+  return { ...checkPushed(options), kind: 'webhook', urlFrom, secretFrom, batchBytes };
 }
 
 function checkPushed(options: Members): Pushed {

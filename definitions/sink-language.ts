@@ -86,6 +86,8 @@ interface Endpoint {
   readonly secretFrom: string;
   /** The most events in one request, whose body is then `{ "events": […] }`. By default, the body is one event. */
   readonly batch?: number | undefined;
+  /** The largest body of a batch. An event that is larger goes alone. */
+  readonly batchKibibytes?: number | undefined;
 }
 
 export interface SinkSource<Collections extends Sources = Sources> {

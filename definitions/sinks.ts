@@ -8,6 +8,8 @@ export type Callback = (...values: readonly object[]) => unknown;
 export interface Pushed {
   /** The most events in one attempt; undefined if the receiver takes single events. */
   readonly batch: number | undefined;
+  /** The most bytes in a webhook's body with several events. */
+  readonly batchBytes?: number | undefined;
   readonly deadLetterAfter: number | undefined;
   readonly timeoutMilliseconds: number;
 }

@@ -15,6 +15,7 @@ import type { EventConsumer, SinkEvent } from '../../replica/events.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { problemOf, shortened } from '../jobs/problems.ts';
 import { Alarm, untilAborted } from '../jobs/waiting.ts';
+import { BatchSize } from './batch-size.ts';
 import { eventOfJson, jsonOfEvent } from './event-json.ts';
 import type { Receiver, Refusal } from './receiver.ts';
 import type { RecordWriter, SinkRecords } from './records.ts';
@@ -64,6 +65,7 @@ export class Courier {
   readonly #signal: AbortSignal;
   readonly #consumer: EventConsumer;
   readonly #backoff = new Backoff(limits.sinks.backoffMilliseconds);
+  readonly #batchSize: BatchSize;
   #setback: Setback | undefined;
   /** So many events go one by one, to find those for which their batch has failed. */
   #singles = 0;
@@ -75,6 +77,7 @@ export class Courier {
     this.#options = options;
     this.#signal = signal;
     this.#consumer = options.replica.events.consumer(options.sink.name);
+    this.#batchSize = new BatchSize(options.definitions, options.target.batchBytes);
     const { failure } = options.records.read();
     // A new holder tries at once, as it may have other code, unless the receiver has asked for a pause.
     const size = options.target.batch ?? 1;
@@ -109,7 +112,7 @@ export class Courier {
     if (resending > 0) return (await this.#resend()) ? 0 : lookMilliseconds;
     const setback = this.#setback;
     const size = this.#singles > 0 ? 1 : (setback?.size ?? target.batch ?? 1);
-    const peek = () => this.#consumer.peek({ events: size, bytes: batchBytes });
+    const peek = () => this.#consumer.peek({ events: size, bytes: Math.min(batchBytes, this.#batchSize.mostBytes) });
     if (setback !== undefined && setback.event === skipped) {
       if (!(await this.#record((writer) => writer.clear('skip')))) return lookMilliseconds;
       this.#singles = Math.max(this.#singles, peek().length);
@@ -123,17 +126,31 @@ export class Courier {
     const [first] = events;
     if (first === undefined) {
       [this.#singles, this.#isSkipping] = [0, false];
+      this.#batchSize.reset();
       // The record of a former holder may have arrived after this one began.
       if (setback !== undefined || failure !== undefined) await this.#recover();
       return lookMilliseconds;
     }
-    const refusal = await this.#attempt(await this.#shown(events), Math.max(...events.map(this.#options.chainOf)));
-    if (refusal !== undefined) await this.#failed(first, events.length, refusal);
-    else {
-      this.#pass(events);
-      if (setback !== undefined) await this.#recover();
-    }
+    await this.#deliver(first, events);
     return 0;
+  }
+
+  /** Makes one attempt, with as many of the events as fit into a batch. */
+  async #deliver(first: SinkEvent, waiting: readonly SinkEvent[]): Promise<void> {
+    const shown = this.#batchSize.fitting(await this.#shown(waiting));
+    const events = waiting.slice(0, shown.length);
+    const refusal = await this.#attempt(shown, Math.max(...events.map(this.#options.chainOf)));
+    if (refusal === undefined) {
+      this.#pass(events);
+      if (this.#setback !== undefined) await this.#recover();
+      return;
+    }
+    if (refusal.isTooLarge && events.length > 1) {
+      this.#batchSize.halve(shown);
+      // No event is at fault, so the attempt does not count towards a dead letter.
+      if (refusal.retryAfterMilliseconds === undefined) return;
+    }
+    await this.#failed(first, events.length, refusal);
   }
 
   #shown(events: readonly SinkEvent[]): Promise<readonly ShownEvent[]> {

@@ -20,6 +20,8 @@ export interface Refusal {
   readonly retryAfterMilliseconds?: number | undefined;
   /** The receiver wants no more events. */
   readonly isGone?: boolean;
+  /** The receiver may take fewer events at once. */
+  readonly isTooLarge?: boolean;
   /** For the log. */
   readonly err?: unknown;
 }

@@ -6,6 +6,7 @@
 import { createHash, createHmac } from 'node:crypto';
 import { type IncomingMessage, request as plainRequest, type RequestOptions } from 'node:http';
 import { request as secureRequest } from 'node:https';
+import { slowHandshakes } from '../../common/handshakes.ts';
 import { limits } from '../../common/limits.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import type { WebhookTarget } from '../../definitions/sinks.ts';
@@ -72,7 +73,7 @@ export function webhookReceiver(
       'webhook-signature': secrets.map(sign).join(' '),
       ...traceHeaders,
     };
-    const response = await post(url, { method: 'POST', headers, signal }, body);
+    const response = await post(url, { ...slowHandshakes, method: 'POST', headers, signal }, body);
     return refusalIn(response, await beginningOf(response, timers), timers.now());
   };
 }
@@ -127,6 +128,7 @@ function refusalIn(
     status,
     retryAfterMilliseconds: retryAfterIn(headers['retry-after'] ?? '', now),
     isGone: status === 410,
+    isTooLarge: status === 413,
   };
 }
 

@@ -58,6 +58,8 @@ it.each([
   ['sink', { handle, befor: true }, 'befor is not an option of a sink: did you mean before?'],
   ['sink', { handle, filter: { title: { eq: 'a' } } }, 'filter must be a function'],
   ['sink', { handle, role: signedIn }, 'role must be the name of a role'],
+  ['webhook', { urlFrom: 'A', secretFrom: 'B', batchKibibytes: 90 }, 'batchKibibytes needs batch'],
+  ['webhook', { urlFrom: 'A', secretFrom: 'B', batch: 9, batchKibibytes: 0 }, 'batchKibibytes must be'],
   ['sink', { handle, deadLetterAfter: 0 }, 'deadLetterAfter must be a whole number'],
   ['sink', { handle, timeoutSeconds: Number.NaN }, 'timeoutSeconds must be a number above 0'],
   ['webhook', { ...hook, batch: 1_001 }, 'batch must be a whole number from 1 to 1000'],

@@ -2,7 +2,7 @@ import { Webhook } from 'standardwebhooks';
 import { expect, it } from 'vitest';
 import { defineCollections, webhook } from '../../../definitions/language.ts';
 import { timers } from '../../../replica/store/machine.ts';
-import { admin, endpoint, idsIn, openReceiver, openSite, type Received, secret, sources } from './site.ts';
+import { admin, endpoint, idsIn, openReceiver, openSite, type Received, type Site, secret, sources } from './site.ts';
 
 const hooked = (options: Readonly<Record<string, number>> = {}) =>
   defineCollections(sources, { sinks: { crm: webhook({ collections: ['notes'], ...endpoint, ...options }) } });
@@ -45,6 +45,63 @@ it('O6: follows no redirect, and sends a failed batch again under the same id', 
   const [failed, again, next] = receiver.requests.map(({ headers }) => headers['webhook-id']);
   expect([again === failed, next === failed]).toEqual([true, false]);
   for (const request of receiver.requests) expect(verified(request)).toEqual({ events: request.events });
+});
+
+/** Writes notes whose events have about 1.3 kB each while the sink is paused. @returns their ids */
+async function writeBacklog(site: Site, count: number, large?: string): Promise<readonly string[]> {
+  const ids = Array.from({ length: count }, (_, index) => `n${index}`);
+  await site.steer('/crm/pause');
+  for (const id of ids) {
+    const text = 'ü'.repeat(id === large ? 5_000 : 500);
+    await site.run(`mutation { upsertNote(note: { _id: "${id}", text: "${text}" }) { __typename } }`);
+  }
+  await site.steer('/crm/resume');
+  return ids;
+}
+
+/** Takes bodies of up to 8,000 bytes. @param outage the number of the first requests that it answers with 503 */
+async function openSmallReceiver(outage = 0) {
+  const taken: string[] = [];
+  const statuses: number[] = [];
+  const receiver = await openReceiver((response, { body, events }, count) => {
+    const usual = Buffer.byteLength(body) > 8_000 ? 413 : 204;
+    const status = count <= outage ? 503 : usual;
+    if (status === 204) taken.push(...idsIn(events));
+    statuses.push(status);
+    response.writeHead(status).end();
+  });
+  return { ...receiver, taken, statuses };
+}
+
+it('O6: splits the batch that an outage has made too large, and keeps the size that the receiver takes', async () => {
+  const receiver = await openSmallReceiver(1);
+  const site = await openSite(hooked({ batch: 100 }), receiver.variables);
+
+  const ids = await writeBacklog(site, 19);
+
+  await expect.poll(() => receiver.taken).toEqual(ids);
+  expect(receiver.statuses.join()).toMatch(/^503,413,413(,204){5,7}$/);
+  await expect.poll(site.status).toMatchObject({ state: 'ok', waiting: 0 });
+});
+
+it('O8: gives up only the event that is too large by itself', async () => {
+  const receiver = await openSmallReceiver();
+  const site = await openSite(hooked({ batch: 100, deadLetterAfter: 1 }), receiver.variables);
+
+  await writeBacklog(site, 5, 'n2');
+
+  await expect.poll(() => receiver.taken).toEqual(['n0', 'n1', 'n3', 'n4']);
+  expect(await site.status()).toMatchObject({ deadLetters: 1 });
+});
+
+it('O6: keeps a batch within batchKibibytes, and sends a larger event alone', async () => {
+  const receiver = await openReceiver();
+  const site = await openSite(hooked({ batch: 100, batchKibibytes: 3 }), receiver.variables);
+
+  await writeBacklog(site, 6, 'n3');
+
+  await expect.poll(receiver.ids).toEqual(['n0,n1', 'n2', 'n3', 'n4,n5']);
+  expect(receiver.requests.map(({ body }) => Buffer.byteLength(body) <= 3_072)).toEqual([true, true, false, true]);
 });
 
 it('O6: pauses at 410, also over a restart, until an operator resumes the sink', async () => {
