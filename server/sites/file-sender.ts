@@ -30,11 +30,16 @@ interface Attempts {
   readonly backoff: Backoff;
   /** Milliseconds since 1970; infinite while one runs. */
   nextAt: number;
+  /** The most bytes in one request. */
+  pieceBytes: number;
   /** The last one that was logged. */
   problem?: string;
 }
 
 const { retryMilliseconds, refusedRetryMilliseconds, sentAtOnce } = limits.linkedFiles;
+const { pieceBytes, leastPieceBytes, leastCutPieceBytes, pieceOffers } = limits.linkedFiles;
+
+const noAttempts = (): Attempts => ({ backoff: new Backoff(refusedRetryMilliseconds), nextAt: 0, pieceBytes });
 
 export class FileSender {
   readonly #options: FileSenderOptions;
@@ -77,8 +82,7 @@ export class FileSender {
     const { replica, timers } = this.#options;
     const owed = new Map<string, Attempts>();
     for await (const { ids } of recordPages(replica, owedCollection))
-      for (const note of ids)
-        owed.set(note, this.#attemptsByNote.get(note) ?? { backoff: new Backoff(refusedRetryMilliseconds), nextAt: 0 });
+      for (const note of ids) owed.set(note, this.#attemptsByNote.get(note) ?? noAttempts());
     this.#attemptsByNote = owed;
     for (const [note, attempts] of owed) {
       if (attempts.nextAt > timers.now()) continue;
@@ -102,7 +106,7 @@ export class FileSender {
       return attempts.backoff.next();
     };
     try {
-      const reception = await this.#send(this.#recordOf(attachment));
+      const reception = await this.#send(this.#recordOf(attachment), attempts);
       // The note goes with the next refresh, which may be far off.
       if (reception.kind === 'WHOLE') return attempts.backoff.next();
       if (reception.kind === 'REFUSED') {
@@ -131,22 +135,44 @@ export class FileSender {
   }
 
   /** S51. Sends the record first if the hub asks for it. */
-  async #send(record: AttachmentRecord): Promise<Reception> {
-    const first = await this.#sendBytes(record);
+  async #send(record: AttachmentRecord, attempts: Attempts): Promise<Reception> {
+    const first = await this.#sendBytes(record, attempts);
     if (first.kind !== 'REFUSED' || first.status !== lacksRecordStatus) return first;
     const ofRecord = await this.#options.hub.sendRecord(record, this.#signal);
-    return ofRecord.kind === 'WHOLE' ? await this.#sendBytes(record) : ofRecord;
+    return ofRecord.kind === 'WHOLE' ? await this.#sendBytes(record, attempts) : ofRecord;
   }
 
-  /** Before a large file, it sends none of the bytes, and so learns how many the hub has. */
-  async #sendBytes(record: AttachmentRecord): Promise<Reception> {
-    const { attachments, hub } = this.#options;
+  /**
+   * Before a large file, it sends none of the bytes, and so learns how many the hub has. Replicas of a hub without a
+   * bucket each have an offset of their own. If they took turns and the sender always went back, no file would end.
+   */
+  async #sendBytes(record: AttachmentRecord, attempts: Attempts): Promise<Reception> {
     const { size } = record;
+    let offers = 0;
     for (let offset = size > limits.transferChunkBytes ? size : 0; ; ) {
-      const bytes = offset < size ? await attachments.open(record, { start: offset, end: size - 1 }) : undefined;
-      const reception = await hub.send(record, offset, bytes, this.#signal);
-      if (reception.kind !== 'PART' || reception.offset >= offset) return reception;
-      offset = reception.offset;
+      const reception = await this.#sendPiece(record, offset, attempts);
+      if (reception.kind !== 'PART' || reception.offset === offset || reception.offset > size) return reception;
+      const isFarBehind = offset < size && reception.offset < Math.min(offset, size - attempts.pieceBytes);
+      offers += 1;
+      if (!isFarBehind || offers >= pieceOffers) [offset, offers] = [reception.offset, 0];
+    }
+  }
+
+  /** A proxy answers a body that is too large with 413, or hangs up. Either halves the pieces of this file. */
+  async #sendPiece(record: AttachmentRecord, offset: number, attempts: Attempts): Promise<Reception> {
+    const { attachments, hub } = this.#options;
+    for (;;) {
+      const length = Math.min(attempts.pieceBytes, record.size - offset);
+      const half = Math.max(leastPieceBytes, Math.ceil(length / 2));
+      const body = length > 0 ? await attachments.open(record, { start: offset, end: offset + length - 1 }) : undefined;
+      try {
+        const reception = await hub.send(record, { offset, length, body }, this.#signal);
+        if (reception.kind !== 'REFUSED' || reception.status !== 413 || half >= length) return reception;
+        attempts.pieceBytes = half;
+      } catch (error) {
+        if (length > leastCutPieceBytes) attempts.pieceBytes = Math.max(half, leastCutPieceBytes);
+        throw error;
+      }
     }
   }
 }

@@ -36,6 +36,12 @@ export type Reception =
   | { readonly kind: 'PART'; readonly offset: number }
   | { readonly kind: 'REFUSED'; readonly status: number; readonly problem: string };
 
+interface Piece {
+  readonly offset: number;
+  readonly length: number;
+  readonly body: Readable | undefined;
+}
+
 interface Request {
   readonly method: 'GET' | 'POST' | 'PATCH';
   readonly headers?: http.OutgoingHttpHeaders;
@@ -91,10 +97,10 @@ export class HubFiles implements HubAttachments, Disposable {
     return wish === undefined ? undefined : (offset, signal) => this.#bytes(wish, offset, size, signal);
   }
 
-  /** Sends the bytes of a file from an offset on. @throws if the connection fails, or the bytes do */
-  async send({ id, size }: AttachmentRecord, offset: number, body: Readable | undefined, signal: AbortSignal) {
+  /** Sends a piece of a file. @throws if the connection fails, or the bytes do */
+  async send({ id }: AttachmentRecord, { offset, length, body }: Piece, signal: AbortSignal) {
     const headers = { [offsetHeader]: offset, 'content-type': 'application/octet-stream' };
-    const request = { method: 'PATCH', headers: { ...headers, 'content-length': size - offset }, body } as const;
+    const request = { method: 'PATCH', headers: { ...headers, 'content-length': length }, body } as const;
     try {
       return await receptionOf(await this.#request(`/${id}`, { ...request, signal }));
     } finally {
@@ -216,7 +222,7 @@ async function receptionOf(response: http.IncomingMessage): Promise<Reception> {
   if (status === 204) return { kind: 'WHOLE' };
   if (status === 409 && Number.isSafeInteger(offset) && offset >= 0) return { kind: 'PART', offset };
   // The pages of proxies say nothing of use.
-  const remedy = `its proxy must pass PATCH with large bodies below ${linkedAttachmentsPath}`;
+  const remedy = `its proxy must pass PATCH with bodies of ${limits.linkedFiles.leastPieceBytes} bytes below ${linkedAttachmentsPath}`;
   const [, problem = `the hub's address answered with the status ${status}: ${remedy}`] =
     /^\{"errors":\[\{"message":"((?:[^"\\]|\\.)*)"/.exec(said) ?? [];
   return { kind: 'REFUSED', status, problem };

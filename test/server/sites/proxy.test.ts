@@ -48,7 +48,8 @@ beforeAll(async () => {
   await once(forwardProxy.listen(proxyPort, '127.0.0.1'), 'listening');
   hub = await openShops();
   const tls = `listen 127.0.0.1:${tlsPort} ssl; ssl_certificate ${certificate}; ssl_certificate_key ${files.key};`;
-  const locations = `${tls} location /api/ {$1/$2} location /small/ { client_max_body_size 1k; $1/$2}`;
+  const locations = `${tls} location /api/ {$1/$2} location /small/ { client_max_body_size 1k; $1/$2}
+    location /usual/ { client_max_body_size 1m; $1/$2}`;
   nginx = await startNginx(folder, forServer(hub.url).replace(/location \/ {(\s+proxy_pass [^;]+)([^}]+)}/, locations));
 });
 afterAll(async () => {
@@ -90,7 +91,16 @@ it('S21: a spoke says that a proxy refuses its file', async () => {
 
   await order(spoke, '8a', largeText(2_048));
 
-  await expect.poll(() => logger.about('status 413: its proxy must pass PATCH with large bodies')).toHaveLength(1);
+  await expect.poll(() => logger.about('status 413: its proxy must pass PATCH with bodies of')).toHaveLength(1);
+});
+
+it('S21: a file passes the default limit of nginx in pieces', async () => {
+  const [content, HUB_URL] = [largeText(5 * 2 ** 20), `http://127.0.0.1:${nginx.port}/usual`];
+  await using spoke = await hub.openSpoke('store-9', { environment: { HUB_URL } });
+
+  await order(spoke, '9a', content);
+
+  await expect.poll(async () => (await download(hub, '9a')) === content).toBe(true);
 });
 
 it('S2, S16, S21: `tideline serve --adopt` links through both proxies, below a path, and files cross', async () => {
