@@ -8,7 +8,7 @@ import type { Place } from './place-port.ts';
 export async function openBucketPlace(address: BucketAddress): Promise<Place> {
   // The SDK takes a fifth of a second to load.
   const { DeleteObjectCommand, GetObjectCommand, paginateListObjectsV2 } = await import('@aws-sdk/client-s3');
-  const { isAbsent, listObjects, openBucketClient } = await import('../../uploads/blobs/bucket-client.ts');
+  const { ifAbsent, listObjects, openBucketClient } = await import('../../uploads/blobs/bucket-client.ts');
   const { sendToBucket } = await import('../../uploads/blobs/send-parts.ts');
   const { name: Bucket, prefix } = address;
   const client = openBucketClient(address);
@@ -48,7 +48,7 @@ export async function openBucketPlace(address: BucketAddress): Promise<Place> {
     },
     async open(path) {
       const asked = client.send(new GetObjectCommand(objectAt(path)));
-      const found = await asked.catch((error: unknown) => (isAbsent(error) ? undefined : refuse(error)));
+      const found = await asked.catch(ifAbsent).catch(refuse);
       return found?.Body instanceof Readable ? found.Body : undefined;
     },
     async take(file, path) {
@@ -56,7 +56,10 @@ export async function openBucketPlace(address: BucketAddress): Promise<Place> {
       await rm(file);
     },
     async remove(path) {
-      await client.send(new DeleteObjectCommand(objectAt(path))).catch(refuse);
+      await client
+        .send(new DeleteObjectCommand(objectAt(path)))
+        .catch(ifAbsent)
+        .catch(refuse);
     },
     [Symbol.dispose]: () => client.destroy(),
   };

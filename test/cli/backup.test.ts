@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { startChild } from '../servers/child.ts';
+import { startMockBucket } from '../servers/mock-bucket.ts';
 import { startRedis } from '../servers/redis.ts';
 import { type Environment, openServer, type TestServer } from '../servers/tideline.ts';
 import { root } from '../tidy/source-files.ts';
@@ -96,4 +97,19 @@ describe('a backup', { timeout: 180_000 }, () => {
     await using restored = await openServer(environment);
     expect(await contentOf(restored)).toEqual(content);
   });
+});
+
+it('--keep deletes old backups from a bucket that refuses to delete an absent object', async () => {
+  await using bucket = await startMockBucket();
+  await using server = await openServer();
+  await fill(server);
+  const backUp = () => run('backup', ['s3://backups/site', '--url', server.url, '--keep', '1'], bucket.environment);
+  const stores = () => [...bucket.objects.keys()].filter((key) => key.endsWith('replica.mdb'));
+  expect(await backUp()).toMatchObject({ code: 0 });
+  const first = stores();
+
+  expect(await backUp()).toMatchObject({ code: 0 });
+
+  expect(stores()).toHaveLength(1);
+  expect(stores()).not.toEqual(first);
 });

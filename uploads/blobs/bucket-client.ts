@@ -5,6 +5,7 @@ import {
   S3Client,
   S3ServiceException,
 } from '@aws-sdk/client-s3';
+import { slowHandshakes } from '../../common/handshakes.ts';
 import { limits } from '../../common/limits.ts';
 import type { BucketAddress } from './bucket-address.ts';
 
@@ -38,8 +39,8 @@ export function openBucketClient(
     requestHandler: {
       connectionTimeout: limits.bucketConnectMilliseconds,
       socketTimeout: silenceMilliseconds,
-      httpAgent: { maxSockets: limits.bucketSockets },
-      httpsAgent: { maxSockets: limits.bucketSockets },
+      httpAgent: { ...slowHandshakes, maxSockets: limits.bucketSockets },
+      httpsAgent: { ...slowHandshakes, maxSockets: limits.bucketSockets },
     },
   });
 }
@@ -54,6 +55,17 @@ export function isAbsent(error: unknown): boolean {
   return (status === 404 || status === 416) && error instanceof Error && error.name !== 'NoSuchBucket';
 }
 
+/** For `catch`, also after a deletion: Google Cloud Storage answers 404 to that of an absent object. */
+export function ifAbsent(error: unknown): undefined {
+  if (!isAbsent(error)) throw error;
+}
+
+/**
+ * Amazon's directory buckets and their access points list in no order, and only by prefixes that end with a slash.
+ * Source: Amazon S3 API Reference, ListObjectsV2.
+ */
+export const isDirectoryBucket = (name: string): boolean => /--xa?-s3$/.test(name);
+
 type Page = ListObjectsV2CommandOutput;
 
 /**
@@ -64,16 +76,17 @@ type Page = ListObjectsV2CommandOutput;
 export async function* listObjects(
   client: S3Client,
   Bucket: string,
-  Prefix: string,
+  beginning: string,
   ask: (send: (signal?: AbortSignal) => Promise<Page>) => Promise<Page> = (send) => send(),
   MaxKeys?: number,
 ): AsyncGenerator<ListedObject, void, undefined> {
+  const Prefix = isDirectoryBucket(Bucket) ? beginning.slice(0, beginning.lastIndexOf('/') + 1) : beginning;
   let ContinuationToken: string | undefined;
   do {
     const page = new ListObjectsV2Command({ Bucket, Prefix, MaxKeys, ...(ContinuationToken && { ContinuationToken }) });
     const found = await ask((abortSignal) => client.send(page, abortSignal && { abortSignal }));
     for (const { Key: key, Size: size = 0, LastModified } of found.Contents ?? [])
-      if (key && LastModified) yield { key, size, writtenAt: LastModified.getTime() };
+      if (key?.startsWith(beginning) && LastModified) yield { key, size, writtenAt: LastModified.getTime() };
     // Some servers send a token with the last page, too: an empty one, or the one that they were given.
     const next = found.IsTruncated ? found.NextContinuationToken : undefined;
     ContinuationToken = next === ContinuationToken ? undefined : next;

@@ -4,7 +4,7 @@ import { BucketUnavailableError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { Bucket, BucketObject } from '../../replica/log/bucket.ts';
 import { type BucketAddress, formatBucketAddress } from './bucket-address.ts';
-import { isAbsent, listObjects, openBucketClient, statusOf } from './bucket-client.ts';
+import { ifAbsent, listObjects, openBucketClient, statusOf } from './bucket-client.ts';
 import { bodyOf } from './send-parts.ts';
 
 export class BucketObjects implements Bucket, Disposable {
@@ -88,10 +88,6 @@ export class BucketObjects implements Bucket, Disposable {
 }
 
 const closed = 'its client is closed';
-
-function ifAbsent(error: unknown): undefined {
-  if (!isAbsent(error)) throw error;
-}
 
 const checkKeys = 'check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY';
 const otherRegion = 'it is in another region: set AWS_REGION to its own';

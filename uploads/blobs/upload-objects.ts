@@ -3,7 +3,7 @@ import { DeleteObjectCommand, GetObjectCommand, PutObjectCommand, type S3Client 
 import { limits } from '../../common/limits.ts';
 import { checkedSha256, isSha256, type UploadObjects } from './blobs.ts';
 import type { BucketAddress } from './bucket-address.ts';
-import { isAbsent, listObjects, statusOf } from './bucket-client.ts';
+import { ifAbsent, isAbsent, isDirectoryBucket, type ListedObject, listObjects, statusOf } from './bucket-client.ts';
 import { bodyOf } from './send-parts.ts';
 
 /** Logs a fault of the bucket. @returns the error for the client */
@@ -53,8 +53,10 @@ export class BucketUploadObjects implements UploadObjects {
   async *list(id: string, pageSize: number): AsyncGenerator<{ name: string; size: number }, void, undefined> {
     const { Bucket, Key: folder } = this.#object(id, '');
     try {
-      for await (const { key, size } of listObjects(this.#client, Bucket, folder, undefined, pageSize))
-        yield { name: key.slice(folder.length), size };
+      const objects = isDirectoryBucket(Bucket)
+        ? await sorted(listObjects(this.#client, Bucket, folder))
+        : listObjects(this.#client, Bucket, folder, undefined, pageSize);
+      for await (const { key, size } of objects) yield { name: key.slice(folder.length), size };
     } catch (error) {
       throw this.#unavailable(error, 'read');
     }
@@ -65,7 +67,8 @@ export class BucketUploadObjects implements UploadObjects {
     const { Bucket, Key: prefix } = this.#object(id, namePrefix);
     const objects = listObjects(this.#client, Bucket, prefix);
     const deleteSome = async () => {
-      for await (const { key } of objects) await this.#client.send(new DeleteObjectCommand({ Bucket, Key: key }));
+      for await (const { key } of objects)
+        await this.#client.send(new DeleteObjectCommand({ Bucket, Key: key })).catch(ifAbsent);
     };
     try {
       await Promise.all(Array.from({ length: limits.segmentDeletionsAtOnce }, deleteSome));
@@ -76,22 +79,21 @@ export class BucketUploadObjects implements UploadObjects {
 
   /** Deletes the uploads whose newest object was written before this time, in milliseconds since 1970. */
   async prune(writtenBefore: number): Promise<void> {
-    let upload = { id: '', isInUse: true };
-    const leave = async () => {
-      if (!upload.isInUse && isSha256(upload.id)) await this.delete(upload.id, '');
-    };
+    const lastWritesById = new Map<string, number>();
     for await (const { key, writtenAt } of listObjects(this.#client, this.#bucket, this.#prefix)) {
       const [id = ''] = key.slice(this.#prefix.length).split('/', 1);
-      if (id !== upload.id) {
-        await leave();
-        upload = { id, isInUse: false };
-      }
-      upload.isInUse ||= writtenAt >= writtenBefore;
+      if (isSha256(id)) lastWritesById.set(id, Math.max(writtenAt, lastWritesById.get(id) ?? 0));
     }
-    await leave();
+    for (const [id, writtenAt] of lastWritesById) if (writtenAt < writtenBefore) await this.delete(id, '');
   }
 
   #object(id: string, name: string) {
     return { Bucket: this.#bucket, Key: `${this.#prefix}${checkedSha256(id)}/${name}` };
   }
+}
+
+async function sorted(objects: AsyncIterable<ListedObject>): Promise<readonly ListedObject[]> {
+  const all: ListedObject[] = [];
+  for await (const object of objects) all.push(object);
+  return all.sort((a, b) => (a.key < b.key ? -1 : 1));
 }
