@@ -1,7 +1,8 @@
 # Two replicas of one site, and the Redis that holds their log: docs/guide/deploy.md, section "Kubernetes". Before you apply it, create
-# what is yours: the settings with the keys of your tokens, and your collections.
+# what is yours: the settings with the keys of your tokens, a password for Redis, and your collections.
 #
 #   kubectl create secret generic tideline --from-env-file=tideline.env
+#   kubectl create secret generic tideline-redis --from-literal=password=$(openssl rand -hex 32)
 #   kubectl create configmap tideline --from-file=collections.ts
 apiVersion: apps/v1
 kind: StatefulSet
@@ -42,8 +43,15 @@ spec:
           envFrom:
             - secretRef: { name: tideline }
           env:
+            - name: REDIS_PASSWORD
+              valueFrom:
+                secretKeyRef: { name: tideline-redis, key: password }
             - name: REDIS_URL
-              value: redis://tideline-redis:6379
+              value: redis://:$(REDIS_PASSWORD)@tideline-redis:6379
+            # The number of proxies in front: here, one ingress. Without it, all anonymous clients would have the
+            # private address of the ingress, which has no rate limits.
+            - name: TRUST_PROXY
+              value: "1"
             # Kubernetes signals a pod while it is still removing it from the service, so the server goes on serving.
             - name: SHUTDOWN_DELAY_SECONDS
               value: "20"
@@ -105,7 +113,7 @@ spec:
   selector:
     matchLabels: { app: tideline }
 ---
-# Leave out the rest if you have a Redis, and name that one in REDIS_URL.
+# Leave out the rest and REDIS_PASSWORD if you have a Redis, and name that one in REDIS_URL.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -129,7 +137,23 @@ spec:
         - name: redis
           image: redis:7.2-bookworm
           # Every write is on disk before it is answered: docs/guide/redis.md, section "Durability and other settings".
-          args: [redis-server, --appendonly, "yes", --appendfsync, always, --maxmemory-policy, noeviction]
+          args:
+            [
+              redis-server,
+              --appendonly,
+              "yes",
+              --appendfsync,
+              always,
+              --maxmemory-policy,
+              noeviction,
+              --requirepass,
+              $(REDISCLI_AUTH),
+            ]
+          env:
+            # Under this name, the probe's redis-cli reads the password too.
+            - name: REDISCLI_AUTH
+              valueFrom:
+                secretKeyRef: { name: tideline-redis, key: password }
           ports:
             - { name: redis, containerPort: 6379 }
           securityContext:
@@ -160,3 +184,19 @@ spec:
   selector: { app: tideline-redis }
   ports:
     - { name: redis, port: 6379 }
+---
+# Whoever can use Redis reads and writes the whole site, past all access rules.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: tideline-redis
+spec:
+  podSelector:
+    matchLabels: { app: tideline-redis }
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels: { app: tideline }
+      ports:
+        - { protocol: TCP, port: 6379 }

@@ -4,10 +4,11 @@ import { mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { StatefulSet } from 'kubernetes-types/apps/v1.d.ts';
-import type { Service } from 'kubernetes-types/core/v1.d.ts';
+import type { Container, Service } from 'kubernetes-types/core/v1.d.ts';
 import { expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { limits } from '../common/limits.ts';
+import { parseRedisUrl } from '../replica/redis/connection/address.ts';
 import { variableNames } from '../server/config/settings.ts';
 import { compilerErrors } from './servers/compiler.ts';
 import { there } from './servers/there.ts';
@@ -27,7 +28,7 @@ const manifests = parseAllDocuments(readFileSync(join(root, 'deploy/kubernetes.y
 async function problemsOf(checked: readonly Manifest[]): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'tideline-manifests-'));
   const constants = checked.map(({ apiVersion, kind, ...rest }, index) => {
-    const module = apiVersion === 'v1' ? 'core/v1' : apiVersion;
+    const module = apiVersion === 'v1' ? 'core/v1' : apiVersion.replace('.k8s.io', '');
     const type = `import('kubernetes-types/${module}').${kind}`;
     return `export const manifest${index}: ${type} = ${JSON.stringify({ apiVersion, kind, ...rest })};\n`;
   });
@@ -66,5 +67,34 @@ it('The server runs without privileges, with a read-only file system and setting
   expect(container?.securityContext).toMatchObject({ readOnlyRootFilesystem: true, allowPrivilegeEscalation: false });
   const names = container?.env?.map(({ name }) => name) ?? [];
   expect(names).toContain('REDIS_URL');
-  expect(names.filter((name) => !variableNames.includes(name))).toEqual([]);
+  expect(names.filter((name) => !variableNames.includes(name))).toEqual(['REDIS_PASSWORD']);
+});
+
+it('The server takes the addresses of clients from the ingress', () => {
+  expect(container?.env).toContainEqual({ name: 'TRUST_PROXY', value: '1' });
+});
+
+/** Kubernetes replaces `$(NAME)` by a variable that comes earlier. Each secret has its own name and key as its value. */
+function expanded({ env = [], args = [] }: Partial<Container> = {}) {
+  const variables: Record<string, string> = {};
+  const expand = (text: string) => text.replace(/\$\((\w+)\)/g, (whole, name) => variables[name] ?? whole);
+  for (const { name, value = '', valueFrom: { secretKeyRef: secret } = {} } of env)
+    variables[name] = secret ? `${secret.name}.${secret.key}` : expand(value);
+  return { variables, command: args.map(expand).join(' ') };
+}
+
+it('Redis asks for the password that its probe and the replicas have, and admits only their pods', () => {
+  const [replica, redis] = manifests.filter(isServer).map(({ spec }) => spec?.template);
+  const { command, variables } = expanded(redis?.spec?.containers[0]);
+  const password = 'tideline-redis.password';
+
+  expect(command).toContain(`--requirepass ${password}`);
+  expect(variables.REDISCLI_AUTH).toBe(password);
+  expect(parseRedisUrl(expanded(container).variables.REDIS_URL ?? '')).toMatchObject({ credentials: { password } });
+  expect(manifests.find(({ kind }) => kind === 'NetworkPolicy')).toMatchObject({
+    spec: {
+      podSelector: { matchLabels: redis?.metadata?.labels },
+      ingress: [{ from: [{ podSelector: { matchLabels: replica?.metadata?.labels } }], ports: [{ port: 6379 }] }],
+    },
+  });
 });
