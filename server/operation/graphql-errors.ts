@@ -4,6 +4,7 @@
 import { GraphQLError, type GraphQLErrorOptions, Kind } from 'graphql';
 import { hiddenMessage, retryOf, TidelineError, withoutStack } from '../../common/errors.ts';
 import type { Logger } from '../../common/logger.ts';
+import { placeInVariable } from './graphql-versions.ts';
 
 /** GraphQL quotes whole values in its messages, however long they are. */
 const messageCharacters = 1_000;
@@ -47,8 +48,7 @@ function variableOf({ nodes, message }: GraphQLError): string | undefined {
   const [node] = nodes ?? [];
   if (node?.kind !== Kind.VARIABLE_DEFINITION) return undefined;
   const { value: name } = node.variable.name;
-  const [, place = ''] = new RegExp(` at "${name}((?:\\.\\w+|\\[\\d+\\])+)"; `).exec(message) ?? [];
-  return `${name}${place.replace(/\[(\d+)\]/g, '.$1')}`;
+  return `${name}${placeInVariable(message, name).replace(/\[(\d+)\]/g, '.$1')}`;
 }
 
 /** Recursion over a client's input overflows the stack if the input is nested deeply enough. */

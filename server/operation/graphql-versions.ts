@@ -5,9 +5,13 @@
 import type { ExecutionArgs, GraphQLArgument, GraphQLError, GraphQLInputField, ValueNode } from 'graphql';
 import * as graphql from 'graphql';
 
+type ConstantReader = (node: ValueNode, type: graphql.GraphQLInputType) => unknown;
+
 const library: typeof graphql & {
   /** Only 17 has this function. Its result takes the place of the arguments. */
   readonly validateSubscriptionArgs?: (args: ExecutionArgs) => ExecutionArgs | readonly GraphQLError[];
+  /** Only 17 has this function. Its `valueFromAST` overlooks the defaults of the new form. */
+  readonly coerceInputLiteral?: ConstantReader;
 } = graphql;
 
 /** Calls the resolver that opens the source of a subscription's events. */
@@ -16,6 +20,9 @@ export function openSourceStream(args: ExecutionArgs) {
   return 'schema' in validated ? graphql.createSourceEventStream(validated) : { errors: validated };
 }
 
+/** Reads a literal without variables. Returns undefined if the literal is invalid. */
+export const constantValue: ConstantReader = library.coerceInputLiteral ?? graphql.valueFromAST;
+
 type InputMember = (GraphQLArgument | GraphQLInputField) & {
   /** In 17, the default before its coercion. The arguments of introspection have only this form. */
   readonly default?: { readonly value?: unknown; readonly literal?: ValueNode };
@@ -23,5 +30,14 @@ type InputMember = (GraphQLArgument | GraphQLInputField) & {
 
 export function defaultOf({ type, defaultValue, default: given }: InputMember): unknown {
   if (given === undefined) return defaultValue;
-  return given.literal ? graphql.valueFromAST(given.literal, type) : graphql.coerceInputValue(given.value, type);
+  return given.literal ? constantValue(given.literal, type) : graphql.coerceInputValue(given.value, type);
+}
+
+const place = String.raw`((?:\.\w+|\[\d+\])+)`;
+
+/** @returns the place of an invalid value that a message names, such as `[0].increment.by`; empty for the variable */
+export function placeInVariable(message: string, name: string): string {
+  const pattern =
+    graphql.versionInfo.major < 17 ? ` at "${name}${place}"; ` : `^Variable \\S+ has invalid value at ${place}: `;
+  return new RegExp(pattern).exec(message)?.[1] ?? '';
 }

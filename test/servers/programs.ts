@@ -8,6 +8,8 @@ export interface Program {
   readonly debian?: string;
   readonly conda?: string;
   readonly brew?: string;
+  /** Its name in conda-forge's package, if that is another. */
+  readonly condaFile?: string;
   /** An environment variable that names the program to use. */
   readonly variable?: string;
   /** A program that does the same in less time, and is used if it is installed. */
@@ -41,6 +43,7 @@ export const programs = {
   nginx: { debian: 'nginx', conda: 'nginx', brew: 'nginx', others: ['/usr/sbin/nginx'] },
   caddy: { debian: 'caddy', conda: 'caddy', brew: 'caddy' },
   weed: { conda: 'seaweedfs=4.18', brew: 'seaweedfs' },
+  node24: { conda: 'nodejs=24', condaFile: 'node', variable: 'TEST_NODE_24' },
   promtool: { debian: 'prometheus', brew: 'prometheus' },
   openssl: { debian: 'openssl', brew: 'openssl' },
   curl: { debian: 'curl', brew: 'curl' },
@@ -57,14 +60,14 @@ export const condaFolder = (conda: string): string => join(root, 'node_modules',
 
 /** @returns the path of the program, if it is installed @throws {Error} its variable names no program */
 export function findProgram(name: ProgramName): string | undefined {
-  const { conda, variable, lighter = name, others = [] }: Program = programs[name];
+  const { conda, condaFile = name, variable, lighter = name, others = [] }: Program = programs[name];
   const named = variable && process.env[variable];
   if (named) {
     const found = onPath(named);
     if (found === undefined) throw new Error(`${variable} names ${named}, which cannot be run`);
     return found;
   }
-  const installed = conda === undefined ? [] : [join(condaFolder(conda), 'bin', name)];
+  const installed = conda === undefined ? [] : [join(condaFolder(conda), 'bin', condaFile)];
   return [...installed, lighter, name, ...others].map(onPath).find((path) => path !== undefined);
 }
 

@@ -23,7 +23,7 @@ import {
   type VariableDefinitionNode,
   valueFromAST,
 } from 'graphql';
-import { defaultOf } from '../graphql-versions.ts';
+import { constantValue, defaultOf } from '../graphql-versions.ts';
 
 /** The provided variables by name. None has a name of Object.prototype (isPlannable). */
 export type Variables = Readonly<Record<string, unknown>>;
@@ -50,12 +50,12 @@ export function planVariables(
   const planned = definitions.map(({ variable, type: typeNode, defaultValue }) => {
     const type = typeFromAST(schema, typeNode);
     if (!isInputType(type)) return refuse();
-    return { name: variable.name.value, type, defaultValue: frozen(valueFromAST(defaultValue, type)) };
+    return { name: variable.name.value, type, defaultValue: frozen(defaultValue && constantValue(defaultValue, type)) };
   });
   return (given) => {
     const variables: Record<string, unknown> = {};
     for (const { name, type, defaultValue } of planned) {
-      if (Object.hasOwn(given, name)) variables[name] = variableValue(given[name], type);
+      if (Object.hasOwn(given, name)) variables[name] = valid(coerceInputValue(given[name], type, refuse));
       else if (defaultValue !== undefined) variables[name] = defaultValue;
       else if (isNonNullType(type)) refuse();
     }
@@ -63,11 +63,8 @@ export function planVariables(
   };
 }
 
-/** For an invalid value, graphql-js 16 calls its third argument, and 17 returns undefined. */
-function variableValue(given: unknown, type: GraphQLInputType): unknown {
-  const value = coerceInputValue(given, type, refuse);
-  return value === undefined ? refuse() : value;
-}
+/** graphql-js returns undefined for an invalid value. Only `coerceInputValue` of 16 calls its third argument instead. */
+const valid = (value: unknown): unknown => (value === undefined ? refuse() : value);
 
 const noArguments: Arguments = Object.freeze({});
 
@@ -130,18 +127,13 @@ function readMembers(
 /** Plans a literal, which may contain variables. */
 function planLiteral(node: ValueNode, type: GraphQLInputType): ReadValue {
   if (!namesVariable(node)) {
-    const value = frozen(literalValue(node, type, undefined));
+    const value = frozen(valid(constantValue(node, type)));
     return () => value;
   }
   const nullable = getNullableType(type);
   if (isListType(nullable)) return planList(node, nullable.ofType);
   if (isInputObjectType(nullable) && node.kind === Kind.OBJECT) return planObject(node.fields, nullable);
-  return (variables) => literalValue(node, type, variables);
-}
-
-function literalValue(node: ValueNode, type: GraphQLInputType, variables: Variables | undefined): unknown {
-  const value = valueFromAST(node, type, variables);
-  return value === undefined ? refuse() : value;
+  return (variables) => valid(valueFromAST(node, type, variables));
 }
 
 /** A value that is not a list stands for a list of one; an absent variable stands for null. */

@@ -1,0 +1,107 @@
+/** The package in an app that has the newest major versions of graphql and Vitest, on Node 24. */
+import { copyFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { buildClientSchema, buildSchema, findBreakingChanges, getIntrospectionQuery } from 'graphql';
+import { createClient } from 'graphql-ws';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { WebSocket } from 'ws';
+import { type Child, startChild } from '../servers/child.ts';
+import { program } from '../servers/programs.ts';
+import { eventually } from '../servers/wait.ts';
+import { type App, emptyFolder, installed, installMilliseconds, npmInstall, run } from './installed.ts';
+
+const definitions = `
+import { GraphQLError, versionInfo } from 'graphql';
+import { collection, defineCollections, int, string } from 'tideline';
+
+export default defineCollections(
+  { notes: collection('Note', { text: string(), stars: int() }) },
+  {
+    extend(builder) {
+      builder.queryField('versions', (t) =>
+        t.intList({ resolve: () => [versionInfo.major, Number.parseInt(process.versions.node)] }));
+      builder.mutationField('buy', (t) =>
+        t.int({ resolve() { throw new GraphQLError('none left', { extensions: { code: 'SOLD_OUT' } }); } }));
+    },
+  },
+);`;
+
+const tideline = 'node_modules/.bin/tideline';
+let app: App;
+let server: Child;
+let url: string;
+
+beforeAll(async () => {
+  app = await emptyFolder();
+  const dependencies = { graphql: '17', vitest: '5' };
+  await writeFile(join(app.path, 'package.json'), JSON.stringify({ type: 'module', dependencies }));
+  await writeFile(join(app.path, 'collections.ts'), definitions);
+  await npmInstall(app.path, (await installed()).tarball);
+  server = startChild(program('node24'), [tideline], { cwd: app.path, env: { PORT: '0', LOG_LEVEL: 'warn' } });
+  await server.said('/graphql\n');
+  url = /http:\S+\/graphql/.exec(server.lastWords)?.[0] ?? '';
+  await eventually('the server is ready', async () => (await fetch(new URL('/health/ready', url))).ok);
+}, 2 * installMilliseconds);
+afterAll(async () => {
+  await server?.end('SIGTERM');
+  await app?.[Symbol.asyncDispose]();
+});
+
+async function ask(query: string, variables = {}) {
+  const request = { method: 'POST', headers: { 'content-type': 'application/json' } };
+  return JSON.parse(await (await fetch(url, { ...request, body: JSON.stringify({ query, variables }) })).text());
+}
+
+const node = async (...args: string[]) =>
+  (await run(program('node24'), args, { cwd: app.path, env: { NO_COLOR: '1' } })).stdout;
+
+const upsert = 'mutation ($note: NoteInput!) { upsertNote(note: $note, clientMutationId: "m") { clientMutationId } }';
+const refusalOf = (argument: string) => ({ errors: [{ extensions: { code: 'BAD_USER_INPUT', argument } }] });
+
+it("Custom resolvers run with the app's graphql, and their errors keep their codes", async () => {
+  expect(await ask('{ versions }')).toMatchObject({ data: { versions: [17, 24] } });
+  expect(await ask('mutation { buy }')).toMatchObject({ errors: [{ extensions: { code: 'SOLD_OUT' } }] });
+});
+
+it('A subscription with variables shows a mutation, and refuses an invalid variable', async () => {
+  const client = createClient({ url: url.replace('http', 'ws'), webSocketImpl: WebSocket });
+  const query = `subscription ($stars: Int, $all: Boolean = true) {
+    notes(where: { stars: { eq: $stars } }) { nodes @include(if: $all) { text } }
+  }`;
+  const events = client.iterate({ query, variables: { stars: 5 } });
+  expect(await events.next()).toMatchObject({ value: { data: { notes: { nodes: [] } } } });
+
+  const written = await ask(upsert, { note: { text: 'milk', stars: 5 } });
+
+  expect(written.data).toEqual({ upsertNote: { clientMutationId: 'm' } });
+  expect(await events.next()).toMatchObject({ value: { data: { notes: { nodes: [{ text: 'milk' }] } } } });
+  const refused = client.iterate({ query, variables: { stars: 'five' } }).next();
+  await expect(refused).rejects.toMatchObject(refusalOf('stars').errors);
+  await client.dispose();
+});
+
+it('An invalid filter is refused with its place, also once the operation has a plan', async () => {
+  const query = 'query ($where: NoteFilter) { notes(where: $where) { totalCount } }';
+  const count = (stars: unknown) => ask(query, { where: { stars: { in: [stars] } } });
+  for (const stars of [8, 9]) expect((await count(stars)).data).toEqual({ notes: { totalCount: 0 } });
+
+  expect(await count('many')).toMatchObject(refusalOf('where.stars.in.0'));
+});
+
+it('The commands import, export and check, and print the schema that a client of graphql 16 sees', async () => {
+  const note = { _id: 'tea', text: 'green', stars: 1 };
+  await writeFile(join(app.path, 'notes.ndjson'), JSON.stringify(note));
+
+  await node(tideline, 'import', 'notes', 'notes.ndjson', '--url', url);
+
+  expect(await node(tideline, 'export', 'notes', '--url', url)).toContain('"text":"green"');
+  await node(tideline, 'check', '--url', url);
+  const seen = buildClientSchema((await ask(getIntrospectionQuery({ inputValueDeprecation: true }))).data);
+  expect(findBreakingChanges(buildSchema(await node(tideline, 'print-schema')), seen)).toEqual([]);
+});
+
+it("The contracts run in the app's Vitest", async () => {
+  await copyFile(new URL('./contracts.test.ts', import.meta.url), join(app.path, 'table.test.ts'));
+
+  expect(await node('node_modules/.bin/vitest', 'run')).toMatch(/RUN +v5\..*Tests +\d+ passed/s);
+});
