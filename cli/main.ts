@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /** The command `tideline`. It loads only the subcommand that runs: a server needs many packages, and `--help` none. */
 import { Command } from 'commander';
-import { allowSlowHandshakesInProcess } from '../common/handshakes.ts';
+import { allowSlowHandshakesInProcess } from '../common/http/handshakes.ts';
 import { release } from '../server/inspection/release.ts';
 import { messageOf } from './client/server.ts';
 

@@ -1,7 +1,7 @@
 /** The server process: configuration, start, signals and exit. */
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { allowSlowHandshakesInProcess } from '../common/handshakes.ts';
+import { allowSlowHandshakesInProcess } from '../common/http/handshakes.ts';
 import { limits } from '../common/limits.ts';
 import { type ProcessConfiguration, readConfiguration } from './config/configuration.ts';
 import { checkSettingsFiles } from './config/settings-file.ts';

@@ -4,7 +4,7 @@
 import { GraphQLError, type GraphQLErrorOptions, Kind } from 'graphql';
 import { hiddenMessage, retryOf, TidelineError, withoutStack } from '../../common/errors.ts';
 import type { Logger } from '../../common/logger.ts';
-import { placeInVariable } from './graphql-versions.ts';
+import { placeInVariable } from '../../schema/graphql-versions.ts';
 
 /** GraphQL quotes whole values in its messages, however long they are. */
 const messageCharacters = 1_000;

@@ -6,7 +6,7 @@
 import { createHash, createHmac } from 'node:crypto';
 import { type IncomingMessage, request as plainRequest, type RequestOptions } from 'node:http';
 import { request as secureRequest } from 'node:https';
-import { slowHandshakes } from '../../common/handshakes.ts';
+import { slowHandshakes } from '../../common/http/handshakes.ts';
 import { limits } from '../../common/limits.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import type { WebhookTarget } from '../../definitions/sinks.ts';

@@ -3,7 +3,7 @@ import * as http from 'node:http';
 import * as https from 'node:https';
 import * as querystring from 'node:querystring';
 import { Duplex, PassThrough, pipeline } from 'node:stream';
-import { slowHandshakes } from '../../common/handshakes.ts';
+import { slowHandshakes } from '../../common/http/handshakes.ts';
 import type { HubSettings } from './hub-settings.ts';
 
 /** Its message is a line for the operator, without the proxy's password. */

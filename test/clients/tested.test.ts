@@ -46,7 +46,7 @@ it('the pages of the clients install packages of the tests, their bindings to Re
     .filter((page) => page.startsWith('docs/clients/'))
     .flatMap(blocksOf)
     .flatMap(({ text }) => [...text.matchAll(/^npm install (?:--save-dev )?(.*)$/gm)]);
-  const named = new Set(lines.flatMap(([, names = '']) => names.split(' ')));
+  const named = new Set(lines.flatMap(([, names = '']) => names.replaceAll(/@\d+/g, '').split(' ')));
   expect([...named].filter((name) => !(name in installed)).sort()).toEqual([
     '@graphql-codegen/cli',
     '@tanstack/react-db',

@@ -1,5 +1,5 @@
 /** The package in an app that has the newest major versions of graphql and Vitest, on Node 24. */
-import { copyFile, writeFile } from 'node:fs/promises';
+import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buildClientSchema, buildSchema, findBreakingChanges, getIntrospectionQuery } from 'graphql';
 import { createClient } from 'graphql-ws';
@@ -76,7 +76,7 @@ it('A subscription with variables shows a mutation, and refuses an invalid varia
   expect(written.data).toEqual({ upsertNote: { clientMutationId: 'm' } });
   expect(await events.next()).toMatchObject({ value: { data: { notes: { nodes: [{ text: 'milk' }] } } } });
   const refused = client.iterate({ query, variables: { stars: 'five' } }).next();
-  await expect(refused).rejects.toMatchObject(refusalOf('stars').errors);
+  expect((await refused).value).toMatchObject(refusalOf('stars'));
   await client.dispose();
 });
 
@@ -93,8 +93,9 @@ it('The commands import, export and check, and print the schema that a client of
   await writeFile(join(app.path, 'notes.ndjson'), JSON.stringify(note));
 
   await node(tideline, 'import', 'notes', 'notes.ndjson', '--url', url);
+  await node(tideline, 'export', 'notes', '--url', url);
 
-  expect(await node(tideline, 'export', 'notes', '--url', url)).toContain('"text":"green"');
+  expect(await readFile(join(app.path, 'export/notes.ndjson'), 'utf8')).toContain('"text":"green"');
   await node(tideline, 'check', '--url', url);
   const seen = buildClientSchema((await ask(getIntrospectionQuery({ inputValueDeprecation: true }))).data);
   expect(findBreakingChanges(buildSchema(await node(tideline, 'print-schema')), seen)).toEqual([]);

@@ -35,7 +35,7 @@ export const folders: readonly Folder[] = [
   },
   // node:v8 for the limit of the heap, a constant of the process.
   { path: 'common/', packages: ['node:v8'] },
-  { path: 'common/http/', seenBy: ['uploads/', 'server/'] },
+  { path: 'common/http/', seenBy: ['uploads/', 'server/', 'cli/'] },
   { path: 'replica/environment/', packages: nothing },
   { path: 'replica/values/', packages: nothing },
   { path: 'replica/crdt/', packages: nothing },

@@ -5,7 +5,7 @@ import {
   S3Client,
   S3ServiceException,
 } from '@aws-sdk/client-s3';
-import { slowHandshakes } from '../../common/handshakes.ts';
+import { slowHandshakes } from '../../common/http/handshakes.ts';
 import { limits } from '../../common/limits.ts';
 import type { BucketAddress } from './bucket-address.ts';
 

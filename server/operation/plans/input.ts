@@ -23,7 +23,7 @@ import {
   type VariableDefinitionNode,
   valueFromAST,
 } from 'graphql';
-import { constantValue, defaultOf } from '../graphql-versions.ts';
+import { constantValue, defaultOf } from '../../../schema/graphql-versions.ts';
 
 /** The provided variables by name. None has a name of Object.prototype (isPlannable). */
 export type Variables = Readonly<Record<string, unknown>>;
@@ -63,7 +63,7 @@ export function planVariables(
   };
 }
 
-/** graphql-js returns undefined for an invalid value. Only `coerceInputValue` of 16 calls its third argument instead. */
+/** graphql-js returns undefined for an invalid value. Only `coerceInputValue` of 16 calls `refuse` itself. */
 const valid = (value: unknown): unknown => (value === undefined ? refuse() : value);
 
 const noArguments: Arguments = Object.freeze({});

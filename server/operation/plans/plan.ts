@@ -188,7 +188,7 @@ export class Plan {
     const fragments = this.#fragments;
     const operation = this.#operation;
     const typename = parentType.name;
-    // The info is that of graphql-js 16. What 17 changes matters only to directives and custom resolvers: no plan has them.
+    // What graphql-js 17 changes in the info matters only to directives and custom resolvers, which have no plans.
     // Each member by itself, as a copy of an object takes several times as long.
     const infoOf = (path: Path, rootValue: unknown, variableValues: Data): GraphQLResolveInfo => ({
       fieldName,

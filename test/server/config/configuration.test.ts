@@ -40,6 +40,7 @@ describe('configuration', () => {
     expect(read({})).toEqual({
       redirectsToBucket: false,
       port: 4000,
+      idleSeconds: 75,
       host: '127.0.0.1',
       isOnLoopback: true,
       hasTls: false,
@@ -106,9 +107,11 @@ describe('configuration', () => {
         ADMIN_SECRET: admin,
         LOG_LEVEL: 'DEBUG',
         SLOW_OPERATION_MILLISECONDS: '50',
+        IDLE_TIMEOUT_SECONDS: '620',
       }),
     ).toEqual({
       port: 0,
+      idleSeconds: 620,
       host: '::1',
       isOnLoopback: true,
       hasTls: false,

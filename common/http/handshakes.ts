@@ -1,9 +1,9 @@
 /**
  * Time for the TCP handshake of a slow line. If a name has several addresses, Node aborts each attempt but the last
- * after 250 ms. So a machine without IPv6 never reaches such a name by satellite. Source: nodejs/node, issue 54359.
+ * after 250 ms. So a machine without IPv6 never reaches such a name by satellite.
  */
 import { getDefaultAutoSelectFamilyAttemptTimeout, setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net';
-import { limits } from './limits.ts';
+import { limits } from '../limits.ts';
 
 /** A flag of Node may give more time. */
 const atLeast = (milliseconds: number) => Math.max(milliseconds, getDefaultAutoSelectFamilyAttemptTimeout());
