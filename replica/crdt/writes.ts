@@ -2,15 +2,13 @@
  * Turns users' writes into wire operations, based on what the writer sees. docs/internals/data-model.md, section
  * "Writes".
  */
-import { BadUserInputError, IdImmutableError, TypeMismatchError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { BadUserInputError, IdImmutableError } from '../../common/errors.ts';
 import type { Path } from '../values/keypath.ts';
-import { formatKeypath } from '../values/keypath.ts';
 import { equalValues, isValueObject, levelsOf, type Value, type ValueObject } from '../values/value.ts';
 import { applyEffect, applyOperation } from './apply.ts';
 import { counterValue, ownCell } from './counter.ts';
 import type { Intent, WireOperation } from './delta.ts';
-import type { DocumentNode, DocumentState, FieldType } from './document-node.ts';
+import type { DocumentNode, DocumentState } from './document-node.ts';
 import { floorsOf } from './floors.ts';
 import { Edit } from './map.ts';
 import { counterIsLive, isLive, mapIsLive, nodeAt, shownType } from './node.ts';
@@ -19,6 +17,7 @@ import { shownValue } from './shown.ts';
 import type { Totals } from './totals.ts';
 import { CounterNode, RegisterNode } from './tree.ts';
 import type { Writer } from './version.ts';
+import { checkLevels, checkPath, mismatch, nameOf } from './write-checks.ts';
 
 export type WriteStrategy = 'MERGE' | 'INSERT_IF_ABSENT' | 'INSERT_DEFAULT_IF_ABSENT' | 'UPDATE_DIFFERENT';
 
@@ -157,7 +156,7 @@ export class DocumentDraft {
    */
   update(operation: UpdateOperation, isCounter: IsCounter): void {
     const { kind, path } = operation;
-    checkPath(operation);
+    checkPath(kind, path, kind === 'set' ? levelsOf(operation.value) : 0);
     if (kind === 'set') this.#set(path, operation.value, operation.as, isCounter);
     else if (kind === 'remove') this.#remove(path);
     else if (kind === 'replaceWithCounter') this.#replaceWithCounter(path);
@@ -396,28 +395,5 @@ export class DocumentDraft {
 const isNumber = (value: Value | undefined): value is number | bigint =>
   typeof value === 'number' || typeof value === 'bigint';
 
-/** M22. Checks the path of a write. */
-function checkPath(operation: UpdateOperation): void {
-  const { kind, path } = operation;
-  const levelsBelow = kind === 'set' ? levelsOf(operation.value) : 0;
-  if (path.length > 0 && path[0] !== '_id' && path.length + levelsBelow <= limits.documentDepth) return;
-  const argument = `${kind}.path`;
-  if (path[0] === '_id') throw new IdImmutableError(argument);
-  if (path.length === 0) throw new BadUserInputError(argument, 'must name a field: upsert or remove whole documents');
-  checkLevels(path, levelsBelow, argument);
-}
-
-function checkLevels(path: Path, levelsBelow: number, argument: string): void {
-  if (path.length + levelsBelow > limits.documentDepth) {
-    throw new BadUserInputError(argument, `a document may have at most ${limits.documentDepth} levels`);
-  }
-}
-
 /** A literal array has no spare capacity; an array from a spread has. */
 const pathBelow = (path: Path, key: string): Path => (path.length === 0 ? [key] : [...path, key]);
-
-const mismatch = (path: Path, problem: string): TypeMismatchError =>
-  new TypeMismatchError(formatKeypath(path), problem);
-
-/** The type's name in error messages. */
-const nameOf = (type: FieldType | undefined): string => `a ${type?.toLowerCase()}`;

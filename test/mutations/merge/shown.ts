@@ -133,6 +133,8 @@ export const ofShown: readonly Mutation[] = [
       find: 'const birth = own?.birth ?? this.writer.number;',
       replacement: 'const birth = this.writer.number;',
     },
+  ]),
+  ...inFile('replica/crdt/write-checks.ts', [
     {
       rule: 'M22',
       what: '_id can be written',
