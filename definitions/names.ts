@@ -30,7 +30,7 @@ export function renameIn(deprecated = ''): { readonly to: string; readonly isSto
   return to === undefined ? undefined : { to, isStored: again === undefined };
 }
 
-/** The names of a field in the API. A renamed one also has its former names, so that clients need not change at once. */
+/** The names of a field in the API. A renamed one also has its former names, so clients need not change at once. */
 export const shownNames = (
   key: string,
   { renamed, interimNames = [], deprecated }: FieldDefinition,

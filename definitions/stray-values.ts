@@ -11,10 +11,10 @@ import { emptyObject, equalValues, isValueObject, type Value, type ValueObject }
 import type { CollectionDefinition, FieldDefinition } from './definitions.ts';
 import { readAs } from './kinds.ts';
 import { laterNames } from './names.ts';
-import { withRenames } from './renames.ts';
+import { storedKeypath, withRenames } from './renames.ts';
 import { memberAt } from './required.ts';
 import { isServerSet } from './server-fields.ts';
-import { type DefinedField, definedFields } from './values.ts';
+import { type DefinedField, definedFields, rootOf } from './values.ts';
 
 interface RenamedField extends DefinedField {
   /** Where its stray values are. */
@@ -64,6 +64,26 @@ export function definedValueAt(
     unitedValue(key, field, (name) => valueAt(state, [name])),
     path.slice(1),
   );
+}
+
+/**
+ * Gives removals their stored keypaths. A removal that names a stray value takes only that: its writer sees two
+ * values, and means to keep the other.
+ */
+export function withStoredRemovals(
+  definition: CollectionDefinition | undefined,
+  operations: readonly UpdateOperation[],
+  read: () => StoredDocument | undefined,
+): readonly UpdateOperation[] {
+  if (definition === undefined || renamedFields(definition).length === 0) return operations;
+  return operations.map((operation) => {
+    const { kind, path } = operation;
+    if (kind !== 'remove') return operation;
+    const document =
+      renamedFields(definition).some(({ strays }) => strays.some((at) => equalValues(at, path))) && read();
+    const isStray = document && valueAt(document.state, path) !== undefined;
+    return isStray ? operation : { kind, path: storedKeypath(rootOf(definition), path) };
+  });
 }
 
 /** What a write does to a field: it changes a part of the value, or leaves another value or none. */

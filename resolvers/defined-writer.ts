@@ -15,7 +15,7 @@ import { type LimitedField, limitedFields, overfullField, valueGivenBy } from '.
 import { defaultsFor, fieldLost, memberAt } from '../definitions/required.ts';
 import { serverFieldAt } from '../definitions/server-fields.ts';
 import { membersLeftOut, withListsAsSets } from '../definitions/sets.ts';
-import { straysBeforeUpdate, straysBeforeUpsert } from '../definitions/stray-values.ts';
+import { straysBeforeUpdate, straysBeforeUpsert, withStoredRemovals } from '../definitions/stray-values.ts';
 import { checkDefinedOperations, checkDefinedValue } from '../definitions/strict.ts';
 import { setPaths } from '../definitions/values.ts';
 import { millisecondsOf } from '../replica/crdt/clock.ts';
@@ -88,7 +88,8 @@ export class DefinedWriter {
    */
   *update(id: string, given: readonly UpdateOperation[], argumentOf: ArgumentOf): Steps<StoredDocument> {
     const before = this.#before(id);
-    const allowed = this.#definition ? givenOperations(this.#definition, this.#principal, given) : given;
+    const asked = withStoredRemovals(this.#definition, given, () => this.#writer.get(this.#collection, id));
+    const allowed = this.#definition ? givenOperations(this.#definition, this.#principal, asked) : asked;
     const operations = before ? withListsAsSets(this.#sets, before, allowed) : allowed;
     if (before) yield* this.#checkLimits(before, ({ path }) => valueGivenBy(operations, path), argumentOf);
     const completion = this.#completion(argumentOf, (defined, stored) => straysBeforeUpdate(defined, stored, allowed));

@@ -110,7 +110,8 @@ function operationOf(
     }
     return { kind: 'set', path, value, as: set.as ?? undefined };
   }
-  if (remove) return { kind: 'remove', path: pathOf(remove, argument, root) };
+  // What a later name removes depends on the document: see withStoredRemovals.
+  if (remove) return { kind: 'remove', path: pathOf(remove, argument, undefined) };
   if (replaceWithCounter) return { kind: 'replaceWithCounter', path: pathOf(replaceWithCounter, argument, root) };
   if (keep) {
     if (keep.type === 'REGISTER') throw new BadUserInputError(`${argument}.type`, 'to keep a register, set its value');

@@ -47,7 +47,7 @@ function isFilledIn(field: ShownField): boolean {
   return members.some(isFilledIn) && !members.some(mustBeSent);
 }
 
-/** @param isJson whether the schema shows the value as any JSON, and so says nothing of its kind */
+/** @param isJson whether the schema shows the value as plain JSON, and so says nothing of its kind */
 function ofValues(was: ShownField, is: ShownField, field: string, isJson: boolean): readonly Tightening[] {
   if (was.kind !== is.kind && isJson)
     return is.kind === 'json' ? [] : [{ field, what: `was of the kind ${was.kind}, and is of the kind ${is.kind}` }];

@@ -40,6 +40,7 @@ beforeAll(async () => {
       { _id: 'stray', ...stray, approved: true },
       { _id: 'moved', ...stray },
       { _id: 'both', owner: 'ann', notes: 'first', remarks: 'second' },
+      { _id: 'tidied', notes: 'first', remarks: 'second' },
       { _id: 'plain', time: 4 },
     ];
     await former.run('mutation ($d: [JSON!]!) { upsertMany(collection: "jobs", documents: $d) { __typename } }', { d });
@@ -144,7 +145,7 @@ describe('a value that is stored under a later name', () => {
   const read = '{ job(id: "stray") { comment minutes labels site { city code } approved } }';
   const job = { comment: 'secret', minutes: 5, labels: ['a'], site: { city: 'Bern', code: 7 }, approved: null };
 
-  it('is the value of the field, unless it has passed by a rule for writing', async () => {
+  it('is the value of the field, unless the field has a rule for writing', async () => {
     expect(await run(read, adminSecret)).toEqual({ job });
   });
 
@@ -164,7 +165,7 @@ describe('a value that is stored under a later name', () => {
 
     const { stdout } = await startCommand('check', '--url', server.url).ended;
 
-    expect(stdout).toMatch(/jobs\.remarks: documents that store a value under this name .*: 3\./);
+    expect(stdout).toMatch(/jobs\.remarks: documents that store a value under this name .*: 4\./);
   });
 
   it('moves with the next change of the field, which keeps the parts that it does not write', async () => {
@@ -181,6 +182,11 @@ describe('a value that is stored under a later name', () => {
       { town: 'Chur', pin: 7 },
     ];
     expect(await stored('moved')).toEqual({ owner: 'ann', notes: 'new', time: 6, tags, place });
+  });
+
+  it('goes alone if a removal names it', async () => {
+    await write('update', 'tidied', [{ method: 'remove', path: 'remarks' }], adminSecret);
+    expect(await stored('tidied')).toEqual({ notes: 'first' });
   });
 
   it('stays beside another value until the field is changed or removed', async () => {
