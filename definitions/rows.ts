@@ -84,11 +84,22 @@ type FieldsOf<Fields> = {
 /** Editors then show the fields, and not how they were computed. */
 type Flat<Type> = { [Name in keyof Type]: Type[Name] } & {};
 
+/** @param Above the stored keypath of the map, with its dot */
+type WithNames<Row, Names, Above extends string = ''> = [Extract<keyof Names, `${Above}${string}`>] extends [never]
+  ? Row
+  : {
+      [Key in keyof Row as `${Above}${Key & string}` extends infer Path extends keyof Names
+        ? Names[Path] & string
+        : Key]: WithNames<Row[Key], Names, `${Above}${Key & string}.`>;
+    };
+
 /**
  * A row of a defined collection in TanStack DB or RxDB: `RowOf<typeof collections, 'issues'>`. Import the definitions
- * with `import type`, so that none of their code reaches the browser.
+ * with `import type`, so that none of their code reaches the browser. `Renamed` is the type of the adapter's option
+ * `renamed`.
  */
 export type RowOf<
   Collections extends Readonly<Record<string, { readonly fields: unknown }>>,
   Name extends keyof Collections,
-> = Flat<{ readonly _id: string } & FieldsOf<Collections[Name]['fields']>>;
+  Renamed extends Readonly<Record<string, string>> = Record<never, string>,
+> = WithNames<Flat<{ readonly _id: string } & FieldsOf<Collections[Name]['fields']>>, Renamed>;

@@ -7,10 +7,12 @@
  * W21. Each page is handed over as it comes. But if the server begins anew, a client that has rows keeps them until the
  *      new ones are complete.
  */
+
 import type { Connection, RequestOptions } from './connection.ts';
 import { collectionDocuments } from './documents.ts';
 import type { Waiting } from './endpoint.ts';
 import type { Filter } from './filter.ts';
+import type { Renamed } from './renamed.ts';
 import { RequestError, raise } from './request-error.ts';
 import { expectAnswer } from './retry-after.ts';
 import {
@@ -30,6 +32,8 @@ export interface Source {
   /** The name of the collection on the server. */
   readonly collection: string;
   readonly where?: Filter | undefined;
+  /** For the adapter that shows the rows. A reader hands them over as they are stored. */
+  readonly renamed?: Renamed | undefined;
 }
 
 /** How far a copy is. A client stores it with the rows. */

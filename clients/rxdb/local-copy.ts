@@ -3,6 +3,7 @@
  * record of the storage, in whose `_meta` plugins may keep data: no crash can separate them, so an edit is never
  * sent twice and never lost.
  */
+
 import {
   type BulkWriteRow,
   createRevision,
@@ -16,10 +17,12 @@ import { filter, map, type Observable } from 'rxjs';
 import { documentJson } from '../connection/json.ts';
 import { withValueAt } from '../connection/keypath.ts';
 import type { Made } from '../connection/lane.ts';
+import type { Renamed } from '../connection/renamed.ts';
 import { finalErrors, RequestError } from '../connection/request-error.ts';
 import { isEdited, type Known, type Local, withEdit, withSettlement } from './edits.ts';
 import type { Fields } from './merge.ts';
 import { differing } from './paths.ts';
+import { renamedLocal } from './renamed-local.ts';
 
 export interface Found extends Local {
   /** When its unsent edits were made, if it has any. */
@@ -35,9 +38,11 @@ const documentsAtOnce = 1_000;
 
 export class LocalCopy {
   readonly #collection: RxCollection;
+  readonly #renamed: Renamed | undefined;
 
-  constructor(collection: RxCollection) {
+  constructor(collection: RxCollection, renamed?: Renamed) {
     this.#collection = collection;
+    this.#renamed = renamed;
   }
 
   /** The documents that the app writes, in any tab. */
@@ -55,7 +60,10 @@ export class LocalCopy {
     return this.#collection.storageInstance
       .changeStream()
       .pipe(
-        map(({ events }) => new Map(events.map(({ documentId, documentData }) => [documentId, localOf(documentData)]))),
+        map(
+          ({ events }) =>
+            new Map(events.map(({ documentId, documentData }) => [documentId, this.#localOf(documentData)])),
+        ),
       );
   }
 
@@ -104,7 +112,7 @@ export class LocalCopy {
   async read(ids: readonly string[]): Promise<ReadonlyMap<string, Found>> {
     return ids.length === 0
       ? new Map()
-      : foundIn(await this.#collection.storageInstance.findDocumentsById([...ids], true));
+      : this.#foundIn(await this.#collection.storageInstance.findDocumentsById([...ids], true));
   }
 
   /** Reads all documents that changed since a place of the storage, in steps. @returns the last place */
@@ -112,7 +120,7 @@ export class LocalCopy {
     for (let place = since; ; ) {
       const { storageInstance } = this.#collection;
       const { documents, checkpoint } = await getChangedDocumentsSince(storageInstance, documentsAtOnce, place);
-      await look(foundIn(documents));
+      await look(this.#foundIn(documents));
       place = checkpoint;
       if (documents.length < documentsAtOnce) return place;
     }
@@ -131,7 +139,7 @@ export class LocalCopy {
       const rows = new Map(found.map((row) => [row._id, row]));
       const writes = rest.flatMap((id): BulkWriteRow<{ readonly _id: string }>[] => {
         const previous = rows.get(id);
-        const local = previous === undefined ? nothing : localOf(previous);
+        const local = previous === undefined ? nothing : this.#localOf(previous);
         const after = next(id, local);
         if (after === local || deepEqual(after, local) || (previous === undefined && after.fields === null)) return [];
         const times = timesOf(previous !== undefined && isEdited(after) ? madeOf(previous._meta) : undefined);
@@ -155,12 +163,17 @@ export class LocalCopy {
       rest = errors.map(({ documentId }) => documentId);
     }
   }
+
+  #localOf(row: Row): Local {
+    return renamedLocal(localOf(row), this.#renamed);
+  }
+
+  #foundIn(rows: readonly Row[]): ReadonlyMap<string, Found> {
+    return new Map(rows.map((row) => [row._id, { ...this.#localOf(row), made: madeOf(row._meta) }]));
+  }
 }
 
 const nothing: Local = { fields: null, known: undefined };
-
-const foundIn = (rows: readonly Row[]): ReadonlyMap<string, Found> =>
-  new Map(rows.map((row) => [row._id, { ...localOf(row), made: madeOf(row._meta) }]));
 
 const fieldsOf = ({ _id, _deleted, _rev, _attachments, _meta, ...fields }: Partial<Row>): Fields => fields;
 

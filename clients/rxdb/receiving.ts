@@ -4,8 +4,10 @@
  * W34. A change of a document is held back from its push until the changes have reached the write. Before the answer,
  * nobody knows whether a counter includes the push. After it, an older state would take the edit off the screen.
  */
+
 import { deepEqual } from 'rxdb';
 import type { Tokens } from '../connection/reader.ts';
+import { type Renamed, renamedConflicts, renamedRow } from '../connection/renamed.ts';
 import type { RowChange } from '../connection/row-change.ts';
 import type { User } from '../connection/users.ts';
 import { type Arrival, isKept, withArrival } from './edits.ts';
@@ -117,7 +119,7 @@ export class Receiving {
       const ids = unread.slice(from, from + idsAtOnce);
       // Another replica may be behind the reader.
       const found = await remote.find({ path: '_id', in: ids }, ids.length, this.#current().newest?.newest);
-      for (const id of ids) this.#current().held.set(id, arrivalOf(found, id));
+      for (const id of ids) this.#current().held.set(id, arrivalOf(found, id, this.#options.source.renamed));
       await this.#take();
     }
     return true;
@@ -152,7 +154,7 @@ export class Receiving {
   }
 
   async #hold(change: RowChange<Document>, held: Map<string, Arrival>): Promise<void> {
-    const hold = (id: string) => held.set(id, arrivalOf(change, id));
+    const hold = (id: string) => held.set(id, arrivalOf(change, id, this.#options.source.renamed));
     if (change.isWhole) {
       for (const id of held.keys()) hold(id);
       await this.#options.copy.scan(null, async (documents) => {
@@ -192,9 +194,9 @@ export class Receiving {
   }
 }
 
-function arrivalOf({ rows, conflicts, token }: RowChange<Document>, id: string): Arrival {
+function arrivalOf({ rows, conflicts, token }: RowChange<Document>, id: string, renamed: Renamed | undefined): Arrival {
   const row = rows.get(id);
   if (row === undefined) return { fields: null, conflicts: [], token };
-  const { _id, ...fields } = row;
-  return { fields, conflicts: conflicts.get(id) ?? [], token };
+  const { _id, ...fields } = renamedRow(row, renamed);
+  return { fields, conflicts: renamedConflicts(conflicts.get(id) ?? [], renamed), token };
 }

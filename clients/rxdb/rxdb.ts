@@ -1,9 +1,11 @@
 /** Replicates a collection of RxDB with one of Tideline, in both directions. */
+
 import { getLastCheckpointDoc, hasEncryption, type RxCollection, type RxSchema, setCheckpoint } from 'rxdb';
 import { type RxReplicationState, replicateRxCollection } from 'rxdb/plugins/replication';
 import { Subject } from 'rxjs';
 import type { Connection } from '../connection/connection.ts';
 import { announce, Lane } from '../connection/lane.ts';
+import type { Renamed } from '../connection/renamed.ts';
 import { RequestError } from '../connection/request-error.ts';
 import { type Synced, statusOf } from '../connection/status.ts';
 import { countersIn } from './counters.ts';
@@ -34,6 +36,8 @@ export interface TidelineReplicationOptions<Collection extends RxCollection = Rx
   readonly name?: string | undefined;
   /** Only documents that match are replicated: a `Filter` of the GraphQL schema. */
   readonly where?: object | undefined;
+  /** Shows fields that were renamed with `was` under their new names: `{ notes: 'remarks' }`. */
+  readonly renamed?: Renamed | undefined;
   /** Milliseconds after which RxDB tries again what failed. */
   readonly retryTime?: number | undefined;
 }
@@ -54,12 +58,12 @@ type RowIn<Collection> = Collection extends { readonly schema: RxSchema<infer Ro
 export function replicateTideline<Collection extends RxCollection>(
   options: TidelineReplicationOptions<Collection>,
 ): TidelineReplication<RowIn<Collection>> {
-  const { collection, connection, name = collection.name, where, retryTime = 5_000 } = options;
+  const { collection, connection, name = collection.name, where, renamed, retryTime = 5_000 } = options;
   checkSchema(collection);
   const { database } = collection;
   const ending = new AbortController();
   const closed = ending.signal;
-  const copy = new LocalCopy(collection);
+  const copy = new LocalCopy(collection, renamed);
   copy.convertEdits(closed);
   copy.recordEdits();
   let turn: Promise<unknown> = Promise.resolve();
@@ -91,7 +95,7 @@ export function replicateTideline<Collection extends RxCollection>(
 
   const steps = new Subject<'RESYNC'>();
   const changed = () => steps.next('RESYNC');
-  const source = { connection, collection: name, where };
+  const source = { connection, collection: name, where, renamed };
   const { counters, isCounter } = countersIn(collection.schema.jsonSchema);
   const ledger = new Ledger({
     copy,

@@ -1,5 +1,7 @@
 /** The rows of a TanStack DB collection, from one or more live queries whose results may overlap. */
+
 import type { SyncAppliedReceipt, SyncConfig } from '@tanstack/db';
+import { type Renamed, renamedConflicts, renamedRow } from '../connection/renamed.ts';
 import type { RowChange } from '../connection/row-change.ts';
 import type { Identified } from './write.ts';
 
@@ -21,8 +23,11 @@ export type Result<Row> = Map<string, Row>;
 export class LiveRows<Row extends Identified> {
   readonly #sink: Sink<Row>;
   readonly #results = new Set<Result<Row>>();
+  readonly #renamed: Renamed | undefined;
 
-  constructor(sink: Sink<Row>) {
+  /** @param renamed for the collection alone: results, and so stored copies, suit pages with any names */
+  constructor(sink: Sink<Row>, renamed?: Renamed) {
+    this.#renamed = renamed;
     this.#sink = sink;
   }
 
@@ -49,11 +54,12 @@ export class LiveRows<Row extends Identified> {
       else {
         result.set(id, row);
         // Also inserts: the row replaces what is there, if anything.
-        write({ type: 'update', value: row });
+        write({ type: 'update', value: renamedRow(row, this.#renamed) });
         ids.push(id);
       }
     }
-    saw({ ids, result, conflicts, token });
+    const named = new Map([...conflicts].map(([id, ofRow]) => [id, renamedConflicts(ofRow, this.#renamed)]));
+    saw({ ids, result, conflicts: named, token });
     return commit();
   }
 

@@ -1,9 +1,11 @@
 /** The unsent writes that a collection shows over the server's rows while their TanStack DB transactions are open. */
+
 import type { Collection, Transaction } from '@tanstack/db';
+import { type Renamed, renamedRow } from '../connection/renamed.ts';
 import { repeat, rowOf } from './changes.ts';
 import type { Unsent } from './queue.ts';
 import type { Seen } from './seen.ts';
-import type { Identified } from './write.ts';
+import type { Identified, Write } from './write.ts';
 
 export class Overlay<Row extends Identified> {
   /** Each has the write that it shows, and a subscription to keep its collection in use. */
@@ -12,10 +14,12 @@ export class Overlay<Row extends Identified> {
   readonly #repeated = new WeakMap<object, Unsent<Row>>();
   readonly #seen: Seen;
   readonly #counters: readonly string[];
+  readonly #renamed: Renamed | undefined;
 
-  constructor(seen: Seen, counters: readonly string[] = []) {
+  constructor(seen: Seen, counters: readonly string[] = [], renamed?: Renamed) {
     this.#seen = seen;
     this.#counters = counters;
+    this.#renamed = renamed;
   }
 
   /**
@@ -49,16 +53,28 @@ export class Overlay<Row extends Identified> {
     const shown = new Set([...this.#open.values()].map(({ unsent }) => unsent.write.key));
     for (const unsent of writes) {
       if (shown.has(unsent.write.key)) continue;
-      this.#seen.cover(unsent.write, (id) => rowOf(collection, id));
-      this.#seen.settling(unsent.write, unsent.sent);
+      const write = this.#withNewNames(unsent.write);
+      this.#seen.cover(write, (id) => rowOf(collection, id));
+      this.#seen.settling(write, unsent.sent);
       const metadata = {};
       this.#repeated.set(metadata, unsent);
       try {
-        repeat(collection, unsent.write, this.#counters, metadata);
+        repeat(collection, write, this.#counters, metadata);
       } catch {
         // The collection is in error, or the app's schema refuses the row. The write is sent all the same.
       }
     }
+  }
+
+  /** A page from before a rename may have left the write. */
+  #withNewNames(write: Write<Row>): Write<Row> {
+    if (this.#renamed === undefined) return write;
+    const rows = write.rows.map((row) => ({
+      ...row,
+      assumedMasterState: row.assumedMasterState && renamedRow(row.assumedMasterState, this.#renamed),
+      newDocumentState: renamedRow(row.newDocumentState, this.#renamed),
+    }));
+    return { ...write, rows };
   }
 
   /** TanStack DB holds back the server's changes during a transaction. Writes that stand aside let them through. */

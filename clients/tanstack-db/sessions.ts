@@ -1,8 +1,10 @@
 /** Whose rows and writes a collection shows. When another user signs in, the session ends and a new one begins. */
+
 import type { Collection, SyncConfigRes, Transaction } from '@tanstack/db';
 import type { Connection } from '../connection/connection.ts';
 import { withValueAt } from '../connection/keypath.ts';
 import { announce, backlogsOf } from '../connection/lane.ts';
+import type { Renamed } from '../connection/renamed.ts';
 import { finalErrors, RequestError } from '../connection/request-error.ts';
 import { type Status, statusOf } from '../connection/status.ts';
 import { isSomebody, nobody, type User } from '../connection/users.ts';
@@ -23,6 +25,7 @@ export interface SessionsOptions<Row extends Identified> {
   readonly outbox: Outbox<Row>;
   readonly seen: Seen;
   readonly status: Status<Row>;
+  readonly renamed: Renamed | undefined;
   readonly counters: readonly string[] | undefined;
   /** Whether the collection stays with its user while there is no token: an app stores data under a user's name. */
   readonly keepsUser: boolean;
@@ -52,7 +55,7 @@ export class Sessions<Row extends Identified> {
 
   constructor(options: SessionsOptions<Row>) {
     this.#options = options;
-    this.#overlay = new Overlay(options.seen, options.counters);
+    this.#overlay = new Overlay(options.seen, options.counters, options.renamed);
   }
 
   start(sink: Omit<Sink<Row>, 'saw'>): SyncConfigRes {

@@ -35,7 +35,7 @@ export function syncAll<Row extends Identified>(
   reports: Reports<Row>,
   sink: Sink<Row>,
 ): Sync {
-  const live = new LiveRows(sink);
+  const live = new LiveRows(sink, source.renamed);
 
   const run = async ({ user, signal, showWrites }: Session) => {
     const rows = live.add();
@@ -108,12 +108,12 @@ export function syncAll<Row extends Identified>(
 
 /** Follows the results of the queries that the page has open. */
 export function syncOnDemand<Row extends Identified>(
-  { connection, collection, where }: Source,
+  { connection, collection, where, renamed }: Source,
   copies: Copies<Row>,
   reports: Reports<Row>,
   sink: Sink<Row>,
 ): Sync {
-  const live = new LiveRows(sink);
+  const live = new LiveRows(sink, renamed);
   /** What queries ask for. Each is loaded again in each session. */
   const open = new Map<LoadSubsetOptions, { readonly closed: AbortController; load(session: Session): void }>();
   const loading = new Set<Promise<unknown>>();

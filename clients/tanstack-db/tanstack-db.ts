@@ -2,10 +2,12 @@
  * TanStack DB with a collection of a Tideline server. The page shows writes at once, and keeps them while there is no
  * network. The server's version takes their place in the moment in which it has them.
  */
+
 import { BasicIndex, type CollectionConfig } from '@tanstack/db';
 import type { Connection } from '../connection/connection.ts';
 import type { Filter } from '../connection/filter.ts';
 import { backlogsOf } from '../connection/lane.ts';
+import type { Renamed } from '../connection/renamed.ts';
 import type { Synced } from '../connection/status.ts';
 import { Copies } from './copies.ts';
 import { Outbox } from './outbox.ts';
@@ -39,6 +41,8 @@ export interface TidelineCollection<Row = Identified> extends Listeners<Row> {
   readonly syncMode?: 'eager' | 'on-demand';
   /** Keypaths of counters that the server's definitions do not name. */
   readonly counters?: readonly string[];
+  /** Shows fields that were renamed with `was` under their new names: `{ notes: 'remarks' }`. */
+  readonly renamed?: Renamed | undefined;
 }
 
 /** What a collection has as its `utils`. */
@@ -66,6 +70,7 @@ export function tidelineCollectionOptions<Row extends Identified>(
     seen,
     status: reports.status,
     counters,
+    renamed: source.renamed,
     outbox: new Outbox({
       connection,
       collection,

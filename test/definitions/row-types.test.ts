@@ -31,7 +31,7 @@ const collections = defineCollections({
     title: string({ required: true, maxLength: 200 }),
     status: enumeration('Status', ['TODO', 'DONE'], { required: true }),
     owner: reference('people', { required: true }),
-    summary: string({ was: 'abstract' }),
+    summary: string({ was: ['abstract', 'gist'] }),
     size: int({ required: true, default: 1 }),
     salary: decimal({ required: true, read: [role('boss'), signedIn({ owner: { eq: claim('sub') } })] }),
     createdAt: dateTime({ required: true, onCreate: now }),
@@ -68,6 +68,17 @@ describe('the type of a row', () => {
       place?: { city: string; level?: number | null } | null;
       file?: { readonly $attachment: string } | null;
     }>();
+  });
+
+  it('has the names that an adapter gives to renamed fields', () => {
+    type Renamed = RowOf<typeof collections, 'issues', { abstract: 'summary'; 'place.level': 'floor' }>;
+
+    expectTypeOf<Pick<Renamed, '_id' | 'summary' | 'place'>>().toEqualTypeOf<{
+      readonly _id: string;
+      summary?: string | null;
+      place?: { city: string; floor?: number | null } | null;
+    }>();
+    expectTypeOf<Renamed>().not.toHaveProperty('abstract');
   });
 
   it('takes options whose type leaves them open, as that of a helper does', () => {

@@ -71,6 +71,8 @@ export class TestBrowser {
   receivedBytes = 0;
   /** Each is the strategy of one more version of the schema, from the next session on. */
   readonly migrations: ((note: Note) => Note)[] = [];
+  /** The adapter's option, from the next session on. */
+  renamed: Readonly<Record<string, string>> | undefined;
   /** What the replications of all sessions have reported. */
   readonly errors: (RxError | RxTypeError)[] = [];
   #network: Network = 'online';
@@ -130,6 +132,7 @@ export class TestBrowser {
       name: this.#collection,
       connection,
       where,
+      renamed: this.renamed,
       retryTime: 20,
     });
     replication.error$.subscribe((error) => this.errors.push(error));
