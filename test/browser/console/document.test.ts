@@ -276,6 +276,22 @@ describe('a document in the console', { timeout: 90_000 }, () => {
     expect(await stored('products', 'screw')).toBeNull();
   });
 
+  it('keeps the line ends that its user does not touch', async () => {
+    await upsert('letters', { _id: 'l', windows: 'a\r\nb\r\nc', mixed: 'a\r\n\nb\rc\nd' });
+    const { input, save } = await open('letters?document=l');
+
+    for (const key of ['Control+End', '!', 'Control+Home', 'x', 'Enter', 'y']) await input('windows').press(key);
+    for (const key of ['Control+Home', 'End', 'Delete', 'Control+End', 'ArrowUp', 'Backspace'])
+      await input('mixed').press(key);
+    await save();
+
+    expect((await stored('letters', 'l'))?.value).toEqual({
+      _id: 'l',
+      windows: 'x\r\nya\r\nb\r\nc!',
+      mixed: 'a\nb\r\r\nd',
+    });
+  });
+
   it('uploads, previews and fetches files, and runs none of their names, bytes or values', async () => {
     const script = 'top.document.title="ran"';
     const markup = `<img src=x onerror='${script}'>`;
@@ -294,7 +310,17 @@ describe('a document in the console', { timeout: 90_000 }, () => {
     await upload('<img src=x onerror=alert(1)>\u202egnp.svg', 'image/svg+xml', svg);
     await shows('<img src=x onerror=alert(1)>');
     const image = drawer.getByRole('img', { name: /^Preview of/ });
-    expect(await image.getAttribute('src')).toMatch(/^data:image\/svg\+xml;/);
+    const tab = await page.context().newPage();
+    await tab.goto(String(await image.getAttribute('src')));
+    expect(await tab.evaluate('document.contentType')).toBe('image/png');
+    expect(await tab.title()).not.toBe('ran');
+    const middleOfCircle = `{
+      const pen = new OffscreenCanvas(90, 40).getContext('2d');
+      pen.drawImage(document.images[0], 0, 0, 90, 40);
+      [...pen.getImageData(20, 20, 1, 1).data];
+    }`;
+    expect(await tab.evaluate(middleOfCircle)).toEqual([0, 128, 128, 255]);
+    await tab.close();
     expect(await image.getAttribute('alt')).not.toContain('\u202e');
     await upload('page.html', 'text/html', html);
     expect(await input('Preview of page.html').inputValue()).toBe(html);

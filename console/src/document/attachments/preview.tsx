@@ -1,6 +1,6 @@
 /**
- * Shows an image as an image, and a text as text, HTML too. The bytes never get a blob URL: opened in a tab, that would
- * run an SVG's scripts in the console's origin. A data URL has no origin, and an image element runs no scripts.
+ * Shows an image as an image, and a text as text, HTML too. An SVG is shown as its pixels: an image element runs no
+ * scripts, but a tab in which the user opens the image's address would.
  */
 import { Text } from '@mantine/core';
 import { useEffect, useState } from 'react';
@@ -49,7 +49,7 @@ export function Preview({ id, name, contentType, size }: PreviewProps) {
   if (shown === undefined) return note('Loading the preview…');
   if ('fault' in shown) return note(`No preview. ${shown.fault}`);
   if ('image' in shown) {
-    const onError = () => setShown({ fault: 'The browser cannot show this image.' });
+    const onError = () => setShown(unreadable);
     return <img className={classes.image} src={shown.image} alt={`Preview of ${name}`} onError={onError} />;
   }
   return (
@@ -63,14 +63,34 @@ export function Preview({ id, name, contentType, size }: PreviewProps) {
 /** With it the server sends the bytes itself, and not the address of a bucket, which the page may not reach. */
 const fromServer = { 'if-match': '*' };
 
+const largest = { width: 960, height: 480 };
+
+const unreadable = { fault: 'The browser cannot show this image.' };
+
 async function imageOf(api: Api, path: string, signal: AbortSignal): Promise<Shown> {
-  const blob = await (await api.fetch(`${path}?width=960&height=480`, { headers: fromServer, signal })).blob();
-  return await new Promise((resolve, reject) => {
+  const scaled = `${path}?width=${largest.width}&height=${largest.height}`;
+  const blob = await (await api.fetch(scaled, { headers: fromServer, signal })).blob();
+  // A blob URL would have the console's origin.
+  const image = await new Promise<string>((resolve, reject) => {
     const reader = new FileReader();
-    reader.onload = () => resolve({ image: String(reader.result) });
+    reader.onload = () => resolve(String(reader.result));
     reader.onerror = () => reject(reader.error);
     reader.readAsDataURL(blob);
   });
+  // Browsers open any type that ends with +xml as a document.
+  return /xml|html/.test(blob.type) ? await pixelsOf(image).catch(() => unreadable) : { image };
+}
+
+async function pixelsOf(src: string): Promise<Shown> {
+  const drawing = Object.assign(new Image(), { src });
+  await drawing.decode();
+  // An SVG need not have a size.
+  const [width, height] = [drawing.naturalWidth || largest.height, drawing.naturalHeight || largest.height];
+  const scale = Math.min(largest.width / width, largest.height / height);
+  const canvas = document.createElement('canvas');
+  [canvas.width, canvas.height] = [Math.ceil(width * scale), Math.ceil(height * scale)];
+  canvas.getContext('2d')?.drawImage(drawing, 0, 0, canvas.width, canvas.height);
+  return { image: canvas.toDataURL('image/png') };
 }
 
 async function textOf(api: Api, path: string, signal: AbortSignal): Promise<Shown> {

@@ -1,13 +1,15 @@
 /** The inputs of single values. The server judges them, so these only turn a text into JSON. */
+
 import { ActionIcon, Group, NativeSelect, SegmentedControl, Text, Textarea, TextInput } from '@mantine/core';
 import { CalendarDays, Minus, Plus } from 'lucide-react';
-import { useRef } from 'react';
+import { type ChangeEvent, useRef } from 'react';
 import type { Json } from '../../../../definitions/shown-types.ts';
 import { JsonEditor } from '../../components/json.tsx';
 import { Time } from '../../components/time.tsx';
 import { stepBetween } from '../edits/changes.ts';
 import { parseJson } from '../edits/editable.ts';
 import { digitsOf, integerOf, marked, valueAt } from '../edits/json.ts';
+import { editedText, withPlainLineEnds } from '../edits/line-ends.ts';
 import { textOf } from '../use-editing.ts';
 import { type InputProps, useForm, useText } from './context.ts';
 import classes from './form.module.css';
@@ -24,10 +26,10 @@ export function StringInput(props: InputProps) {
   const common = {
     ...control,
     'aria-label': label,
-    value: text,
+    value: withPlainLineEnds(text),
     placeholder: placeholderOf(props, useForm().isNew),
-    onChange: ({ currentTarget: { value } }: { currentTarget: { value: string } }) =>
-      write(value === '' && mayBeAbsent ? undefined : value),
+    onChange: ({ currentTarget: { value, selectionEnd } }: ChangeEvent<HTMLInputElement | HTMLTextAreaElement>) =>
+      write(value === '' && mayBeAbsent ? undefined : editedText(text, value, selectionEnd ?? 0)),
   };
   const isShort = field?.kind === 'id' || field?.format !== undefined || (field?.maxLength ?? Infinity) <= 200;
   // A field of one line would drop the line breaks of a stored text.
