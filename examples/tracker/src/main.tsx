@@ -9,6 +9,7 @@ import { App } from './App.tsx';
 import { userId } from './api/session.ts';
 import { openStore } from './api/store.ts';
 import { colors, theme } from './theme.ts';
+import { saveBeforeLeaving } from './views/common/leaving.ts';
 
 const root = document.querySelector('#root');
 if (root === null) throw new Error('index.html has no element with the id root');
@@ -18,6 +19,7 @@ if (userId !== undefined) {
   void import('./api/descriptions.ts').then(({ sendStoredDescriptions }) => sendStoredDescriptions());
 }
 
+saveBeforeLeaving();
 createRoot(root).render(
   <StrictMode>
     <MantineProvider theme={theme} cssVariablesResolver={colors} defaultColorScheme="auto">

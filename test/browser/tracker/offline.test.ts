@@ -1,6 +1,6 @@
 /** Ann loses her network, again and again, while Bob works on at another replica. The steps build on each other. */
 import { decodeJwt, SignJWT } from 'jose';
-import type { Page } from 'playwright-core';
+import type { Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { jwtSecret } from '../../server/identity/tokens.ts';
 import {
@@ -80,6 +80,42 @@ async function comment(page: Page, text: string): Promise<void> {
   await page.getByLabel('New comment').fill(text);
   await button(page, 'Comment').click();
 }
+
+describe('A user of the tracker who leaves while he types', { timeout: 120_000 }, () => {
+  const input = (name: string) => bob.getByRole('textbox', { name, exact: true });
+  async function typeAndGoBack(title: string, field: Locator, text: string): Promise<void> {
+    await card(bob, title).click();
+    await field.fill(text);
+    await bob.goBack();
+    await bob.getByRole('dialog').waitFor({ state: 'hidden' });
+  }
+
+  it('has saved a title and a label', async () => {
+    await typeAndGoBack('Buy a hose', input('Title'), 'Buy a long hose');
+    await typeAndGoBack('Buy a long hose', bob.getByPlaceholder('Add a label'), 'water');
+    await card(ann, 'Buy a long hose').getByText('water').waitFor();
+
+    await card(bob, 'Buy a long hose').click();
+    await input('Title').fill('Buy a hose');
+    const asked = bob.waitForEvent('dialog');
+    await bob.close({ runBeforeUnload: true });
+    await (await asked).dismiss();
+    await card(ann, 'Buy a hose').waitFor();
+    await closeDialog(bob);
+  });
+
+  it('finds his unsent comment and his new issue again', async () => {
+    await typeAndGoBack('Buy a hose', input('New comment'), 'A green one');
+    await button(bob, 'New issue').click();
+    await input('Title').fill('Rake');
+    await bob.reload();
+
+    await button(bob, 'New issue').click();
+    expect(await input('Title').inputValue()).toBe('Rake');
+    await button(bob, 'Cancel').click();
+    await inIssue(bob, 'Buy a hose', async () => expect(await input('New comment').inputValue()).toBe('A green one'));
+  });
+});
 
 describe('A user of the tracker without a network', { timeout: 120_000 }, () => {
   it('starts the tracker in a browser that was closed', async () => {

@@ -21,12 +21,15 @@ export function startSession(token: string): void {
 
 export function endSession(): void {
   for (const key of Object.values(keys)) localStorage.removeItem(key);
+  sessionStorage.clear();
   location.reload();
 }
 
 // Another tab has signed in or out.
 addEventListener('storage', (event) => {
-  if (event.key === keys.token) location.reload();
+  if (event.key !== keys.token) return;
+  if (event.newValue === null) sessionStorage.clear();
+  location.reload();
 });
 
 function subjectOf(token: string): string | undefined {

@@ -1,11 +1,11 @@
 import { ActionIcon, Button, Group, Stack, Text, Textarea, Title } from '@mantine/core';
 import { Trash2 } from 'lucide-react';
-import { useState } from 'react';
 import { addComment, removeComment, useComments } from '../../api/comments.ts';
 import { Confirm } from '../common/Confirm.tsx';
 import { submitted } from '../common/form.ts';
 import { Face, nameOf } from '../common/Person.tsx';
 import { Time } from '../common/Time.tsx';
+import { useDraft } from '../common/useDraft.ts';
 import { useWorkspace } from '../shell/workspace.ts';
 
 export function Comments({ issueId }: { readonly issueId: string }) {
@@ -44,7 +44,7 @@ export function Comments({ issueId }: { readonly issueId: string }) {
 }
 
 function NewComment({ issueId }: { readonly issueId: string }) {
-  const [text, setText] = useState('');
+  const [text, setText] = useDraft(`comment ${issueId}`);
   const submit = submitted(() => {
     addComment(issueId, text.trim());
     setText('');

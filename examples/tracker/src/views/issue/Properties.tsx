@@ -1,5 +1,6 @@
 import { Select, SimpleGrid, Stack, TagsInput } from '@mantine/core';
 import { type Issue, labelsOf, setLabels, updateIssue } from '../../api/issues.ts';
+import { savesOnBlur } from '../common/leaving.ts';
 import { statuses, statusOf } from '../common/statuses.tsx';
 import { memberOptions, useWorkspace } from '../shell/workspace.ts';
 
@@ -39,6 +40,7 @@ export function Properties({ issue, labels }: Props) {
         data={labels}
         value={labelsOf(issue)}
         onChange={(next) => setLabels(id, next)}
+        {...savesOnBlur}
       />
     </Stack>
   );

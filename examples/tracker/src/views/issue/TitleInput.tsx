@@ -1,6 +1,7 @@
 import { Textarea } from '@mantine/core';
 import { type KeyboardEvent, useState } from 'react';
 import { beginTitle, type Issue } from '../../api/issues.ts';
+import { savesOnBlur } from '../common/leaving.ts';
 
 /** Follows other people's edits until the user types, and saves when the user leaves it. */
 export function TitleInput({ issue }: { readonly issue: Issue }) {
@@ -32,6 +33,7 @@ export function TitleInput({ issue }: { readonly issue: Issue }) {
       // Without it, Escape closes the drawer before the text is saved.
       data-mantine-stop-propagation
       onBlur={save}
+      {...savesOnBlur}
     />
   );
 }
