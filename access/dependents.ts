@@ -4,9 +4,10 @@
  * it that are hidden. SQL does the same: foreign keys bypass row security.
  */
 
-import type { Definitions } from '../definitions/definitions.ts';
+import type { Definitions, Dependents } from '../definitions/definitions.ts';
 import { refersTo } from '../definitions/reference-paths.ts';
 import { withListsAsSets } from '../definitions/sets.ts';
+import type { DocumentNode } from '../replica/crdt/document-node.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import type { Steps } from '../replica/environment/turns.ts';
 import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
@@ -17,6 +18,7 @@ import { checkDocumentCount, type DocumentWriter } from '../replica/transaction.
 import type { Path } from '../replica/values/keypath.ts';
 import { keyOfMember } from '../replica/values/sets.ts';
 import { removeDependent } from './remnants.ts';
+import { nobody, ServerValues } from './server-values.ts';
 
 /**
  * It pauses after each batch of a search and after each write (L65).
@@ -33,7 +35,8 @@ export function* followRemoval(
   const left = [removed];
   for (let key = left.pop(); key !== undefined; key = left.pop()) {
     const { id: value } = key;
-    for (const { collection, path, onRemove } of definitions.get(key.collection)?.dependents ?? []) {
+    for (const dependents of definitions.get(key.collection)?.dependents ?? []) {
+      const { collection, path, onRemove } = dependents;
       // Writes change what is found, so all are found first.
       const found: StoredDocument[] = [];
       for (const documents of matching(writer, collection, refersTo(path, value))) {
@@ -45,17 +48,41 @@ export function* followRemoval(
         const { id } = document;
         // A remnant may keep its reference.
         if (writer.isRemoved(collection, id)) continue;
-        if (onRemove === 'clear') {
-          writer.asOfNow(() => writer.update(collection, id, clearing(document, path, value), () => false));
-        } else {
-          removeDependent(writer, definitions, document);
-          left.push({ collection, id });
-        }
+        detach(writer, definitions, document, dependents, value);
+        if (onRemove !== 'clear') left.push({ collection, id });
         onWritten({ collection, id });
         yield;
       }
     }
   }
+}
+
+/** Removes one dependent, or clears its reference. Its own dependents stay. */
+export function detach(
+  writer: DocumentWriter,
+  definitions: Definitions,
+  document: StoredDocument,
+  { path, onRemove }: Dependents,
+  removedId: string,
+): void {
+  if (onRemove !== 'clear') {
+    removeDependent(writer, definitions, document);
+    return;
+  }
+  const { collection, id } = document;
+  const update = (operations: readonly UpdateOperation[]) =>
+    writer.asOfNow(() => writer.update(collection, id, operations, () => false));
+  update(clearing(document, path, removedId));
+  // D5
+  const [cleared, definition] = [writer.get(collection, id), definitions.get(collection)];
+  const stamps = cleared && definition && new ServerValues(definition, nobody, writer.time).stampsOf(cleared);
+  if (stamps?.length) update(stamps);
+}
+
+/** The deepest node that holds a document's reference to an id. */
+export function referenceAt({ state }: StoredDocument, path: Path, id: string): DocumentNode {
+  const keys = isMembersPath(path) ? [...withoutMembers(path), keyOfMember(id)] : path;
+  return keys.reduce((node, key) => node.map?.get(key) ?? node, state.root);
 }
 
 /** Removes a reference, or discards it from a set. */

@@ -8,8 +8,6 @@ import { millisecondsOf } from '../replica/crdt/clock.ts';
 import { updatedAt } from '../replica/crdt/document.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 
-export const endedSessionsCollection = '__endedSessions';
-
 /** S22. At a spoke, `__endedSessions` is the hub's. What the spoke's own admin ends stays here, and holds only here. */
 export const endedAtSpokeCollection = '__endedAtSpoke';
 

@@ -6,7 +6,7 @@
 
 import { AttachmentNotFoundError, AttachmentUnavailableError, DocumentNotFoundError } from '../common/errors.ts';
 import { invariant } from '../common/invariant.ts';
-import type { CollectionDefinition, Definitions } from '../definitions/definitions.ts';
+import type { Definitions } from '../definitions/definitions.ts';
 import { owedCollection } from '../replica/attachment-debts.ts';
 import { dividedMapsWritten } from '../replica/crdt/unsettled.ts';
 import type { Time } from '../replica/crdt/version.ts';
@@ -30,7 +30,7 @@ import { isNamedByHidden } from './named-ids.ts';
 import { type Refusal, refusalIn, takenId } from './refusals.ts';
 import { removeNamed } from './remnants.ts';
 import type { Rights } from './rights.ts';
-import { nobody, ServerValues } from './server-values.ts';
+import type { ServerValues } from './server-values.ts';
 import { checkFields, checkOperations, isVisible, seen, shownPart } from './sight.ts';
 import { markAsUsed, unusedCollection, unusedMark } from './unused.ts';
 import type { Referred, Written } from './verdicts.ts';
@@ -235,7 +235,6 @@ export class GuardedWriter extends GuardedReader {
     if (!removeNamed(this.#writer, definitions, before, sight, mayHide)) return false;
     yield* followRemoval(this.#writer, definitions, { collection, id }, (written) => {
       this.#touched?.add(written.collection, written.id);
-      this.#stamp(written, definitions.get(written.collection));
     });
     this.forgetSearches();
     return true;
@@ -266,14 +265,6 @@ export class GuardedWriter extends GuardedReader {
     if (isUnused) this.#writer.remove(unusedCollection, attachment);
     if (this.subject === undefined) return;
     this.#writer.upsert(uploadsCollection, uploadId(attachment, this.subject), {}, 'MERGE', () => false);
-  }
-
-  /** D5. Gives the time to a document whose reference a removal has cleared. */
-  #stamp({ collection, id }: DocumentKey, definition: CollectionDefinition | undefined): void {
-    const document = this.#writer.get(collection, id);
-    if (document === undefined || definition === undefined || this.#writer.isRemoved(collection, id)) return;
-    const stamps = new ServerValues(definition, nobody, this.time).stampsOf(document);
-    if (stamps.length > 0) this.#writer.asOfNow(() => this.#writer.update(collection, id, stamps, () => false));
   }
 
   #convert(before: StoredDocument, isCounter: CounterPaths, completion: Completion | undefined): void {

@@ -882,7 +882,17 @@ export const limits = {
     answers: 128,
     /** S17. The documents of which a replica remembers that they left the scope, and were not removed. */
     departures: 20_000,
-    /** S15. How long an operator's acceptance of a loss holds. */
+    /** S33. How long a hub knows that a document was in a scope, beyond the lag of its slowest spoke. */
+    departureMilliseconds: 7 * 24 * 60 * 60 * 1_000,
+    departureSweepMilliseconds: 60 * 60 * 1_000,
+    /** S33. The former values that it keeps of one document, and what they may add to one transaction. */
+    departureNotes: 256,
+    departureCharacters: 8 * mebibyte,
+    /** S35. The dependents that one transaction takes. Each may leave a note for its own dependents. */
+    cascadeDocuments: 500,
+    /** S36. How often a spoke looks whether a collection that it holds back can be shared. */
+    obstacleMilliseconds: 10_000,
+    /** S15, S38. How long an operator's acceptance of a loss holds, or the request for a spoke's copies. */
     acceptanceMilliseconds: 60 * 60 * 1_000,
   },
 
@@ -896,6 +906,8 @@ export const limits = {
     /** The spokes that have time series of their own, and those that one finding of `doctor` names. */
     spokeSeries: 250,
     namedSpokes: 5,
+    /** The documents that a paused spoke names. Once the operator has mended them, it names the next. */
+    namedDocuments: 5,
     /** The refused writes of one page, as each may have half a document of values; and those of one dismissal. */
     refusedPage: 100,
     dismissals: 1_000,

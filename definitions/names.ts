@@ -188,6 +188,7 @@ export const genericRootFields: readonly string[] = [
   'evictAttachment',
   'endSessions',
   'acceptLoss',
+  'takeBackCopies',
   'forgetSpoke',
   'applyRefusedWrites',
   'handOverKeys',

@@ -1,8 +1,10 @@
 /** Linked sites: one hub, and spokes that each hold a part of its documents. docs/internals/linked-sites.md. */
+
 import type { DocumentName } from './crdt/delta.ts';
 import type { Head } from './crdt/version.ts';
 import type { Filter } from './query/filters/filter.ts';
 import type { StoredDocument } from './query/stored-document.ts';
+import type { Path } from './values/keypath.ts';
 import type { Value } from './values/value.ts';
 
 /** An open connection between two sites. It delivers whole messages in order, until it ends. */
@@ -78,8 +80,18 @@ export interface SpokeStatus {
   readonly report: SpokeReport | undefined;
 }
 
+/** The collections that any kind of spoke may write, whether or not such a spoke is connected. */
+export interface HubCollections {
+  /** S33. By collection, the keypaths that the filters of scopes test. None is within another. */
+  readonly testedPaths: ReadonlyMap<string, readonly Path[]>;
+  /** S35. The collections whose removals have consequences for other documents. */
+  readonly withDependents: ReadonlySet<string>;
+}
+
 /** The replica as a part of a hub. */
 export interface Spokes {
+  /** Set it before the first write. Undefined at a site that is no hub. */
+  collections?: HubCollections | undefined;
   /** @throws {BadUserInputError} the name is not one of a spoke */
   accept(spoke: Spoke, socket: SiteSocket): SiteConnection;
   /**
@@ -118,6 +130,8 @@ export interface Bridge extends SiteConnection {
   readonly state: 'CONNECTING' | 'PAUSED' | 'COMPARING' | 'FOLLOWING';
   /** As in `SpokeReport`, once the hub has told it; 0 until then. */
   readonly clockAheadSeconds: number;
+  /** What waits for the operator although the connection lasts. */
+  readonly problem?: string | undefined;
 }
 
 /** The replica as a part of a spoke. Its name must be one that `replicaNameAt` has made. */

@@ -1,8 +1,10 @@
 /** Resolvers that show the admin the rules, and whose sessions were ended. */
-import { endedAtMilliseconds, endedAtSpokeCollection, endedSessionsCollection } from '../access/ended-sessions.ts';
+
+import { endedAtMilliseconds, endedAtSpokeCollection } from '../access/ended-sessions.ts';
 import { type ListedCollection, listedRules } from '../access/listed-rules.ts';
 import { usedBy } from '../access/used.ts';
 import type { MaybePromise, Steps } from '../replica/environment/turns.ts';
+import { endedSessionsCollection } from '../replica/values/collections.ts';
 import { formatKeypath } from '../replica/values/keypath.ts';
 import { checkAdmin } from './admin-only.ts';
 import { checkPageSize } from './arguments.ts';

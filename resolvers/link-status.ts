@@ -20,6 +20,8 @@ export interface LinkStatus {
   readonly lagSeconds: number;
   readonly problem?: string | undefined;
   readonly problemAtMilliseconds?: number | undefined;
+  /** Whether `problem` is one of the connection that is open. */
+  readonly isHindered?: boolean;
   /** The id of the one that has the connection. */
   readonly replica?: string | undefined;
   readonly tokenExpiresAtMilliseconds?: number | undefined;

@@ -1,5 +1,7 @@
 /** Resolvers that show the links between sites, and the commands of their operators. docs/guide/watching-links.md. */
+
 import { BadUserInputError } from '../common/errors.ts';
+import { recallsCollection } from '../replica/values/collections.ts';
 import { checkAdmin } from './admin-only.ts';
 import { checkId } from './arguments.ts';
 import type { Context } from './context.ts';
@@ -25,6 +27,20 @@ export async function acceptLoss(_: unknown, __: unknown, context: Context): Pro
   if (links.hub() === undefined)
     throw new BadUserInputError('acceptLoss', 'this site is no spoke: send it to each spoke that waits');
   if (!context.isDryRun) await links.acceptLoss();
+  return true;
+}
+
+/** S38. @throws {ForbiddenError} @throws {BadUserInputError} */
+export function takeBackCopies(_: unknown, { spoke }: { readonly spoke: string }, context: Context): boolean {
+  const { links } = inspectionFor(context, 'takeBackCopies');
+  if (links.hub() !== undefined)
+    throw new BadUserInputError('takeBackCopies', 'this site is a spoke: send it to the hub');
+  if (!links.spokes().some(({ name }) => name === spoke))
+    throw new BadUserInputError('spoke', 'no spoke of this name has linked: name one of replica { spokes { name } }');
+  transactionOf(context).request((writer) => {
+    writer.upsert(recallsCollection, spoke, {}, 'MERGE', () => false);
+    return [spoke];
+  });
   return true;
 }
 

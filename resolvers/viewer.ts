@@ -1,7 +1,9 @@
 /** Resolvers for the principal who sends a request, and for ending the sessions of a subject. */
-import { endedAtSpokeCollection, endedSessionsCollection } from '../access/ended-sessions.ts';
+
+import { endedAtSpokeCollection } from '../access/ended-sessions.ts';
 import type { Principal } from '../access/principal.ts';
 import { ForbiddenError } from '../common/errors.ts';
+import { endedSessionsCollection } from '../replica/values/collections.ts';
 import { checkId } from './arguments.ts';
 import type { Context } from './context.ts';
 import { transactionOf } from './writes.ts';

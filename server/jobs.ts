@@ -27,6 +27,7 @@ export function openJobs(parts: JobParts, endpoints: Endpoints) {
   const schedules = (definitions.schedules ?? []).map((definition) => new Schedule(definition, timed));
   const expiry = new Expiry(timed);
   return {
+    access,
     sinks,
     schedules,
     figures: {

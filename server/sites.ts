@@ -1,4 +1,5 @@
 /** Wires the links of a server to other sites: as a spoke to its hub, or as a hub to its spokes. */
+
 import { StoreUnavailableError } from '../common/errors.ts';
 import { limits as allLimits } from '../common/limits.ts';
 import { haveUniqueKeys } from '../definitions/unique-keys.ts';
@@ -13,12 +14,16 @@ import { spokeSecretOf } from './identity/spoke-tokens.ts';
 import { LinkKeeper } from './inspection/link-keeper.ts';
 import { SiteLinks } from './inspection/site-links.ts';
 import type { Jobs } from './jobs/jobs.ts';
+import type { JobAccess } from './jobs/tools.ts';
 import { wait } from './jobs/waiting.ts';
 import type { AuditLog } from './operation/audit-log.ts';
 import { Admission, lacksSecret } from './sites/admission.ts';
 import { makeReceiptKey } from './sites/attachment-receipts.ts';
+import { completeCascades } from './sites/cascades.ts';
 import { decide, keepLostNumbers } from './sites/deciding.ts';
+import { sweepDepartures } from './sites/departure-sweep.ts';
 import { FileSender } from './sites/file-sender.ts';
+import { hubCollectionsOf } from './sites/hub-collections.ts';
 import { HubLink } from './sites/hub-link.ts';
 import { SpokeSockets } from './sites/spoke-sockets.ts';
 import { awaitedRefresh, misfitOf } from './sites/standing.ts';
@@ -43,12 +48,9 @@ interface SiteParts extends AttachmentParts, Awaited<ReturnType<typeof openAttac
   readonly audit: AuditLog | undefined;
 }
 
-export function openSites(
-  parts: SiteParts,
-  jobs: Pick<Jobs, 'run' | 'runHere'>,
-  dismissals: Dismissals,
-  closers: Closers,
-): Sites {
+type SiteJobs = Pick<Jobs, 'run' | 'runHere'> & { readonly access: JobAccess };
+
+export function openSites(parts: SiteParts, jobs: SiteJobs, dismissals: Dismissals, closers: Closers): Sites {
   const { configuration, definitions, identity, attachments, hubFiles, audit } = parts;
   const { replica } = parts.store;
   const { logger, timers, random, linkLimits } = parts.system;
@@ -80,8 +82,14 @@ export function openSites(
         jobs.run('bridge', (signal) => keepEndedSessions(replica).then(() => hub.work(signal)));
         const sending = { replica, attachments, hub: hubFiles, timers, logger };
         jobs.run('files', (signal) => new FileSender(sending, signal).run());
-      } else if (definitions.spokes)
+      } else if (definitions.spokes) {
+        const collections = hubCollectionsOf(definitions);
+        replica.spokes.collections = collections;
+        const upkeep = { replica, definitions, links, timers, logger, access: jobs.access };
+        if (collections.testedPaths.size > 0) jobs.run('departures', (signal) => sweepDepartures(upkeep, signal));
+        if (collections.withDependents.size > 0) jobs.run('cascades', (signal) => completeCascades(upkeep, signal));
         await makeReceiptKey(replica, random).catch((err: unknown) => logger.warn({ err }, lacksKey));
+      }
       if (problem === undefined) startDeciding(parts, jobs);
       if (awaited() !== undefined) logger.info({}, `${awaited()}, and is not ready before`);
       while (awaited() !== undefined)

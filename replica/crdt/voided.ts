@@ -34,7 +34,7 @@ interface VoidableCell extends CellTotals {
 
 const nothing: Voided = { up: [], down: [], resets: [] };
 
-const sumOf = (counts: readonly VoidCount[]): number => counts.reduce((sum, { amount }) => sum + amount, 0);
+export const sumOf = (counts: readonly VoidCount[]): number => counts.reduce((sum, { amount }) => sum + amount, 0);
 
 /** The amount by which the totals of a cell are too high. */
 export const without = ({ up, down }: Voided): number => sumOf(up) - sumOf(down);

@@ -2,6 +2,7 @@
  * Puts the parts of a replica together once it has a prefix. Each part gets other parts, never functions: see
  * state/roles.ts.
  */
+
 import { limits } from '../../common/limits.ts';
 import type { HybridClock } from '../crdt/clock.ts';
 import type { Origin } from '../crdt/version.ts';
@@ -106,7 +107,9 @@ export function putTogether(given: WiringOptions): Parts {
   const order = new SiteOrder({ state, link, format, timers, newOrigin: () => newOrigin(options.name, random) });
   const idempotent = new IdempotentRequests({ state, log, waiters, hidden: unsent });
   const standing = new Standing(state, link);
+  const hubCollections = () => spokes.collections;
   const transactions = new Transactions({
+    hubCollections,
     ...{
       state,
       journal,
@@ -137,7 +140,11 @@ export function putTogether(given: WiringOptions): Parts {
   const questions = new Asking({ link, timers, logger, replica });
   const waits = new TokenWaits({ state, standing, follower, waiters, questions });
   const site = { state, log, link, follower, format, waits, secret, clock, timers, turns, logger };
-  const spokes = new ConnectedSpokes(site);
+  const spokes: ConnectedSpokes = new ConnectedSpokes({
+    ...site,
+    hubCollections,
+    newOrigin: () => newOrigin(options.name, random),
+  });
   let numbering: Numbering | undefined;
   const hub = new ReplicaHub({
     ...{ ...site, ...timing, replica },

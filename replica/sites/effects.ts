@@ -129,7 +129,7 @@ export function* effectOfRefresh(
 
 const noAncestry = new Map<never, never>();
 
-function replayed(state: DocumentState | undefined, { delta, wasVoid }: BacklogRecord, index: number) {
+export function replayed(state: DocumentState | undefined, { delta, wasVoid }: BacklogRecord, index: number) {
   const operations = delta.operations[index]?.operations ?? [];
   return (wasVoid ? applyVoid : applyOperations)(state, operations, new DeltaWriter(delta, noAncestry, undefined));
 }

@@ -11,7 +11,7 @@ export interface ScopeFilter {
   readonly fixed: readonly Path[];
 }
 
-export const filtersText = (scope: readonly SharedCollection[]): string =>
+export const filtersText = (scope: readonly Pick<SharedCollection, 'collection' | 'filter'>[]): string =>
   JSON.stringify(
     scope.map(({ collection, filter }) => [collection, filter]),
     (_, value) => (typeof value === 'bigint' ? { $bigint: `${value}` } : value),
@@ -25,11 +25,12 @@ export function filterOf({ filters: text }: Pick<Settings, 'filters'>, collectio
   return last.filters.get(collection);
 }
 
+/** By collection; null stands for all documents. */
+export const filtersIn = (text: string): ReadonlyMap<string, Filter | null> =>
+  new Map(JSON.parse(text, (_, value) => (typeof value?.$bigint === 'string' ? BigInt(value.$bigint) : value)));
+
 function* parsed(text: string): Generator<readonly [string, ScopeFilter]> {
-  const all: readonly (readonly [string, Filter | null])[] = JSON.parse(text, (_, value) =>
-    typeof value?.$bigint === 'string' ? BigInt(value.$bigint) : value,
-  );
-  for (const [collection, filter] of all)
+  for (const [collection, filter] of filtersIn(text))
     if (filter) yield [collection, { isMatch: compileFilter(filter), fixed: fixedBy(filter).map(({ path }) => path) }];
 }
 

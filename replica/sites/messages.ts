@@ -35,6 +35,16 @@ const flag: Codec<boolean> = {
   read: (reader) => reader.byte() === 1,
 };
 
+/** A last field that older readers pass over, and older writers leave out. */
+const optionalFlag = (tag: number): Codec<boolean> => ({
+  write(writer, value) {
+    if (!value) return;
+    writer.varint(tag);
+    writer.varint(0);
+  },
+  read: (reader) => reader.skips(tag) && reader.sized().length === 0,
+});
+
 const list = <Item>(item: Codec<Item>): Codec<readonly Item[]> => ({
   write(writer, items) {
     writer.varint(items.length);
@@ -122,7 +132,8 @@ const kinds = {
   }),
   /** S15. Asks whether the hub's history has the cursor, and which of its numbers are lower than these. */
   check: record({ cursor: optional(head), seen: numbers }),
-  checked: record({ hasCursor: flag, lower: numbers }),
+  /** S38. With `isRecalled`, the hub asks for the spoke's copies. */
+  checked: record({ hasCursor: flag, lower: numbers, isRecalled: optionalFlag(1) }),
   open: record({ cursor: optional(head) }),
   opened: record({ continues: flag }),
   /** S21. With the records of the attachments that the writes name. S7. `refused` has indexes of `deltas`. */
@@ -148,6 +159,9 @@ const kinds = {
   probed: record({ state: count, backlog: count, backlogAge: count, now: count }),
   /** S19. The end of a page has the answers. */
   ask: record({ tokens: list(text) }),
+  /** S38. Only a recalled spoke sends it. `known` has numbers up to which the hub had all writes at the cursor. */
+  copies: record({ documents, records: list(attachment), known: numbers }),
+  returned: record({}),
 } as const;
 
 type Kinds = typeof kinds;

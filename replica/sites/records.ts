@@ -2,6 +2,7 @@
  * What a spoke keeps about its link, as documents of its prefix. So it goes back with the other documents (S14), and
  * reaches tables, snapshots and backups. docs/internals/linked-sites.md, section "Records".
  */
+
 import { MalformedBytesError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
 import type { ChunkRecord } from '../codec/chunk-codec.ts';
@@ -13,6 +14,7 @@ import type { Head, Origin } from '../crdt/version.ts';
 import { DraftWriter } from '../crdt/writers.ts';
 import { atOnce } from '../environment/turns.ts';
 import { hubCollection } from '../values/collections.ts';
+import type { Path } from '../values/keypath.ts';
 import type { Value } from '../values/value.ts';
 import type { Answer } from './questions.ts';
 
@@ -44,6 +46,8 @@ export type Settings = {
   /** S10. The last comparison, and the documents in which it found a difference without a cause. */
   readonly comparedAt: number;
   readonly differences: number;
+  /** S37. The filters of that comparison, if the scope has changed since. */
+  readonly comparedFilters: string | null;
   /** S13. The pages in `__incoming` of a refresh that is not complete yet. */
   readonly stored: number;
   /** S13. The pages in `__incoming` that are not in place yet. */
@@ -55,7 +59,7 @@ export type Settings = {
 
 export const noSettings: Settings = {
   ...{ name: '', shared: [], writable: [], adopting: [], cursor: null, comparedAt: 0, placing: null },
-  ...{ dropped: 0, confirmedAt: [], filters: '[]', answers: [], differences: 0, stored: 0 },
+  ...{ dropped: 0, confirmedAt: [], filters: '[]', answers: [], differences: 0, stored: 0, comparedFilters: null },
 };
 
 export interface BacklogRecord {
@@ -197,3 +201,11 @@ export function withFields(state: DocumentState | undefined, fields: Iterable<re
   invariant(changed !== undefined, 'a map leaves a document');
   return changed;
 }
+
+/** Stores each value whole. Without a state to begin with, the result is a remnant. */
+export const withValuesAt = (state: DocumentState | undefined, values: Iterable<readonly [Path, Value]>) =>
+  applyOperations(
+    state,
+    Array.from(values, ([path, value]) => ({ kind: 'assign', path, value, floors: [], isDefault: false })),
+    writer,
+  );

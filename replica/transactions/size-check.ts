@@ -1,10 +1,14 @@
 /** Checks that the writes of a transaction fit: in this replica's memory, and in that of every other replica. */
+
 import { PayloadTooLargeError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
+import type { DocumentState } from '../crdt/document-node.ts';
 import { type Size, sizeOfDocument, Tally } from '../crdt/memory.ts';
 import type { DocumentDraft } from '../crdt/writes.ts';
 import { splitDocument } from '../values/json.ts';
 import { memoryOf } from '../values/memory-costs.ts';
+
+type Change = Pick<DocumentDraft, 'operations' | 'former' | 'state'>;
 
 const nothing: Size = { memoryBytes: 0, textBytes: 0 };
 
@@ -20,15 +24,21 @@ export class SizeCheck {
   readonly #tally = new Tally();
 
   /**
+   * S7. For a write that another site has answered. It may merge to twice the limits, if it fits by itself.
+   * @throws {PayloadTooLargeError}
+   */
+  addMerged(collection: string, id: string, change: Change, alone: () => DocumentState | undefined): void {
+    const { memoryBytes, textBytes } = change.state ? sizeOfDocument(change.state) : nothing;
+    const share = Math.max(memoryBytes / limits.documentMemoryBytes, textBytes / limits.documentBytes);
+    this.add(collection, id, share > 2 ? change : { ...change, state: share > 1 ? alone() : undefined });
+  }
+
+  /**
    * M25. Concurrent writes may merge to a document above the limits, and the first release stored such documents. They
    * still take small writes.
    * @throws {PayloadTooLargeError}
    */
-  add(
-    collection: string,
-    id: string,
-    { operations, former, state }: Pick<DocumentDraft, 'operations' | 'former' | 'state'>,
-  ): void {
+  add(collection: string, id: string, { operations, former, state }: Change): void {
     for (const operation of operations) {
       this.#tally.memoryBytes += memoryOf.operation;
       if (operation.observed) this.#tally.memoryBytes += memoryOf.array + memoryOf.entry * operation.observed.length;

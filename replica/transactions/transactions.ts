@@ -2,6 +2,7 @@
  * Begins and commits transactions. If staging has changed since the beginning, commit runs the requests once more. It
  * makes the delta of that version, and then awaits the answer. A large transaction takes several turns for that (P97).
  */
+
 import { OutcomeUnknownError, PayloadTooLargeError, TransactionConflictError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
 import { limits } from '../../common/limits.ts';
@@ -19,6 +20,7 @@ import { newDocumentId, repeatableDocumentId } from '../log/ids.ts';
 import type { Eviction, Journal } from '../log/journal.ts';
 import { UnbuiltIndexError } from '../query/indexes/unbuilt-index.ts';
 import type { Committed, IdempotencyKey } from '../replica.ts';
+import type { HubCollections } from '../sites.ts';
 import type { ReplicaState } from '../state/state.ts';
 import type { OpenView } from '../state/views.ts';
 import type { SiteFormat } from '../sync/site-format.ts';
@@ -27,6 +29,7 @@ import { ClientSight, type TokenPlacer } from './client-sight.ts';
 import type { Attempt, Commit, Prepared, Ran, Sent } from './commit.ts';
 import { CommitLine } from './commit-line.ts';
 import type { CommitQueue } from './commit-queue.ts';
+import { withDepartures } from './hub-writes.ts';
 import type { Claim, IdempotentRequests } from './idempotent-requests.ts';
 import { LoggedState } from './logged-state.ts';
 import { PrivateView } from './private-view.ts';
@@ -51,6 +54,7 @@ export interface TransactionsOptions {
   readonly order: SiteOrder;
   readonly format: Pick<SiteFormat, 'isOrdered' | 'askForEarlier'>;
   readonly standing: TokenPlacer;
+  readonly hubCollections: () => HubCollections | undefined;
   readonly timers: Timers;
   readonly turns: Turns;
   /** The most documents that a commit checks and encodes without a pause. */
@@ -274,7 +278,9 @@ export class Transactions {
   *#staged(commit: Sent, { view, results, origin, context, head }: Ran): Steps<StagedTransaction | undefined> {
     const { idempotent, format, state } = this.#options;
     const { transaction, principal, conditions } = commit;
-    const operations = yield* this.#paced(view, view.checkedOperations());
+    const written = yield* this.#paced(view, view.checkedOperations());
+    const shared = this.#options.hubCollections();
+    const operations = shared ? yield* this.#paced(view, withDepartures(shared, state.prefix, view, written)) : written;
     const { claim } = transaction;
     const idempotency = claim && { key: claim.key, fingerprint: claim.fingerprint, results: recorded(results) };
     // A key is recorded even if nothing was written: a later repetition must not write either.

@@ -11,6 +11,12 @@ export const eventsCollection = '__events';
 export const hubCollection = '__hub';
 /** S7. Each spoke gets its own refused writes as documents, together with the refresh that takes them back. */
 export const refusedCollection = '__refusedWrites';
+/** S38. The spokes whose copies the operator of a hub has asked for. */
+export const recallsCollection = '__recalls';
+export const endedSessionsCollection = '__endedSessions';
+
+/** S15. Whether a spoke pauses if its hub loses writes to a collection. The link repairs its own records. */
+export const isMissedIfLost = (name: string): boolean => !isSystemCollection(name) || name === endedSessionsCollection;
 
 /** No transaction writes these: each replica derives them from the log. They have no indexes, and no list has them. */
 export const isDerivedCollection = (name: string): boolean =>

@@ -63,6 +63,12 @@ export function addLinks(builder: Builder): void {
         'At a spoke: lets its link go on although the hub has lost writes, which the spoke then loses too. It holds until the link has gone on, for an hour at most, and is no part of the transaction of its operation. Admin only.',
       resolve: links.acceptLoss,
     }),
+    takeBackCopies: t.boolean({
+      description:
+        'At a hub that has lost writes: takes them back from the documents of a paused spoke, also in collections that the spoke may only read. The request holds for an hour. Admin only.',
+      args: { spoke: t.arg.string({ required: true, description: 'The name of the spoke.' }) },
+      resolve: links.takeBackCopies,
+    }),
     forgetSpoke: t.boolean({
       description:
         'At a hub: takes a spoke off the list until it links again. False if it is not listed. Its token and its documents stay, and other sites decide its unique keys. Admin only.',

@@ -1,8 +1,10 @@
 /** Passes ended sessions to the identity, whichever replica ended them. */
-import { endedAtMilliseconds, endedAtSpokeCollection, endedSessionsCollection } from '../../access/ended-sessions.ts';
+
+import { endedAtMilliseconds, endedAtSpokeCollection } from '../../access/ended-sessions.ts';
 import { limits } from '../../common/limits.ts';
 import type { LiveEvent, Replica } from '../../replica/replica.ts';
 import { spokeOf } from '../../replica/sites/names.ts';
+import { endedSessionsCollection } from '../../replica/values/collections.ts';
 import type { Identity } from './identity.ts';
 
 /** @param replica must be ready */

@@ -26,7 +26,7 @@ const fullBacklogShare = 0.8;
 const longLagSeconds = 60;
 
 const newToken = 'make a new HUB_TOKEN at the hub with `tideline token --spoke`';
-const remedyOfPause = 'restore the hub from a newer backup, or send the mutation acceptLoss to';
+const remedyOfPause = 'restore the hub from a newer backup, send it the mutation takeBackCopies, or send acceptLoss to';
 /** A hub cannot believe the name in a token that it does not take, so it has no record of that cause. */
 const lookThere = 'run doctor there: the cause may be the network, HUB_URL, or a HUB_TOKEN of another secret';
 const synchronise = 'synchronise the clocks, for example by chrony';
@@ -87,6 +87,10 @@ function stateOfHub(hub: HubLinkStatus): Finding {
   const since = `since ${instant(hub.sinceMilliseconds)}, with ${counted(hub.backlog, 'write')} waiting`;
   if (hub.state === 'OFFLINE')
     return fault(`${link} is down ${since}: ${causeOf(hub) ?? 'check the network, and that the hub runs'}`);
+  if (hub.isHindered)
+    return fault(
+      `${link} ${hub.state === 'PAUSED' ? `is paused ${since}` : 'leaves a collection out'}, as ${hub.problem}`,
+    );
   if (hub.state === 'PAUSED')
     return fault(`${link} is paused ${since}, as the hub has lost writes: ${remedyOfPause} this spoke`);
   if (hub.state === 'COMPARING') return advice(`${link} compares documents ${since}: it follows after that`);

@@ -154,11 +154,13 @@ const factsOf = ({ kind, expiresAtMilliseconds }: SpokeToken): TokenFacts => ({
 });
 
 /** The other figures are in the log of a spoke. */
-const sightingAtSpoke = ({ state, clockAheadSeconds }: Bridge, connectedAt: number): Sighting | undefined =>
-  state === 'CONNECTING' ? undefined : { state, connectedAt, figures: { ...noFigures, clockAheadSeconds } };
+const sightingAtSpoke = ({ state, clockAheadSeconds, problem }: Bridge, connectedAt: number): Sighting | undefined =>
+  state === 'CONNECTING'
+    ? undefined
+    : { state, connectedAt, problem: problem && shortened(problem), figures: { ...noFigures, clockAheadSeconds } };
 
 function sightingAtHub({ isFollowing, report, waitingDocuments, connectedAtMilliseconds }: SpokeStatus) {
-  const state = isFollowing ? 'FOLLOWING' : report?.state;
+  const state = isFollowing && report?.state !== 'PAUSED' ? 'FOLLOWING' : report?.state;
   if (state === undefined || state === 'CONNECTING') return undefined;
   const figures = {
     waitingDocuments,

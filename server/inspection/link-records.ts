@@ -30,6 +30,8 @@ export type LinkRecord = Figures &
     readonly storedAt: number;
     readonly problem: string | null;
     readonly problemAt: number | null;
+    /** The `problemAt` of the last problem that left its connection open. */
+    readonly hinderedAt?: number;
   };
 
 /** A working connection of this replica. */
@@ -37,6 +39,8 @@ export interface Sighting {
   readonly state: Exclude<LinkState, 'OFFLINE'>;
   readonly connectedAt: number;
   readonly figures: Figures;
+  /** What waits for the operator although the connection lasts. */
+  readonly problem?: string | undefined;
 }
 
 /** What this replica knows of a link at one look. */
@@ -72,11 +76,13 @@ const offline = (record: LinkRecord, at: number) =>
 
 /** The fields to write; undefined if the record says enough. @param record undefined if there is none yet */
 export function changeOf(record: LinkRecord | undefined, look: Look): Partial<LinkRecord> | undefined {
-  const { now, problem, token } = look;
+  const { now, token, sighting } = look;
+  const problem = sighting?.problem ?? look.problem;
+  const hindrance = sighting?.problem !== undefined && { hinderedAt: now };
   const former = record ?? neverLinked(now);
   const standing = standingOf(former, look);
   const isNews = problem !== former.problem || (former.problemAt ?? 0) < (standing ?? former).since;
-  const trouble = problem !== undefined && isNews ? { problem, problemAt: now } : undefined;
+  const trouble = problem !== undefined && isNews ? { problem, problemAt: now, ...hindrance } : undefined;
   if (record && !standing && !trouble) return undefined;
   // The state is the business of the replica that has the connection.
   if (!standing && former.state !== 'OFFLINE') return trouble;
@@ -114,6 +120,7 @@ export function statusOf(name: string, record: LinkRecord, now: number): SpokeLi
     lagSeconds: Math.max(record.lagSeconds ?? 0, (now - (record.behindSince ?? now)) / 1_000),
     problem: record.problem ?? undefined,
     problemAtMilliseconds: record.problemAt ?? undefined,
+    ...(record.hinderedAt === record.problemAt && record.hinderedAt >= record.since && { isHindered: true }),
     replica: record.replica ?? undefined,
     tokenExpiresAtMilliseconds: record.tokenExpiresAt ?? undefined,
     clockAheadSeconds: record.clockAheadSeconds ?? undefined,

@@ -21,7 +21,7 @@ export interface HubLinkOptions extends LinkLogOptions {
 }
 
 const paused =
-  'the hub lacks writes that this spoke has received from it, so the link waits: restore them at the hub, or accept their loss';
+  'the hub lacks writes that this spoke has received from it, so the link waits: restore them at the hub, send it takeBackCopies, or accept their loss';
 
 export class HubLink {
   readonly settings: HubSettings;
@@ -63,7 +63,8 @@ export class HubLink {
       close,
       send: (message) => {
         send(message);
-        if (this.bridge?.state === 'PAUSED') this.#log.say('error', { hub: settings.url }, paused);
+        const problem = this.bridge?.problem ?? (this.bridge?.state === 'PAUSED' ? paused : undefined);
+        if (problem !== undefined) this.#log.say('error', { hub: settings.url }, shortened(problem));
         if (this.bridge?.state === 'FOLLOWING') working ??= this.#follows();
       },
     });

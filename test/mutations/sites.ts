@@ -98,8 +98,8 @@ export const ofSites: readonly Mutation[] = [
     {
       rule: 'S7',
       what: 'the hub takes a write to a document outside the filter',
-      find: 'documentExists(judge) && !scope.has(touched, judge)',
-      replacement: 'false',
+      find: 'if (reason !== undefined) return reason;',
+      replacement: '',
     },
     {
       rule: 'S20',
@@ -152,7 +152,7 @@ export const ofSites: readonly Mutation[] = [
     {
       rule: 'S15',
       what: 'a spoke follows a hub that has lost writes',
-      find: 'lower.size === 0 || isLossAccepted()',
+      find: 'lower.size === 0 || isRecalled || isLossAccepted()',
       replacement: 'true',
     },
   ]),

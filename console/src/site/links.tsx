@@ -40,6 +40,9 @@ const acceptLoss = operation<unknown>('mutation ConsoleAcceptLoss { acceptLoss }
 const forgetSpoke = operation<unknown, { name: string }>(
   'mutation ConsoleForgetSpoke($name: String!) { forgetSpoke(name: $name) }',
 );
+const takeBackCopies = operation<unknown, { spoke: string }>(
+  'mutation ConsoleTakeBackCopies($spoke: String!) { takeBackCopies(spoke: $spoke) }',
+);
 
 const shownAtFirst = 8;
 
@@ -49,7 +52,7 @@ export function Hub({ link }: { readonly link: Link }) {
     const isAgreed = await confirm({
       title: 'Accept the loss?',
       message:
-        'The link goes on, and this site loses what the hub has lost. If a newer backup of the hub exists, restore that instead.',
+        'The link goes on, and this site loses what the hub has lost. Removed documents and rights come back. To avoid that, press “Take back its copies” in the console of the hub.',
       action: 'Accept the loss',
     });
     if (!isAgreed) return;
@@ -91,6 +94,18 @@ export function Spokes({ links }: { readonly links: readonly Link[] }) {
       (error: unknown) => notify(`${name} was not forgotten`, error),
     );
   }
+  async function takeBack(spoke: string): Promise<void> {
+    const message =
+      'This hub gets the lost writes that the spoke holds, also in collections that the spoke may only read.';
+    if (
+      !(await confirm({ title: `Take back the copies of ${spoke}?`, message, action: 'Take back', isDangerous: false }))
+    )
+      return;
+    await api.request(takeBackCopies, { spoke }).then(
+      () => notify(`${spoke} sends its copies`),
+      (error: unknown) => notify(`${spoke} was not asked`, error),
+    );
+  }
   const sorted = links.toSorted((a, b) => states[a.state].rank - states[b.state].rank);
   const online = links.filter(({ state }) => state !== 'OFFLINE').length;
   const toggle = links.length > shownAtFirst && (
@@ -104,12 +119,18 @@ export function Spokes({ links }: { readonly links: readonly Link[] }) {
         Forget
       </Button>
     );
+  const takingBack = ({ name, state }: Link) =>
+    state === 'PAUSED' && (
+      <Button variant="default" size="xs" aria-label={`Take back its copies: ${name}`} onClick={() => takeBack(name)}>
+        Take back its copies
+      </Button>
+    );
   const detail = `${formatCount(online)} of ${formatCount(links.length, 'spoke')} online`;
   return (
     <Section title="Spokes" actions={toggle}>
       <Picture hub="This hub" detail={detail} label="Spokes of this hub">
         {(showsAll ? sorted : sorted.slice(0, shownAtFirst)).map((link) => (
-          <Spoke key={link.name} link={link} action={forgetting(link)} />
+          <Spoke key={link.name} link={link} action={forgetting(link) || takingBack(link)} />
         ))}
       </Picture>
     </Section>

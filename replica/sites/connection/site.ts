@@ -1,8 +1,10 @@
 /** What both ends of a link need of their own site. */
+
 import { LogUnavailableError } from '../../../common/errors.ts';
 import type { Logger } from '../../../common/logger.ts';
 import type { HybridClock } from '../../crdt/clock.ts';
 import type { Delta } from '../../crdt/delta.ts';
+import type { Origin } from '../../crdt/version.ts';
 import type { Timers } from '../../environment/timers.ts';
 import type { Turns } from '../../environment/turns.ts';
 import { batchOf, offeredIn } from '../../log/batch.ts';
@@ -11,6 +13,7 @@ import type { Log } from '../../log/log.ts';
 import type { Selection } from '../../query/filters/selection.ts';
 import type { StoredDocument } from '../../query/stored-document.ts';
 import type { TokenWaits } from '../../readers/token-waits.ts';
+import type { HubCollections } from '../../sites.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import type { IdRange } from '../../state/prefix/states.ts';
 import type { ReplicaState } from '../../state/state.ts';
@@ -31,6 +34,11 @@ export interface OwnSite {
   readonly timers: Timers;
   readonly turns: Turns;
   readonly logger: Logger;
+}
+
+export interface HubSite extends OwnSite {
+  readonly hubCollections: () => HubCollections | undefined;
+  readonly newOrigin: () => Origin;
 }
 
 /**

@@ -3,26 +3,32 @@ import { MalformedBytesError, PayloadTooLargeError } from '../../../common/error
 import { limits } from '../../../common/limits.ts';
 import { decodeDelta } from '../../codec/delta-codec.ts';
 import { millisecondsOf, timeAt } from '../../crdt/clock.ts';
-import type { Delta, DocumentName } from '../../crdt/delta.ts';
+import type { Delta, DocumentOperations } from '../../crdt/delta.ts';
 import { applyOperations, documentExists } from '../../crdt/document.ts';
-import type { DocumentState } from '../../crdt/document-node.ts';
-import { DeltaWriter } from '../../crdt/writers.ts';
+import type { Writer } from '../../crdt/version.ts';
 import type { Steps } from '../../environment/turns.ts';
 import { isOrigin } from '../../log/ids.ts';
-import { DocumentMap } from '../../state/prefix/document-map.ts';
+import type { HubCollections } from '../../sites.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import { SizeCheck } from '../../transactions/size-check.ts';
+import type { PushedRecord } from '../attachments.ts';
+import { cascadeId, cascadesCollection } from '../cascades.ts';
+import { barring, departuresOf, type Transition } from '../departures.ts';
 import type { Message } from '../messages.ts';
 import { contextAfter, spokeOf } from '../names.ts';
+import { assigning } from '../records.ts';
 import type { SpokeAttachments } from './attachments.ts';
+import { IntakeDrafts } from './intake-drafts.ts';
 import { refusal } from './refusals.ts';
 import type { Scope } from './scope.ts';
+import { WriteRights } from './write-rights.ts';
 
 export interface Intake {
   readonly prefix: Prefix;
   readonly spoke: string;
   readonly scope: Scope;
   readonly attachments: SpokeAttachments;
+  readonly collections: HubCollections | undefined;
   readonly now: number;
 }
 
@@ -30,46 +36,20 @@ const refusedBefore = 'the hub had refused it before its log went back';
 const keyIsTaken =
   'a different request has used its idempotency key at another site: give each request a key of its own';
 
-interface WrittenDocument extends DocumentName {
-  readonly state: DocumentState | undefined;
-}
-
-/** What the writes of a message leave to those after them. */
-interface Earlier {
-  readonly drafts: DocumentMap<WrittenDocument>;
-  /** By idempotency key. */
-  readonly fingerprints: Map<string, string>;
-}
+type Written = DocumentOperations & Transition;
 
 /** Leaves out those that the log has. @throws {MalformedBytesError} @throws {UnknownFormatError} */
 export function* judged(intake: Intake, push: Message<'push'>): Steps<readonly Delta[]> {
-  const { prefix, attachments } = intake;
-  const earlier: Earlier = { drafts: new DocumentMap(), fingerprints: new Map() };
-  const deltas: Delta[] = [];
-  const records = new Map(push.records.map((record) => [record.id, record]));
+  const judge = new Judge(intake, push.records);
   const refused = new Set(push.refused);
+  const deltas: Delta[] = [];
   for (const [index, bytes] of push.deltas.entries()) {
     const delta = cleaned(decodeDelta(bytes), intake);
-    const { origin, number, context, time, idempotency } = delta;
-    if (number <= (prefix.origins.get(origin) ?? 0)) continue;
-    const counted = idempotency && fingerprintOf(idempotency.key, prefix, earlier);
-    const isVoid = counted !== undefined && counted === idempotency?.fingerprint;
-    const known = refused.has(index) ? refusedBefore : counted === undefined || isVoid ? undefined : keyIsTaken;
-    const added = known ?? (yield* attachments.additionsTo(delta, records));
-    const outcome =
-      typeof added === 'string' ? added : ((yield* reasonToRefuse(intake, delta, earlier, isVoid)) ?? added);
-    if (typeof outcome !== 'string')
-      deltas.push(outcome.length === 0 ? delta : { ...delta, operations: [...delta.operations, ...outcome] });
-    // S8. Its request has counted. An operator who found a record of it would write it a second time.
-    else if (isVoid) deltas.push({ origin, number, context, time, operations: [] });
-    else deltas.push(refusal(intake, delta, outcome));
+    if (delta.number > (intake.prefix.origins.get(delta.origin) ?? 0))
+      deltas.push(yield* judge.verdictOn(delta, refused.has(index)));
   }
   return deltas;
 }
-
-/** S8. That of the request which counts for a key; undefined if the key is free. */
-const fingerprintOf = (key: string, { idempotencyKeys }: Prefix, { fingerprints }: Earlier): string | undefined =>
-  fingerprints.get(key) ?? idempotencyKeys.find(key)?.fingerprint;
 
 /** Keeps only what a spoke may say. */
 function cleaned(delta: Delta, { spoke, now }: Intake): Delta {
@@ -83,41 +63,103 @@ function cleaned(delta: Delta, { spoke, now }: Intake): Delta {
   return { origin, number, context, time, operations, idempotency, author, subject, earlier, observed };
 }
 
-/** @param earlier takes the effects of the transaction, unless it is refused or void */
-function* reasonToRefuse(
-  { prefix, scope }: Intake,
-  delta: Delta,
-  earlier: Earlier,
-  isVoid: boolean,
-): Steps<string | undefined> {
-  if (delta.operations.length > limits.transactionDocuments) return 'it writes to too many documents';
-  const writer = new DeltaWriter(delta, prefix.ancestry, undefined);
-  const sizes = new SizeCheck();
-  const written: WrittenDocument[] = [];
-  const formerOf = ({ collection, id }: DocumentName) =>
-    (earlier.drafts.get(collection, id) ?? { state: prefix.state(collection, id) }).state;
-  for (const touched of delta.operations) {
-    yield;
-    const { collection, id, operations } = touched;
-    const named = `document ${JSON.stringify(id)} of collection ${JSON.stringify(collection)}`;
-    if (!scope.get(collection)?.mayWrite)
-      return `the spoke may not write to the collection ${JSON.stringify(collection)}`;
-    if (id === '' || Buffer.byteLength(id) > limits.idBytes) return 'a document has an id that no write can give it';
-    const former = formerOf(touched);
-    const state = applyOperations(former, operations, writer);
-    const judge = documentExists(former) ? former : state;
-    if (documentExists(judge) && !scope.has(touched, judge))
-      return `${named} is outside the scope of the spoke${judge === former ? '' : ', or was removed at the hub'}`;
-    try {
-      sizes.add(collection, id, { operations, former, state });
-    } catch (error) {
-      if (error instanceof PayloadTooLargeError) return error.message;
-      throw error;
-    }
-    written.push({ collection, id, state });
+/** Serves the writes of one message. */
+class Judge {
+  readonly #intake: Intake;
+  readonly #records: ReadonlyMap<string, PushedRecord>;
+  readonly #drafts: IntakeDrafts;
+  readonly #rights: WriteRights;
+  /** S8. By idempotency key, those of the requests that count. */
+  readonly #fingerprints = new Map<string, string>();
+
+  constructor(intake: Intake, records: readonly PushedRecord[]) {
+    const { prefix, spoke, scope } = intake;
+    this.#intake = intake;
+    this.#records = new Map(records.map((record) => [record.id, record]));
+    this.#drafts = new IntakeDrafts(prefix);
+    const logs = [...prefix.closedLogs, prefix.head].map(({ log }) => log);
+    this.#rights = new WriteRights(spoke, scope, this.#drafts, logs);
   }
-  if (isVoid) return undefined;
-  for (const document of written) earlier.drafts.set(document.collection, document.id, document);
-  if (delta.idempotency) earlier.fingerprints.set(delta.idempotency.key, delta.idempotency.fingerprint);
-  return undefined;
+
+  /** @returns the transaction that the log gets under the write's number */
+  *verdictOn(delta: Delta, wasRefused: boolean): Steps<Delta> {
+    const { prefix, attachments } = this.#intake;
+    const { origin, number, context, time, idempotency } = delta;
+    const key = idempotency?.key;
+    const counted = key && (this.#fingerprints.get(key) ?? prefix.idempotencyKeys.find(key)?.fingerprint);
+    const isVoid = counted !== undefined && counted === idempotency?.fingerprint;
+    const writer = this.#drafts.writerOf(delta);
+    // S8. A void write's request has counted. An operator who found a record of it would write it a second time.
+    const refused = (reason: string): Delta =>
+      isVoid ? { origin, number, context, time, operations: [] } : this.#refusal(delta, reason, writer);
+    if (wasRefused) return refused(refusedBefore);
+    if (counted !== undefined && !isVoid) return refused(keyIsTaken);
+    const files = yield* attachments.additionsTo(delta, this.#records);
+    if (typeof files === 'string') return refused(files);
+    const written = yield* this.#merged(delta, writer);
+    if (typeof written === 'string') return refused(written);
+    if (isVoid) return extended(delta, files);
+    if (idempotency) this.#fingerprints.set(idempotency.key, idempotency.fingerprint);
+    for (const document of written) this.#drafts.keep(document, document);
+    return extended(delta, [...files, ...(yield* this.#notesOf(written, writer))]);
+  }
+
+  /** @returns the documents as the write leaves them, or the reason to refuse it */
+  *#merged({ operations }: Delta, writer: Writer): Steps<readonly Written[] | string> {
+    if (operations.length > limits.transactionDocuments) return 'it writes to too many documents';
+    const sizes = new SizeCheck();
+    const written: Written[] = [];
+    for (const touched of operations) {
+      yield;
+      const { collection, id } = touched;
+      if (!this.#intake.scope.get(collection)?.mayWrite)
+        return `the spoke may not write to the collection ${JSON.stringify(collection)}`;
+      if (id === '' || Buffer.byteLength(id) > limits.idBytes) return 'a document has an id that no write can give it';
+      const document = { ...touched, ...this.#drafts.transitionBy(touched, writer) };
+      const reason = this.#rights.reasonToRefuse(touched, document);
+      if (reason !== undefined) return reason;
+      try {
+        sizes.addMerged(collection, id, document, () => applyOperations(undefined, touched.operations, writer));
+      } catch (error) {
+        if (error instanceof PayloadTooLargeError) return error.message;
+        throw error;
+      }
+      written.push(document);
+    }
+    return written;
+  }
+
+  /** S33, S35 */
+  *#notesOf(written: readonly Written[], writer: Writer): Steps<readonly DocumentOperations[]> {
+    const { collections, now } = this.#intake;
+    if (collections === undefined) return [];
+    const departures = yield* departuresOf(collections, this.#drafts, written, (document) => document, now);
+    const cascades = written
+      .filter(({ collection, former }) => collections.withDependents.has(collection) && documentExists(former))
+      .filter(({ operations }) => operations.some(({ kind, path }) => kind === 'remove' && path.length === 0))
+      .map(({ collection, id }) => ({
+        collection: cascadesCollection,
+        id: cascadeId({ collection, id }),
+        operations: assigning(Object.entries({ collection, id, time: writer.time })),
+      }));
+    return [...this.#drafted(departures, writer), ...cascades];
+  }
+
+  /** S34 */
+  #refusal(delta: Delta, reason: string, writer: Writer): Delta {
+    const { spoke, now } = this.#intake;
+    const created = delta.operations
+      .slice(0, limits.transactionDocuments)
+      .filter((touched) => this.#rights.isCreation(touched));
+    const bars = created.map((document) => barring(document, spoke, now));
+    return extended(refusal(this.#intake, delta, reason), this.#drafted(bars, writer));
+  }
+
+  #drafted(notes: readonly DocumentOperations[], writer: Writer): readonly DocumentOperations[] {
+    for (const note of notes) this.#drafts.keep(note, this.#drafts.transitionBy(note, writer));
+    return notes;
+  }
 }
+
+const extended = (delta: Delta, more: readonly DocumentOperations[]): Delta =>
+  more.length === 0 ? delta : { ...delta, operations: [...delta.operations, ...more] };

@@ -30,8 +30,8 @@ export class Pages {
   #isEndDue = false;
   #toldUpTo: Head | undefined;
   isFollowed = false;
-  /** The position of the spoke's cursor when the connection began, if the hub continues from it. */
-  continuedAt: Position | undefined;
+  /** Up to where the spoke's cursor had this log when the connection began, if the hub knows that. */
+  cursorPosition: Position | undefined;
 
   constructor(prefix: Prefix, scope: Scope, attachments: SpokeAttachments, wire: Wire, turns: Turns) {
     this.#prefix = prefix;
@@ -141,8 +141,8 @@ export class Pages {
   }
 
   #isUntouched({ collection, id }: DocumentName): boolean {
-    if (this.continuedAt === undefined || this.#toldUpTo || !this.#scope.get(collection)) return false;
-    return (this.#prefix.touchOf(this.#scope.sourceOf(collection), id) ?? 0) <= this.continuedAt;
+    if (this.cursorPosition === undefined || this.#toldUpTo || !this.#scope.get(collection)) return false;
+    return (this.#prefix.touchOf(this.#scope.sourceOf(collection), id) ?? 0) <= this.cursorPosition;
   }
 
   #changed(): void {

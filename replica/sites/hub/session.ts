@@ -1,12 +1,14 @@
 /** The hub's end of the connection of one spoke. */
+
 import { limits } from '../../../common/limits.ts';
 import type { DocumentName } from '../../crdt/delta.ts';
 import type { Head, Origin, Position } from '../../crdt/version.ts';
 import type { Steps } from '../../environment/turns.ts';
+import { isAncestor } from '../../history/closed-logs.ts';
 import type { SiteConnection, SiteSocket, Spoke, SpokeStatus } from '../../sites.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import type { Formers } from '../../state/prefix/recent-history.ts';
-import { appendDirectly, type OwnSite } from '../connection/site.ts';
+import { appendDirectly, type HubSite } from '../connection/site.ts';
 import { Lane, Wire } from '../connection/wire.ts';
 import { decodeMessage, kindOf, linkFormat, type Message } from '../messages.ts';
 import { spokeOf } from '../names.ts';
@@ -18,6 +20,7 @@ import { judged } from './intake.ts';
 import type { Pace } from './pace.ts';
 import { Pages } from './pages.ts';
 import { Probes } from './probes.ts';
+import { Recall } from './recall.ts';
 import { Refusals } from './refusals.ts';
 import { Scope } from './scope.ts';
 
@@ -29,7 +32,7 @@ const wantedPages = 4;
 const longestNameBytes = 1_024;
 
 export interface SessionParts {
-  readonly site: OwnSite;
+  readonly site: HubSite;
   readonly spoke: Spoke;
   readonly socket: SiteSocket;
   readonly pace: Pace;
@@ -41,7 +44,7 @@ export class Session implements SiteConnection {
   readonly name: string;
   readonly scope: Scope;
   readonly pages: Pages;
-  readonly #site: OwnSite;
+  readonly #site: HubSite;
   readonly #prefix: Prefix;
   readonly #attachments: SpokeAttachments;
   readonly #wire: Wire;
@@ -60,6 +63,7 @@ export class Session implements SiteConnection {
   #stage: 'new' | 'welcomed' | 'open' = 'new';
   /** The position of the cursor with which the spoke came, if that names this log. */
   #since: Position | undefined;
+  #recall: Recall | undefined;
 
   constructor({ site, spoke, socket, pace, watch }: SessionParts) {
     this.name = spoke.name;
@@ -101,10 +105,11 @@ export class Session implements SiteConnection {
   receive(bytes: Uint8Array): void {
     void this.#wire.run(() => {
       const kind = kindOf(bytes);
-      const lane = kind === 'push' ? this.#pushes : kind === 'want' || kind === 'follow' ? this.#wants : this.#requests;
+      const isWrite = kind === 'push' || kind === 'copies';
+      const lane = isWrite ? this.#pushes : kind === 'want' || kind === 'follow' ? this.#wants : this.#requests;
       if (this.#isTooMuch(lane, bytes.length)) this.#wire.fail('the spoke sent more at once than a hub takes');
-      // Only a hub sends documents, and they may take much memory.
-      const message = kind === 'page' ? undefined : decodeMessage(bytes);
+      // Documents may take much memory, so the hub decodes only those that it has asked for.
+      const message = kind === 'page' || (kind === 'copies' && !this.#recall) ? undefined : decodeMessage(bytes);
       if (message?.kind === 'took') this.pages.taken(message.messages);
       else if (message?.kind === 'probed') this.#probes.answered(message);
       else if (message?.kind === 'ended') this.#wire.end(message.problem.slice(0, 1_000), false);
@@ -141,6 +146,9 @@ export class Session implements SiteConnection {
     } else if (message?.kind === 'want' && stage === 'open') {
       await wire.until(() => pages.size < wantedPages * limits.sites.pageDocuments);
       for (const document of message.documents) pages.add(this.#checkName(document));
+    } else if (message?.kind === 'copies') {
+      await this.#recall?.take(message);
+      wire.send({ kind: 'returned' });
     } else if (message?.kind === 'follow' && stage === 'open') pages.follow();
     else if (message?.kind === 'ask')
       for (const token of message.tokens) void wire.run(() => this.#answering.answer(token));
@@ -185,7 +193,9 @@ export class Session implements SiteConnection {
   #check({ cursor, seen }: Message<'check'>): void {
     const own = Array.from(seen.keys(), (origin) => [origin, this.#prefix.origins.get(origin) ?? 0] as const);
     const lower = new Map(own.filter(([origin, number]) => number < (seen.get(origin) ?? 0)));
-    this.#wire.send({ kind: 'checked', hasCursor: cursor !== undefined && this.#has(cursor), lower });
+    const hasCursor = cursor !== undefined && this.#has(cursor);
+    this.#recall ??= Recall.of({ ...this.#writing, site: this.#site });
+    this.#wire.send({ kind: 'checked', hasCursor, lower, isRecalled: this.#recall !== undefined });
   }
 
   async #open({ cursor }: Message<'open'>): Promise<void> {
@@ -195,11 +205,17 @@ export class Session implements SiteConnection {
     for (const [origin, number] of this.#numbers()) this.pages.confirm(origin, number);
     const changed = cursor && this.#changedSince(cursor);
     if (changed) {
-      this.pages.continuedAt = cursor.position;
+      this.pages.cursorPosition = cursor.position;
       await this.#site.turns.inBackground(this.#continue(changed));
-    }
+    } else if (cursor && this.#beginsBefore(cursor)) this.pages.cursorPosition = 0;
     this.#wire.send({ kind: 'opened', continues: changed !== undefined });
     void this.#wire.run(() => this.pages.send());
+  }
+
+  /** S37. Whether this log has grown from a state that is older than the cursor, as a restored one has. */
+  #beginsBefore({ log, position }: Head): boolean {
+    const ancestor = this.#prefix.closedLogs.findLast(isAncestor);
+    return ancestor?.log === log && ancestor.position < position;
   }
 
   /** S10. By collection; undefined if recent history cannot say that. */
@@ -226,13 +242,17 @@ export class Session implements SiteConnection {
       }
   }
 
+  get #writing() {
+    return { prefix: this.#prefix, spoke: this.name, scope: this.scope, attachments: this.#attachments };
+  }
+
   /** S6 */
   async #take(push: Message<'push'>): Promise<void> {
     const { timers, turns } = this.#site;
     const { pushTransactions, origins } = limits.sites;
     if (push.deltas.length > pushTransactions) this.#wire.fail('the spoke sent more at once than a hub takes');
-    const [prefix, attachments] = [this.#prefix, this.#attachments];
-    const intake = { prefix, spoke: this.name, scope: this.scope, attachments, now: timers.now() };
+    const prefix = this.#prefix;
+    const intake = { ...this.#writing, collections: this.#site.hubCollections(), now: timers.now() };
     const deltas = await turns.inBackground(judged(intake, push));
     for (const { origin } of deltas) this.#origins.add(origin);
     if (this.#origins.size > origins) this.#wire.fail(`the spoke has more than ${origins} origins: give it a new name`);

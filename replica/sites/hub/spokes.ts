@@ -1,14 +1,16 @@
 /** The spokes that are connected to a replica. It passes each change of the log to those that it concerns (S10). */
+
 import { BadUserInputError } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
 import type { DocumentName } from '../../crdt/delta.ts';
 import { QueryIndex } from '../../query/live/query-index.ts';
 import { storedDocument } from '../../query/stored-document.ts';
-import type { SiteConnection, SiteSocket, Spoke, SpokeStatus, Spokes } from '../../sites.ts';
+import type { HubCollections, SiteConnection, SiteSocket, Spoke, SpokeStatus, Spokes } from '../../sites.ts';
 import type { Prefix, PreparedTransaction } from '../../state/prefix/prefix.ts';
 import type { StateWatcher } from '../../state/roles.ts';
 import type { LinkWatcher } from '../../sync/link.ts';
-import type { OwnSite } from '../connection/site.ts';
+import { recallsCollection } from '../../values/collections.ts';
+import type { HubSite } from '../connection/site.ts';
 import { isSpokeName, spokeOf } from '../names.ts';
 import { SpokeAttachments } from './attachments.ts';
 import { Pace } from './pace.ts';
@@ -22,7 +24,8 @@ interface Watch {
 }
 
 export class ConnectedSpokes implements Spokes, StateWatcher, LinkWatcher {
-  readonly #site: OwnSite;
+  collections: HubCollections | undefined;
+  readonly #site: HubSite;
   readonly #byName = new Map<string, readonly Session[]>();
   /** By spoke. One outlasts its connections, or a new connection would begin without its debt. */
   readonly #paces = new Map<string, Pace>();
@@ -30,7 +33,7 @@ export class ConnectedSpokes implements Spokes, StateWatcher, LinkWatcher {
   #prefix: Prefix;
   #timer: Disposable | undefined;
 
-  constructor(site: OwnSite) {
+  constructor(site: HubSite) {
     this.#site = site;
     this.#prefix = site.state.prefix;
     site.state.watch(this);
@@ -91,6 +94,9 @@ export class ConnectedSpokes implements Spokes, StateWatcher, LinkWatcher {
     if (this.#byName.size === 0) return;
     for (const { pages } of this.#byName.get(spokeOf(delta.origin) ?? '') ?? [])
       pages.confirm(delta.origin, delta.number);
+    // S38. The spoke hears of a recall when it connects again.
+    for (const { collection, id } of after)
+      if (collection === recallsCollection) for (const session of this.#byName.get(id) ?? []) session.end();
     const changes = after.map(({ collection, id, before, state }) => ({
       ...{ collection, id, evicted: false },
       ...{ before: storedDocument(collection, id, before), after: storedDocument(collection, id, state) },

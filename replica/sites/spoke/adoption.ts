@@ -1,15 +1,17 @@
 /** S16. Writes the documents that a site had before their collection was shared anew, so that they reach the hub. */
+
 import type { DotName } from '../../crdt/delta.ts';
 import { documentValue, stampsInNode } from '../../crdt/document.ts';
 import { nodeAt, shownType } from '../../crdt/node.ts';
 import type { Turns } from '../../environment/turns.ts';
+import { sha1 } from '../../log/sealed.ts';
 import { everything } from '../../query/filters/selection.ts';
 import type { StoredDocument } from '../../query/stored-document.ts';
 import type { Replica } from '../../replica.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import type { Path } from '../../values/keypath.ts';
 import { matchesIn } from '../connection/site.ts';
-import { filterOf } from '../filters.ts';
+import { filterOf, filtersIn, filtersText } from '../filters.ts';
 import type { Message } from '../messages.ts';
 
 export type Writer = Pick<Replica, 'begin' | 'commit'>;
@@ -30,6 +32,17 @@ export function* obstacleIn(prefix: Prefix, collection: string, welcome: Message
     if (outsider) return `${problem}: change or remove those outside its part, such as ${JSON.stringify(outsider.id)}`;
   }
   return undefined;
+}
+
+/** S36. The scope without some collections. */
+export function scopeWithout(welcome: Message<'welcome'>, heldBack: ReadonlySet<string>): Message<'welcome'> {
+  if (heldBack.size === 0) return welcome;
+  const isKept = (collection: string) => !heldBack.has(collection);
+  const [shared, byName] = [welcome.shared.filter(isKept), filtersIn(welcome.filters)];
+  const filters = filtersText(
+    shared.map((collection) => ({ collection, filter: byName.get(collection) ?? undefined })),
+  );
+  return { ...welcome, shared, writable: welcome.writable.filter(isKept), filters, scope: sha1(filters) };
 }
 
 /** One transaction for each, as the hub refuses a transaction as a whole. */

@@ -1,4 +1,5 @@
 /** S2. The spoke's end of one connection to its hub. */
+
 import { limits } from '../../../common/limits.ts';
 import type { Numbers } from '../../crdt/delta.ts';
 import { noOthers } from '../../crdt/version.ts';
@@ -9,10 +10,12 @@ import type { OwnSite } from '../connection/site.ts';
 import { Lane, Wire } from '../connection/wire.ts';
 import { bridgeStates, type ComparedRange, decodeMessage, linkFormat, type Message } from '../messages.ts';
 import { spokeOf } from '../names.ts';
-import { adopt, obstacleIn, type Writer } from './adoption.ts';
+import { adopt, obstacleIn, scopeWithout, type Writer } from './adoption.ts';
 import { Comparison } from './comparison.ts';
+import { copiesIn } from './copies.ts';
 import { Credit } from './credit.ts';
 import { Incoming } from './incoming.ts';
+import { LossAudit } from './loss-audit.ts';
 import { lowerNumbers, neededNumbers } from './lost-writes.ts';
 import { want } from './owed.ts';
 import { Pushing } from './pushing.ts';
@@ -30,7 +33,14 @@ export interface SpokeSite extends OwnSite {
   readonly backlogAgeMilliseconds: () => number;
 }
 
-type Answer = 'welcome' | 'checked' | 'opened' | 'compared';
+type Answer = 'welcome' | 'checked' | 'opened' | 'compared' | 'returned';
+
+/** S15. What the spoke knows of a hub whose history may lack its cursor. */
+interface Doubt {
+  /** The hub's numbers of the origins whose loss is accepted. */
+  readonly lowered: Numbers;
+  readonly isRecalled: boolean;
+}
 
 export class SpokeBridge implements Bridge {
   readonly prefix: Prefix;
@@ -45,6 +55,10 @@ export class SpokeBridge implements Bridge {
   #comparison: Comparison | undefined;
   #incoming: Incoming | undefined;
   #pushing: Pushing | undefined;
+  /** S38. Copies take the room of writes at the hub. */
+  #isReturning = false;
+  /** S36. By collection, why it stays local. */
+  #obstacles: ReadonlyMap<string, string> = new Map();
 
   constructor(site: SpokeSite, socket: SiteSocket, options: BridgeOptions) {
     this.#site = site;
@@ -58,6 +72,11 @@ export class SpokeBridge implements Bridge {
 
   get ended(): Promise<string | undefined> {
     return this.#wire.ended;
+  }
+
+  get problem(): string | undefined {
+    if (this.state === 'PAUSED') return this.#incoming?.audit?.problem;
+    return this.#obstacles.size > 0 ? [...this.#obstacles.values()].join('; ') : undefined;
   }
 
   end(problem?: string): void {
@@ -120,13 +139,20 @@ export class SpokeBridge implements Bridge {
     await this.#awaitRest();
     const refreshes = new Refreshes(site, site.numbering());
     await refreshes.place();
-    const welcome = await this.#ask({ kind: 'hello', format: linkFormat }, 'welcome');
-    this.#checkName(welcome.name);
-    const lowered = await this.#awaitLostWrites(welcome.confirmed);
+    const offered = await this.#ask({ kind: 'hello', format: linkFormat }, 'welcome');
+    this.#checkName(offered.name);
+    const doubt = await this.#awaitLostWrites(offered.confirmed);
+    this.#obstacles = await this.#obstaclesTo(offered);
+    // A new spoke serves nobody yet, and can still run as a site of its own.
+    if (this.problem !== undefined && !hub.cursor) wire.fail(this.problem);
+    const heldBack = new Set(this.#obstacles.keys());
+    const welcome = scopeWithout(offered, heldBack);
+    const audit = doubt && new LossAudit(this.prefix, doubt.isRecalled);
     await this.#share(refreshes, welcome);
     this.#push(welcome.confirmed);
-    const incoming = new Incoming({ site, prefix: this.prefix, wire, refreshes, scope: welcome.scope });
-    this.#incoming = incoming;
+    if (audit) await site.turns.inBackground(audit.inspectStored());
+    const incoming = new Incoming({ site, prefix: this.prefix, wire, refreshes, scope: welcome.scope, heldBack });
+    [this.#incoming, incoming.audit] = [incoming, audit];
     const { cursor, comparedAt, stored } = hub.settings;
     const now = Math.floor(site.timers.now());
     const { comparisonMilliseconds } = limits.sites;
@@ -138,15 +164,66 @@ export class SpokeBridge implements Bridge {
     const { continues } = await this.#ask(open, 'opened');
     const compares = !continues || Math.abs(now - comparedAt) >= comparisonMilliseconds;
     if (compares) {
-      const settings = { shared: welcome.shared, comparedAt: now };
-      incoming.compared = { comparison: await this.#compare(), settings, lowered };
+      const settings = { shared: welcome.shared, comparedAt: now, comparedFilters: null };
+      incoming.compared = { comparison: await this.#compare(), settings, lowered: doubt?.lowered ?? noOthers };
     }
+    if (audit) await this.#awaitAudit(incoming, audit);
     this.state = 'FOLLOWING';
     wire.send({ kind: 'follow' });
     // The next connection compares.
     const left = comparisonMilliseconds - (compares ? 0 : Math.max(0, now - comparedAt));
     using _ = site.timers.after(left, () => wire.end());
+    while (heldBack.size > 0) {
+      await pause(site.timers, limits.sites.obstacleMilliseconds);
+      wire.check();
+      // The next connection shares the collection.
+      if ((await this.#obstaclesTo(offered)).size < heldBack.size) wire.fail();
+    }
     await wire.ended;
+  }
+
+  /** S16, S36 */
+  async #obstaclesTo(welcome: Message<'welcome'>): Promise<ReadonlyMap<string, string>> {
+    const { shared } = this.prefix.hub.settings;
+    const obstacles = new Map<string, string>();
+    for (const collection of welcome.shared.filter((name) => !shared.includes(name))) {
+      const steps = obstacleIn(this.prefix, collection, welcome, this.#options.adopts ?? false);
+      const obstacle = await this.#site.turns.inBackground(steps);
+      if (obstacle !== undefined) obstacles.set(collection, obstacle);
+    }
+    return obstacles;
+  }
+
+  /** S37. Holds the refresh back while it would revive something. Writes go on to the hub, and may end that. */
+  async #awaitAudit(incoming: Incoming, audit: LossAudit): Promise<void> {
+    const { timers, heartbeatMilliseconds, isLossAccepted } = this.#site;
+    const nextEnd = () => {
+      const { ends } = incoming;
+      this.#wire.send({ kind: 'follow' });
+      return this.#wire.until(() => incoming.ends > ends);
+    };
+    await nextEnd();
+    if (audit.copies) await this.#returnCopies(audit).then(nextEnd);
+    for (let looks = 0; audit.problem !== undefined && !isLossAccepted(); looks += 1) {
+      // The spoke's own removals may be on their way.
+      if (looks > 0 && this.#pushing?.isDrained) this.state = 'PAUSED';
+      await nextEnd();
+      await pause(timers, heartbeatMilliseconds);
+    }
+    incoming.audit = undefined;
+  }
+
+  /** S38. A copy must follow each write that it shows, or the hub would take that write for lost. */
+  async #returnCopies(audit: LossAudit): Promise<void> {
+    const isDrained = () => this.#pushing?.isDrained === true;
+    for (const messages = copiesIn(this.prefix, audit); ; this.wake()) {
+      while (!isDrained()) await this.#wire.until(isDrained);
+      const { done, value } = messages.next();
+      if (done) return;
+      this.#isReturning = true;
+      await this.#ask(value, 'returned');
+      this.#isReturning = false;
+    }
   }
 
   /** S14. It does not wait for ever: a replica that cannot rejoin would keep all others from the hub. */
@@ -167,19 +244,21 @@ export class SpokeBridge implements Bridge {
 
   /**
    * S15. Waits while the hub lacks writes that this spoke has received.
-   * @returns the hub's numbers of the origins whose loss is accepted
+   * @returns undefined if the hub's history has the cursor
    */
-  async #awaitLostWrites(confirmed: Numbers): Promise<Numbers> {
+  async #awaitLostWrites(confirmed: Numbers): Promise<Doubt | undefined> {
     const { timers, turns, heartbeatMilliseconds, contextMilliseconds, isLossAccepted } = this.#site;
     const { hub } = this.prefix;
     const { cursor } = hub;
     const check = (seen: Numbers) => this.#ask({ kind: 'check', cursor, seen }, 'checked');
-    if (!cursor || (await check(noOthers)).hasCursor) return noOthers;
+    if (!cursor) return undefined;
+    const { hasCursor, isRecalled } = await check(noOthers);
+    if (hasCursor) return undefined;
     const needed = await turns.inBackground(neededNumbers(hub, confirmed));
     for (let waited = 0; ; waited += heartbeatMilliseconds) {
       const lower = await lowerNumbers(needed, check);
-      this.state = lower.size === 0 || isLossAccepted() ? 'CONNECTING' : 'PAUSED';
-      if (this.state !== 'PAUSED') return lower;
+      this.state = lower.size === 0 || isRecalled || isLossAccepted() ? 'CONNECTING' : 'PAUSED';
+      if (this.state !== 'PAUSED') return { lowered: lower, isRecalled };
       // The other spokes may wait for the writes of this one.
       if (waited >= contextMilliseconds) this.#push(confirmed);
       await pause(timers, heartbeatMilliseconds);
@@ -193,13 +272,12 @@ export class SpokeBridge implements Bridge {
     const { prefix } = this;
     const former = prefix.hub.settings;
     const added = shared.filter((collection) => !former.shared.includes(collection));
-    for (const collection of added) {
-      const obstacle = await turns.inBackground(obstacleIn(prefix, collection, welcome, this.#options.adopts ?? false));
-      if (obstacle !== undefined) this.#wire.fail(obstacle);
-    }
     const adopting = [...former.adopting, ...added];
+    const comparedFilters = former.comparedFilters ?? former.filters;
     if (added.length > 0 || writable.join('\0') !== former.writable.join('\0') || filters !== former.filters)
-      await refreshes.append({ settings: { name, shared: [...former.shared, ...added], writable, filters, adopting } });
+      await refreshes.append({
+        settings: { name, shared: [...former.shared, ...added], writable, filters, comparedFilters, adopting },
+      });
     if (adopting.length === 0) return;
     for (const collection of adopting)
       if (writable.includes(collection)) await adopt(replica, turns, prefix, collection);
@@ -210,7 +288,7 @@ export class SpokeBridge implements Bridge {
   #push(confirmed: Numbers): void {
     if (this.#pushing) return;
     const { turns } = this.#site;
-    const mayPush = () => !this.#incoming?.waitsForOwed;
+    const mayPush = () => !this.#incoming?.waitsForOwed && !this.#isReturning;
     const pushing = new Pushing({
       hub: this.prefix.hub,
       documents: this.prefix,

@@ -1,4 +1,5 @@
 /** S11, S13. Gathers the hub's pages until they make a refresh, and appends that. */
+
 import { limits } from '../../../common/limits.ts';
 import type { DocumentName, Numbers } from '../../crdt/delta.ts';
 import { showsSame } from '../../crdt/document.ts';
@@ -13,6 +14,7 @@ import type { Settings } from '../records.ts';
 import { keyOf } from '../unsettled.ts';
 import type { Comparison } from './comparison.ts';
 import { dropsOf } from './dropping.ts';
+import type { LossAudit } from './loss-audit.ts';
 import { Owed } from './owed.ts';
 import type { Refreshes } from './refreshes.ts';
 
@@ -23,6 +25,8 @@ export interface IncomingParts {
   readonly refreshes: Refreshes;
   /** The hash of the scope. */
   readonly scope: string;
+  /** S36. Collections of the scope that stay local. */
+  readonly heldBack: ReadonlySet<string>;
 }
 
 /** What the refresh after a comparison sets. */
@@ -50,6 +54,10 @@ export class Incoming {
   #cursor: Head | undefined;
   #differences = 0;
   compared: Compared | undefined;
+  /** S37. While there is an audit, pages are gathered and inspected, and make no refresh. */
+  audit: LossAudit | undefined;
+  /** The number of pages that had an end. */
+  ends = 0;
 
   constructor(parts: IncomingParts) {
     this.#parts = parts;
@@ -63,12 +71,15 @@ export class Incoming {
     return this.#owed.isMissing;
   }
 
-  async add({ documents, untouched, end }: Message<'page'>): Promise<void> {
+  async add({ untouched, end, ...page }: Message<'page'>): Promise<void> {
+    const { site, heldBack } = this.#parts;
+    const documents = page.documents.filter(({ collection }) => !heldBack.has(collection));
+    if (this.audit) await site.turns.inBackground(this.audit.inspect(documents, untouched));
     const sizes = documents.map(bytesOf);
     const pageBytes = sizes.reduce((sum, bytes) => sum + bytes, 0);
     // Two refreshes are better than a large one, for which requests would wait.
     if (!this.#hasRoom(documents.length, pageBytes)) await this.finish();
-    if (untouched.length > 0) await this.#countDifferences(documents, untouched);
+    if (untouched.length > 0 && !this.audit) await this.#countDifferences(documents, untouched);
     for (const [index, document] of documents.entries()) {
       const [key, bytes = 0] = [keyOf(document), sizes[index]];
       if (!this.#hasRoom(1, bytes)) await this.#putAway();
@@ -78,6 +89,7 @@ export class Incoming {
     }
     this.#owed.ask();
     this.#cursor = end?.cursor;
+    if (end) this.ends += 1;
     for (const [origin, number] of end?.confirmed ?? []) this.#confirmed.set(origin, number);
     for (const { question, isReached } of end?.answers ?? []) this.#answers.set(question, isReached);
   }
@@ -87,7 +99,7 @@ export class Incoming {
     const { site, prefix, wire, refreshes, scope } = this.#parts;
     const { hub } = prefix;
     const head = this.#cursor;
-    if (head === undefined || this.waitsForOwed) return;
+    if (head === undefined || this.waitsForOwed || this.audit) return;
     const confirmed = new Map([...this.#confirmed].filter(([origin, at]) => at !== hub.number('confirmed', origin)));
     const checked = new Map([...confirmed.keys()].map((origin) => [origin, hub.number('previous', origin)]));
     if (this.#replaysTooMuch(confirmed)) return;

@@ -27,12 +27,22 @@ export class Pushing {
   /** The count of the last record that was sent or passed over. */
   #sent: number;
   readonly #unanswered = new Unanswered();
+  #isReading = false;
 
   constructor(parts: PushingParts) {
     const { hub, confirmed } = parts;
     this.#parts = parts;
     const wentBack = [...hub.numbers('confirmed')].some(([origin, number]) => number > (confirmed.get(origin) ?? 0));
     this.#sent = wentBack ? hub.settings.dropped : hub.settled;
+  }
+
+  /** Whether the hub gets all records before a message that is sent now, and has room for that message. */
+  get isDrained(): boolean {
+    return !this.#isReading && this.#sent >= this.#parts.hub.newest && this.#hasRoom;
+  }
+
+  get #hasRoom(): boolean {
+    return this.#unanswered.size < limits.sites.pushesAtOnce && this.#unanswered.bytes <= limits.sites.unansweredBytes;
   }
 
   answered(): void {
@@ -42,11 +52,12 @@ export class Pushing {
   /** Runs until the connection ends. */
   async run(): Promise<void> {
     const { hub, wire, turns, mayPush, isOverdue } = this.#parts;
-    const { pushesAtOnce, unansweredBytes } = limits.sites;
-    const hasRoom = () => this.#unanswered.size < pushesAtOnce && this.#unanswered.bytes <= unansweredBytes;
     for (;;) {
-      await wire.until(() => hasRoom() && this.#sent < hub.newest && mayPush());
+      await wire.until(() => this.#hasRoom && this.#sent < hub.newest && mayPush());
+      this.#isReading = true;
       const { deltas, records, refused } = await turns.inBackground(this.#next());
+      this.#isReading = false;
+      wire.wake();
       if (deltas.length === 0) continue;
       this.#unanswered.add(wire.send({ kind: 'push', deltas, records, refused, isOverdue: isOverdue() }));
     }

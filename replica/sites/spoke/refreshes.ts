@@ -5,7 +5,7 @@ import { stampsInNode } from '../../crdt/document.ts';
 import type { Origin } from '../../crdt/version.ts';
 import { noOthers } from '../../crdt/version.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
-import { isSystemCollection } from '../../values/collections.ts';
+import { isMissedIfLost } from '../../values/collections.ts';
 import { appendDirectly, type OwnSite } from '../connection/site.ts';
 import { decodeMessage, encodeMessage, type ListedDocument } from '../messages.ts';
 import { contextAfter, spokeOf } from '../names.ts';
@@ -103,7 +103,7 @@ export class Refreshes {
     const { hub } = this.#prefix;
     const highest = new Map<Origin, number>();
     for (const { collection, listed } of documents) {
-      if (typeof listed === 'string' || isSystemCollection(collection)) continue;
+      if (typeof listed === 'string' || !isMissedIfLost(collection)) continue;
       for (const { origin, number } of stampsInNode(listed.root))
         if (number > (highest.get(origin) ?? 0)) highest.set(origin, number);
     }

@@ -27,7 +27,14 @@ export const linkMessages: { readonly [Kind in Message['kind']]: Omit<Message<Ki
   ended: { kind: 'ended', problem: 'Grüße' },
   welcome: { kind: 'welcome', name: 'east', scope: 'abcd', ...scope, confirmed },
   check: { kind: 'check', cursor, seen },
-  checked: { kind: 'checked', hasCursor: true, lower: seen },
+  checked: { kind: 'checked', hasCursor: true, lower: seen, isRecalled: false },
+  copies: {
+    kind: 'copies',
+    documents: [{ ...vw, listed: 'REMOVED' }],
+    records: [{ ...file, filename: 'a.txt', receipt: 'r' }],
+    known: seen,
+  },
+  returned: { kind: 'returned' },
   open: { kind: 'open', cursor },
   opened: { kind: 'opened', continues: true },
   push: {

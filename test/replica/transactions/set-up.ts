@@ -63,6 +63,7 @@ export function setUp({ lastNumber = 0, appliedDocuments = 1_000 } = {}, stepsPe
   });
   const format = { isOrdered: true, askForOrder: () => undefined, askForEarlier: () => undefined };
   const transactions = new Transactions({
+    hubCollections: () => undefined,
     ...{ state, queue, journal, clock, random, lastNumber, idempotent, appliedDocuments },
     order: new SiteOrder({ state, link: inside.link, format, timers: site.timers, newOrigin: () => 'a.cccccccc' }),
     format,

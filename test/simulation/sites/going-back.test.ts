@@ -133,8 +133,9 @@ describe('a hub that was restored', () => {
   });
 
   it('S10: continues no cursor of its lost history, although its log has that position again', async () => {
-    const { hub, east, west, write, settle } = await shops(44);
+    const { network, hub, east, west, write, settle } = await shops(44);
     await write(hub, upserting('menu', { _id: 'tea' }));
+    await settle();
     const saved = hub.server.save();
     await write(hub, removing('menu', 'tea'));
     await settle();
@@ -144,6 +145,8 @@ describe('a hub that was restored', () => {
     await settle();
     for (const _id of ['a', 'b']) await write(hub, upserting('wages', { _id }));
     east.line.isUp = true;
+    await network.until('a pause', () => east.line.bridge?.state === 'PAUSED');
+    await network.settled(east.nodes[0].replica.hub.acceptLoss());
     await settle();
 
     expect(at(east, 'menu')).toEqual({ tea: {} });

@@ -4,7 +4,7 @@ import { readableFormats } from '../../../replica/log/formats.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import { openReplica } from '../../../replica/running/running-replica.ts';
 import { decodeMessage, encodeMessage, type Message } from '../../../replica/sites/messages.ts';
-import { replicaNameAt } from '../../../replica/sites/names.ts';
+import { replicaNameAt, spokeOf } from '../../../replica/sites/names.ts';
 import type { Bridge, SharedCollection, SiteConnection, SiteSocket } from '../../../replica/sites.ts';
 import { memoryTables } from '../../../replica/table/memory.ts';
 import { Connection, goodConditions } from '../connection.ts';
@@ -16,6 +16,8 @@ import { Random } from '../random.ts';
 import { Scheduler } from '../scheduler.ts';
 import { type SavedServer, Server } from '../server.ts';
 import { sizesOf } from '../sizes.ts';
+
+const hubCollections = { testedPaths: new Map([['orders', [['store']]]]), withDependents: new Set<string>() };
 
 export class Network {
   readonly random: Random;
@@ -94,6 +96,8 @@ export class Node {
       ...sizes.documents,
       timing: { ...sizes.timing, newLogKeepMilliseconds: 0, snapshotMinimumBytes: 4_000, chunkDocuments: 5 },
     });
+    const asHub = () => process.isAlive && Object.assign(replica.spokes, { collections: hubCollections });
+    if (spokeOf(this.#name) === undefined) replica.ready.then(asHub, () => {});
     const stop = () => {
       process.die();
       connection.close();

@@ -1,6 +1,6 @@
 /** A hub and two spokes under random writes and faults. A run depends on its seed alone, and throws if a check fails. */
 import assert from 'node:assert/strict';
-import { documentExists } from '../../../replica/crdt/document.ts';
+import { documentExists, valueAt } from '../../../replica/crdt/document.ts';
 import type { Head } from '../../../replica/crdt/version.ts';
 import type { StateReader } from '../../../replica/sites/records.ts';
 import type { SavedServer } from '../server.ts';
@@ -42,6 +42,8 @@ class Schedule {
   readonly #stores = new Map<Site, string>();
   /** S14. For each spoke, the cursors of its logs in the order in which they first came. */
   readonly #cursors = new Map<Site, Set<string>>();
+  /** The spokes whose operator has withdrawn a right, and the writes that the hub had refused by then. */
+  readonly #refusedBeforeChange = new Map<Site, readonly Write[]>();
   readonly #rolledBack = new Set<Site>();
   /** S20. A restored hub would lower a time anew, so a run has only the first of these two faults. */
   #excluding: 'lowered times' | 'a restored hub' | undefined;
@@ -117,6 +119,14 @@ class Schedule {
   }
 
   #changeScope(shop: Site, store: string): void {
+    const { prefix } = this.#shops.hub.server.oracle;
+    const isRefused = (write: Write) =>
+      [...(prefix?.documents.ids('__refusedWrites') ?? [])].some((id) => {
+        const record = prefix?.state('__refusedWrites', id);
+        return record && String(valueAt(record, ['writes'])).includes(`"${noteOf(write)}"`);
+      });
+    if (store !== this.#stores.get(shop) && !this.#refusedBeforeChange.has(shop))
+      this.#refusedBeforeChange.set(shop, this.#writes.all.filter(isRefused));
     this.#stores.set(shop, store);
     for (const line of this.#lines.get(shop) ?? []) {
       line.scope = scopeOf(store);
@@ -210,7 +220,16 @@ class Schedule {
     const refused = Object.values(shown(hub.nodes[0], '__refusedWrites')).map(({ writes }) => writes);
     assert(hub.server.oracle.prefix);
     this.#writes.checkEnd(hub.server.oracle.prefix, refused.join(), this.#kind !== 'restores');
+    this.#writes.checkSalesStay(refused.join(), (write) => this.#hadNoRight(write));
     assert.deepEqual(network.bugs, []);
+  }
+
+  /** The operator has changed the scope, or the restored hub has lost the write that gave the spoke the ticket. */
+  #hadNoRight(write: Write): boolean {
+    if (this.#excluding === 'a restored hub' && this.#writes.moved.has(write.ticket ?? '')) return true;
+    return [...this.#refusedBeforeChange].some(
+      ([{ nodes }, refused]) => nodes.includes(write.node) && !refused.includes(write),
+    );
   }
 
   /** For checks inside an event: the product would catch what they throw. */

@@ -25,6 +25,8 @@ export interface Write {
   readonly node: Node;
   /** The hub may refuse one that writes to orders. */
   readonly isRefusable: boolean;
+  /** The order of a sale. Its id is used once, so a merge with what others did to it is no reason to refuse. */
+  ticket?: string;
   /** Undefined if it has a note. */
   readonly key: number | undefined;
   /** Whether its client got an answer, and no fault has destroyed it since. */
@@ -58,6 +60,8 @@ export class Writes {
   readonly #random: Random;
   readonly #bugs: string[];
   #bits = 0;
+  /** The tickets that a write has given another store. */
+  readonly moved = new Set<string>();
 
   constructor(random: Random, bugs: string[]) {
     this.#random = random;
@@ -70,17 +74,18 @@ export class Writes {
   /** @param store that of the orders which it writes */
   send(node: Node, store: string): void {
     const random = this.#random;
-    const kind = random.pick(['item', 'item', 'item', 'order', 'keyed'] as const);
+    const kind = random.pick(['item', 'item', 'item', 'order', 'sale', 'sale', 'sale', 'keyed'] as const);
     const number = this.all.length;
     const key = kind === 'keyed' ? (Math.floor(number / 8) + random.below(2)) % keys : undefined;
     const write: Write = {
-      ...{ number, node, key, isRefusable: kind === 'order', isOwed: false, isInDoubt: false },
+      ...{ number, node, key, isRefusable: kind === 'order' || kind === 'sale', isOwed: false, isInDoubt: false },
       ...{ saw: [], made: [], dropped: [] },
     };
     this.all.push(write);
+    const toOrders = () => (kind === 'sale' ? this.#toTicket(write, store) : this.#toOrder(store, number));
     const requests =
       key === undefined
-        ? [this.#noting(write), kind === 'item' ? this.#toItem(write) : this.#toOrder(store, number)]
+        ? [this.#noting(write), kind === 'item' ? this.#toItem(write) : toOrders()]
         : [incrementing('stock', 'keyed', 8 ** key)];
     send(node.replica, requests, key?.toString(16).padStart(32, '0')).then(
       () => {
@@ -134,6 +139,34 @@ export class Writes {
     const made = counted.flatMap((write) => write.made);
     for (const fact of made) assert(live.includes(fact) || dropped.has(fact), `${fact} is lost`);
     for (const fact of live) assert(made.includes(fact) && !(isExact && dropped.has(fact)), `${fact} is not gone`);
+  }
+
+  /** S7. The hub undoes no answered write within the scope. */
+  checkSalesStay(refused: string, hadNoRight: (write: Write) => boolean): void {
+    for (const write of this.all.filter((one) => one.ticket !== undefined && !hadNoRight(one)))
+      assert(!refused.includes(`"${noteOf(write)}"`), `${noteOf(write)}, a sale with ${write.ticket}, was taken back`);
+  }
+
+  /** Opens a ticket, or adds to one, archives it, hands it over or removes it. */
+  #toTicket(write: Write, store: string): Request {
+    const action = this.#random.pick(['add', 'add', 'add', 'touch', 'move', 'move', 'remove'] as const);
+    const [destination, place] = [this.#random.pick(['east', 'west', 'archive']), this.#random.pick([1, 1, 1, 2])];
+    return (writer) => {
+      const open = [...writer.all('orders')].filter(
+        ({ id, state }) => id.startsWith('ticket') && valueAt(state, ['store']) === store,
+      );
+      const found = open
+        .map(({ id }) => id)
+        .sort()
+        .at(-place);
+      const _id = found ?? `ticket${write.number}`;
+      write.ticket = _id;
+      if (found === undefined) return upserting('orders', { _id, store })(writer);
+      if (action === 'remove') return removing('orders', _id)(writer);
+      if (action === 'move') this.moved.add(_id);
+      if (action !== 'add') upserting('orders', { _id, ...(action === 'move' && { store: destination }) })(writer);
+      return incrementing('orders', _id, 1)(writer);
+    };
   }
 
   #noting(write: Write): Request {

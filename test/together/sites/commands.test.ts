@@ -1,37 +1,18 @@
 /** Import, export, backup and restore at linked sites. The commands run in this process. */
+
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { command as exportCommand } from '../../../cli/commands/export.ts';
 import { command as importCommand } from '../../../cli/commands/import.ts';
-import { backUp } from '../../../cli/site/backup.ts';
-import { BackupSource } from '../../../cli/site/backup-source.ts';
-import { restore } from '../../../cli/site/restore.ts';
-import { timers } from '../../../replica/store/machine.ts';
-import { readConfiguration } from '../../../server/config/configuration.ts';
 import { runCommand } from '../../cli/start-script.ts';
 import { temporaryFolder } from '../../replica/replicas.ts';
 import { adminSecret } from '../../server/identity/tokens.ts';
 import { countAt, download, openShops, order } from '../../server/sites/files.ts';
 import { recordingLogger } from '../../server/sites/shop.ts';
 import { freePort } from '../../servers/free-port.ts';
-import { silentLogger } from '../../servers/silent-logger.ts';
-import type { Site } from '../../servers/sites.ts';
+import { restoredCopyOf } from './restored-copy.ts';
 import { edit, openHeadOffice, system, task, team, withPeople } from './shops.ts';
-
-const options = { timers, logger: silentLogger, allowsIncomplete: false, signal: new AbortController().signal };
-
-/** @returns a data folder with the site as it is now */
-async function restoredCopyOf({ url, dataFolder, environment }: Site, folder: string): Promise<string> {
-  const [backups, DATA_DIR] = [join(folder, 'backups'), join(folder, 'restored')];
-  await backUp(backups, {
-    ...{ ...options, verifies: true, waitMilliseconds: 30_000 },
-    server: new BackupSource(`${url}/graphql`, adminSecret, options.signal),
-    configuration: () => readConfiguration({ ...environment, DATA_DIR: dataFolder }, 'test', folder),
-  });
-  await restore(readConfiguration({ ...environment, DATA_DIR }, 'test', folder), backups, options);
-  return DATA_DIR;
-}
 
 const vote = edit('t', 'increment: { votes: 1 }');
 

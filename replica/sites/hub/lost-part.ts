@@ -1,0 +1,128 @@
+/**
+ * S38. Merges a spoke's copy of a document into the hub's, as operations. Entries keep their times, so they win and
+ * lose as they did, and a second copy adds nothing that the first one has brought.
+ */
+import type { Cell, Counter } from '../../crdt/counter.ts';
+import type { DotName, WireOperation } from '../../crdt/delta.ts';
+import { stampsInNode } from '../../crdt/document.ts';
+import type { DocumentNode } from '../../crdt/document-node.ts';
+import { floorsOf } from '../../crdt/floors.ts';
+import { counterIsLive, emptyNode, mapIsLive } from '../../crdt/node.ts';
+import { distinctDots, isAmong, naming } from '../../crdt/observed.ts';
+import type { Stamp } from '../../crdt/stamp.ts';
+import type { Totals } from '../../crdt/totals.ts';
+import type { Origin, Time } from '../../crdt/version.ts';
+import { hasReached, sumOf } from '../../crdt/voided.ts';
+import { sha1 } from '../../log/sealed.ts';
+import type { Path } from '../../values/keypath.ts';
+
+export interface Histories {
+  /** Whether the state of the hub that the spoke shows had this write. */
+  isKnownToSpoke(dot: DotName): boolean;
+  /** An `awaited` write is missing at the hub, but another spoke has it in its backlog. */
+  fateOf(dot: DotName): 'logged' | 'lost' | 'awaited';
+  /** P41. Whether the hub's log went on without some writes of an origin. */
+  hasGap(origin: Origin): boolean;
+}
+
+export interface LostOperation {
+  readonly operation: WireOperation;
+  /** Undefined for a removal, which leaves no time in a document. */
+  readonly time: Time | undefined;
+}
+
+/** @param held the hub's node */
+export function* lostPart(
+  copy: DocumentNode = emptyNode,
+  held: DocumentNode = emptyNode,
+  histories: Histories,
+  path: Path = [],
+): Generator<LostOperation> {
+  const heldEntries = entriesAt(held, path);
+  const isBack = ({ stamp, part }: Entry) =>
+    heldEntries.some((entry) => entry.part === part && entry.stamp.time === stamp.time);
+  const entries = entriesAt(copy, path);
+  const lost = entries.filter((entry) => histories.fateOf(entry.stamp) === 'lost' && !isBack(entry));
+  const kept = distinctDots(entries.map(({ stamp }) => stamp));
+  const droppedOf = (stamps: readonly Stamp[]) =>
+    distinctDots(stamps.filter((stamp) => histories.isKnownToSpoke(stamp) && !isAmong(kept, stamp)));
+  if (!mapIsLive(copy.map) && !kept.some((dot) => histories.fateOf(dot) === 'awaited')) {
+    const floors = floorsOf(held, path, true).filter(
+      (floor) =>
+        histories.isKnownToSpoke(birthOf(floor)) && (floor.path.length > path.length || !cellIn(copy.counter, floor)),
+    );
+    const dropped = droppedOf(stampsInNode(held));
+    if (dropped.length + floors.length > 0)
+      yield { operation: naming(dropped, { kind: 'remove', path, floors }), time: lost[0]?.stamp.time };
+  }
+  for (const { stamp, operation, part } of lost) {
+    const dropped = part === 'map' ? droppedOf(heldEntries.map((entry) => entry.stamp)) : [];
+    yield { operation: naming(dropped, operation), time: stamp.time };
+  }
+  if (counterIsLive(copy.counter)) yield* lostIncrements(copy.counter, held.counter, histories, path);
+  if (!mapIsLive(copy.map)) return;
+  for (const key of new Set([...copy.map, ...(held.map ?? [])].map(([name]) => name)))
+    yield* lostPart(copy.map.get(key), held.map?.get(key), histories, [...path, key]);
+}
+
+interface Entry {
+  readonly stamp: Stamp;
+  readonly part: 'register' | 'map' | 'counter' | 'base';
+  /** Makes the entry. */
+  readonly operation: WireOperation;
+}
+
+/** The live entries of the node itself. */
+function entriesAt({ registers, map, counter }: DocumentNode, path: Path): readonly Entry[] {
+  const entries: Entry[] = [];
+  const at = ({ time }: Stamp) => ({ path, isDefault: time === 0 });
+  for (const { stamp, value } of registers)
+    entries.push({ stamp, part: 'register', operation: { kind: 'assign', value, floors: [], ...at(stamp) } });
+  for (const stamp of map?.presence ?? [])
+    entries.push({ stamp, part: 'map', operation: { kind: 'makeMap', ...at(stamp) } });
+  if (!counterIsLive(counter)) return entries;
+  for (const { stamp, value } of counter.bases)
+    entries.push({ stamp, part: 'base', operation: { kind: 'makeCounter', base: value, ...at(stamp) } });
+  for (const stamp of counter.presence)
+    entries.push({ stamp, part: 'counter', operation: { kind: 'makeCounter', base: undefined, ...at(stamp) } });
+  return entries;
+}
+
+type CellName = Pick<Cell, 'origin' | 'birth'>;
+
+const birthOf = ({ origin, birth }: CellName): DotName => ({ origin, number: birth });
+
+const cellIn = (counter: Counter | undefined, { origin, birth }: CellName): Cell | undefined =>
+  counter?.cells.find((cell) => cell.origin === origin && cell.birth === birth);
+
+const countedIn = ({ up, down, upFloor, downFloor, voided }: Cell): Totals => ({
+  up: up - upFloor - sumOf(voided?.up ?? []),
+  down: down - downFloor - sumOf(voided?.down ?? []),
+});
+
+/** The birth of the cells that stand in for a lost cell, whichever origin writes them. */
+const standInBirth = ({ origin, birth }: CellName): number =>
+  Number.parseInt(sha1(`${origin} ${birth}`).slice(0, 12), 16);
+
+function* lostIncrements(copy: Counter, held: Counter | undefined, histories: Histories, path: Path) {
+  for (const cell of copy.cells) {
+    const same = cellIn(held, cell);
+    if (!hasLost(cell, same, histories)) continue;
+    const birth = standInBirth(cell);
+    const present = (held?.cells ?? []).filter((other) => other === same || other.birth === birth).map(countedIn);
+    const before = { up: 0, down: 0 };
+    for (const { up, down } of present) Object.assign(before, { up: before.up + up, down: before.down + down });
+    const counted = countedIn(cell);
+    if (hasReached(before, counted)) continue;
+    const after = { up: Math.max(before.up, counted.up), down: Math.max(before.down, counted.down) };
+    const operation = naming([], { kind: 'increment', path, birth, before, after, isDefault: false });
+    yield { operation, time: copy.presence[0]?.time };
+  }
+}
+
+/** A cell that the hub once had, and lacks now, was reset there. */
+function hasLost(cell: Cell, held: Cell | undefined, histories: Histories): boolean {
+  if (held === undefined) return histories.fateOf(birthOf(cell)) === 'lost';
+  if (hasReached(held, cell)) return histories.hasGap(cell.origin);
+  return histories.fateOf({ origin: cell.origin, number: Number.POSITIVE_INFINITY }) === 'lost';
+}

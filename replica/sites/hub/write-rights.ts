@@ -1,0 +1,75 @@
+/** S7, S33, S34. Decides whether a spoke had the right to write to a document when it did. */
+import type { DocumentName, DocumentOperations } from '../../crdt/delta.ts';
+import { applyOperations, documentExists, stampsInNode } from '../../crdt/document.ts';
+import type { DocumentState } from '../../crdt/document-node.ts';
+import type { Stamp } from '../../crdt/stamp.ts';
+import { isRemnant } from '../../crdt/unsettled.ts';
+import type { LogId } from '../../crdt/version.ts';
+import { DraftWriter } from '../../crdt/writers.ts';
+import { formerFieldsIn, isBarOf, notesOn, type Transition } from '../departures.ts';
+import { spokeOf } from '../names.ts';
+import type { StateReader } from '../records.ts';
+import type { Scope } from './scope.ts';
+
+const anyWriter = new DraftWriter('hub', 1, 1);
+
+/** So does an upsert of nothing but the `_id`, which is no creation. */
+const beginsLikeCreation = ({ operations: [first] }: DocumentOperations): boolean =>
+  first?.kind === 'makeMap' && first.path.length === 0;
+
+export class WriteRights {
+  readonly #spoke: string;
+  readonly #scope: Scope;
+  readonly #states: StateReader;
+  readonly #logs: readonly LogId[];
+
+  /** @param logs the hub's, oldest first */
+  constructor(spoke: string, scope: Scope, states: StateReader, logs: readonly LogId[]) {
+    this.#spoke = spoke;
+    this.#scope = scope;
+    this.#states = states;
+    this.#logs = logs;
+  }
+
+  /** @returns undefined if the spoke had the right */
+  reasonToRefuse(touched: DocumentOperations, transition: Transition): string | undefined {
+    if (this.#scope.get(touched.collection)?.filter === undefined || this.#allows(touched, transition))
+      return undefined;
+    const [id, collection] = [touched.id, touched.collection].map((text) => JSON.stringify(text));
+    const isOrphaned = !documentExists(transition.former) && !beginsLikeCreation(touched);
+    const problem = isOrphaned ? 'was created by a write that the hub refused' : 'is outside the scope of the spoke';
+    return `document ${id} of collection ${collection} ${problem}`;
+  }
+
+  /** Whether the spoke lacked the document, and made it within its filter. */
+  isCreation(touched: DocumentOperations): boolean {
+    if (!beginsLikeCreation(touched) || this.#scope.get(touched.collection)?.filter === undefined) return false;
+    return this.#scope.has(touched, applyOperations(undefined, touched.operations, anyWriter));
+  }
+
+  #allows(touched: DocumentOperations, { former, state }: Transition): boolean {
+    const isThere = documentExists(former);
+    if (!isThere && !documentExists(state)) return true;
+    if (this.#scope.has(touched, isThere ? former : state)) return true;
+    // Otherwise a user could take over the document of another spoke by its id.
+    if (isThere && !isRemnant(former) && this.isCreation(touched)) return false;
+    const past = this.#pastOf(touched);
+    if (past !== 'unknown') return past === 'held';
+    // A remnant of the spoke's own fields takes nothing from anybody.
+    return isThere ? this.#isOwnRemnant(former) : !beginsLikeCreation(touched);
+  }
+
+  /** The last note in the log that concerns the spoke decides. */
+  #pastOf(document: DocumentName): 'held' | 'barred' | 'unknown' {
+    const rankOf = ({ log = '' }: Stamp) => this.#logs.indexOf(log);
+    const last = notesOn(this.#states, document)
+      .toSorted((a, b) => rankOf(a.stamp) - rankOf(b.stamp) || a.stamp.position - b.stamp.position)
+      .findLast((note) => isBarOf(this.#spoke, note) || this.#scope.has(document, formerFieldsIn(note)));
+    if (last === undefined) return 'unknown';
+    return isBarOf(this.#spoke, last) ? 'barred' : 'held';
+  }
+
+  #isOwnRemnant(state: DocumentState): boolean {
+    return isRemnant(state) && stampsInNode(state.root).every(({ origin }) => spokeOf(origin) === this.#spoke);
+  }
+}

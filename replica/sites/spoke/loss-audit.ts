@@ -1,0 +1,127 @@
+/**
+ * S37. Finds what a hub that went back would bring back. A lost removal leaves no dot for S15 to miss. But the hub then
+ * has an entry that is older than the spoke's cursor, and that the spoke lacks.
+ */
+
+import { limits } from '../../../common/limits.ts';
+import type { DocumentName, DotName, Numbers } from '../../crdt/delta.ts';
+import { documentExists, stampsInNode } from '../../crdt/document.ts';
+import type { DocumentNode, DocumentState } from '../../crdt/document-node.ts';
+import { isLive, shownType } from '../../crdt/node.ts';
+import type { Origin } from '../../crdt/version.ts';
+import type { Steps } from '../../environment/turns.ts';
+import { compileFilter, type Filter } from '../../query/filters/filter.ts';
+import type { Prefix } from '../../state/prefix/prefix.ts';
+import { isMissedIfLost } from '../../values/collections.ts';
+import type { Path } from '../../values/keypath.ts';
+import type { Value } from '../../values/value.ts';
+import { replayed } from '../effects.ts';
+import { filtersIn } from '../filters.ts';
+import type { ListedDocument } from '../messages.ts';
+import { withValuesAt } from '../records.ts';
+import { keyOf } from '../unsettled.ts';
+import { storedPage } from './refreshes.ts';
+
+export class LossAudit {
+  /** By origin, a number up to which the hub had all writes at the spoke's cursor. */
+  readonly known: Numbers;
+  /** S38. The documents of which the spoke may know more than the hub; undefined unless the hub asks for them. */
+  readonly copies: Map<string, DocumentName> | undefined;
+  readonly #prefix: Prefix;
+  /** By collection, those that chose the documents which the spoke has. */
+  readonly #filters: ReadonlyMap<string, Filter | null>;
+  /** More such numbers, by the hub's word. They pause the link, but have the hub remove nothing. */
+  readonly #untouchedUpTo = new Map<Origin, number>();
+  readonly #revived = new Map<string, DocumentName>();
+
+  constructor(prefix: Prefix, isRecalled: boolean) {
+    const { comparedFilters, filters } = prefix.hub.settings;
+    this.#prefix = prefix;
+    this.#filters = filtersIn(comparedFilters ?? filters);
+    this.known = new Map([...prefix.hub.numbers('seen'), ...prefix.hub.numbers('confirmed')]);
+    this.copies = isRecalled ? new Map() : undefined;
+  }
+
+  /** A line for the operator; undefined if nothing would come back. */
+  get problem(): string | undefined {
+    const { size } = this.#revived;
+    if (size === 0) return undefined;
+    const names: string[] = [];
+    for (const { collection, id } of this.#revived.values())
+      if (names.push(`${collection} ${JSON.stringify(id)}`) === limits.linkStatus.namedDocuments) break;
+    const more = size > names.length ? ` and ${size - names.length} more` : '';
+    return `the hub has documents or values again that were removed or moved away: repeat that at the hub, or accept the loss. They are in ${names.join(', ')}${more}`;
+  }
+
+  /** S13. The pages that earlier connections have stored do not come again. */
+  *inspectStored(): Steps<void> {
+    for (let page = 0; page < this.#prefix.hub.settings.stored; page += 1)
+      yield* this.inspect(storedPage(this.#prefix, page));
+  }
+
+  /** A later state of a document replaces the verdict on its earlier one. */
+  *inspect(documents: readonly ListedDocument[], untouched: readonly DocumentName[] = []): Steps<void> {
+    const old = new Set(untouched.map(keyOf));
+    const { hub, unsettled } = this.#prefix;
+    for (const { listed, ...name } of documents) {
+      if (!isMissedIfLost(name.collection)) continue;
+      yield;
+      if (typeof listed === 'object' && old.has(keyOf(name)))
+        for (const dot of [listed.lastWriter, ...stampsInNode(listed.root)])
+          if (!this.#isKnown(dot)) this.#untouchedUpTo.set(dot.origin, dot.number);
+      yield* unsettled.reach(hub, hub.settled);
+      const own = this.#prefix.documents.peek(name.collection, name.id);
+      const isRevived = typeof listed === 'object' && this.#isRevived(name, listed, own);
+      if (isRevived) this.#revived.set(keyOf(name), name);
+      else this.#revived.delete(keyOf(name));
+      if (documentExists(own) || isRevived) this.copies?.set(keyOf(name), name);
+    }
+  }
+
+  /** Under a filter, a document that the spoke lacks may only have left its scope. */
+  provesRemoval({ collection }: DocumentName): boolean {
+    return this.#filters.get(collection) === null;
+  }
+
+  readonly #isKnown = ({ origin, number }: DotName): boolean =>
+    number <= (this.#untouchedUpTo.get(origin) ?? this.known.get(origin) ?? 0);
+
+  #isRevived(name: DocumentName, theirs: DocumentState, own: DocumentState | undefined): boolean {
+    const { hub, unsettled } = this.#prefix;
+    let merged: DocumentState | undefined = theirs;
+    for (const [count, index] of unsettled.touches(name)) {
+      const record = count > hub.settled ? hub.record(count) : undefined;
+      if (record) merged = replayed(merged, record, index);
+    }
+    if (merged === undefined || !this.#lacksKnownEntry(own?.root, merged.root)) return false;
+    return (own !== undefined && stampsInNode(own.root).some(this.#isKnown)) || this.#wasInScope(name, theirs);
+  }
+
+  #lacksKnownEntry(own: DocumentNode | undefined, { registers, map, counter }: DocumentNode): boolean {
+    const stamps = () => [
+      ...registers.map(({ stamp }) => stamp),
+      ...(map?.presence ?? []),
+      ...(counter?.presence ?? []),
+    ];
+    if (!isLive(own) && stamps().some(this.#isKnown)) return true;
+    return [...(map ?? [])].some(([key, child]) => this.#lacksKnownEntry(own?.map?.get(key), child));
+  }
+
+  /** False for a document that a write after the cursor may have brought into the scope. */
+  #wasInScope(name: DocumentName, state: DocumentState): boolean {
+    const filter = this.#filters.get(name.collection);
+    if (!filter) return filter === null;
+    if ([state.lastWriter, ...stampsInNode(state.root)].every(this.#isKnown))
+      return compileFilter(filter)({ ...name, state });
+    if (!state.root.map?.presence.some(this.#isKnown)) return false;
+    // R1. In a remnant of the old values, a condition on any other field is unknown.
+    const remnant = withValuesAt(undefined, this.#knownValues(state.root, []));
+    return remnant !== undefined && compileFilter({ kind: 'certain', filter })({ ...name, state: remnant });
+  }
+
+  *#knownValues(node: DocumentNode, path: Path): Generator<readonly [Path, Value]> {
+    const [type, [only, sibling]] = [shownType(node), node.registers];
+    if (type === 'REGISTER' && only && !sibling && this.#isKnown(only.stamp)) yield [path, only.value];
+    if (type === 'MAP') for (const [key, child] of node.map ?? []) yield* this.#knownValues(child, [...path, key]);
+  }
+}

@@ -1,0 +1,22 @@
+/** S33. What a commit records at a hub. */
+import { millisecondsOf } from '../crdt/clock.ts';
+import type { DocumentName, DocumentOperations } from '../crdt/delta.ts';
+import type { Steps } from '../environment/turns.ts';
+import { departuresOf } from '../sites/departures.ts';
+import type { StateReader } from '../sites/records.ts';
+import type { HubCollections } from '../sites.ts';
+import type { PrivateView } from './private-view.ts';
+
+export function* withDepartures(
+  collections: HubCollections,
+  logged: StateReader,
+  view: Pick<PrivateView, 'time' | 'formerOf' | 'stored'>,
+  written: readonly DocumentOperations[],
+): Steps<readonly DocumentOperations[]> {
+  const transitionOf = ({ collection, id }: DocumentName) => ({
+    former: view.formerOf(collection, id),
+    state: view.stored(collection, id)?.state,
+  });
+  const departures = yield* departuresOf(collections, logged, written, transitionOf, millisecondsOf(view.time));
+  return departures.length === 0 ? written : [...written, ...departures];
+}

@@ -1,0 +1,33 @@
+/** S33, S35. What the replica of a hub must know about the collections that its spokes write. */
+import type { Definitions } from '../../definitions/definitions.ts';
+import type { Condition } from '../../definitions/rules.ts';
+import { withoutForm } from '../../replica/query/filters/fields.ts';
+import { withoutMembers } from '../../replica/query/members.ts';
+import type { HubCollections } from '../../replica/sites.ts';
+import { isWithin, type Path } from '../../replica/values/keypath.ts';
+
+export function hubCollectionsOf(definitions: Definitions): HubCollections {
+  const written = [...(definitions.spokes?.values() ?? [])].flat().filter(({ mayWrite }) => mayWrite);
+  const testedPaths = new Map<string, readonly Path[]>();
+  for (const { collection, where } of written)
+    if (where) testedPaths.set(collection, outermost([...(testedPaths.get(collection) ?? []), ...storedPaths(where)]));
+  const names = written.map(({ collection }) => collection);
+  return { testedPaths, withDependents: new Set(names.filter((name) => definitions.get(name)?.dependents?.length)) };
+}
+
+/** A keypath with a claim stands for the whole map, as each spoke tests another key. */
+function storedPaths(condition: Condition): readonly Path[] {
+  if ('conditions' in condition) return condition.conditions.flatMap(storedPaths);
+  if ('condition' in condition) return storedPaths(condition.condition);
+  const path: string[] = [];
+  for (const key of condition.path) {
+    if (typeof key !== 'string') break;
+    path.push(key);
+  }
+  return [withoutMembers(withoutForm(path))];
+}
+
+const outermost = (paths: readonly Path[]): readonly Path[] =>
+  paths
+    .toSorted((a, b) => a.length - b.length)
+    .filter((path, index, sorted) => !sorted.slice(0, index).some((outer) => isWithin(path, outer)));

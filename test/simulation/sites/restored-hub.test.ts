@@ -1,0 +1,176 @@
+/** What spokes keep from a hub that was restored, and give back to it. docs/internals/linked-sites.md has the rules. */
+
+import { describe, expect, it } from 'vitest';
+import { isRemnant } from '../../../replica/crdt/unsettled.ts';
+import { seed as firstSeed, scaled } from '../../seed.ts';
+import type { Random } from '../random.ts';
+import { emptyServer } from '../server.ts';
+import { type Request, upserting } from '../site.ts';
+import { lowered } from './limits.ts';
+import type { Site } from './network.ts';
+import { at, incrementing, many, removing, type Shops, shops } from './shops.ts';
+
+const unsetting =
+  (collection: string, id: string, ...path: string[]): Request =>
+  (writer) =>
+    writer.update(collection, id, [{ kind: 'remove', path }], () => false);
+
+const everything = (site: Site) => ['menu', 'stock', 'orders'].map((collection) => at(site, collection));
+
+async function recall({ network, hub, write }: Shops, ...spokes: string[]) {
+  await network.until('the hub', () => hub.isReady);
+  await write(hub, ...spokes.map((_id) => upserting('__recalls', { _id })));
+}
+
+const pauseOf = ({ network, east }: Shops) => network.until('a pause', () => east.line.bridge?.state === 'PAUSED');
+
+describe('a spoke of a restored hub', () => {
+  const first = [
+    upserting('menu', { _id: 'tea', cooks: { ann: true, bob: true } }),
+    upserting('orders', { _id: 'o', store: 'east' }),
+  ];
+
+  async function losing(seed: number, ...lost: Request[]) {
+    const all = await shops(seed);
+    const { network, hub, east, west, write, settle } = all;
+    west.line.cut();
+    await write(hub, ...first, ...many(9));
+    await settle();
+    const saved = hub.server.save();
+    await write(hub, ...lost);
+    await settle();
+    east.line.cut();
+    hub.restore(saved);
+    await network.until('the hub', () => hub.isReady);
+    return { ...all, before: everything(east) };
+  }
+
+  it.for([
+    { what: 'the removal of a document', lost: removing('menu', 'tea'), named: 'menu "tea"' },
+    { what: 'the removal of a member', lost: unsetting('menu', 'tea', 'cooks', 'bob'), named: 'menu "tea"' },
+    { what: 'a removal under a filter', lost: removing('orders', 'o'), named: 'orders "o"' },
+    { what: 'a move out of the scope', lost: upserting('orders', { _id: 'o', store: 'west' }), named: 'orders "o"' },
+  ])('S37: pauses for $what, until the hub repeats it', async ({ lost, named }) => {
+    const all = await losing(61, lost);
+    const { hub, east, write, settle, before } = all;
+    await write(hub, incrementing('menu', 'tea', 1), incrementing('orders', 'o', 1));
+
+    east.line.isUp = true;
+    await pauseOf(all);
+    expect([everything(east), east.line.bridge?.problem]).toEqual([before, expect.stringContaining(named)]);
+    await write(hub, lost);
+    await settle();
+
+    expect(at(east, 'menu')).toEqual(at(hub, 'menu'));
+  });
+
+  it('S13, S37: stays paused for what an earlier connection has stored, and sends its writes meanwhile', async () => {
+    using _ = lowered({ pageDocuments: 2, refreshDocuments: 2 });
+    const all = await losing(62, removing('menu', 'tea'));
+    const { network, hub, east, write } = all;
+    await write(hub, ...many(9, { a: 1 }));
+    east.line.isUp = true;
+    await pauseOf(all);
+
+    east.line.hangUp();
+    await pauseOf(all);
+    await write(east, upserting('stock', { _id: 'sold' }));
+    await network.until('the write', () => 'sold' in at(hub, 'stock'));
+
+    expect(at(east, 'menu')).toEqual({});
+  });
+
+  it('S38: has the hub remove nothing that may only have left its scope', async () => {
+    const all = await losing(63, upserting('orders', { _id: 'o', store: 'archive' }), removing('menu', 'tea'));
+
+    await recall(all, 'east');
+    all.east.line.isUp = true;
+    await pauseOf(all);
+
+    expect([at(all.hub, 'menu'), at(all.hub, 'orders')]).toEqual([{}, { o: { store: 'east' } }]);
+  });
+
+  it('S38: returns a lost value as concurrent with what the hub has written since', async () => {
+    const all = await losing(64, upserting('menu', { _id: 'tea', cents: 1, size: 1 }), incrementing('menu', 'tea', 5));
+    await all.write(all.hub, upserting('menu', { _id: 'tea', cents: 2 }), incrementing('menu', 'tea', 10));
+
+    await recall(all, 'east');
+    all.east.line.isUp = true;
+    await all.settle();
+
+    for (const site of [all.hub, all.east])
+      expect(at(site, 'menu').tea).toMatchObject({ cents: 2, conflicts: [1], size: 1, n: 15 });
+  });
+
+  it('S38: returns its own writes that are older than its backlog', async () => {
+    using _ = lowered({ confirmedMilliseconds: 1_000 });
+    const all = await shops(65);
+    const { hub, east, west, write, settle } = all;
+    west.line.cut();
+    await write(east, upserting('stock', { _id: 'tea' }));
+    for (const _id of ['a', 'b', 'c', 'd']) {
+      await write(east, upserting('orders', { _id, store: 'east' }), incrementing('stock', 'tea', -1));
+      await settle();
+    }
+    const before = everything(east);
+
+    hub.restore(emptyServer);
+    await pauseOf(all);
+    await recall(all, 'east');
+    await settle();
+
+    expect([everything(hub), everything(east)]).toEqual([before, before]);
+  });
+});
+
+/** Orders are never removed or moved: only the operator can repeat that. */
+function randomWrite(random: Random, store: string, collections: readonly string[], value: number): Request {
+  const collection = random.pick(collections);
+  const _id = `${collection === 'orders' ? store : 'item'}${random.below(2)}`;
+  const change = random.pick([
+    upserting(collection, { _id, a: value }),
+    upserting(collection, { _id, m: { [random.pick(['x', 'y'])]: value } }),
+    incrementing(collection, _id, value),
+    incrementing(collection, _id, -value),
+    unsetting(collection, _id, ...random.pick([['a'], ['n'], ['m'], ['m', 'x']])),
+    ...(collection === 'orders' ? [] : [removing(collection, _id)]),
+  ]);
+  return (writer) => {
+    const found = writer.get(collection, _id);
+    return (found && !isRemnant(found.state) ? change : upserting(collection, found ? { _id } : { _id, store }))(
+      writer,
+    );
+  };
+}
+
+it.for(Array.from({ length: scaled(3) }, (_, index) => 1_000 * firstSeed + index))(
+  'S37, S38: spokes lose nothing to a restored hub, which gets each write back from them once: seed %i',
+  async (seed) => {
+    const all = await shops(seed);
+    const { network, hub, east, west, write, settle } = all;
+    const { random } = network;
+    let value = 0;
+    const trade = async (writes: number) => {
+      for (let left = writes; left > 0; left -= 1) {
+        const shop = random.pick([east, west]);
+        if (random.chance(0.5)) await write(hub, randomWrite(random, shop.store, ['menu', 'stock', 'orders'], ++value));
+        else await write(shop, randomWrite(random, shop.store, ['stock', 'orders'], ++value));
+        await network.pass(random.pick([0, 200]));
+      }
+      await settle();
+    };
+    await trade(20);
+    const saved = hub.server.save();
+    await trade(random.pick([3, 10, 40]));
+    const before = [hub, east, west].map(everything);
+
+    hub.restore(saved);
+    await network.pass(4_000);
+    expect([east, west].map(everything)).toEqual(before.slice(1));
+    await recall(all, 'east', 'west');
+    await settle();
+
+    expect([hub, east, west].map(everything)).toEqual(before);
+    expect([at(hub, '__refusedWrites'), network.bugs]).toEqual([{}, []]);
+  },
+);

@@ -1,0 +1,24 @@
+/** Backs a running site up, and restores it. */
+import { join } from 'node:path';
+import { backUp } from '../../../cli/site/backup.ts';
+import { BackupSource } from '../../../cli/site/backup-source.ts';
+import { restore } from '../../../cli/site/restore.ts';
+import { timers } from '../../../replica/store/machine.ts';
+import { readConfiguration } from '../../../server/config/configuration.ts';
+import { adminSecret } from '../../server/identity/tokens.ts';
+import { silentLogger } from '../../servers/silent-logger.ts';
+import type { Site } from '../../servers/sites.ts';
+
+const options = { timers, logger: silentLogger, allowsIncomplete: false, signal: new AbortController().signal };
+
+/** @returns a data folder with the site as it is now */
+export async function restoredCopyOf({ url, dataFolder, environment }: Site, folder: string): Promise<string> {
+  const [backups, DATA_DIR] = [join(folder, 'backups'), join(folder, 'restored')];
+  await backUp(backups, {
+    ...{ ...options, verifies: true, waitMilliseconds: 30_000 },
+    server: new BackupSource(`${url}/graphql`, adminSecret, options.signal),
+    configuration: () => readConfiguration({ ...environment, DATA_DIR: dataFolder }, 'test', folder),
+  });
+  await restore(readConfiguration({ ...environment, DATA_DIR }, 'test', folder), backups, options);
+  return DATA_DIR;
+}
