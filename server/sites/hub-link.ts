@@ -20,9 +20,6 @@ export interface HubLinkOptions extends LinkLogOptions {
   readonly random: (bytes: number) => Uint8Array;
 }
 
-const paused =
-  'the hub lacks writes that this spoke has received from it, so the link waits: restore them at the hub, send it takeBackCopies, or accept their loss';
-
 export class HubLink {
   readonly settings: HubSettings;
   /** Undefined while this replica has no connection. */
@@ -63,7 +60,7 @@ export class HubLink {
       close,
       send: (message) => {
         send(message);
-        const problem = this.bridge?.problem ?? (this.bridge?.state === 'PAUSED' ? paused : undefined);
+        const problem = this.bridge?.problem;
         if (problem !== undefined) this.#log.say('error', { hub: settings.url }, shortened(problem));
         if (this.bridge?.state === 'FOLLOWING') working ??= this.#follows();
       },

@@ -42,6 +42,9 @@ interface Doubt {
   readonly isRecalled: boolean;
 }
 
+const lacksWrites =
+  'the hub lacks writes that this spoke has received from it: restore a newer backup, send takeBackCopies to the hub, or send acceptLoss to this spoke';
+
 export class SpokeBridge implements Bridge {
   readonly prefix: Prefix;
   state: Bridge['state'] = 'CONNECTING';
@@ -75,7 +78,7 @@ export class SpokeBridge implements Bridge {
   }
 
   get problem(): string | undefined {
-    if (this.state === 'PAUSED') return this.#incoming?.audit?.problem;
+    if (this.state === 'PAUSED') return this.#incoming?.audit?.problem ?? lacksWrites;
     return this.#obstacles.size > 0 ? [...this.#obstacles.values()].join('; ') : undefined;
   }
 

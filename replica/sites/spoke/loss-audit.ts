@@ -50,7 +50,7 @@ export class LossAudit {
     for (const { collection, id } of this.#revived.values())
       if (names.push(`${collection} ${JSON.stringify(id)}`) === limits.linkStatus.namedDocuments) break;
     const more = size > names.length ? ` and ${size - names.length} more` : '';
-    return `the hub has documents or values again that were removed or moved away: repeat that at the hub, or accept the loss. They are in ${names.join(', ')}${more}`;
+    return `the hub has documents or values again that were removed or moved away: repeat that at the hub, or send acceptLoss to this spoke. They are in ${names.join(', ')}${more}`;
   }
 
   /** S13. The pages that earlier connections have stored do not come again. */

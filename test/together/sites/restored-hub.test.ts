@@ -60,12 +60,14 @@ it('S37, S38: a removed member reads nothing at the shop, which names the seat u
 });
 
 it('S37: a shop that opened after the removal pauses too', async () => {
-  const { spoke, link } = await restoredAfter(
+  const { hub, spoke, link } = await restoredAfter(
     (_, { admin }) => admin.write('upsertDraft(draft: {}) { __typename }'),
     dismissal,
   );
 
-  expect((await link()).problem).toContain('"red-eve"');
+  await hub.admin.write(takeBack);
+
+  await expect.poll(link).toEqual({ state: 'PAUSED', problem: expect.stringContaining('"red-eve"') });
   expect(await spoke.eve.query('{ tasks { totalCount } }')).toEqual(noTasks);
 });
 
@@ -81,7 +83,7 @@ it('S15, S38: ended sessions stay ended at the shop, and the hub gets them back'
 it('S38: the hub takes back what it had created, with the sales that the shop made on it', async () => {
   const { hub, spoke, follows } = await restoredAfter(async ({ admin }, { ann }) => {
     const token = await admin.write(
-      `${team('blue', 'east')} ${task('booking', 'title: "Ada", votes: 5, labels: ["vip"]', 'east', 'blue')}`,
+      `${team('blue', 'east')} ${task('booking', 'title: "Ada", labels: ["vip"]', 'east', 'blue')} ${edit('booking', 'increment: { votes: 5 }')}`,
     );
     return ann.write(`${task('sale')} ${edit('booking', 'increment: { votes: 2 }')}`, { token });
   });
