@@ -31,6 +31,9 @@ export const command = new Command('restore')
           'REDIS_URL is not set, so the site is an embedded one now. Its sinks are paused; its schedules will run',
         );
       for (const line of linesOf(gaps)) console.error(line);
+      console.log(
+        'Rights are those of the backup: repeat later removals of members, and endSessions for users and spokes',
+      );
       console.log(`${gaps.length === 0 ? 'The site' : 'The rest of the site'} is restored: start the server`);
       if (!hasSameDefinitions) console.error('COLLECTIONS: the definitions are others than at the time of the backup');
     },

@@ -84,7 +84,7 @@ const suites: readonly Suite[] = [
       'random schedules. The table names the first test that did.',
     ],
     stages: () => [
-      ['sites', 'refreshes', 'comparison', 'going-back', 'nonsense'].map(
+      ['sites', 'refreshes', 'comparison', 'going-back', 'nonsense', 'merging', 'restored-hub'].map(
         (name) => `test/simulation/sites/${name}.test.ts`,
       ),
     ],

@@ -156,6 +156,36 @@ export const ofSites: readonly Mutation[] = [
       replacement: 'true',
     },
   ]),
+  ...inFile('replica/sites/hub/write-rights.ts', [
+    {
+      rule: 'S33',
+      what: 'the hub refuses the edit of a document that has left the scope',
+      find: "return past === 'held';",
+      replacement: 'return false;',
+    },
+    {
+      rule: 'S34',
+      what: 'the edit of a refused creation reaches the document of another spoke',
+      find: "? 'barred' : 'held'",
+      replacement: "? 'held' : 'held'",
+    },
+  ]),
+  ...inFile('replica/sites/spoke/loss-audit.ts', [
+    {
+      rule: 'S37',
+      what: 'a lost removal comes back without a pause',
+      find: 'if (size === 0) return undefined;',
+      replacement: 'return undefined;',
+    },
+  ]),
+  ...inFile('replica/sites/spoke/copies.ts', [
+    {
+      rule: 'S38',
+      what: 'the hub removes a document that has only left the scope',
+      find: 'audit.provesRemoval(name)',
+      replacement: 'true',
+    },
+  ]),
   ...inFile('replica/sites/spoke/lost-writes.ts', [
     {
       rule: 'S15',

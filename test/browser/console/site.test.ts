@@ -1,4 +1,5 @@
 /** The pages Site and Queries. */
+
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
@@ -6,6 +7,7 @@ import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { watch } from '../../access/closed-site.ts';
 import { admin, secret, user } from '../../server/sinks/site.ts';
+import { idsAt } from '../../server/sites/shop.ts';
 import { restoredHub, run, soon, writeInVain } from '../../server/sites/watched.ts';
 import { startProxy } from '../../servers/proxy.ts';
 import { openServer } from '../../servers/tideline.ts';
@@ -104,6 +106,19 @@ describe('the page Site', () => {
       .getByRole('listitem')
       .filter({ hasText: /c\..*issue-01 votes/ })
       .waitFor();
+  });
+
+  it('takes back the copies of a paused spoke', async () => {
+    const { hub, spoke } = await restoredHub();
+    const held = await idsAt(spoke);
+    expect(await idsAt(hub)).not.toEqual(held);
+    const page = await stage.open('/site', hub);
+
+    await page.getByRole('button', { name: 'Take back its copies: store-7' }).press('Enter');
+    await page.getByRole('dialog').getByRole('button', { name: 'Take back' }).press('Enter');
+
+    await section(page, 'Spokes').getByText('following', { exact: true }).waitFor();
+    await expect.poll(() => idsAt(hub)).toEqual(held);
   });
 
   it('shows a link at both ends, accepts a loss, and pages through refused writes, applies and dismisses them', async () => {

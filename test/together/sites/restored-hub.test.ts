@@ -1,6 +1,8 @@
 /** A closed head office that is restored from a backup, and the shop that has seen more. */
+
 import { expect, it, onTestFinished } from 'vitest';
 import { temporaryFolder } from '../../replica/replicas.ts';
+import { download, openShops, order } from '../../server/sites/files.ts';
 import { freePort } from '../../servers/free-port.ts';
 import { restoredCopyOf } from './restored-copy.ts';
 import { edit, openHeadOffice, system, task, team, withPeople } from './shops.ts';
@@ -98,4 +100,23 @@ it('S38: the hub takes back what it had created, with the sales that the shop ma
   const token = await spoke.ann.write(task('next'));
   for (const { ann } of [hub, spoke]) expect(await ann.read('tasks', 'booking', token)).toEqual(held);
   expect([await hub.ann.read('tasks', 'next'), await hub.admin.refused()]).toMatchObject([{ number: 4 }, []]);
+});
+
+it('S21, S38: the hub takes back a lost document with the file that the shop had fetched', async () => {
+  await using folder = await temporaryFolder();
+  const PORT = `${await freePort()}`;
+  const first = await openShops({ environment: { PORT } });
+  const DATA_DIR = await restoredCopyOf(first, folder.path);
+  await order(first, '7a', 'lost');
+  await using spoke = await first.openSpoke('store-7', { system });
+  expect(await download(spoke, '7a')).toBe('lost');
+  await first[Symbol.asyncDispose]();
+  await using hub = await withPeople(await openShops({ environment: { PORT, DATA_DIR } }));
+  await expect
+    .poll(() => hub.admin.query('{ replica { spokes { state } } }'))
+    .toEqual({ replica: { spokes: [{ state: 'PAUSED' }] } });
+
+  await hub.admin.write('takeBackCopies(spoke: "store-7")');
+
+  await expect.poll(() => download(hub, '7a')).toBe('lost');
 });
