@@ -757,8 +757,6 @@ export const limits = {
     retryMilliseconds: [10_000, 80_000],
     /** Timers do not follow a wall clock that is set, or a machine that sleeps. */
     lookMilliseconds: 10_000,
-    /** A record that is further in the future comes from a wrong clock, and would stop the schedule until then. */
-    clockAheadMilliseconds: 60 * 60 * 1_000,
   },
   expiry: {
     /** O53. A prolongation reaches the log in this time, also from a replica whose clock is somewhat behind. */

@@ -6,6 +6,8 @@
 import type { Time } from './version.ts';
 
 const counterRange = 1024;
+/** Ticks may carry a time that was received at the greatest drift beyond it. */
+const overflowMilliseconds = 1_000;
 
 export const millisecondsOf = (time: Time): number => Math.floor(time / counterRange);
 
@@ -24,12 +26,17 @@ export class HybridClock {
   }
 
   get last(): Time {
-    return this.#last;
+    return this.isWrong(millisecondsOf(this.#last)) ? 0 : this.#last;
   }
 
-  /** Returns a time later than all that were issued or received. */
+  /** S52. Whether only a clock that was ahead can have given these milliseconds. */
+  isWrong(milliseconds: number): boolean {
+    return milliseconds > this.#now() + this.#maximumDriftMilliseconds + overflowMilliseconds;
+  }
+
+  /** Returns a time later than all that were issued or received, except those that have turned out wrong. */
   tick(): Time {
-    this.#last = Math.max(this.#last + 1, this.#now() * counterRange);
+    this.#last = Math.max(this.last + 1, this.#now() * counterRange);
     return this.#last;
   }
 
@@ -39,7 +46,7 @@ export class HybridClock {
    */
   receive(time: Time): boolean {
     if (millisecondsOf(time) > this.#now() + this.#maximumDriftMilliseconds) return false;
-    if (time > this.#last) this.#last = time;
+    if (time > this.last) this.#last = time;
     return true;
   }
 }

@@ -105,6 +105,7 @@ export class Applier {
       this.clocksAhead += 1;
       this.#options.logger.warn({ origin, time: milliseconds }, 'a clock is more than a minute ahead of this one');
     }
-    this.lastWriteAtMilliseconds = Math.max(this.lastWriteAtMilliseconds ?? 0, milliseconds);
+    const former = this.lastWriteAtMilliseconds ?? 0;
+    if (milliseconds >= former || this.#options.clock.isWrong(former)) this.lastWriteAtMilliseconds = milliseconds;
   }
 }

@@ -167,9 +167,12 @@ export class Peers {
   }
 
   #dropSilent(): void {
-    const oldest = this.#options.timers.now() - limits.silentHeartbeats * this.#options.heartbeatMilliseconds;
+    const now = this.#options.timers.now();
+    const oldest = now - limits.silentHeartbeats * this.#options.heartbeatMilliseconds;
     let gone = false;
     for (const [origin, peer] of this.#peers) {
+      // S52
+      if (peer.lastSeenAtMilliseconds > now) this.#peers.set(origin, { ...peer, lastSeenAtMilliseconds: now });
       if (peer.lastSeenAtMilliseconds >= oldest) continue;
       this.#peers.delete(origin);
       this.#silent.set(origin, peer);

@@ -45,8 +45,10 @@ export class DocumentTurns {
     const now = this.#timers.now();
     for (const condition of conditions) {
       const line = this.#lines.get(nameOf(condition));
-      const [first, place] = [...(line?.places ?? [])].find(([, { until }]) => until > now) ?? [];
-      if (line && place && first !== origin) return this.#moved(line, Math.min(place.until - now, place.milliseconds));
+      // S52. A place that lasts longer than it was given for is from a clock that was ahead.
+      const holds = ({ until, milliseconds }: Place) => until > now && until <= now + milliseconds;
+      const [first, place] = [...(line?.places ?? [])].find(([, one]) => holds(one)) ?? [];
+      if (line && place && first !== origin) return this.#moved(line, place.until - now);
     }
     return undefined;
   }

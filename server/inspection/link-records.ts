@@ -79,14 +79,22 @@ export function changeOf(record: LinkRecord | undefined, look: Look): Partial<Li
   const { now, token, sighting } = look;
   const problem = sighting?.problem ?? look.problem;
   const hindrance = sighting?.problem !== undefined && { hinderedAt: now };
-  const former = record ?? neverLinked(now);
+  const former = record ? corrected(record, now) : neverLinked(now);
   const standing = standingOf(former, look);
   const isNews = problem !== former.problem || (former.problemAt ?? 0) < (standing ?? former).since;
   const trouble = problem !== undefined && isNews ? { problem, problemAt: now, ...hindrance } : undefined;
-  if (record && !standing && !trouble) return undefined;
+  if (record === former && !standing && !trouble) return undefined;
   // The state is the business of the replica that has the connection.
-  if (!standing && former.state !== 'OFFLINE') return trouble;
+  const correctsOwn = record !== former && former.replica === look.replica;
+  if (!standing && !correctsOwn && former.state !== 'OFFLINE') return trouble;
   return { ...former, ...standing, ...trouble, ...token, storedAt: now };
+}
+
+/** S52. A time from a clock that was ahead would hide the link's lag and its later problems. */
+function corrected(record: LinkRecord, now: number): LinkRecord {
+  const times = ['since', 'behindSince', 'problemAt', 'hinderedAt'] as const;
+  const wrong = times.filter((key) => (record[key] ?? 0) > now + limits.clockDriftMilliseconds);
+  return wrong.length === 0 ? record : { ...record, ...Object.fromEntries(wrong.map((key) => [key, now])) };
 }
 
 function standingOf(former: LinkRecord, { replica, now, sighting, endedAt = now }: Look) {

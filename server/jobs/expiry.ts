@@ -94,6 +94,7 @@ class Sweep {
   #hasLogged = false;
   /** When a walk with leftovers begins anew; undefined until it has reached the end. */
   #againAt: number | undefined;
+  #lookedAt = 0;
 
   constructor(collection: string, path: Path, options: ExpiryOptions) {
     this.figures = { collection, field: formatKeypath(path), lagSeconds: 0, removed: 0, failures: 0 };
@@ -110,7 +111,9 @@ class Sweep {
   async step(): Promise<boolean> {
     const now = this.#options.timers.now();
     const upTo = now - limits.expiry.graceMilliseconds;
-    if (now >= (this.#againAt ?? Number.POSITIVE_INFINITY)) this.#beginAnew();
+    // S52. With a clock that was ahead, the walk has passed instants that are yet to come.
+    if (now < this.#lookedAt || now >= (this.#againAt ?? Number.POSITIVE_INFINITY)) this.#beginAnew();
+    this.#lookedAt = now;
     const size = this.#size;
     const due = await this.#due(upTo, size);
     const [first] = due;

@@ -90,14 +90,15 @@ export class Schedule {
   /** The work of the lease's holder. @throws the record cannot be written */
   async work(signal: AbortSignal): Promise<void> {
     const { timers } = this.#options;
-    const { lookMilliseconds, clockAheadMilliseconds } = limits.schedules;
+    const { lookMilliseconds } = limits.schedules;
     let doneUpTo = this.#recordedTime('doneUpTo') ?? Number.POSITIVE_INFINITY;
-    if (doneUpTo > timers.now() + clockAheadMilliseconds) {
-      doneUpTo = timers.now();
-      await this.#record({ doneUpTo });
-    }
     while (!signal.aborted) {
       const now = timers.now();
+      if (doneUpTo > now + limits.clockDriftMilliseconds) {
+        await this.#beginAt(now);
+        doneUpTo = now;
+        continue;
+      }
       const next = this.#definition.dueAfter(doneUpTo) ?? Number.POSITIVE_INFINITY;
       const asked = next > now ? this.#asked() : undefined;
       if (next > now && asked === undefined) {
@@ -111,6 +112,12 @@ export class Schedule {
       await this.#record(hasSucceeded ? { succeededAt: timers.now(), ...done } : done);
       doneUpTo = done.doneUpTo ?? doneUpTo;
     }
+  }
+
+  /** S52. For a new schedule, and for one whose record is from a clock that was ahead. */
+  async #beginAt(now: number): Promise<void> {
+    const wrong = (['succeededAt', 'failedAt'] as const).filter((field) => (this.#recordedTime(field) ?? 0) > now);
+    await this.#record({ doneUpTo: now, ...Object.fromEntries(wrong.map((field) => [field, now])) });
   }
 
   /** O51. Tries again after a failure, a few times, and only before the next due time. @returns whether it succeeded */

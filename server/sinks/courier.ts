@@ -9,7 +9,7 @@ import type { Logger } from '../../common/logger.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import type { Pushed, SinkDefinition } from '../../definitions/sinks.ts';
 import type { Random } from '../../replica/environment/random.ts';
-import { Backoff, type Timers } from '../../replica/environment/timers.ts';
+import { ageOf, Backoff, type Timers } from '../../replica/environment/timers.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
 import type { EventConsumer, SinkEvent } from '../../replica/events.ts';
 import type { Replica } from '../../replica/replica.ts';
@@ -92,7 +92,7 @@ export class Courier {
     try {
       while (!this.#signal.aborted) {
         const rest = await this.#step();
-        if (Math.abs(timers.now() - savedAt) >= saveMilliseconds) {
+        if (ageOf(savedAt, timers) >= saveMilliseconds) {
           savedAt = timers.now();
           await this.#tolerated(this.#consumer.save());
         }
@@ -121,7 +121,9 @@ export class Courier {
       return 0;
     }
     const rest = setback === undefined ? 0 : setback.retryAt - timers.now();
-    if (rest > 0) return Math.min(rest, lookMilliseconds);
+    // S52. No delay is longer, unless a clock was ahead when it began.
+    if (rest > 0 && rest <= limits.sinks.retryAfterMilliseconds + limits.clockDriftMilliseconds)
+      return Math.min(rest, lookMilliseconds);
     const events = peek();
     const [first] = events;
     if (first === undefined) {

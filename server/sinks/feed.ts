@@ -19,7 +19,7 @@ import { answerError, answerJson, answerThrown, errorAnswer } from '../../common
 import { limits } from '../../common/limits.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
-import type { Timers } from '../../replica/environment/timers.ts';
+import { ageOf, type Timers } from '../../replica/environment/timers.ts';
 import type { EventCursor, SinkEvent } from '../../replica/events.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { isOpenTo } from '../../resolvers/open-collections.ts';
@@ -164,7 +164,7 @@ export class Feed implements FeedHandler {
       if (!response.headersSent) beginEventStream(response);
       const text = page.lines.map((line) => `id: ${line.cursor}\ndata: ${line.json}\n\n`).join('');
       // A sign of life moves the reader past hidden events, without telling when they came.
-      const isDue = timers.now() - sentAt >= limits.signOfLifeMilliseconds;
+      const isDue = ageOf(sentAt, timers) >= limits.signOfLifeMilliseconds;
       if (text !== '' || isDue) {
         sentAt = timers.now();
         const isTaken = response.write(text || `id: ${page.cursor}\n${ping}`);

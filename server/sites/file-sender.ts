@@ -85,7 +85,9 @@ export class FileSender {
       for (const note of ids) owed.set(note, this.#attemptsByNote.get(note) ?? noAttempts());
     this.#attemptsByNote = owed;
     for (const [note, attempts] of owed) {
-      if (attempts.nextAt > timers.now()) continue;
+      const rest = attempts.nextAt - timers.now();
+      // S52. No delay is longer, unless the clock was ahead when it began.
+      if (rest === Number.POSITIVE_INFINITY || (rest > 0 && rest <= refusedRetryMilliseconds[1])) continue;
       while (this.#running.size >= sentAtOnce) await Promise.race(this.#running);
       if (this.#signal.aborted) return;
       attempts.nextAt = Number.POSITIVE_INFINITY;

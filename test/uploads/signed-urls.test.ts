@@ -111,6 +111,17 @@ describe('the signature of a URL', () => {
     expect(urls.check(urls.sign(attachment, ada), attachment.id).principal.subject).toBe('ada');
   });
 
+  it('S52: is not sealed for good with the key of a clock that was ahead', async () => {
+    await using site = await start();
+    using opened = await site.openUrls();
+    const wrong = opened.keys.newest;
+
+    site.pass(-365 * limits.siteKeyMilliseconds);
+    await opened.keys.renew();
+
+    expect(opened.keys.newest).not.toEqual(wrong);
+  });
+
   it('is sealed with a new key each day; the previous key still opens what it sealed', async () => {
     await using site = await start();
     using opened = await site.openUrls();

@@ -66,10 +66,12 @@ export class SiteKeys implements Disposable {
   /** Creates a key whenever the newest one is too old, now and later. Never rejects. */
   async renew(): Promise<void> {
     const { timers, logger } = this.#options;
-    const [newest] = this.#keys;
+    // S52. A key from a clock that was ahead would never grow old.
+    const latest = timers.now() + limits.siteKeyMilliseconds;
+    const newest = this.#keys.find(({ madeAtMilliseconds }) => madeAtMilliseconds <= latest);
     const isOld = newest === undefined || timers.now() - newest.madeAtMilliseconds >= limits.siteKeyMilliseconds;
     if (isOld) {
-      await this.#make().catch((err: unknown) => {
+      await this.#make(newest).catch((err: unknown) => {
         logger.warn({ err }, 'the key for signed URLs could not be renewed; the former keys remain in use');
       });
     }
@@ -83,9 +85,10 @@ export class SiteKeys implements Disposable {
     this.#documents[Symbol.dispose]();
   }
 
-  async #make(): Promise<void> {
+  /** @param kept stays beside the new key */
+  async #make(kept: SiteKey | undefined): Promise<void> {
     const { replica, random } = this.#options;
-    const former = this.#keys.slice(1);
+    const former = this.#keys.filter((key) => key !== kept);
     const secret = Buffer.from(random(sealingKeyBytes)).toString('base64url');
     const transaction = replica.begin();
     try {

@@ -8,9 +8,11 @@
  *      fetched again.
  * S21. At a spoke, the hub gives the bytes that no replica gives.
  */
+
 import { createHash, type Hash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { limits } from '../../common/limits.ts';
+import { ageOf } from '../../replica/environment/timers.ts';
 import type { ByteRange, PartialBlob, Sha256 } from '../blobs/blobs.ts';
 import { ChunkWindow, type Wanted } from './chunk-window.ts';
 import { Holders } from './holders.ts';
@@ -298,7 +300,7 @@ export class Download {
 
   #advanced(downloaded: number): void {
     this.#downloaded = downloaded;
-    if (this.#options.timers.now() - this.#reportedAt >= limits.fetchProgressMilliseconds) this.#report();
+    if (ageOf(this.#reportedAt, this.#options.timers) >= limits.fetchProgressMilliseconds) this.#report();
   }
 
   #report(): void {

@@ -10,7 +10,7 @@ import type { Logger } from '../../../common/logger.ts';
 import type { Delta } from '../../crdt/delta.ts';
 import type { Context, Head, Mark, Origin, Position } from '../../crdt/version.ts';
 import type { Random } from '../../environment/random.ts';
-import type { Timers } from '../../environment/timers.ts';
+import { ageOf, type Timers } from '../../environment/timers.ts';
 import { atOnce } from '../../environment/turns.ts';
 import { closeLogs, LogHistory } from '../../history/closed-logs.ts';
 import { type CutContext, SeenHistories } from '../../history/contexts.ts';
@@ -220,7 +220,7 @@ class Healing {
 
   async #renew(): Promise<void> {
     const { snapshots, timers, leaseMilliseconds } = this.#parts;
-    if (timers.now() - this.#renewedAt < leaseMilliseconds / 3) return;
+    if (ageOf(this.#renewedAt, timers) < leaseMilliseconds / 3) return;
     this.#renewedAt = timers.now();
     for (const kind of ['heal', 'snapshot'] as const) await snapshots.renewLease(kind, this.#lease, leaseMilliseconds);
   }

@@ -35,6 +35,6 @@ export function isDue(options: DueOptions, { manifest, knownSince, now, head, lo
   const { end, writtenAtMilliseconds } = generation.bucket;
   // N10. A healer's generation may lack its copy.
   if (end.position === 0 && !before) return true;
-  const age = now - Math.min(writtenAtMilliseconds, knownSince);
+  const age = Math.abs(now - Math.min(writtenAtMilliseconds, knownSince));
   return age >= (head.position > end.position ? options.bucketIntervalMilliseconds : limits.bucket.idleMilliseconds);
 }

@@ -8,7 +8,7 @@ import { BucketUnavailableError, LogReplacedError, LogUnavailableError } from '.
 import { limits } from '../../../common/limits.ts';
 import type { Logger } from '../../../common/logger.ts';
 import type { Random } from '../../environment/random.ts';
-import type { Timers } from '../../environment/timers.ts';
+import { ageOf, type Timers } from '../../environment/timers.ts';
 import type { Turns } from '../../environment/turns.ts';
 import type { Bucket } from '../../log/bucket.ts';
 import { firstFormat, orderedFormat } from '../../log/formats.ts';
@@ -133,7 +133,7 @@ export class SnapshotWriter {
   consider(): void {
     if (this.#stopped || this.#working) return;
     const { timers, leaseMilliseconds, snapshotBucket } = this.#options;
-    const isStale = Math.abs(timers.now() - this.#askedAt) >= leaseMilliseconds;
+    const isStale = ageOf(this.#askedAt, timers) >= leaseMilliseconds;
     if (!this.#rest && (this.#isDue() || this.#untrimmed)) {
       this.#rest = timers.after(leaseMilliseconds, () => {
         this.#rest = undefined;
@@ -299,7 +299,7 @@ export class SnapshotWriter {
       }
       stepsLeft -= 1;
       this.#checkPrefix(prefix);
-      if (timers.now() - renewedAt < leaseMilliseconds / 3) return;
+      if (ageOf(renewedAt, timers) < leaseMilliseconds / 3) return;
       renewedAt = timers.now();
       if (!(await snapshots.renewLease('snapshot', lease, leaseMilliseconds))) throw new GivenUp('the lease is over');
       this.#checkPrefix(prefix);

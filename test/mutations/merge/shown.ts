@@ -146,7 +146,7 @@ export const ofShown: readonly Mutation[] = [
     {
       rule: 'M24',
       what: 'the clock goes back with the machine',
-      find: 'Math.max(this.#last + 1, this.#now() * counterRange)',
+      find: 'Math.max(this.last + 1, this.#now() * counterRange)',
       replacement: 'this.#now() * counterRange',
     },
     {

@@ -35,6 +35,22 @@ describe('the clock', () => {
     expect(millisecondsOf(clock.last)).toBe(1_000 + minute);
   });
 
+  it('S52: returns to the time of a machine that was far ahead, and follows others again', () => {
+    let now = 10 * minute;
+    const clock = new HybridClock(() => now, minute);
+    clock.tick();
+    now = 1_000;
+    clock.receive(2_000 * 1_024);
+    expect([clock.tick(), clock.tick()]).toEqual([2_000 * 1_024 + 1, 2_000 * 1_024 + 2]);
+  });
+
+  it('M24: keeps increasing after a time at the greatest drift', () => {
+    const clock = new HybridClock(() => 0, minute);
+    const received = minute * 1_024 + 1_023;
+    clock.receive(received);
+    expect([clock.tick(), clock.tick()]).toEqual([received + 1, received + 2]);
+  });
+
   it('M24: works until the year 2248', () => {
     const last = millisecondsOf(Number.MAX_SAFE_INTEGER);
     expect(new Date(last).getUTCFullYear()).toBe(2248);
