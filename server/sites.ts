@@ -10,7 +10,7 @@ import type { AttachmentParts, openAttachments } from './attachments.ts';
 import { Duplicates } from './duplicates.ts';
 import { isLoopback } from './http/origin-policy.ts';
 import { keepEndedSessions } from './identity/ended-sessions.ts';
-import { spokeSecretOf } from './identity/spoke-tokens.ts';
+import { jwtSecretWarning, signsWithJwtSecret, spokeSecretOf } from './identity/spoke-tokens.ts';
 import { LinkKeeper } from './inspection/link-keeper.ts';
 import { SiteLinks } from './inspection/site-links.ts';
 import type { Jobs } from './jobs/jobs.ts';
@@ -91,6 +91,11 @@ export function openSites(parts: SiteParts, jobs: SiteJobs, dismissals: Dismissa
         await makeReceiptKey(replica, random).catch((err: unknown) => logger.warn({ err }, lacksKey));
       }
       if (problem === undefined) startDeciding(parts, jobs);
+      if (
+        (hub || definitions.spokes) &&
+        (await signsWithJwtSecret(configuration.identity, hub?.settings.authorization))
+      )
+        logger.warn({}, jwtSecretWarning);
       if (awaited() !== undefined) logger.info({}, `${awaited()}, and is not ready before`);
       while (awaited() !== undefined)
         if (!(await wait(timers, common.limits.refreshLookMilliseconds, closing.signal)))

@@ -35,7 +35,7 @@ export async function diagnose(
   const { redisUrl, identity, hub } = configuration;
   return [
     ...diagnoseDefinitions(configuration, definitions, environment),
-    ...(hub || definitions.spokes ? judgeSpokeSecret(identity, hub !== undefined) : []),
+    ...(hub || definitions.spokes ? await judgeSpokeSecret(identity, hub) : []),
     ...(await diagnoseDisk(configuration)),
     ...(redisUrl === undefined ? [] : await diagnoseRedis(redisUrl, configuration)),
   ];

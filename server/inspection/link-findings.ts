@@ -1,4 +1,5 @@
 /** What `doctor` says about a site's link to its hub, or about its spokes. */
+
 import { limits } from '../../common/limits.ts';
 import type { Finding } from '../../resolvers/inspection.ts';
 import {
@@ -8,7 +9,8 @@ import {
   type SpokeLinkStatus,
 } from '../../resolvers/link-status.ts';
 import { type IdentitySettings, isOpen } from '../identity/settings.ts';
-import { spokeSecretOf } from '../identity/spoke-tokens.ts';
+import { jwtSecretWarning, ownSecretRemedy, signsWithJwtSecret, spokeSecretOf } from '../identity/spoke-tokens.ts';
+import type { HubToken } from '../sites/hub-settings.ts';
 import { advice, clockToleranceSeconds, counted, fault, good } from './findings.ts';
 
 export interface JudgedLinks {
@@ -42,19 +44,16 @@ export function judgeLinks({ hub, spokes, refusedCount, takesSpokes }: JudgedLin
 }
 
 /** S22. Of a site whose definitions have `spokes`, or that is a spoke. */
-export function judgeSpokeSecret(identity: IdentitySettings, isSpoke: boolean): readonly Finding[] {
-  const { spokeSecret, keys } = identity;
-  const harm = 'can make a token for any spoke';
-  if (isSpoke)
-    return spokeSecret === undefined
-      ? []
-      : [advice(`Unset SPOKE_SECRET: no spoke needs it, and whoever has it ${harm}`)];
-  const secret = spokeSecretOf(identity);
-  const remedy = 'give only the hub a SPOKE_SECRET of its own, and make the tokens with it';
-  if (secret === undefined)
-    return isOpen(identity) ? [] : [fault(`This hub refuses all spokes, as nothing signs their tokens: ${remedy}`)];
-  if (keys?.kind !== 'SECRET' || keys.secret !== secret) return [];
-  return [advice(`JWT_SECRET signs the tokens of spokes, so a spoke that has it ${harm}: ${remedy}`)];
+export async function judgeSpokeSecret(
+  identity: IdentitySettings,
+  hub: HubToken | undefined,
+): Promise<readonly Finding[]> {
+  const found = (await signsWithJwtSecret(identity, hub?.authorization)) ? [advice(jwtSecretWarning)] : [];
+  if (hub && identity.spokeSecret !== undefined)
+    found.push(advice('Unset SPOKE_SECRET: no spoke needs it, and whoever has it can make a token for any spoke'));
+  if (!hub && spokeSecretOf(identity) === undefined && !isOpen(identity))
+    found.push(fault(`This hub refuses all spokes, as nothing signs their tokens: ${ownSecretRemedy}`));
+  return found;
 }
 
 /** An older problem is not the cause. */

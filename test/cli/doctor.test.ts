@@ -69,6 +69,7 @@ it.each<[string, Environment, ...RegExp[]]>([
   ['a hub with one secret for both', { JWT_SECRET: SPOKE_SECRET, SPOKE_SECRET }, /^advice: JWT_SECRET signs/],
   ['a hub with no secret for it', { ADMIN_SECRET: adminSecret }, /^fault: This hub refuses all spokes/],
   ['a spoke', ofSpoke],
+  ['a spoke whose JWT_SECRET signed its token', { ...ofSpoke, JWT_SECRET: SPOKE_SECRET }, /^advice: JWT_SECRET signs/],
   ['a spoke with the secret', { ...ofSpoke, SPOKE_SECRET }, /^advice: Unset SPOKE_SECRET/],
 ])('S22: Doctor judges who can make the token of a spoke, at %s', async (_, environment, ...expected) => {
   const configuration = readConfiguration(environment, 'here', root);

@@ -246,3 +246,14 @@ it('S2: a new site cannot link under a name that is in use, until the other has 
   for (const site of [first, second]) await expect.poll(() => idsAt(site)).toEqual(['of-first', 'of-second']);
   await expect.poll(() => logger.about('warn: another site is linked as store-5')).toHaveLength(1);
 });
+
+it.each([
+  ['only JWT_SECRET', {}, 1],
+  ['a SPOKE_SECRET', { SPOKE_SECRET: 'the secret of spokes, of 32 characters' }, 0],
+])('S22: both ends warn at their start only if JWT_SECRET signs the token: a hub with %s', async (_, own, count) => {
+  const [ofHub, ofSpoke] = [recordingLogger(), recordingLogger()];
+  await using office = await openHub({ environment: { ...secrets, ...own }, system: { logger: ofHub } });
+  await using _shop = await office.openSpoke('store-7', { system: { logger: ofSpoke } });
+
+  for (const logger of [ofHub, ofSpoke]) expect(logger.about('warn: JWT_SECRET signs')).toHaveLength(count);
+});
