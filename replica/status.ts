@@ -54,6 +54,8 @@ export interface ReplicaStatus {
   readonly connected: boolean;
   /** The problem and its remedy, in one line, if the replica is not ready or has stopped taking part in its site. */
   readonly problem: string | undefined;
+  /** Why the data folder takes no state. A replica on Redis serves and runs jobs all the same. */
+  readonly diskProblem?: string | undefined;
   readonly storage: 'EMBEDDED' | 'REDIS';
   /** P82. The format in which the site is written. */
   readonly format: number;

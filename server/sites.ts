@@ -71,7 +71,8 @@ export function openSites(parts: SiteParts, jobs: SiteJobs, dismissals: Dismissa
   const misfit = () => (isStarted ? misfitOf(replica, hub) : undefined);
   const isLinked = hub !== undefined || definitions.spokes !== undefined;
   const duplicates = new Duplicates({ replica, definitions, logger, timers, isLinked, signal: closing.signal });
-  const links = new SiteLinks({ duplicates, replica, timers, hub: configuration.hub, misfit, definitions, audit });
+  const standing = { hub: configuration.hub, misfit, unstored: observer.unstored };
+  const links = new SiteLinks({ ...standing, duplicates, replica, timers, definitions, audit });
   return {
     ...{ spokes, admission, links, duplicates, awaited, misfit },
     async start() {
@@ -91,10 +92,7 @@ export function openSites(parts: SiteParts, jobs: SiteJobs, dismissals: Dismissa
         await makeReceiptKey(replica, random).catch((err: unknown) => logger.warn({ err }, lacksKey));
       }
       if (problem === undefined) startDeciding(parts, jobs);
-      if (
-        (hub || definitions.spokes) &&
-        (await signsWithJwtSecret(configuration.identity, hub?.settings.authorization))
-      )
+      if (isLinked && (await signsWithJwtSecret(configuration.identity, hub?.settings.authorization)))
         logger.warn({}, jwtSecretWarning);
       if (awaited() !== undefined) logger.info({}, `${awaited()}, and is not ready before`);
       while (awaited() !== undefined)

@@ -52,10 +52,18 @@ async function diagnoseServer(server: Server): Promise<readonly Finding[]> {
     id: String(status.id),
     connected: status.connected === true,
     unsent: Number(status.unsent),
+    problem: await problemAt(server),
     clockMilliseconds: Date.parse(String(status.clock)),
     peers: peers.map(({ id, behindBy }) => ({ id: String(id), behindBy: Number(behindBy) })),
   };
   return judgeReplica(read, Date.now());
+}
+
+/** Undefined also without the admin's secret. */
+async function problemAt(server: Server): Promise<string | undefined> {
+  const { replica } = await server.ask('{ replica { inspection { problem } } }', {}).catch(() => ({ replica: null }));
+  const problem = isRecord(replica) && isRecord(replica.inspection) ? replica.inspection.problem : undefined;
+  return typeof problem === 'string' ? problem : undefined;
 }
 
 const linksQuery = '{ replica { inspection { linkFindings { kind text } } } }';

@@ -100,6 +100,7 @@ class RunningReplica implements Replica {
       ready: parts !== undefined,
       connected: isEmbedded || this.#link.kind === 'attached',
       problem: this.#link.problem ?? parts?.outbox.problem ?? this.#options.memoryProblem?.(),
+      diskProblem: this.#tableWriter?.problem,
       storage: log.storage,
       format: log.format,
       startedAtMilliseconds: this.#startedAtMilliseconds,

@@ -5,22 +5,21 @@
  * A prefix that was loaded from the site comes in parts first, and counts only with the last of them; until then the
  * table before it does.
  */
+import { StoreUnavailableError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { Logger } from '../../common/logger.ts';
-import { encodeDocument, newestDocumentFormat } from '../codec/document-codec.ts';
-import { encodeIndexRecord } from '../codec/index-codec.ts';
+import { newestDocumentFormat } from '../codec/document-codec.ts';
 import type { Origin, Position } from '../crdt/version.ts';
 import type { Timers } from '../environment/timers.ts';
 import { mapped, type Steps, type Turns } from '../environment/turns.ts';
-import { bytesOf } from '../log/entry.ts';
 import type { LogEntry } from '../log/log.ts';
-import { encodeRun } from '../log/run.ts';
 import type { ChangedRecord } from '../state/indexes/index-records.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
 import type { KeptRecord } from '../state/prefix/prefix-documents.ts';
-import type { TableChange, TableDocument, TableIndexRecord, TableKeys, TableRun, Tables } from '../table/table.ts';
+import type { TableChange, TableDocument, TableKeys, TableRun, Tables } from '../table/table.ts';
 import { Bursts } from './bursts.ts';
 import { IndexBuilder } from './index-builder.ts';
+import { runsOf, tableDocument, tableIndexRecord } from './table-records.ts';
 
 export interface TableWriterOptions {
   readonly timers: Timers;
@@ -65,6 +64,8 @@ export class TableWriter {
   #again: Disposable | undefined;
   readonly indexBuilder: IndexBuilder;
   #stopped = false;
+  /** Why the last write failed; undefined once one has succeeded. */
+  problem: string | undefined;
 
   constructor(options: TableWriterOptions) {
     this.#options = options;
@@ -140,6 +141,8 @@ export class TableWriter {
   }
 
   #warn(error: unknown): void {
+    if (error instanceof StoreUnavailableError)
+      this.problem = 'the disk of DATA_DIR is full or failing, so changes pile up in memory: make room';
     this.#options.logger.warn({ err: error }, 'the state could not be written to the data folder');
   }
 
@@ -276,6 +279,7 @@ export class TableWriter {
       const given = { documents: prefix.documents.give(), indexRecords: prefix.documents.indexes.store.give() };
       this.#writing = given.documents.length;
       await writeGiven(prefix, this.#options.turns, given, { origins, keys, whole }, entries);
+      this.problem = undefined;
       if (this.#prefix === prefix) [this.#entriesUpTo, this.#keysFrom] = [head.position, newest];
     } catch (error) {
       if (this.#prefix === prefix) this.#takeBack(origins);
@@ -368,30 +372,4 @@ function* encoded(given: Given, entries: readonly LogEntry[]): Steps<Omit<TableC
     yield;
   }
   return { documents, indexRecords, runs };
-}
-
-const tableDocument = ({ collection, id, state, removed }: KeptRecord): TableDocument => ({
-  collection,
-  id,
-  state: state && encodeDocument(state),
-  removed,
-});
-
-const tableIndexRecord = ([number, record]: ChangedRecord): TableIndexRecord => ({
-  number,
-  bytes: record && encodeIndexRecord(record),
-});
-
-/** Encoded as they are asked for: each is as much as a step may take. */
-function* runsOf(entries: readonly LogEntry[]): Generator<TableRun> {
-  let run: [LogEntry, ...LogEntry[]] | undefined;
-  let bytes = 0;
-  for (const entry of entries) {
-    if (run === undefined) run = [entry];
-    else run.push(entry);
-    bytes += bytesOf(entry);
-    if (bytes < limits.entryBytesPerTurn && entry !== entries[entries.length - 1]) continue;
-    yield { last: entry.last, bytes: encodeRun(run) };
-    [run, bytes] = [undefined, 0];
-  }
 }

@@ -1,10 +1,13 @@
 /** Examines a server's definitions, rules, disk and Redis for `tideline doctor` and the console. Changes nothing. */
+
 import { statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { isUndecodable } from '../../common/errors.ts';
+import { isUndecodable, StoreUnavailableError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { ruleWarnings } from '../../definitions/rule-warnings.ts';
+import { runsHere } from '../../definitions/runs-at.ts';
+import { TooLateFile } from '../../replica/lmdb/too-late.ts';
 import { decodeManifest } from '../../replica/log/manifest.ts';
 import type { Generation } from '../../replica/log/snapshots.ts';
 import { describeAddress, parseRedisUrl } from '../../replica/redis/connection/address.ts';
@@ -37,20 +40,22 @@ export async function diagnose(
     ...diagnoseDefinitions(configuration, definitions, environment),
     ...(hub || definitions.spokes ? await judgeSpokeSecret(identity, hub) : []),
     ...(await diagnoseDisk(configuration)),
+    ...(await diagnoseTooLate(configuration)),
     ...(redisUrl === undefined ? [] : await diagnoseRedis(redisUrl, configuration)),
   ];
 }
 
-type JudgedStatus = Pick<ReplicaStatus, 'id' | 'connected' | 'unsent' | 'clockMilliseconds'> & {
+type JudgedStatus = Pick<ReplicaStatus, 'id' | 'connected' | 'unsent' | 'problem' | 'clockMilliseconds'> & {
   readonly peers: readonly Pick<PeerStatus, 'id' | 'behindBy'>[];
 };
 
 /** @param now milliseconds since 1970, by the clock of this machine */
 export function judgeReplica(status: JudgedStatus, now: number): readonly Finding[] {
-  const { id, connected, unsent, clockMilliseconds, peers } = status;
+  const { id, connected, unsent, problem, clockMilliseconds, peers } = status;
   const found = [good(`Replica ${id} serves, with ${counted(peers.length, 'other')}`)];
   if (!connected)
     found.push(fault(`It is cut off from Redis, and keeps ${counted(unsent, 'write')} until Redis is back`));
+  else if (problem !== undefined) found.push(fault(`It has a problem: ${problem}`));
   // Writes carry the latest time that any replica of the site has seen.
   const ahead = Math.round((clockMilliseconds - now) / 1000);
   if (ahead > clockToleranceSeconds) {
@@ -64,7 +69,7 @@ export function judgeReplica(status: JudgedStatus, now: number): readonly Findin
 }
 
 function diagnoseDefinitions(
-  { definitionsFile, identity }: Examined,
+  { definitionsFile, identity, hub }: Examined,
   definitions: Definitions,
   environment: Environment,
 ): readonly Finding[] {
@@ -75,7 +80,8 @@ function diagnoseDefinitions(
   const found = [good(`${definitionsFile ?? 'The application'} defines ${counted(collections.length, 'collection')}`)];
   found.push(...ruleWarnings(definitions).map((warning) => advice(`In ${warning}`)));
   const faults: string[] = [];
-  for (const { name, target } of sinks) if (target?.kind === 'webhook') readEndpoint(name, target, environment, faults);
+  for (const { name, target } of sinks.filter((sink) => runsHere(sink, hub !== undefined)))
+    if (target?.kind === 'webhook') readEndpoint(name, target, environment, faults);
   found.push(...faults.map(fault));
   if (isOpen(identity)) {
     found.push(advice('Nobody has to sign in, so rules do not apply: set JWT_SECRET, JWT_JWKS_URL or ADMIN_SECRET'));
@@ -98,6 +104,19 @@ async function diagnoseDisk({ dataFolder }: Configuration): Promise<readonly Fin
   // The journal needs that much while Redis is away.
   const isEnough = bavail * bsize > limits.journalBytes;
   return [isEnough ? good(free) : fault(`Only ${free}: make room, or the server will refuse writes`)];
+}
+
+async function diagnoseTooLate({ dataFolder }: Configuration): Promise<readonly Finding[]> {
+  if (dataFolder === undefined) return [];
+  const remedy = 'write again what is needed, and delete the file (docs/guide/recovery.md)';
+  try {
+    const count = await new TooLateFile(dataFolder).count();
+    const undone = `too-late.ndjson in ${dataFolder} has ${counted(count, 'answered write')} that the site has undone`;
+    return count === 0 ? [] : [fault(`${undone}: ${remedy}`)];
+  } catch (error) {
+    if (error instanceof StoreUnavailableError) return [advice(`Undone writes were not examined: ${error.message}`)];
+    throw error;
+  }
 }
 
 async function diagnoseRedis(url: string, { namespace, snapshotBucket }: Configuration): Promise<readonly Finding[]> {

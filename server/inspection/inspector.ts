@@ -73,7 +73,8 @@ export class Inspector implements Inspection, Disposable {
   }
 
   get problem(): string | undefined {
-    return this.#options.replica.status.problem;
+    const { problem, diskProblem } = this.#options.replica.status;
+    return problem ?? diskProblem;
   }
 
   get links(): Links {
@@ -152,7 +153,11 @@ export class Inspector implements Inspection, Disposable {
     const found = await this.#diagnosis;
     const { status } = replica;
     const peers = status.peers.map(({ id, behindWhenSeen }) => ({ id, behindBy: behindWhenSeen }));
-    return [...found, ...judgeReplica({ ...status, peers }, timers.now()), ...(await this.linkFindings())];
+    return [
+      ...found,
+      ...judgeReplica({ ...status, peers, problem: this.problem }, timers.now()),
+      ...(await this.linkFindings()),
+    ];
   }
 
   async linkFindings(): Promise<readonly Finding[]> {

@@ -11,7 +11,7 @@ import { wait } from '../jobs/waiting.ts';
 import type { LinkObserver } from '../sites/link-observer.ts';
 import type { LinkEnd } from '../sites/link-socket.ts';
 import { withinTime } from '../traffic/within-time.ts';
-import { changeOf, type LinkRecord, noFigures, type Sighting, type TokenFacts } from './link-records.ts';
+import { changeOf, type LinkRecord, neverLinked, noFigures, type Sighting, type TokenFacts } from './link-records.ts';
 import { recordIn } from './site-links.ts';
 
 export interface LinkKeeperOptions {
@@ -34,6 +34,8 @@ interface Known {
 export class LinkKeeper implements LinkObserver {
   readonly #options: LinkKeeperOptions;
   readonly #known = new Map<string, Known>();
+  /** S53. By name, the records that the site did not take, such as on a full disk. */
+  readonly unstored = new Map<string, LinkRecord>();
   readonly #stop = new AbortController();
   #bridge: { readonly bridge: Bridge; readonly connectedAt: number } | undefined;
   #running: Promise<void> | undefined;
@@ -101,23 +103,36 @@ export class LinkKeeper implements LinkObserver {
   async #look(goesOn: boolean): Promise<void> {
     const { replica, timers, isSpoke } = this.#options;
     const own = replica.status;
+    // Another replica may take the link over meanwhile.
+    if (!own.connected) this.unstored.clear();
     if (this.#known.size === 0 || !own.ready || !own.connected) return;
     const collection = isSpoke ? hubLinkCollection : spokeLinksCollection;
     const sightingOf = goesOn ? this.#sightings() : () => undefined;
     const now = Math.floor(timers.now());
     const looked = Array.from(this.#known, ([name, known]) => ({ name, known, ...known }));
     const changes = new Map<string, Partial<LinkRecord>>();
+    const records = new Map<string, LinkRecord>();
     {
       using view = replica.read();
       for (const { name, token, endedAt, problem, isListed } of looked) {
         const stored = view.get(collection, name);
         const [sighting, short] = [sightingOf(name), problem && shortened(problem)];
         const look = { replica: own.id, now, token, endedAt, sighting, problem: short };
-        const change = stored || isListed || sighting ? changeOf(stored && recordIn(stored, own), look) : undefined;
-        if (change) changes.set(name, change);
+        const unstored = this.unstored.get(name);
+        const record = unstored ?? (stored && recordIn(stored, own));
+        const change = record || isListed || sighting ? changeOf(record, look) : undefined;
+        if (!change && !unstored) continue;
+        changes.set(name, { ...unstored, ...change });
+        records.set(name, { ...(record ?? neverLinked(now)), ...change });
       }
     }
-    if (changes.size > 0) await this.#store(collection, changes);
+    try {
+      if (changes.size > 0) await this.#store(collection, changes);
+      this.unstored.clear();
+    } catch (error) {
+      for (const [name, record] of records) this.unstored.set(name, record);
+      throw error;
+    }
     for (const { name, known, problem, openings, isListed } of looked) {
       // It has its record now: if that is gone at a later look, an operator has removed it.
       if (isListed) known.isListed = false;

@@ -33,6 +33,8 @@ export interface SiteLinksOptions extends Pick<RefusedApplierOptions, 'definitio
   readonly duplicates: { list(): readonly Duplicate[] };
   /** Undefined without HUB_URL. */
   readonly hub: HubSettings | undefined;
+  /** @see LinkKeeper.unstored */
+  readonly unstored: ReadonlyMap<string, LinkRecord>;
   /** Why the settings do not fit the site. */
   readonly misfit: () => string | undefined;
 }
@@ -45,15 +47,16 @@ export class SiteLinks implements Links {
   }
 
   hub(): HubLinkStatus | undefined {
-    const { replica, timers, hub: settings, misfit } = this.#options;
+    const { replica, timers, hub: settings, misfit, unstored } = this.#options;
     const own = replica.status;
     const status = own.ready ? replica.hub.status : undefined;
     const name = status?.name ?? settings?.name;
     if (name === undefined || !own.ready) return undefined;
     using view = replica.read();
     const stored = view.get(hubLinkCollection, name);
-    const link = statusOf(name, stored ? recordIn(stored, own) : neverLinked(own.startedAtMilliseconds), timers.now());
-    const problem = misfit();
+    const record = unstored.get(name) ?? (stored ? recordIn(stored, own) : neverLinked(own.startedAtMilliseconds));
+    const link = statusOf(name, record, timers.now());
+    const problem = misfit() ?? (unstored.has(name) ? storeProblem(own) : undefined);
     return {
       ...link,
       ...(problem !== undefined && { problem, problemAtMilliseconds: link.sinceMilliseconds }),
@@ -69,11 +72,13 @@ export class SiteLinks implements Links {
   }
 
   spokes(): readonly SpokeLinkStatus[] {
-    const { replica, timers } = this.#options;
+    const { replica, timers, unstored } = this.#options;
     const [own, now] = [replica.status, timers.now()];
     if (!own.ready) return [];
     using view = replica.read();
-    const all = Array.from(view.all(spokeLinksCollection), (one) => statusOf(one.id, recordIn(one, own), now));
+    const all = Array.from(view.all(spokeLinksCollection), (one) =>
+      statusOf(one.id, unstored.get(one.id) ?? recordIn(one, own), now),
+    );
     return all.sort((a, b) => compareStrings(a.name, b.name));
   }
 
@@ -113,6 +118,9 @@ export class SiteLinks implements Links {
     return this.#options.replica.hub.acceptLoss();
   }
 }
+
+const storeProblem = ({ problem }: ReplicaStatus): string | undefined =>
+  problem && `this site cannot store the hub's answers, so the hub may have writes that count as waiting: ${problem}`;
 
 /** False also before the first record, which comes a second after the link. */
 export function isOffline(replica: Replica, spoke: string): boolean {

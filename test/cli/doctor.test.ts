@@ -1,8 +1,12 @@
 /** `tideline doctor` beside real Redis servers. */
+
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { checkDefinitions } from '../../definitions/check.ts';
+import type { Definitions } from '../../definitions/definitions.ts';
+import { collection, defineCollections, string, webhook } from '../../definitions/language.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
 import { readConfiguration } from '../../server/config/configuration.ts';
 import { signSpokeToken } from '../../server/identity/spoke-tokens.ts';
@@ -132,4 +136,36 @@ it('Doctor warns of the memory of Redis while the site can still double, and nam
   expect(judgeRoom(101e6, 1_000e6)).toEqual([{ kind: 'advice', text: expect.stringContaining('SNAPSHOT_STORE') }]);
   expect(judgeRoom(201e6, 1_000e6)).toEqual([{ kind: 'fault', text: expect.stringContaining('SNAPSHOT_STORE') }]);
   expect(judgeRoom(201e6, 0)).toEqual([]);
+});
+
+const faultsAt = async (environment: Environment, definitions: Definitions) =>
+  (await diagnose(readConfiguration(environment, 'here', root), definitions, environment))
+    .flatMap(({ kind, text }) => (kind === 'fault' ? text : []))
+    .join('\n');
+
+it('S32: Doctor asks only for the settings of the webhooks that run at its site', async () => {
+  const sinks = {
+    crm: webhook({ collections: ['notes'], urlFrom: 'CRM_URL', secretFrom: 'CRM_SECRET' }),
+    printer: webhook({
+      collections: ['notes'],
+      urlFrom: 'PRINTER_URL',
+      secretFrom: 'PRINTER_SECRET',
+      runsAt: 'spokes',
+    }),
+  };
+  const definitions = checkDefinitions(defineCollections({ notes: collection('Note', { text: string() }) }, { sinks }));
+  const namedAt = async (environment: Environment) =>
+    new Set((await faultsAt(environment, definitions)).match(/CRM|PRINTER/g));
+
+  expect([await namedAt(closed), await namedAt(ofSpoke)]).toEqual([new Set(['CRM']), new Set(['PRINTER'])]);
+});
+
+it('Doctor counts the answered writes that came too late', async () => {
+  const DATA_DIR = await mkdtemp(join(tmpdir(), 'tideline-doctor-'));
+  onTestFinished(() => rm(DATA_DIR, { recursive: true }));
+  await writeFile(join(DATA_DIR, 'too-late.ndjson'), '{"number":1}\n{"number":2}\n');
+
+  expect(await faultsAt({ DATA_DIR }, await loadDefinitions(shopDefinitions))).toMatch(
+    /too-late.ndjson .* 2 answered writes/,
+  );
 });
