@@ -1,5 +1,5 @@
 /** Resolvers that show the links between sites, and the commands of their operators. docs/guide/watching-links.md. */
-
+import { type DescribedShare, describedScopes } from '../access/described-scopes.ts';
 import { BadUserInputError } from '../common/errors.ts';
 import { recallsCollection } from '../replica/values/collections.ts';
 import { checkAdmin } from './admin-only.ts';
@@ -20,6 +20,12 @@ export function hub(_: unknown, __: unknown, { inspection, reader }: Context): H
 /** @throws {ForbiddenError} */
 export const spokes = (_: unknown, __: unknown, context: Context): readonly SpokeLinkStatus[] =>
   inspectionFor(context, 'spokes').links.spokes();
+
+/** S54. @throws {ForbiddenError} */
+export function sharedCollections(_: unknown, __: unknown, context: Context): readonly DescribedShare[] {
+  checkAdmin(context, 'sharedCollections');
+  return describedScopes(context.definitions);
+}
 
 /** S15. @throws {ForbiddenError} @throws {BadUserInputError} */
 export async function acceptLoss(_: unknown, __: unknown, context: Context): Promise<boolean> {

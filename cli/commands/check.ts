@@ -13,6 +13,7 @@ import { argumentChanges } from '../check/argument-changes.ts';
 import { type Change, definitionChanges } from '../check/definition-changes.ts';
 import { reportOf } from '../check/definition-report.ts';
 import { deployedDefinitions, withOptionChanges } from '../check/option-changes.ts';
+import { deployedScopeChanges } from '../check/scope-changes.ts';
 import { type Finding, findingsIn } from '../check/stored-findings.ts';
 import { adminSecretIn, interruptedExitCode, stopOnInterrupt, urlOption } from '../client/command-line.ts';
 import { isRecord, Server, UnusableServerError } from '../client/server.ts';
@@ -33,7 +34,10 @@ export const command = new Command('check')
       const closed = definitions.collections.flatMap(({ api, plural }) => (api === false ? [plural] : []));
       const [before, after] = [await deployedSchema(server, url), buildSchema(definitions)];
       const shown = [...definitionChanges(before, after, closed), ...argumentChanges(before, after)];
-      const changes = withOptionChanges(shown, await deployedDefinitions(server, warn), definitions);
+      const changes = [
+        ...withOptionChanges(shown, await deployedDefinitions(server, warn), definitions),
+        ...(await deployedScopeChanges(server, definitions, warn)),
+      ];
       const findings = await allFindings(server, definitions, changes, stopped);
       console.log(reportOf(changes, findings));
       process.exitCode = changes.every(({ effect }) => effect === 'additive') ? 0 : 1;

@@ -1,4 +1,5 @@
 /** Adds the links between sites to the schema: `Replica.hub`, `Replica.spokes`, and the commands of operators. */
+import type { DescribedShare } from '../../access/described-scopes.ts';
 import type { HubLinkStatus, LinkState, LinkStatus, SpokeLinkStatus } from '../../resolvers/link-status.ts';
 import * as links from '../../resolvers/links.ts';
 import type { Builder, ObjectFields } from '../builder/builder.ts';
@@ -47,6 +48,7 @@ const commonFields = <Status extends LinkStatus>(t: ObjectFields<Status>, stateT
 export function addLinks(builder: Builder): void {
   const stateType = addStateType(builder);
   const [hub, spoke] = [hubType(builder, stateType), spokeType(builder, stateType)];
+  const share = shareType(builder);
 
   builder.objectFields('Replica', (t) => ({
     hub: t.field({ type: hub, ...optional('Null unless this site is a spoke.'), resolve: links.hub }),
@@ -54,6 +56,11 @@ export function addLinks(builder: Builder): void {
       type: [spoke],
       ...optional('The spokes that have ever linked to this site, by name, also those that are away. Admin only.'),
       resolve: links.spokes,
+    }),
+    sharedCollections: t.field({
+      type: [share],
+      ...optional('What the definitions of this server share with each kind of spoke. Admin only.'),
+      resolve: links.sharedCollections,
     }),
   }));
 
@@ -103,5 +110,17 @@ const spokeType = (builder: Builder, stateType: StateType) =>
       kind: t.exposeString('kind', optional('Its key in `spokes` of the definitions.')),
       backlog: t.exposeInt('backlog', optional('Its transactions that wait for this site; null while it is offline.')),
       waitingDocuments: t.exposeInt('waitingDocuments', optional('Those that wait for it; null while it is offline.')),
+    }),
+  });
+
+const shareType = (builder: Builder) =>
+  builder.objectRef<DescribedShare>('SpokeCollection').implement({
+    description: 'One collection in the scope of one kind of spoke.',
+    fields: (t) => ({
+      kind: t.exposeString('kind', { description: 'A key in `spokes` of the definitions.' }),
+      collection: t.exposeString('collection', { description: 'The name of the collection.' }),
+      mayWrite: t.exposeBoolean('mayWrite', { description: 'False if such spokes only read it.' }),
+      conditions: t.exposeStringList('conditions', { description: 'Its `where` in words. All of them must hold.' }),
+      claims: t.exposeStringList('claims', { description: "The claims that they take from a spoke's token." }),
     }),
   });

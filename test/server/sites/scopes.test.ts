@@ -1,4 +1,5 @@
 /** Linked sites inside applications, below a path, with members whose rule follows a reference. */
+
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { createServer } from 'node:http';
@@ -17,6 +18,7 @@ import {
 import { createTideline, type EmbeddedTideline, type TidelineOptions } from '../../../server/embedded.ts';
 import { signSpokeToken } from '../../../server/identity/spoke-tokens.ts';
 import { freePort } from '../../servers/free-port.ts';
+import { startProxy } from '../../servers/proxy.ts';
 import { silentLogger } from '../../servers/silent-logger.ts';
 import { clientOf } from '../../servers/tideline.ts';
 import { asUser, errorsOf, idsAt, secrets } from './shop.ts';
@@ -88,4 +90,25 @@ it('S1: a changed scope takes effect at a spoke that is connected', async () => 
 
   await hub.restart({ collections: withScope({ stores: { where: { _id: own } } }) });
   await expect.poll(shown).toEqual([[], ['7'], []]);
+});
+
+it.each<[string, ScopeSource<typeof sources>]>([
+  ['becomes read-only', { orders: { read: true } }],
+  ['is not shared any more', { menu: { read: true } }],
+  ['gets a narrower filter', { orders: { where: { storeId: { eq: '8' } }, write: true } }],
+])('S54: a write that waits at a spoke is kept if its collection %s', async (_, scope) => {
+  const collections = withScope({ orders: { write: true } });
+  const hub = await openApplication({ collections });
+  await using link = await startProxy({ port: Number(new URL(hub.url).port) });
+  const hubToken = await signSpokeToken({ name: 'store-7', kind: 'shop', claims: {} }, secrets.JWT_SECRET);
+  const spoke = await openApplication({ collections, hubUrl: `http://127.0.0.1:${link.port}/api`, hubToken });
+  link.cut();
+  expect(await errorsOf(spoke, ordering('waiting', '7'))).toEqual([]);
+
+  await hub.restart({ collections: withScope(scope) });
+  link.heal();
+  await expect.poll(() => spoke.run('{ replica { hub { backlog } } }')).toEqual({ replica: { hub: { backlog: 0 } } });
+  expect(await errorsOf(hub, 'mutation { applyRefusedWrites(until: "2200-01-01T00:00:00Z") { applied } }')).toEqual([]);
+
+  expect(await idsAt(hub)).toEqual(['waiting']);
 });
