@@ -10,8 +10,6 @@ import { awaitedCollection } from '../../../replica/attachment-debts.ts';
 import { attachmentsCollection } from '../../../replica/values/collections.ts';
 import { AttachmentToken, type ValueObject } from '../../../replica/values/value.ts';
 import { readConfiguration } from '../../../server/config/configuration.ts';
-import { openFolderBlobs } from '../../../uploads/blobs/folder.ts';
-import { Collector } from '../../../uploads/collector.ts';
 import { attachmentOf, UploadedFile } from '../../../uploads/records/attachments.ts';
 import { timers } from '../../replica/replicas.ts';
 import { silentLogger } from '../../servers/silent-logger.ts';
@@ -23,6 +21,7 @@ import { person } from '../../uploads/people.ts';
 import { adminSecret, bearer } from '../identity/tokens.ts';
 import {
   admin,
+  collectForMonths,
   countAt,
   download,
   fileOf,
@@ -77,17 +76,6 @@ const recordFor = (content: string, filename: string) =>
 
 const evict = async (at: EmbeddedServer, id: string) =>
   (await at.ask('mutation ($id: ID!) { evictAttachment(id: $id) { id } }', { id }, admin)).errors[0]?.extensions.code;
-
-/** Runs the collector until all that is unused would be gone. */
-async function collectForMonths({ tideline: { replica }, dataFolder }: EmbeddedServer) {
-  let now = Date.now();
-  const blobs = await openFolderBlobs(join(dataFolder, 'blobs'), now);
-  const attachments = { deleteBlob: blobs.delete.bind(blobs) };
-  const clock = { ...timers, now: () => now };
-  const collector = new Collector({ replica, blobs, attachments, timers: clock, logger: silentLogger });
-  for (let month = 0; month < 3; month += 1, now += limits.expiredKeepMilliseconds) await collector.collect();
-  return async (content: string) => (await blobs.size(sha256(Buffer.from(content)))) !== undefined;
-}
 
 describe('a spoke', () => {
   it('S21: has the record with the document, and fetches the bytes when a member asks', async () => {
@@ -246,31 +234,6 @@ it('S21: a spoke logs what is past its budget at the hub', async () => {
   const attachment = await order(spoke, '7c', largeText(0.5 * mebibyte));
   await expect.poll(() => warnings).toContainEqual({ attachment, problem: expect.stringContaining('bytes a day') });
 });
-
-it.each([true, false])(
-  'S51: the file of a refused write comes when that is applied, months later (linked: %s)',
-  async (isLinked) => {
-    await using own = await openShops();
-    await forge(own, { '7r': { store: '8' } });
-    await using spoke = await own.openSpoke('store-7');
-    await order(spoke, '7r', 'a receipt');
-    await expect.poll(() => countAt(spoke, '__refusedWrites')).toBe(1);
-    await collectForMonths(spoke);
-    if (!isLinked) spoke.link.cut();
-
-    const { data } = await own.ask(
-      'mutation { it: applyRefusedWrites(until: "2200-01-01T00:00:00Z") { applied } }',
-      {},
-      admin,
-    );
-    await collectForMonths(own);
-    spoke.link.heal();
-
-    expect(data).toEqual({ it: { applied: 1 } });
-    await eventually('the hub has the file', () => countAt(own) === 0);
-    expect(await download(own, '7r')).toBe('a receipt');
-  },
-);
 
 describe('the file of another spoke', () => {
   const content = 'the payroll of store 8';

@@ -1,11 +1,18 @@
 /** A member of a team who uploads files at linked sites, puts them into orders, and downloads them. */
+
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
+import { limits } from '../../../common/limits.ts';
 import { owedCollection } from '../../../replica/attachment-debts.ts';
+import { openFolderBlobs } from '../../../uploads/blobs/folder.ts';
+import { Collector } from '../../../uploads/collector.ts';
+import { timers } from '../../replica/replicas.ts';
+import { silentLogger } from '../../servers/silent-logger.ts';
 import { type HubSite, openHub, type SiteOptions } from '../../servers/sites.ts';
 import type { EmbeddedServer, TestServer } from '../../servers/tideline.ts';
+import { sha256 } from '../../uploads/blobs/contract.ts';
 import { person } from '../../uploads/people.ts';
 import { adminSecret, bearer, jwtSecret } from '../identity/tokens.ts';
 
@@ -81,3 +88,14 @@ export async function partialsAt({ dataFolder }: TestServer): Promise<readonly n
 /** No two of its parts are equal, so a wrong offset shows. */
 export const largeText = (bytes: number): string =>
   Array.from({ length: bytes / 1_024 }, (_, at) => `${at}`.padEnd(1_024, '.')).join('');
+
+/** Runs the collector until all that is unused would be gone. */
+export async function collectForMonths({ tideline: { replica }, dataFolder }: EmbeddedServer) {
+  let now = Date.now();
+  const blobs = await openFolderBlobs(join(dataFolder, 'blobs'), now);
+  const attachments = { deleteBlob: blobs.delete.bind(blobs) };
+  const clock = { ...timers, now: () => now };
+  const collector = new Collector({ replica, blobs, attachments, timers: clock, logger: silentLogger });
+  for (let month = 0; month < 3; month += 1, now += limits.expiredKeepMilliseconds) await collector.collect();
+  return async (content: string) => (await blobs.size(sha256(Buffer.from(content)))) !== undefined;
+}
