@@ -46,7 +46,7 @@ const changed = (records: HubRecords, id: RecordName, fields: Fields): ChunkReco
 export function effectOfWrite(records: HubRecords, delta: Delta, isVoid: boolean): SpokeEffect | undefined {
   const { origin, number, time, idempotency, author, subject, earlier, observed } = delta;
   const { name, shared } = records.settings;
-  // The spoke's log alone judges conditions.
+  // S31. The spoke's log alone judges conditions.
   if (spokeOf(origin) !== name || (isVoid && delta.conditions)) return undefined;
   const has = (collection: string) => shared.includes(collection);
   const operations = delta.operations.filter(({ collection }) => has(collection));

@@ -1,5 +1,5 @@
 /** One run of a transaction's requests. Holds drafts of the documents that they write, over a view of staging. */
-import { DocumentNotFoundError, PreconditionFailedError, TransactionConflictError } from '../../common/errors.ts';
+import { DocumentNotFoundError, PreconditionFailedError } from '../../common/errors.ts';
 import { seenState } from '../crdt/conditions.ts';
 import type { Condition, DocumentOperations, Intent } from '../crdt/delta.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
@@ -24,7 +24,7 @@ import { isSystemCollection } from '../values/collections.ts';
 import type { Path } from '../values/keypath.ts';
 import type { ValueObject } from '../values/value.ts';
 import type { ClientSight } from './client-sight.ts';
-import { type Draft, Drafts } from './drafts.ts';
+import { type Draft, Drafts, removedAndUpserted } from './drafts.ts';
 import type { LoggedState } from './logged-state.ts';
 
 /** C10. The undecided transactions beside staging, and whether documents that are required show their writes. */
@@ -343,7 +343,7 @@ export class PrivateView implements DocumentWriter {
     // Ask before `#draft`, which makes the document visible.
     const hidden = !this.#drafts.has(collection, id) && this.#former(collection, id).hidden;
     const draft = this.#draft(collection, id);
-    if (draft.removed) throw conflict(collection, id);
+    if (draft.removed) throw removedAndUpserted(collection, id);
     draft.upserted = true;
     draft.draft.upsert(fields, strategy, isCounter, hidden || undefined, defaults);
     return this.#written(collection, id);
@@ -364,7 +364,7 @@ export class PrivateView implements DocumentWriter {
   remove(collection: string, id: string, options?: RemoveOptions): boolean {
     if (!this.get(collection, id)) return false;
     const draft = this.#draft(collection, id);
-    if (draft.upserted) throw conflict(collection, id);
+    if (draft.upserted) throw removedAndUpserted(collection, id);
     draft.removed = true;
     draft.draft.remove(options?.endsCreation);
     return true;
@@ -392,11 +392,4 @@ export class PrivateView implements DocumentWriter {
     if (!document) throw new DocumentNotFoundError(collection, id);
     return document;
   }
-}
-
-function conflict(collection: string, id: string): TransactionConflictError {
-  return new TransactionConflictError(
-    `document ${JSON.stringify(id)} of ${JSON.stringify(collection)} is both removed and upserted in one operation: send two`,
-    { isLasting: true },
-  );
 }

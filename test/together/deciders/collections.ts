@@ -35,6 +35,11 @@ export default defineCollections(
   },
   {
     spokes: {
+      campaign: {
+        stores: { write: true },
+        staff: { read: true },
+        orders: { where: { code: { eq: 'gift' } }, write: true },
+      },
       shop: {
         stores: { write: true },
         staff: { where: ofStore },

@@ -201,6 +201,38 @@ it('S45: a hand-over waits for the sales of a shop that is away, and a forgotten
   expect((await hub.ann.send('handOverKeys(from: "till-port")')).outcome).toBe('FORBIDDEN');
 });
 
+it('S40: a spoke that fixes another field of a key asks the shop whose part overlaps with its own', async () => {
+  await using shop = await openShop('mall');
+  await using campaign = await openShop('gifts', { kind: 'campaign' });
+  await hub.admin.write('upsertOrder(order: { _id: "m1", store: "mall" }) { __typename }');
+  await settle(shop, campaign);
+
+  const [given, sold] = await Promise.all([
+    shop.ann.send(change('m1', 'code: "gift"')),
+    sell(campaign.ann, 'mall', 'code: "gift"'),
+  ]);
+
+  expect([given.outcome, sold]).toBeOneOf([
+    ['ok', 'NOT_UNIQUE'],
+    ['NOT_UNIQUE', 2],
+  ]);
+  const { deciders } = (await hub.admin.query('{ replica { deciders { fixed spoke candidates } } }')).replica;
+  expect(deciders).toContainEqual({ fixed: { code: 'gift' }, spoke: null, candidates: ['gifts'] });
+});
+
+it('S45: a spoke whose token names another store lets go of the former one', async () => {
+  {
+    await using van = await openShop('van-fair');
+    await sell(van.ann, 'fair');
+    await settle(van);
+  }
+
+  await using _ = await openShop('van-fair', { claims: { store: 'beach' } });
+
+  await soon(() => decidersOf('fair')).toEqual(['null', 'null']);
+  expect([await decidersOf('beach'), await sell(hub.bob, 'fair')]).toEqual([['van-fair', 'van-fair'], 2]);
+});
+
 it('S46: after a forced hand-over both documents with a value stay, can be edited, and are listed', async () => {
   await using shop = await openShop('isle');
   shop.link.cut();
