@@ -4,6 +4,7 @@ import { limits } from '../../common/limits.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { namesOf, type UniqueKey } from '../../definitions/unique-keys.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
+import type { Filter } from '../../replica/query/filters/filter.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Errand } from '../../replica/transaction.ts';
 import { hubSite, idOfKey, putRecord, type Read, recordIn, tagsOf } from '../../resolvers/constraints/deciders.ts';
@@ -11,6 +12,7 @@ import {
   answersCollection,
   answerTo,
   isReserved,
+  type KeyAnswer,
   type OwnSite,
   requestsCollection,
   type Wanted,
@@ -21,7 +23,15 @@ import { watch, writeEach } from './records.ts';
 /** The requests that each replica has made. With the time and its id, the count names a request. */
 const counts = new WeakMap<Replica, number>();
 
-const watched = [requestsCollection, answersCollection, hubLinkCollection, spokeLinksCollection];
+type Request = Wanted['requests'][number];
+
+interface Waiting {
+  readonly milliseconds: number;
+  /** Only a change of these documents calls for another test, so waiting writes do not wake each other. */
+  readonly collection: string;
+  readonly filter?: Filter;
+  holds(read: Read): boolean;
+}
 
 export class Asker implements OwnSite {
   readonly #replica: Replica;
@@ -38,38 +48,18 @@ export class Asker implements OwnSite {
 
   errandFor({ requests, reserved, answered }: Wanted): Errand {
     const [replica, from] = [this.#replica, this.name ?? hubSite];
-    const { linkMilliseconds, answerMilliseconds } = limits.deciders;
-    let sent: readonly (Wanted['requests'][number] & { readonly id: string })[] = [];
+    let sent: readonly (Request & { readonly id: string })[] = [];
     const run = async (timers: Timers) => {
-      // A request that waited out a cut in a backlog could use up a number.
-      const deciders = [...new Map(requests.map((request) => [request.decider, request])).values()];
-      const away = await this.#await(timers, linkMilliseconds, deciders, (read, { decider }) =>
-        from === hubSite ? this.#reaches(read, decider) : !isDown(read, hubLinkCollection, from),
-      );
-      if (away) throw unavailable(away.key, from, away.decider, 'cannot be reached');
+      for (const request of new Map(requests.map((one) => [one.decider, one])).values())
+        await this.#awaitLink(timers, from, request);
       const at = Math.floor(timers.now());
       sent = requests.map((request) => ({ ...request, id: this.#nextId(at) }));
       await writeEach(replica, sent, (writer, { id, key, values, count, holders }) => {
         const fields = { from, at, key: idOfKey(key), tags: tagsOf(key, values), values, count, holders };
         putRecord(writer, requestsCollection, id, fields);
       });
-      const open = await this.#await(timers, answerMilliseconds, sent, (read, request) => {
-        const answer = answerTo(read, request.id, request);
-        if (answer) answered(request, answer);
-        return answer !== undefined;
-      });
-      if (open) throw unavailable(open.key, from, open.decider, 'has not answered');
-      const held = await this.#await(
-        timers,
-        answerMilliseconds,
-        reserved,
-        (read, { key, values }) => !isReserved(read, key, values),
-      );
-      if (held)
-        throw new StoreUnavailableError(
-          `a write at another site has reserved this ${inWords(held.key)}, and its outcome has not arrived`,
-          { retry: 'same' },
-        );
+      for (const request of sent) answered(request, await this.#awaitAnswer(timers, from, request));
+      for (const values of reserved) await this.#awaitRelease(timers, values);
     };
     // S43. If the removal fails, the site removes the requests when they are old.
     const end = () =>
@@ -77,10 +67,37 @@ export class Asker implements OwnSite {
     return { run, end };
   }
 
-  #reaches(read: Read, spoke: string): boolean {
-    return (
-      !isDown(read, spokeLinksCollection, spoke) || this.#replica.spokes.connected.some(({ name }) => name === spoke)
-    );
+  /** A request that waited out a cut in a backlog could use up a number. */
+  async #awaitLink(timers: Timers, from: string, { key, decider }: Request): Promise<void> {
+    const [collection, spoke] = from === hubSite ? [spokeLinksCollection, decider] : [hubLinkCollection, from];
+    const holds = (read: Read) =>
+      !isDown(read, collection, spoke) || this.#replica.spokes.connected.some(({ name }) => name === spoke);
+    if (!(await this.#until(timers, { milliseconds: limits.deciders.linkMilliseconds, collection, holds })))
+      throw unavailable(key, from, decider, 'cannot be reached');
+  }
+
+  async #awaitAnswer(timers: Timers, from: string, request: Request & { readonly id: string }): Promise<KeyAnswer> {
+    let answer: KeyAnswer | undefined;
+    await this.#until(timers, {
+      milliseconds: limits.deciders.answerMilliseconds,
+      collection: answersCollection,
+      filter: { kind: 'eq', path: ['request'], value: request.id },
+      holds(read) {
+        answer = answerTo(read, request.id, request);
+        return answer !== undefined;
+      },
+    });
+    if (answer === undefined) throw unavailable(request.key, from, request.decider, 'has not answered');
+    return answer;
+  }
+
+  async #awaitRelease(timers: Timers, { key, values }: Wanted['reserved'][number]): Promise<void> {
+    // S13. A large refresh may take the request away before it brings the document.
+    const holds = (read: Read) => this.#replica.isWhole && !isReserved(read, key, values);
+    const milliseconds = limits.deciders.answerMilliseconds;
+    if (await this.#until(timers, { milliseconds, collection: requestsCollection, holds })) return;
+    const problem = `a write at another site has reserved this ${inWords(key)}, and its outcome has not arrived`;
+    throw new StoreUnavailableError(problem, { retry: 'same' });
   }
 
   /** The ids sort as they were made, so a decider serves the requests of one transaction together. */
@@ -90,35 +107,27 @@ export class Asker implements OwnSite {
     return `${milliseconds}:${this.#replica.id}:${count.toString(16).padStart(12, '0')}`;
   }
 
-  /** Waits for one item after the other. @returns the item for which it has waited too long, if any */
-  async #await<Item>(
-    timers: Timers,
-    milliseconds: number,
-    items: readonly Item[],
-    isDone: (read: Read, item: Item) => boolean,
-  ): Promise<Item | undefined> {
-    const replica = this.#replica;
-    const holds = (item: Item) => {
-      using view = replica.read();
-      return replica.isWhole && isDone(view.get.bind(view), item);
+  /** @returns false if the time has run out */
+  async #until(timers: Timers, { milliseconds, collection, filter, holds }: Waiting): Promise<boolean> {
+    const isDone = () => {
+      using view = this.#replica.read();
+      return holds(view.get.bind(view));
     };
+    if (isDone()) return true;
+    let isLate = false;
     let wake = () => {};
-    using _watch = watch(replica, watched, () => wake());
-    for (const item of items) {
-      if (holds(item)) continue;
-      let isLate = false;
-      using _timer = timers.after(milliseconds, () => {
-        isLate = true;
-        wake();
+    using _watch = watch(this.#replica, [collection], () => wake(), filter);
+    using _timer = timers.after(milliseconds, () => {
+      isLate = true;
+      wake();
+    });
+    while (!isLate) {
+      await new Promise<void>((resolve) => {
+        wake = resolve;
       });
-      do {
-        if (isLate) return item;
-        await new Promise<void>((resolve) => {
-          wake = resolve;
-        });
-      } while (!holds(item));
+      if (isDone()) return true;
     }
-    return undefined;
+    return false;
   }
 }
 

@@ -1,6 +1,7 @@
 /** Reads, writes and watches the system documents by which linked sites decide unique keys. */
 import { limits } from '../../common/limits.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
+import type { Filter } from '../../replica/query/filters/filter.ts';
 import type { DocumentChange } from '../../replica/query/live/result-change.ts';
 import type { Touched } from '../../replica/query/live/watches.ts';
 import type { Replica } from '../../replica/replica.ts';
@@ -44,10 +45,11 @@ export function watch(
   { watches }: Pick<Replica, 'watches'>,
   collections: readonly string[],
   changed: (changes: readonly DocumentChange[] | undefined) => void,
+  filter?: Filter,
 ): Disposable {
   const judge = (touched: Touched | undefined) => changed(touched && [...touched.changes.values()].flat());
   const watcher = { judge, notify() {} };
-  const all = Array.from(new Set(collections), (collection) => ({ collection, filter: undefined, watcher }));
+  const all = Array.from(new Set(collections), (collection) => ({ collection, filter, watcher }));
   for (const one of all) watches.add(one);
   return {
     [Symbol.dispose]() {
