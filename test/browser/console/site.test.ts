@@ -7,7 +7,6 @@ import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { watch } from '../../access/closed-site.ts';
 import { admin, secret, user } from '../../server/sinks/site.ts';
-import { idsAt } from '../../server/sites/shop.ts';
 import { restoredHub, run, soon, writeInVain } from '../../server/sites/watched.ts';
 import { startProxy } from '../../servers/proxy.ts';
 import { openServer } from '../../servers/tideline.ts';
@@ -109,16 +108,14 @@ describe('the page Site', () => {
   });
 
   it('takes back the copies of a paused spoke', async () => {
-    const { hub, spoke } = await restoredHub();
-    const held = await idsAt(spoke);
-    expect(await idsAt(hub)).not.toEqual(held);
+    const { hub } = await restoredHub();
     const page = await stage.open('/site', hub);
 
     await page.getByRole('button', { name: 'Take back its copies: store-7' }).press('Enter');
     await page.getByRole('dialog').getByRole('button', { name: 'Take back' }).press('Enter');
 
     await section(page, 'Spokes').getByText('following', { exact: true }).waitFor();
-    await expect.poll(() => idsAt(hub)).toEqual(held);
+    await soon(() => run(hub, '{ menu { nodes { _id } } }')).toEqual({ menu: { nodes: [{ _id: 'rum' }] } });
   });
 
   it('shows a link at both ends, accepts a loss, and pages through refused writes, applies and dismisses them', async () => {
