@@ -8,6 +8,9 @@ import type { NumberReadings } from '../spelled-numbers.ts';
 /** No list of integers and no version looks like `1.234,5`, `3,05` or `2,50 €`. */
 const unmistakable = /\d[.,\s'’]\d{3}(?:(?<!,\d{3}),|(?<!\.\d{3})\.)\d|[.,]0\d|\p{Sc}/u;
 
+/** The items of a list have about the same length, unlike the parts of `1234,5` or `52,5163`, and few begin with 0. */
+const likelyNumber = /^-?(?:0?[.,]|\d{3}[.,]\d$|\d{4,}[.,]\d\d?$|\d\d?[.,]\d{4})/;
+
 export class Marks {
   readonly shown = new Set<DecimalMark>();
   readonly proven = new Set<DecimalMark>();
@@ -44,7 +47,7 @@ export class Marks {
     const isUnusual = this.#usual.length > 0 && !this.#usual.includes(mark);
     if (mark === 'point' && !isUnusual) return true;
     if (mark === 'comma' && isUnusual) return false;
-    return this.#isDefined || /^-?0?[.,]/.test(text);
+    return this.#isDefined || likelyNumber.test(text);
   }
 
   /** Whether cells show a decimal comma that neither the separator nor any column backs. */
