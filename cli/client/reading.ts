@@ -58,4 +58,6 @@ export interface DocumentFile {
   readonly items: AsyncIterable<Item>;
   /** The kinds and marks by which a table is read, as lines for the user. */
   readonly choices?: readonly string[];
+  /** The share of the bytes read so far whose items were given; all, if undefined. A workbook is read at once. */
+  readonly shareGiven?: (() => number) | undefined;
 }

@@ -64,7 +64,8 @@ export async function importFile(work: FileImport): Promise<number> {
     read = file;
     using rejections = new Rejections(file.unit, work.verbose === true, (line) => report.say(line));
     const onRejected = (rejection: Rejection) => rejections.add(rejection);
-    const onProgress = (share: number) => report.update(source.bytesRead() * share, progress.imported);
+    const onProgress = (share: number) =>
+      report.update(source.bytesRead() * (file.shareGiven?.() ?? 1) * share, progress.imported);
     // A pipe may have no end.
     const isSorted = work.keepOrder !== true && (source.bytes ?? 0) >= limits.importSortedBytes;
     const keptCounters = work.keepCounters ? definition : undefined;

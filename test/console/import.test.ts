@@ -1,5 +1,6 @@
 /** Where the console imports a file, and how it words the readers' messages. */
 import { expect, it } from 'vitest';
+import { remedyIfAway } from '../../cli/client/server.ts';
 import { collectionNameOf, fits } from '../../console/src/transfer/fit.ts';
 import { withControls } from '../../console/src/transfer/flags.ts';
 import { mapOf } from '../cli/read-content.ts';
@@ -37,6 +38,7 @@ it.each([
 
 it.each([
   ['give --escapes none if quotes are text', 'set “Escapes” to none if quotes are text'],
+  [remedyIfAway, 'Start the server'],
   ['leave it out with --to 3, or', 'leave it out with “Last line” set to 3, or'],
   ['--id names no column: there is no "--id"', '“Field of the _id” names no column: there is no "--id"'],
 ])('the message "%s" names controls', (message, shown) => {

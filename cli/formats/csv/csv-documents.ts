@@ -16,13 +16,19 @@ import { type Table, valueRows } from './csv-table.ts';
 /** @throws {Error} the file leaves open how to read it */
 export async function tableDocuments(found: Table, reading: Reading): Promise<DocumentFile> {
   const table = await surveyed(withColumns(found, reading), reading);
-  const { columns, id } = table;
+  const { columns, id, shareGiven } = table;
   const others = columns.flatMap((column) =>
     column && column !== id && !column.heading.field ? column.heading.name : [],
   );
   if (reading.definition !== undefined && others.length > 0)
     reading.warn?.('undefined', `these columns are stored, but are no defined fields: ${listed(others)}`);
-  return { unit: 'line', idField: id?.heading.path[0], items: itemsOf(table, reading), choices: choicesOf(table) };
+  return {
+    unit: 'line',
+    idField: id?.heading.path[0],
+    items: itemsOf(table, reading),
+    choices: choicesOf(table),
+    shareGiven,
+  };
 }
 
 function withColumns(table: Table, reading: Reading): ColumnTable {

@@ -1,12 +1,12 @@
 /** A table as its header and its rows, before any cell is given a meaning. */
 import { limits } from '../../../common/limits.ts';
 import { type DecimalMark, shown } from '../../client/notation.ts';
-import type { Reading } from '../../client/reading.ts';
+import type { DocumentFile, Reading } from '../../client/reading.ts';
 import { withDamageMarked } from './csv-damage.ts';
 import { type Layout, layoutOf, noSeparator } from './csv-layout.ts';
 import { type Dialect, overlongRow, type Row, rowsOf } from './csv-rows.ts';
 
-export interface Table extends Layout {
+export interface Table extends Layout, Pick<DocumentFile, 'shareGiven'> {
   /** Gives all rows from the beginning of the file. The first reading may correct the dialect. */
   readonly rows: (dialect: Dialect | undefined) => AsyncIterable<Row> | Iterable<Row>;
   /** Undefined for the sheet of a workbook. */

@@ -14,14 +14,21 @@ export async function workbookTable(chunks: AsyncIterable<Uint8Array>, reading: 
   const sheet = chosenOf(await sheetsOf(chunks), reading);
   if (sheet === undefined) return undefined;
   const timeText = timeWriterOf(sheet);
-  const rows = () => rowsIn(sheet, timeText, reading);
+  let line = 0;
+  const rows = function* () {
+    for (const row of rowsIn(sheet, timeText, reading)) {
+      ({ line } = row);
+      yield row;
+    }
+  };
+  const shareGiven = () => line / sheet.rows.length;
   const first: Row[] = [];
   for (const row of rows()) {
     if (first.length > 0 || row.cells.length > 0) first.push(row);
     if (first.length === limits.csvSampleRows) break;
   }
   const description = `sheet: ${shown(sheet.name)}`;
-  return { ...layoutOfRows(first, reading), rows, dialect: undefined, usualMarks: [], description };
+  return { ...layoutOfRows(first, reading), rows, dialect: undefined, usualMarks: [], description, shareGiven };
 }
 
 function chosenOf(sheets: readonly Sheet[], { sheet: wanted, warn }: Reading): Sheet | undefined {

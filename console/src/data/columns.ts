@@ -37,7 +37,9 @@ function columnOf(key: string, field: ShownField | undefined, examples: readonly
   const name = field?.renamed ?? key;
   const isNumber = field ? numbers.includes(field.kind) : examples.every((value) => typeof value === 'number');
   const longest = Math.max(0, ...examples.map((value) => JSON.stringify(value).length));
-  const ofValues = (field && widths[field.kind]) ?? (longest === 0 && !isNumber ? 130 : 7.5 * longest + 24);
+  // Digits of equal width are wider than the average letter.
+  const characterWidth = isNumber ? 8.5 : 7.5;
+  const ofValues = (field && widths[field.kind]) ?? (longest === 0 && !isNumber ? 130 : characterWidth * longest + 24);
   const width = Math.round(Math.min(300, Math.max(90, 7.5 * name.length + 44, ofValues)));
   return { key, path: formatKeypath([key]), name, field, width, isNumber };
 }

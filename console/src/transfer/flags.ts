@@ -61,9 +61,12 @@ export const flags: readonly Flag[] = [
 /** Users' text, which stands in double quotes, or a flag with the word behind it. */
 const mention = /"(?:[^"\\]|\\.)*"|(\bgive )?(?<![\w-])(--[a-z-]+)(?: ('[^']*'|a,b,c|[\w./@-]+))?/g;
 
+/** The console knows its server, so advice on the address does not apply. */
+const addressAdvice = /[:,] [^:,"]* with --url(?: or PORT)?/;
+
 /** The readers' messages name flags. This names the fields of the form instead. */
 export const withControls = (message: string): string =>
-  message.replace(mention, (all, give?: string, name?: string, word?: string) => {
+  message.replace(addressAdvice, '').replace(mention, (all, give?: string, name?: string, word?: string) => {
     const flag = flags.find((each) => each.name === name);
     if (flag === undefined) return all;
     const control = `${give ? 'set ' : ''}“${flag.label}”`;

@@ -90,7 +90,8 @@ function useImport() {
 
 function Outcome({ work, report, isRunning }: { work: FileImport; report: Report; isRunning: boolean }) {
   const { imported, rejected, withNewId, repeated, next } = report.progress;
-  const share = next === undefined ? 1 : imported + rejected === 0 ? 0 : report.bytesRead / work.file.size;
+  const bytes = report.bytesRead * (report.shareGiven?.() ?? 1);
+  const share = next === undefined ? 1 : imported + rejected === 0 ? 0 : bytes / work.file.size;
   const state = isRunning ? 'Importing… ' : next === undefined ? '' : 'Stopped. ';
   return (
     <Stack gap="xs">

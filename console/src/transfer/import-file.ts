@@ -30,6 +30,7 @@ export interface Report {
   readonly rejections: Rejection[];
   readonly progress: Progress;
   bytesRead: number;
+  shareGiven?: DocumentFile['shareGiven'];
 }
 
 export const newReport = (): Report => ({
@@ -54,6 +55,7 @@ async function open({ api, file, collection, typed }: FileImport, report: Report
   const reading = { idField: undefined, ...flags, definition, from, stopped, warn };
   const documents = await readDocuments({ path: file.name, read, keep: async () => {} }, reading);
   report.unit = documents.unit;
+  report.shareGiven = documents.shareGiven;
   report.choices = documents.choices ?? [];
   return { ...documents, warn, keptCounters: flags.keepCounters ? definition : undefined };
 }

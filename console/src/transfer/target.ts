@@ -5,6 +5,7 @@ import { operation } from '../api/operation.ts';
 import { contentOf } from './chunks.ts';
 import { fieldsOf } from './fields.ts';
 import { collectionNameOf, fits } from './fit.ts';
+import { type FileImport, newReport, previewOf } from './import-file.ts';
 
 const namesQuery = operation<{ collections: readonly { name: string }[] }>(
   'query ConsoleImportNames { collections(includeEmpty: true) { name } }',
@@ -18,6 +19,13 @@ export interface Target {
   readonly collection: string;
   /** The collections that have documents or a definition. */
   readonly existing: ReadonlySet<string>;
+}
+
+/** The names may agree while the kinds do not. A question about the file is no rejection: the user can answer it. */
+async function rejectsAll(work: FileImport, signal: AbortSignal): Promise<boolean> {
+  const report = newReport();
+  const documents = await previewOf(work, report, signal).catch(() => undefined);
+  return documents?.length === 0 && report.rejections.some(({ flag }) => flag === undefined);
 }
 
 /** The open collection if the file fits it, else one with the file's name. */
@@ -37,7 +45,8 @@ export async function targetOf(api: Api, file: File, open: string | undefined, s
       api.request(sampleQuery, { collection }, { signal }),
     ]);
     const storedKeys = documents.nodes.flatMap(({ value }) => Object.keys(value));
-    return fits(keys, { definition, storedKeys }, collection.toLowerCase() === own.toLowerCase());
+    if (!fits(keys, { definition, storedKeys }, collection.toLowerCase() === own.toLowerCase())) return false;
+    return definition === undefined || !(await rejectsAll({ api, file, collection, typed: { '--to': '50' } }, signal));
   };
   if (open !== undefined && (await takesFile(open))) return { collection: open, existing };
   let collection = own;

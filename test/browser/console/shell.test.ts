@@ -252,6 +252,7 @@ describe('import and export', () => {
     await page.getByRole('grid').getByText('Rye').waitFor();
     for (const [name, content, offered] of [
       ['more.csv', 'crop,tons\nOats,2', 'harvests'],
+      ['countries.csv', 'name,region\nPeru,Americas', 'countries_2'],
       ['cars.json', '[{"year":1970,"weight":3504,"origin":"USA"}]', 'cars_2'],
     ] as const) {
       await drop(page, name, content);
