@@ -131,7 +131,7 @@ it('writes the other fields of a document whose counters have moved, if it is to
   ]);
 });
 
-it("refuses an update that takes the typed API's name of a field for a keypath, but not one that adds a field", async () => {
+it("refuses an update that takes the typed API's name of a reference for a keypath, but not a new name or field", async () => {
   const work = {
     server: clientOf(ann),
     collection: 'sales',
@@ -142,7 +142,7 @@ it("refuses an update that takes the typed API's name of a field for a keypath, 
   };
 
   expect(await unknownPathIn({ ...work, where: { not: { path: 'shopId', eq: '1' } } })).toMatch(/: write shop$/);
-  expect(await unknownPathIn({ ...work, set: { title: 'x' } })).toMatch(/: write name$/);
+  expect(await unknownPathIn({ ...work, set: { title: 'x' } })).toBeUndefined();
   expect(await unknownPathIn({ ...work, where: { path: 'seen', ne: true }, set: { seen: true } })).toBeUndefined();
 });
 
