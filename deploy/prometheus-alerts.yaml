@@ -200,7 +200,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The hub has refused {{ $value }} writes of spokes
-          description: The console shows their reasons and values. Write again what is needed, and dismiss them.
+          description: The console shows their reasons and values. Apply or dismiss them there, or with `tideline refused`.
       - alert: TidelineSpokeTokenExpires
         expr: max by (job, spoke) (tideline_link_token_expiry_seconds) - time() < 14 * 86400
         labels: { severity: warning }

@@ -62,7 +62,7 @@ const newlyShared: Difference = {
 };
 
 const waitingWrites =
-  'What a spoke writes before it learns of this is kept. If the hub refuses such a write, `tideline refused apply` applies it.';
+  'Let the backlogs drain first. The hub refuses a waiting write that has lost its right; it is kept, and `tideline refused apply` applies it.';
 
 function differences(was: DescribedShare | undefined, is: DescribedShare | undefined): readonly Difference[] {
   if (was === undefined) return [newlyShared];

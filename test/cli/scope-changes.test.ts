@@ -40,14 +40,14 @@ it.each([
     'menu: { write: true },',
     '',
     1,
-    /spokes.region.menu is not shared any more.\n.*\n.*before it learns/,
+    /spokes.region.menu is not shared any more.\n.*\n.*tideline refused apply/,
   ],
   [
     'a withdrawn right',
     'menu: { write',
     'menu: { read',
     1,
-    /spokes.region.menu becomes read-only.\n.*\n.*before it learns/,
+    /spokes.region.menu becomes read-only.\n.*\n.*tideline refused apply/,
   ],
   ['a new right', 'menu: { read', 'menu: { write', 0, /spokes.shop.menu becomes writable/],
   [

@@ -10,7 +10,7 @@ import { writeCommand } from './commands.ts';
 interface Question {
   /** The requests that wait for its answer. */
   askers: number;
-  dueAt: number;
+  askedAt: number;
 }
 
 type Site = Pick<OwnSite, 'link' | 'timers' | 'logger'> & { readonly replica: Writer };
@@ -26,7 +26,7 @@ export class Asking {
 
   /** Asks again and again, as no bridge may be there to hear it. */
   ask(token: string): Disposable {
-    const question = this.#open.get(token) ?? { askers: 0, dueAt: 0 };
+    const question = this.#open.get(token) ?? { askers: 0, askedAt: 0 };
     this.#open.set(token, question);
     question.askers += 1;
     if (!this.#isRunning) void this.#run();
@@ -50,8 +50,9 @@ export class Asking {
 
   #due(): readonly string[] {
     const now = this.#site.timers.now();
-    const due = [...this.#open].filter(([, { dueAt }]) => dueAt <= now).slice(0, limits.sites.questions);
-    for (const [, question] of due) question.dueAt = now + limits.sites.questionAgainMilliseconds;
+    const isDue = ({ askedAt }: Question) => Math.abs(now - askedAt) >= limits.sites.questionAgainMilliseconds;
+    const due = [...this.#open].filter(([, question]) => isDue(question)).slice(0, limits.sites.questions);
+    for (const [, question] of due) question.askedAt = now;
     return due.map(([token]) => token);
   }
 }

@@ -18,7 +18,9 @@ export function dropsOf(hub: HubRecords, now: number, confirmed: Numbers): Drops
   // The hub went back, so nothing is known about the age of its confirmations.
   if (hub.goesBack(confirmed)) return { documents: [], settings: { confirmedAt: [] } };
   const { settled, settings } = hub;
-  const { dropped: former, confirmedAt: noted } = settings;
+  const former = settings.dropped;
+  // S52
+  const noted = settings.confirmedAt.filter(([time]) => time <= now + limits.clockDriftMilliseconds);
   const [lastTime = Number.NEGATIVE_INFINITY, lastCount = former] = noted.at(-1) ?? [];
   const isNoteDue = settled > lastCount && now - lastTime > confirmedMilliseconds / notes;
   const [, old = 0] = noted.findLast(([time]) => now - time > confirmedMilliseconds) ?? [];

@@ -221,5 +221,9 @@ describe('the backlog', () => {
     };
 
     expect([await recordsAfter(0), await recordsAfter(6), await recordsAfter(2)]).toEqual([1, 1, 0]);
+
+    // S52. The confirmation is noted while the clock is a year ahead.
+    await write(east, upserting('stock', { _id: 'rum' }));
+    expect([await recordsAfter(365), await recordsAfter(-365), await recordsAfter(8)]).toEqual([1, 1, 0]);
   });
 });
