@@ -19,7 +19,7 @@ import type { Execution } from '../execution/execution.ts';
 import type { Sinks } from '../sinks/sinks.ts';
 import { Activity } from './activity.ts';
 import { diagnose, type Examined, judgeReplica } from './diagnosis.ts';
-import { judgeLinks } from './link-findings.ts';
+import { judgeDuplicates, judgeLinks } from './link-findings.ts';
 import { openSubscriptions } from './open-subscriptions.ts';
 import { release } from './release.ts';
 
@@ -164,7 +164,8 @@ export class Inspector implements Inspection, Disposable {
     const { links, timers, definitions } = this.#options;
     const refusedCount = await links.refusedCount();
     const takesSpokes = definitions.spokes !== undefined;
-    return judgeLinks({ hub: links.hub(), spokes: links.spokes(), refusedCount, takesSpokes }, timers.now());
+    const judged = { hub: links.hub(), spokes: links.spokes(), refusedCount, takesSpokes };
+    return [...judgeLinks(judged, timers.now()), ...judgeDuplicates(links.duplicates())];
   }
 }
 

@@ -4,6 +4,7 @@ import { limits } from '../../common/limits.ts';
 import type { Finding } from '../../resolvers/inspection.ts';
 import {
   backlogShare,
+  type Duplicate,
   type HubLinkStatus,
   type LinkStatus,
   type SpokeLinkStatus,
@@ -54,6 +55,13 @@ export async function judgeSpokeSecret(
   if (!hub && spokeSecretOf(identity) === undefined && !isOpen(identity))
     found.push(fault(`This hub refuses all spokes, as nothing signs their tokens: ${ownSecretRemedy}`));
   return found;
+}
+
+/** S46 */
+export function judgeDuplicates(duplicates: readonly Duplicate[]): readonly Finding[] {
+  const keys = new Set(duplicates.map(({ collection, fields }) => `${fields.join(' and ')} of ${collection}`));
+  const remedy = "see them on the console's page Conflicts, and change or remove one of each";
+  return keys.size === 0 ? [] : [advice(`Documents share unique values in ${[...keys].join('; ')}: ${remedy}`)];
 }
 
 /** An older problem is not the cause. */

@@ -245,6 +245,8 @@ it('S46: after a forced hand-over both documents with a value stay, can be edite
   for (const { ann, admin } of [hub, shop]) {
     const duplicate = { collection: 'orders', fields: ['store', 'receipt'], ids: ['i1', 'i2'] };
     await soon(() => duplicatesAt(admin)).toEqual([duplicate]);
+    const findings = await admin.query('{ replica { inspection { linkFindings { text } } } }');
+    expect(JSON.stringify(findings)).toContain('share unique values in store and receipt of orders');
     await ann.write(`${change('i1', 'note: "x", store: "isle"')} ${change('i2', 'note: "y"')}`);
   }
   await hub.admin.write('upsert(collection: "orders", document: { _id: "i1", receipt: 2 }) { __typename }');
