@@ -489,6 +489,10 @@ export const limits = {
     deletesAtOnce: 8,
     /** N9. The most chunks in one turn, some 10 ms each: once the log has grown by half of its bound. */
     chunksPerTurn: 32,
+    /** N12. The log that a loader keeps while it loads chunks: on a disk, two hours of writes at 2 MB/s. */
+    logAheadBytes: { onDisk: 16 * 1_024 * mebibyte, inMemory: 512 * mebibyte },
+    /** N12. Requests for one chunk, a heartbeat apart. Then the load starts over, as the snapshots may have moved. */
+    chunkAttempts: 120,
   },
   /**
    * The documents of one chunk, and their memory, so that no chunk blocks other work for more than a few milliseconds.

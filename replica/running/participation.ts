@@ -18,6 +18,7 @@ import { Rejoin, type RejoinHost } from '../sync/healing/rejoin.ts';
 import type { Heartbeat } from '../sync/heartbeat.ts';
 import type { Link } from '../sync/link.ts';
 import { Peers, type PeersHost } from '../sync/peers.ts';
+import { BucketLoads } from '../sync/snapshots/bucket-loads.ts';
 import { LoadProgress } from '../sync/snapshots/load-progress.ts';
 import type { StartHost } from '../sync/start/start-from-disk.ts';
 import type { TableWriter } from '../sync/table-writer.ts';
@@ -38,6 +39,7 @@ export interface ParticipationOptions {
 export class Participation implements PeersHost, LogObserver, RejoinHost, StartHost {
   readonly peers: Peers;
   readonly progress: LoadProgress;
+  readonly bucketLoads: BucketLoads;
   readonly #options: ParticipationOptions;
   readonly #link: Link;
   #open: { readonly parts: Parts; readonly rejoin: Rejoin } | undefined;
@@ -52,10 +54,13 @@ export class Participation implements PeersHost, LogObserver, RejoinHost, StartH
     this.#options = options;
     this.#link = options.link;
     this.origin = options.origin;
-    const { gossip, timers, logger } = options.options;
+    const { gossip, log, tables, timers, logger } = options.options;
     const { heartbeatMilliseconds } = options.timing;
     this.peers = new Peers({ gossip, timers, heartbeatMilliseconds, host: this });
-    this.progress = new LoadProgress(timers, logger, (line) => this.waitsFor(line));
+    const waitsFor = (line: string) => this.waitsFor(line);
+    this.progress = new LoadProgress(timers, logger, waitsFor);
+    const { signal } = options;
+    this.bucketLoads = new BucketLoads({ log, tables, timers, heartbeatMilliseconds, signal, waitsFor });
   }
 
   /** The number of transactions that are journaled and not yet in the log. */
@@ -77,6 +82,7 @@ export class Participation implements PeersHost, LogObserver, RejoinHost, StartH
       keptFrom: prefix?.kept.keptFrom ?? 0,
       unsent: this.unsent,
       missingGeneration: this.#missingGeneration,
+      loadingGeneration: this.bucketLoads.generation,
       reads: this.#reads,
       release: this.#options.options.release,
       snapshotStore: this.#options.options.snapshotBucket?.address,
@@ -100,6 +106,7 @@ export class Participation implements PeersHost, LogObserver, RejoinHost, StartH
       bucketToHeal: () => parts.snapshotWriter?.bucketToHeal,
       peers: this.peers,
       progress: this.progress,
+      bucketLoads: this.bucketLoads,
       host: this,
       reads: this.#reads,
       signal,

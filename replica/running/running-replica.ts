@@ -306,6 +306,7 @@ class RunningReplica implements Replica {
       reads: this.#options.reads ?? readableFormats,
       peers: participation.peers,
       progress: participation.progress,
+      bucketLoads: participation.bucketLoads,
       host: participation,
       signal: this.#closes.signal,
     };

@@ -18,6 +18,8 @@ export interface Heartbeat {
   readonly unsent: number;
   /** A generation that the sender could not load. */
   readonly missingGeneration: GenerationName | undefined;
+  /** N12. The generation that the sender is loading from a bucket. */
+  readonly loadingGeneration?: GenerationName | undefined;
   /** P83. The formats that the sender's version reads. */
   readonly reads: FormatRange;
   /** The version of the sender's package, for operators; undefined if it names none. */
@@ -65,6 +67,7 @@ export function decodeHeartbeat(bytes: Uint8Array): Heartbeat {
     reads,
     leaving,
     ...(typeof fields.snapshotStore === 'string' && { snapshotStore: fields.snapshotStore }),
+    ...(isGenerationName(fields.loadingGeneration) && { loadingGeneration: fields.loadingGeneration }),
     // Only operators read it, so a strange one does not cost the heartbeat.
     ...(isRelease(fields.release) && { release: fields.release }),
   };

@@ -8,6 +8,7 @@ import type { Head, Origin } from '../crdt/version.ts';
 import type { Timers } from '../environment/timers.ts';
 import type { Gossip } from '../gossip/gossip.ts';
 import type { FormatRange } from '../log/formats.ts';
+import type { GenerationName } from '../log/snapshots.ts';
 import type { PeerStatus } from '../status.ts';
 import type { Candidate } from './candidate.ts';
 import { decodeHeartbeat, encodeHeartbeat, type Heartbeat } from './heartbeat.ts';
@@ -126,6 +127,11 @@ export class Peers {
   /** N4. Whether all running replicas want the snapshots in a bucket; in Redis if the address is undefined. */
   allStoreIn(address: string | undefined): boolean {
     return [...this.#peers.values()].every(({ heartbeat }) => heartbeat.snapshotStore === address);
+  }
+
+  /** N12. The generations that running replicas are loading. */
+  get loadingGenerations(): readonly GenerationName[] {
+    return [...this.#peers.values()].flatMap(({ heartbeat }) => heartbeat.loadingGeneration ?? []);
   }
 
   /** P45. This replica as a candidate, as its heartbeat describes it to the others. */

@@ -9,6 +9,7 @@ export const attachmentsCollection = '__attachments';
 export const sinksCollection = '__sinks';
 export const eventsCollection = '__events';
 export const hubCollection = '__hub';
+export const logAheadCollection = '__logAhead';
 /** S7. Each spoke gets its own refused writes as documents, together with the refresh that takes them back. */
 export const refusedCollection = '__refusedWrites';
 /** S38. The spokes whose copies the operator of a hub has asked for. */
@@ -20,4 +21,4 @@ export const isMissedIfLost = (name: string): boolean => !isSystemCollection(nam
 
 /** No transaction writes these: each replica derives them from the log. They have no indexes, and no list has them. */
 export const isDerivedCollection = (name: string): boolean =>
-  name === eventsCollection || name === sinksCollection || name === hubCollection;
+  name === eventsCollection || name === sinksCollection || name === hubCollection || name === logAheadCollection;

@@ -222,7 +222,13 @@ describe('snapshots in a bucket', () => {
     });
     const closedLogs = ['closed', 'used'].map((log) => ({ log, position: 0, marks: [] }));
 
-    await sweep({ ...parts, listing, manifest: { generation, before: undefined, closedLogs }, graceMilliseconds: 1 });
+    await sweep({
+      ...parts,
+      listing,
+      manifest: { generation, before: undefined, closedLogs },
+      loading: [],
+      graceMilliseconds: 1,
+    });
 
     expect([...bucket.objects.keys()].filter((key) => !key.includes(generation.name))).toEqual([...old, ...young]);
   });
@@ -237,7 +243,7 @@ describe('snapshots in a bucket', () => {
     const listing = await listBucket(bucket);
     const manifest = { generation: await written(), before, closedLogs: [] };
 
-    await sweep({ ...parts, listing, manifest, graceMilliseconds: 0 });
+    await sweep({ ...parts, listing, manifest, loading: [], graceMilliseconds: 0 });
 
     expect([...bucket.objects.keys()]).toContain(chunkKey('own', { generation: before.name, index: 0 }));
   });
@@ -324,7 +330,7 @@ describe('snapshots in a bucket', () => {
             step: async () => void advance(prefix, counts.pop()),
           });
           const manifest = { generation, before, closedLogs: [] };
-          await sweep({ bucket, listing, manifest, graceMilliseconds: 0, step: async () => {} });
+          await sweep({ bucket, listing, manifest, loading: [], graceMilliseconds: 0, step: async () => {} });
 
           const loaded = await loadCopy(loading, bucket, manifest);
           expect(contents(loaded)).toEqual(

@@ -22,6 +22,7 @@ import { type DocumentsOptions, PrefixDocuments } from '../../state/prefix/prefi
 import type { Tables } from '../../table/table.ts';
 import { MovingEnd } from '../moving-end.ts';
 import { writePart } from '../table-writer.ts';
+import type { BucketLoads } from './bucket-loads.ts';
 import { ChunkLabels } from './chunk-labels.ts';
 import {
   type ChunkSource,
@@ -36,7 +37,8 @@ import { type Buckets, bucketAt, unknownBucketProblem } from './places.ts';
 import { TableLoader } from './table-loader.ts';
 
 export interface GenerationParts extends DocumentsOptions {
-  readonly log: Pick<Log, 'read' | 'head'>;
+  /** N12. `hasPages` while it has read pages ahead that the site may have trimmed. */
+  readonly log: Pick<Log, 'read' | 'head'> & { readonly hasPages?: boolean };
   readonly logger: Logger;
   readonly turns: Turns;
   readonly tables: Tables;
@@ -46,6 +48,7 @@ export interface GenerationParts extends DocumentsOptions {
 export interface LoadParts extends GenerationParts, Buckets {
   readonly log: Log;
   readonly snapshots: Snapshots | undefined;
+  readonly bucketLoads?: BucketLoads;
 }
 
 export interface LoadedPrefix {
@@ -120,8 +123,13 @@ async function loadIfWhole(
   closedLogs: readonly ClosedLog[],
 ): Promise<Prefix | undefined> {
   try {
-    return await loadGeneration(parts, generation, closedLogs, await chunksOf(parts, generation));
-  } catch (error) {
+    const source = await chunksOf(parts, generation);
+    const documents = newDocuments(parts);
+    await using load = generation.bucket && parts.bucketLoads?.begin(generation, source, documents);
+    const log = load?.log ?? parts.log;
+    return await loadGeneration({ ...parts, log }, generation, closedLogs, load?.source ?? source, documents);
+  } catch (thrown) {
+    const error = thrown instanceof LogReplacedError ? new LoadInterrupted(thrown.message, generation.name) : thrown;
     // Another generation would be in the same unknown format, or in the same bucket.
     if (error instanceof UnknownFormatError || error instanceof BucketUnavailableError)
       throw new LoadInterrupted(error.message);
@@ -132,7 +140,7 @@ async function loadIfWhole(
   }
 }
 
-/** P29. Nothing holds back trimming for a loader, so a slow one may start over for as long as the writes go on. */
+/** P29. Nothing holds back trimming for a loader that reads Redis more slowly than the site writes to it. */
 function warnOfOvertaking({ logger }: LoadParts, { name }: Generation): void {
   logger.warn(
     { generation: name },
@@ -154,8 +162,9 @@ export async function loadGeneration(
   { begin, origins, skipped, name }: Generation,
   closedLogs: readonly ClosedLog[],
   source: ChunkSource,
+  documents = newDocuments(parts),
 ): Promise<Prefix> {
-  const prefix = new Prefix(begin, closedLogs, newDocuments(parts), origins, skipped);
+  const prefix = new Prefix(begin, closedLogs, documents, origins, skipped);
   const labels = new ChunkLabels(begin);
   const counts = await loadChunks(parts, prefix, source, labels);
   await parts.turns.inBackground(prefix.events.loaded(labels.newest));
@@ -247,7 +256,7 @@ async function follow(
         await followed?.();
         advanced?.(() => `reading the log: at position ${prefix.head.position}`);
       }
-      if (await end.isReachedAt(prefix.head)) return;
+      if (!log.hasPages && (await end.isReachedAt(prefix.head))) return;
     }
   } catch (error) {
     if (error instanceof LogReplacedError) throw new LoadInterrupted(error.message, missing);

@@ -18,6 +18,7 @@ import type { Generation, GenerationName, ListedGeneration, Manifest, Snapshots 
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import { rulingReach } from '../../state/prefix/rulings.ts';
 import type { ReplicaStatus } from '../../status.ts';
+import type { Peers } from '../peers.ts';
 import { nextOrder, putCopy } from './copies.ts';
 import { type DueOptions, isDue } from './due.ts';
 import { readManifest, trimmedUpTo } from './load.ts';
@@ -29,6 +30,7 @@ import { writeToBucket } from './write-to-bucket.ts';
 
 export interface SnapshotWriterOptions extends PlaceParts, DueOptions {
   readonly log: Pick<Log, 'format' | 'read'>;
+  readonly peers: PlaceParts['peers'] & Pick<Peers, 'loadingGenerations'>;
   readonly snapshots: Snapshots;
   readonly timers: Timers;
   readonly turns: Turns;
@@ -258,7 +260,10 @@ export class SnapshotWriter {
     const listed = await snapshots.list({ name, chunks: 1 }, lease);
     if (!listed) throw new GivenUp('the lease is over');
     await this.#name(writing, manifest, listed);
-    await whileRenewing(this.#options, renew, (step) => sweep({ bucket, listing, manifest, graceMilliseconds, step }));
+    const loading = this.#options.peers.loadingGenerations;
+    await whileRenewing(this.#options, renew, (step) =>
+      sweep({ bucket, listing, manifest, loading, graceMilliseconds, step }),
+    );
   }
 
   #manifestOf({ prefix, before }: Writing, generation: Generation): Manifest {

@@ -20,6 +20,8 @@ export interface Sweep {
   /** Made under the lease with which the manifest was named afterwards. */
   readonly listing: Listing;
   readonly manifest: Manifest;
+  /** N12. The generations that replicas are loading. */
+  readonly loading: readonly GenerationName[];
   readonly graceMilliseconds: number;
   readonly step: () => Promise<void>;
 }
@@ -66,13 +68,14 @@ export async function sweep(parts: Sweep): Promise<void> {
     }
 }
 
-/** Those of the manifest, and those that were the newest at some time since `oldest`. */
-function keptGenerations({ listing, manifest }: Sweep, oldest: number): ReadonlySet<GenerationName> {
+/** Those of the manifest, those that are being loaded, and those that were the newest at some time since `oldest`. */
+function keptGenerations({ listing, manifest, loading }: Sweep, oldest: number): ReadonlySet<GenerationName> {
   const { generation, before } = manifest;
   const copies = listing.copies.filter(({ log }) => log === generation.begin.log);
   const young = copies.findLastIndex(({ writtenAtMilliseconds }) => writtenAtMilliseconds > oldest);
   const lately = copies.slice(0, young + 2).map((copy) => copy.generation);
-  return new Set([generation.name, ...(before ? [before.name] : []), ...lately]);
+  const inUse = loading.filter((name) => listing.objects.has(tableKey(generation.begin.log, name)));
+  return new Set([generation.name, ...(before ? [before.name] : []), ...lately, ...inUse]);
 }
 
 /** The logs that this site has closed, and those that a healer never began, if nobody writes to them any more. */

@@ -115,7 +115,10 @@ async function standing(count = 2, swappedDocuments = 100) {
 async function snapshot({ site, inside }: { readonly site: TestSite; readonly inside: Inside }): Promise<string> {
   const writer = new SnapshotWriter({
     ...defaultTiming,
-    ...{ peers: { hasListened: () => true, allStoreIn: () => true }, format: { isOrdered: false } },
+    ...{
+      peers: { hasListened: () => true, allStoreIn: () => true, loadingGenerations: [] },
+      format: { isOrdered: false },
+    },
     ...{
       log: { format: 2, read: site.log.read },
       snapshots: site.snapshots,

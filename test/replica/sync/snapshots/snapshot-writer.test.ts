@@ -30,7 +30,10 @@ function importingReplica() {
   };
   const writer = new SnapshotWriter({
     ...{ ...defaultTiming, bucketLogBytes, chunkDocuments: 1, leaseMilliseconds: 10 },
-    ...{ peers: { hasListened: () => true, allStoreIn: () => true }, format: { isOrdered: true } },
+    ...{
+      peers: { hasListened: () => true, allStoreIn: () => true, loadingGenerations: [] },
+      format: { isOrdered: true },
+    },
     ...{ log: { format: 3, read: log.read }, snapshots, snapshotBucket: bucket, timers, random, logger: quiet, state },
     turns: countedTurns({ after: (_, call) => nextTurn(call) }, 0),
   });
