@@ -433,8 +433,10 @@ export const limits = {
   viewMilliseconds: 60_000,
   /** The newest entries, kept in memory to append again if the log is rolled back: a few minutes of a busy site. */
   keptEntryBytes: 32 * mebibyte,
-  /** Chain hashes kept in memory to check tokens; older positions count as reached. */
+  /** Chain hashes kept in memory to check tokens and messages. */
   knownMarks: 100_000,
+  /** P100. The positions whose tokens a replica can tell from those of a lost history: at most 16 MB of a snapshot. */
+  storedMarks: 4_000_000,
   /**
    * The recent history of the log: documents written, and about the bytes of their former states. A reader that resumes
    * within it gets the changes instead of the whole result.

@@ -193,7 +193,7 @@ describe('files', () => {
 });
 
 describe('numbered rules', () => {
-  const rule = /^[\s>]*(?:[-*|]\s*)?(?:#+\s+)?\*{0,2}([A-Z]\d{1,2})(?:\*{0,2}\.|\.?\*\*|:|\s*\|)/gm;
+  const rule = /^[\s>]*(?:[-*|]\s*)?(?:#+\s+)?\*{0,2}([A-Z]\d{1,3})(?:\*{0,2}\.|\.?\*\*|:|\s*\|)/gm;
   const statements = documents.flatMap((file) => ruleNumbers(rule, file.text, file));
   const stated = new Map(statements.map(({ number, path }) => [number, path]));
   const numbersIn = (texts: readonly string[]) => new Set(texts.flatMap((text) => text.match(/\b[A-Z]\d+\b/g) ?? []));
@@ -220,10 +220,10 @@ describe('numbered rules', () => {
   });
 
   it('of the code and the tests are in a document', () => {
-    const begins = /^[\s/*-]*([A-Z]\d{1,2})[.:]\s/gm;
+    const begins = /^[\s/*-]*([A-Z]\d{1,3})[.:]\s/gm;
     const used = [
       ...product.flatMap((file) => commentsOf(file).flatMap(({ text }) => ruleNumbers(begins, text, file))),
-      ...tests.flatMap((file) => testNamesIn(file).flatMap((name) => ruleNumbers(/^([A-Z]\d{1,2}):/g, name, file))),
+      ...tests.flatMap((file) => testNamesIn(file).flatMap((name) => ruleNumbers(/^([A-Z]\d{1,3}):/g, name, file))),
     ];
     const faults = used
       .filter(({ number }) => !stated.has(number))

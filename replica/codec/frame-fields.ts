@@ -3,6 +3,7 @@ import type { Condition, Delta, DocumentOperations } from '../crdt/delta.ts';
 import type { Earlier, Time } from '../crdt/version.ts';
 import type { ByteReader } from './byte-reader.ts';
 import type { ByteWriter } from './byte-writer.ts';
+import { readField, writeField } from './optional-fields.ts';
 import { sharedName } from './shared-names.ts';
 import { readNumbers, readRefresh, writeNumbers, writeRefresh } from './sites-codec.ts';
 import { readOrigin } from './value-codec.ts';
@@ -55,21 +56,6 @@ function readEarlier(reader: ByteReader, now: Time): Earlier {
   const clients = reader.byte();
   if (clients > 1) throw reader.malformed('a transaction has several clients');
   return { time, client: clients === 0 ? undefined : reader.hex(clientBytes) };
-}
-
-function writeField(frames: ByteWriter, tag: number, write: () => void): void {
-  frames.varint(tag);
-  const begun = frames.beginSized();
-  write();
-  frames.endSized(begun);
-}
-
-function readField<Field>(reader: ByteReader, tag: number, read: () => Field): Field | undefined {
-  if (!reader.skips(tag)) return undefined;
-  const outer = reader.enter(reader.count(1));
-  const field = read();
-  reader.leave(outer);
-  return field;
 }
 
 function writeConditions(frames: ByteWriter, conditions: readonly Condition[]): void {

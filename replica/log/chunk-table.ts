@@ -13,7 +13,7 @@ const what = 'the table of a snapshot';
 /** What the next writer has to know of a chunk to name it again. */
 export type ChunkContent =
   | { readonly kind: 'range'; readonly end: DocumentKey | 'REST'; readonly isSmall: boolean }
-  /** Equal tags stand for equal blocks of idempotency keys. */
+  /** Equal tags stand for equal blocks of idempotency keys, or of marks (P100). */
   | { readonly kind: 'keys'; readonly tag: string }
   /** The count of its last event, by the birth of each sink. */
   | { readonly kind: 'events'; readonly counts: ReadonlyMap<string, number> }

@@ -10,10 +10,12 @@ import { ByteReader, checkFormat } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
 import { type ChunkRecord, decodeChunk, encodeChunk } from '../codec/chunk-codec.ts';
 import type { StoredKeyBlock } from '../codec/idempotency-codec.ts';
+import { readField, writeField } from '../codec/optional-fields.ts';
 import { StringTable } from '../codec/strings.ts';
 import type { Head } from '../crdt/version.ts';
 import { isGenerationName, isLogId, isMark } from './ids.ts';
 import type { DocumentKey, RemovedDocument } from './log.ts';
+import type { MarkBlock } from './mark-block.ts';
 import { parseNumber, seal, unseal } from './sealed.ts';
 import type { GenerationName } from './snapshots.ts';
 
@@ -25,6 +27,7 @@ const restFormat2 = 2;
 /** Like 2, without idempotency keys. */
 const restFormat1 = 1;
 const lengthBytes = 4;
+const marksTag = 1;
 
 /**
  * P27. The end of a chunk's range: its last key, or 'REST' if it has all keys after the previous chunk. 'NO_RANGE' in a
@@ -42,6 +45,8 @@ export interface Chunk {
   readonly removed: readonly RemovedDocument[];
   /** P88. Its share of the idempotency keys at the beginning of its generation. */
   readonly keys: readonly StoredKeyBlock[];
+  /** P100. Its share of the stored marks. */
+  readonly marks?: readonly MarkBlock[];
 }
 
 export function encodeStoredChunk({ generation, index, label, records, ...rest }: Chunk): Buffer {
@@ -71,7 +76,9 @@ export function decodeStoredChunk(bytes: Uint8Array): Chunk {
   };
 }
 
-function encodeRest({ end, removed, keys }: Pick<Chunk, 'end' | 'removed' | 'keys'>): Uint8Array {
+type Rest = Pick<Chunk, 'end' | 'removed' | 'keys' | 'marks'>;
+
+function encodeRest({ end, removed, keys, marks = [] }: Rest): Uint8Array {
   const writer = new ByteWriter(new StringTable('FIRST_USE'));
   const hasRange = end !== 'NO_RANGE';
   const hasKeys = hasRange || keys.length > 0;
@@ -89,15 +96,20 @@ function encodeRest({ end, removed, keys }: Pick<Chunk, 'end' | 'removed' | 'key
     writer.varint(position);
     writer.varint(time);
   }
-  if (hasKeys) writer.varint(keys.length);
-  for (const { number, bytes } of keys) {
-    writer.varint(number);
-    writer.sized(bytes);
-  }
+  if (hasKeys) writeBlocks(writer, keys);
+  if (marks.length > 0) writeField(writer, marksTag, () => writeBlocks(writer, marks));
   return writer.take();
 }
 
-function decodeRest(bytes: Uint8Array): Pick<Chunk, 'end' | 'removed' | 'keys'> {
+function writeBlocks(writer: ByteWriter, blocks: readonly (StoredKeyBlock | MarkBlock)[]): void {
+  writer.varint(blocks.length);
+  for (const { number, bytes } of blocks) {
+    writer.varint(number);
+    writer.sized(bytes);
+  }
+}
+
+function decodeRest(bytes: Uint8Array): Rest {
   const [format] = bytes;
   const hasRange = format !== restFormat1 && format !== restFormat2;
   if (hasRange) checkFormat(bytes, 'the rest of a chunk', restFormat);
@@ -112,9 +124,11 @@ function decodeRest(bytes: Uint8Array): Pick<Chunk, 'end' | 'removed' | 'keys'> 
     time: reader.varint(),
   }));
   const hasKeys = format !== restFormat1;
-  const keys = hasKeys ? reader.list(2, () => ({ number: reader.varint(), bytes: reader.sized() })) : [];
+  const readBlocks = () => reader.list(2, () => ({ number: reader.varint(), bytes: reader.sized() }));
+  const keys = hasKeys ? readBlocks() : [];
+  const marks = readField(reader, marksTag, readBlocks);
   reader.fieldsToEnd();
-  return { end, removed, keys };
+  return { end, removed, keys, ...(marks && { marks }) };
 }
 
 const malformed = (what: string) => new MalformedBytesError(`a chunk of the snapshot is malformed: ${what}`);

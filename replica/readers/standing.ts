@@ -32,13 +32,16 @@ export class Standing {
    * @throws {TokenUnreachableError} the token is of another history
    */
   shows(token: TokenVersion): boolean {
-    const { head, origins, closedLogs } = this.#state.prefix;
+    const { head, origins, closedLogs, storedMarks } = this.#state.prefix;
     if (token.log === head.log) {
       if (token.position > this.#state.shownAt.position) return false;
       const mark = this.#markAt(token.position);
       if (mark === undefined && !this.#link.isInLog) return false;
-      if (mark !== undefined && mark.slice(0, tokenMarkDigits) !== token.mark) throw new TokenUnreachableError();
-    } else if (!mayBeOf(closedLogs, token.log, token.position, token.mark)) throw new TokenUnreachableError();
+      const isOther =
+        mark === undefined ? storedMarks.contradicts(token) : mark.slice(0, tokenMarkDigits) !== token.mark;
+      if (isOther) throw new TokenUnreachableError();
+    } else if (!mayBeOf(closedLogs, token.log, token.position, token.mark) || storedMarks.contradicts(token))
+      throw new TokenUnreachableError();
     for (const [origin, number] of token.journaled)
       if ((origins.get(origin) ?? 0) < number && !this.#state.holdsJournaled(origin, number)) return false;
     return true;
@@ -51,6 +54,8 @@ export class Standing {
 
   /** W4. Whether a token's position is in the history that this replica has. Journaled numbers hold in any history. */
   places(token: TokenVersion): boolean {
+    // P100. Such a token may be of a lost history.
+    if (this.#state.prefix.storedMarks.hasForgotten(token)) return false;
     return this.#isShown(token.journaled.size === 0 ? token : { ...token, journaled: noNumbers });
   }
 

@@ -254,6 +254,7 @@ export class TableWriter {
     if (!prefix) return;
     await this.#settleIndexes(prefix);
     if (this.#prefix !== prefix) return;
+    prefix.storedMarks.save();
     const origins = this.#changedOrigins;
     const onceKept = this.#onceKept.splice(0);
     if (origins.size + prefix.documents.changedCount === 0 && !prefix.documents.indexes.store.hasChanged) {

@@ -61,6 +61,11 @@ export class LoggedState {
   }
 }
 
-/** False if a token is of another history. */
-const mayHave = ({ head, marks, closedLogs }: Prefix, { log, position, mark }: Token): boolean =>
-  log === head.log ? (marks.at(position)?.startsWith(mark) ?? true) : mayBeOf(closedLogs, log, position, mark);
+/** P100. False if a token is of another history, or too old to tell. */
+function mayHave({ head, marks, storedMarks, closedLogs }: Prefix, token: Token): boolean {
+  const { log, position, mark } = token;
+  const known = log === head.log ? marks.at(position) : undefined;
+  if (known !== undefined) return known.startsWith(mark);
+  if (storedMarks.hasForgotten(token) || storedMarks.contradicts(token)) return false;
+  return log === head.log || mayBeOf(closedLogs, log, position, mark);
+}

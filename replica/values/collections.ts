@@ -9,6 +9,7 @@ export const attachmentsCollection = '__attachments';
 export const sinksCollection = '__sinks';
 export const eventsCollection = '__events';
 export const hubCollection = '__hub';
+export const marksCollection = '__marks';
 export const logAheadCollection = '__logAhead';
 /** S7. Each spoke gets its own refused writes as documents, together with the refresh that takes them back. */
 export const refusedCollection = '__refusedWrites';
@@ -19,6 +20,7 @@ export const endedSessionsCollection = '__endedSessions';
 /** S15. Whether a spoke pauses if its hub loses writes to a collection. The link repairs its own records. */
 export const isMissedIfLost = (name: string): boolean => !isSystemCollection(name) || name === endedSessionsCollection;
 
+const derived = new Set([eventsCollection, sinksCollection, hubCollection, marksCollection, logAheadCollection]);
+
 /** No transaction writes these: each replica derives them from the log. They have no indexes, and no list has them. */
-export const isDerivedCollection = (name: string): boolean =>
-  name === eventsCollection || name === sinksCollection || name === hubCollection || name === logAheadCollection;
+export const isDerivedCollection = (name: string): boolean => derived.has(name);

@@ -4,7 +4,7 @@
  */
 import { DocumentNotFoundError, TypeMismatchError } from '../../common/errors.ts';
 import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
-import { decodeToken, type Token } from '../../replica/token.ts';
+import { decodeToken } from '../../replica/token.ts';
 import type { DocumentWriter, EarlierWrite } from '../../replica/transaction.ts';
 import { keyOf, sendUntilAnswered } from './keyed-writes.ts';
 import type { Machine } from './machine.ts';
@@ -39,8 +39,6 @@ interface Edit {
   readonly taken: Set<unknown>;
   /** Whether each of them had all that its token shows. */
   isPlaced: boolean;
-  /** P50. Whether its token is of a lost history, at a position whose mark a replica that has loaded cannot know. */
-  mayBeMisplaced: boolean;
 }
 
 const collection = 'drafts';
@@ -84,9 +82,7 @@ export class OfflineEditors {
       const isKept = view !== undefined && valuesIn(view, note).includes(id);
       const over = counted.filter((other) => other.note === note && (other.field ?? field) === field);
       const replacing = over.filter(({ seen }) => seen.has(id));
-      const isExcused = over.some(({ mayBeMisplaced, taken }) => mayBeMisplaced && taken.has(id));
-      if (!isKept && replacing.length === 0 && !isExcused)
-        this.#world.violation('editors', `${id} is gone, and nobody had seen it`);
+      if (!isKept && replacing.length === 0) this.#world.violation('editors', `${id} is gone, and nobody had seen it`);
       // M29. A twin with its key is another write, and a value comes back if the run that took it is void or lost.
       const mayBeBack = this.#edits.some(
         (other) => other.taken.has(id) && (other.runs.size > 1 || !counted.includes(other)),
@@ -115,19 +111,13 @@ export class OfflineEditors {
     return editor.outbox;
   }
 
-  #isLostBeforeSnapshot({ log, position, mark }: Token): boolean {
-    const { oracle, server } = this.#world;
-    const begin = server.redis.snapshots.manifest()?.generation.begin;
-    return begin?.log === log && position < begin.position && oracle.markAt(position)?.startsWith(mark) === false;
-  }
-
   #newEdit(seen: readonly string[]): Edit {
     const { random, ledger } = this.#world;
     const field = random.chance(0.07) ? undefined : random.pick(fields);
     const edit = {
       ...{ id: ledger.begin('any', true).id, note: `n${random.below(2)}`, field },
       ...{ isRemoval: field === undefined || random.chance(0.15), seen: new Set(seen), runs: new Set<string>() },
-      ...{ taken: new Set(), isPlaced: true, mayBeMisplaced: false },
+      ...{ taken: new Set(), isPlaced: true },
     };
     this.#edits.push(edit);
     return edit;
@@ -143,7 +133,6 @@ export class OfflineEditors {
       const here = new Set(eventsIn(writer));
       if (earlier === undefined) for (const event of here) edit.seen.add(event);
       if (earlier === undefined || [...edit.seen].some((event) => !here.has(event))) edit.isPlaced = false;
-      if (earlier?.basedOn && this.#isLostBeforeSnapshot(earlier.basedOn)) edit.mayBeMisplaced = true;
       const event = writeEvent(writer, edit.id, facts, 0);
       edit.runs.add(event.state.lastWriter.origin);
       if (facts.counter) count(writer, facts.counter, facts.by);

@@ -187,6 +187,18 @@ describe('random schedules', () => {
     expect((await runSchedule(62_758, false)).problem).toBeUndefined();
   });
 
+  it.each([1_344, 1_395])(
+    'N12: end a slow load from the bucket under writes: seed %i',
+    { timeout: 180_000 },
+    async (seed) => {
+      expect((await runSchedule(seed, false)).problem).toBeUndefined();
+    },
+  );
+
+  it('P100: lose no edit to an offline write after two masters', async () => {
+    expect((await runSchedule(222, false)).problem).toBeUndefined();
+  });
+
   it('of every kind do so too, and are the same each time', { timeout: 180_000 }, async () => {
     const seen = new Set<string>();
     for (let seed = 1; seed <= round; seed += 1) {

@@ -166,7 +166,8 @@ describe('P33: a replica with a disk', () => {
     world.snapshotTiming = never;
     a.start();
     await settle();
-    const kept = () => a.machine.disk?.contents.kept.documents.size ?? 0;
+    // One more document has the marks (P100).
+    const kept = () => (a.machine.disk?.contents.kept.documents.size ?? 0) - 1;
 
     for (let time = 1; time <= 3; time += 1) {
       const ids = Array.from({ length: limits.checkpointDocuments }, (_, index) => `${time} ${index}`);

@@ -63,6 +63,7 @@ export const slowFiles: readonly string[] = [
   'test/simulation/delivery.test.ts',
   'test/simulation/simulation.test.ts',
   'test/simulation/sites/deciders.test.ts',
+  'test/simulation/slow-loads.test.ts',
   'test/simulation/snapshots-site.test.ts',
   'test/together/commands.test.ts',
   'test/types.test.ts',

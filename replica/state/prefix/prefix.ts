@@ -31,6 +31,7 @@ import { RemovedDocuments } from './removed-documents.ts';
 import { retainedBytes } from './retained-bytes.ts';
 import { rulingKey, wasVoid, withVoid } from './rulings.ts';
 import { spokeEffect } from './spoke-effect.ts';
+import { StoredMarks } from './stored-marks.ts';
 
 /** The effect of one transaction of an entry on the prefix, computed but not yet applied. */
 export interface PreparedTransaction {
@@ -92,6 +93,7 @@ export class Prefix implements Touched {
   /** The newest entries. This replica appends them again if the log is rolled back. */
   readonly kept: KeptEntries;
   readonly marks: KnownMarks;
+  readonly storedMarks: StoredMarks;
   /** The documents that changed lately, with their former states. */
   readonly recent: RecentHistory;
   readonly removed: RemovedDocuments;
@@ -125,6 +127,7 @@ export class Prefix implements Touched {
     this.recent = new RecentHistory(head.position, limits.recentHistory);
     this.closedLogs = closedLogs;
     this.ancestry = ancestryOf(head.log, closedLogs);
+    this.storedMarks = new StoredMarks(head, this.ancestry, documents, this.#putDerived.bind(this));
     this.origins = new Map(origins);
     const marks = new KnownMarks(limits.knownMarks, earlier.head, earlier.origins);
     const history = new LogHistory(head.log, (position) => marks.at(position), closedLogs);
@@ -387,6 +390,7 @@ export class Prefix implements Touched {
   advance(entry: LogEntry): void {
     this.#head = { log: entry.log, position: entry.last, mark: entry.mark };
     this.marks.add(entry);
+    this.storedMarks.add(entry);
     this.kept.add(entry, this.#applied);
   }
 }

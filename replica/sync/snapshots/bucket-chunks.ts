@@ -16,14 +16,14 @@ import { compareStrings, sortStrings } from '../../values/value.ts';
 import { keyBlocksAtOnce } from '../table-writer.ts';
 import { isAfter, type Range } from './changed-ranges.ts';
 
-export interface NewChunk extends Partial<Pick<Chunk, 'records' | 'removed' | 'keys'>> {
+export interface NewChunk extends Partial<Pick<Chunk, 'records' | 'removed' | 'keys' | 'marks'>> {
   readonly content: ChunkContent;
 }
 
 /** What a generation can take from the one before it. */
 export interface Reusable {
   readonly ranges: readonly Range[];
-  /** Its chunks of idempotency keys and events. */
+  /** Its chunks of idempotency keys, marks and events. */
   readonly others: readonly TableRow[];
 }
 
@@ -47,8 +47,15 @@ export function* chunksOf(
     if (end !== 'REST') after = end;
   }
   yield* keyChunks(keys, others);
+  const { storedMarks } = prefix;
+  const { full, rest } = storedMarks.ranges();
+  for (const range of full) {
+    const tag = `marks ${range.from} ${range.before}`;
+    yield rowWith(tag, others) ?? { content: { kind: 'keys', tag }, marks: storedMarks.blocksIn(range) };
+  }
   // C5. They are as of a position after all documents that a condition can name.
-  yield { content: { kind: 'other' }, records: [...rulingsBetween(prefix, begin, prefix.head), ...hub] };
+  const records = [...rulingsBetween(prefix, begin, prefix.head), ...hub];
+  yield { content: { kind: 'other' }, records, marks: storedMarks.blocksIn(rest) };
   yield* eventChunks(prefix, others, chunkDocuments);
 }
 
@@ -95,14 +102,16 @@ function* keysAfter(documents: PrefixDocuments, key: DocumentKey | undefined): G
   }
 }
 
+const rowWith = (tag: string, rows: readonly TableRow[]): TableRow | undefined =>
+  rows.find(({ content }) => content.kind === 'keys' && content.tag === tag);
+
 /** P88. The log alone decides what a block has, and a block only grows: its number and length identify it. */
 function* keyChunks(blocks: readonly StoredKeyBlock[], former: readonly TableRow[]): Generator<NewChunk | TableRow> {
   for (let from = 0; from < blocks.length; ) {
     const first = blocks[from]?.number ?? 0;
     const keys = blocks.slice(from, from + keyBlocksAtOnce - (first % keyBlocksAtOnce));
     const tag = `${first} ${keys.length} ${keys.reduce((sum, { bytes }) => sum + bytes.length, 0)}`;
-    const same = former.find(({ content }) => content.kind === 'keys' && content.tag === tag);
-    yield same ?? { content: { kind: 'keys', tag }, keys };
+    yield rowWith(tag, former) ?? { content: { kind: 'keys', tag }, keys };
     from += keys.length;
   }
 }

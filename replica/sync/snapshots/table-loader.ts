@@ -42,7 +42,12 @@ export class TableLoader implements AsyncDisposable {
   }
 
   /** Call it with the chunks in their order, which is that of the blocks of keys. */
-  async take({ records, removed, keys }: Pick<Chunk, 'records' | 'removed' | 'keys'>): Promise<void> {
+  async take({
+    records,
+    removed,
+    keys,
+    marks = [],
+  }: Pick<Chunk, 'records' | 'removed' | 'keys' | 'marks'>): Promise<void> {
     const prefix = this.#prefix;
     const batch = this.#batch;
     for (const record of records) {
@@ -62,6 +67,7 @@ export class TableLoader implements AsyncDisposable {
     }
     for (const one of removed) batch.removed.push(one);
     for (const block of keys) prefix.idempotencyKeys.load(block);
+    for (const block of marks) prefix.storedMarks.load(block);
     const count = batch.documents.length + batch.removed.length + prefix.documents.changedCount;
     if (count >= limits.checkpointDocuments || batch.bytes >= limits.loadedBatchBytes) await this.#handOver();
   }

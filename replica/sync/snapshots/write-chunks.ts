@@ -80,8 +80,8 @@ function* contentsOf(
   chunkDocuments: number,
   keys: readonly StoredKeyBlock[],
   hub: readonly ChunkRecord[],
-): Generator<Pick<Chunk, 'records' | 'removed' | 'keys' | 'end'>, void> {
-  const { documents, events } = prefix;
+): Generator<Pick<Chunk, 'records' | 'removed' | 'keys' | 'marks' | 'end'>, void> {
+  const { documents, events, storedMarks } = prefix;
   let { records, end } = recordsAfter(documents, undefined, chunkDocuments);
   while (typeof end === 'object') {
     yield { records, removed: [], keys: [], end };
@@ -95,7 +95,9 @@ function* contentsOf(
     yield { records, removed: gone, keys: [], end };
     [records, gone] = [[], []];
   }
-  yield { records, removed: gone, keys: keys.slice(0, keyBlocksAtOnce), end };
+  const { full, rest } = storedMarks.ranges();
+  yield { records, removed: gone, keys: keys.slice(0, keyBlocksAtOnce), marks: storedMarks.blocksIn(rest), end };
+  for (const range of full) yield { records: [], removed: [], keys: [], marks: storedMarks.blocksIn(range), end };
   for (let from = keyBlocksAtOnce; from < keys.length; from += keyBlocksAtOnce)
     yield { records: [], removed: [], keys: keys.slice(from, from + keyBlocksAtOnce), end };
   // C5. They are as of a position after all documents that a condition can name.

@@ -50,10 +50,11 @@ export async function writeToBucket(parts: BucketWriting): Promise<Generation> {
       rows.push(chunk);
       continue;
     }
-    const { content, records = [], removed = [], keys = [] } = chunk;
+    const { content, records = [], removed = [], keys = [], marks } = chunk;
     const [at, place] = [head(), { generation: name, index: rows.length }];
     const end = content.kind === 'range' ? content.end : 'REST';
-    const bytes = encodeStoredChunk({ ...place, label: at, end, records, removed: removedAsOf(removed, at), keys });
+    const rest = { end, removed: removedAsOf(removed, at), keys, marks };
+    const bytes = encodeStoredChunk({ ...place, label: at, records, ...rest });
     rows.push({ ...place, bytes: bytes.length, label: at.position, content });
     await puts.add(chunkKey(begin.log, place), bytes);
     await step();

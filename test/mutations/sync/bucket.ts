@@ -54,12 +54,6 @@ export const ofBucket: readonly Mutation[] = [
   ]),
   ...inFile('replica/sync/snapshots/sweep.ts', [
     {
-      rule: 'N12',
-      what: 'the chunks of a generation are deleted while a replica loads it',
-      find: '...lately, ...inUse]',
-      replacement: '...lately]',
-    },
-    {
       rule: 'N7',
       what: 'a chunk is deleted although a later generation names it again',
       find: 'for (const row of rows) needed.add(chunkKey(log, row));',

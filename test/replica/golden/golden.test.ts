@@ -15,6 +15,7 @@ import { withoutPlaces } from '../../../replica/crdt/restamp.ts';
 import { decodeStoredChunk, encodeStoredChunk } from '../../../replica/log/chunk.ts';
 import { decodeEntry, encodeEntry } from '../../../replica/log/entry.ts';
 import { decodeManifest, encodeManifest } from '../../../replica/log/manifest.ts';
+import { packMarks, unpackMarks } from '../../../replica/log/mark-block.ts';
 import { decodeRun, encodeRun } from '../../../replica/log/run.ts';
 import * as link from '../../../replica/sites/messages.ts';
 import { decodeHeartbeat, encodeHeartbeat } from '../../../replica/sync/heartbeat.ts';
@@ -182,6 +183,18 @@ const formats: Readonly<Record<string, Format>> = {
     write: () => encodeStoredChunk({ ...storedChunk, end: 'NO_RANGE' }),
     read: storedChunkFacts,
     value: { ...factsOfStored, end: 'NO_RANGE' },
+  },
+  'stored chunk 1, with marks': {
+    write: () => {
+      const bytes = packMarks(Uint32Array.of(0xabcdef, 0xabcdef, 0x123456));
+      return encodeStoredChunk({ ...keyedChunk, keys: [], marks: [{ number: 7, bytes }] });
+    },
+    read: (bytes) =>
+      decodeStoredChunk(bytes).marks?.map((block) => [
+        block.number,
+        ...unpackMarks(Buffer.from(block.bytes)).slice(0, 4),
+      ]),
+    value: [[7, 0xabcdef, 0xabcdef, 0x123456, 0]],
   },
   'stored chunk 1, of a range': {
     write: () => encodeStoredChunk(storedChunk),
