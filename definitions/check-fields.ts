@@ -167,8 +167,9 @@ function fieldOf(source: unknown, place: Place): FieldDefinition | undefined {
   const options = {
     description: optionalText(source, 'description'),
     deprecated: optionalText(source, 'deprecated'),
-    read: source.read,
-    write: source.write,
+    // `checkFieldRules` refuses all else, once it knows the other collections.
+    read: source.read as FieldDefinition['read'],
+    write: source.write as FieldDefinition['write'],
     required: flagOf(source, 'required'),
   };
   switch (kind) {

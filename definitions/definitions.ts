@@ -5,10 +5,13 @@ import type { IndexField } from '../replica/query/indexes/index-fields.ts';
 import type { IndexDefinition } from '../replica/query/indexes/index-shape.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { Value, ValueObject } from '../replica/values/value.ts';
-import type { AccessRules, FieldRules } from './rules.ts';
+import type { AccessRules, FieldRules, Grantee } from './rules.ts';
 import type { ScheduleDefinition } from './schedules.ts';
 import type { SinkDefinition } from './sinks.ts';
 import type { SpokeDefinitions } from './spokes.ts';
+
+/** One rule, or a list of them. */
+type GivenRules = Grantee | (readonly Grantee[] & { readonly to?: undefined });
 
 interface FieldOptions {
   readonly description?: string | undefined;
@@ -21,8 +24,8 @@ interface FieldOptions {
   /** Whether new documents need a value other than null, which later writes may not take away. */
   readonly required?: boolean | undefined;
   /** As given. A filter may name other collections, so `fieldRules` of the collection has the checked rules. */
-  readonly read?: unknown;
-  readonly write?: unknown;
+  readonly read?: GivenRules | undefined;
+  readonly write?: GivenRules | undefined;
 }
 
 /** What a written value has to fulfil. Stored values are shown whether or not they do. */

@@ -217,6 +217,9 @@ export interface Replica {
   /** A page of the changes since a token. @throws {BadUserInputError} `after` is not a token */
   changes(request: ChangesRequest): Steps<ChangesPage>;
 
+  /** @deprecated Does nothing: `changes` needs no preparation. */
+  prepareChanges(collection: string): Steps<void>;
+
   /** Undefined if recent history does not reach back to the position. The caller must dispose of it. */
   past(collections: readonly string[], since: number): (Past & Disposable) | undefined;
 

@@ -3,6 +3,7 @@
 import type { DocumentName } from './crdt/delta.ts';
 import type { Head } from './crdt/version.ts';
 import type { Filter } from './query/filters/filter.ts';
+import type { SortedIndex } from './query/indexes/sorted-index.ts';
 import type { StoredDocument } from './query/stored-document.ts';
 import type { Path } from './values/keypath.ts';
 import type { Value } from './values/value.ts';
@@ -56,6 +57,15 @@ export interface Spoke {
   readonly scope: readonly SharedCollection[];
   /** Without them, it can use only the attachments that its scope has. */
   readonly attachments?: AttachmentChecks;
+  /** @deprecated Has no effect: a hub refuses no write of a spoke for a unique value. */
+  readonly uniqueKeys?: readonly {
+    readonly collection: string;
+    readonly fields: string;
+    readonly index: Path;
+    heldBy(
+      document: StoredDocument,
+    ): { readonly name: string; idsIn(index: SortedIndex): Iterable<string> } | undefined;
+  }[];
 }
 
 /** What a spoke has last told its hub of itself. Nothing checks that it is true. */

@@ -3,7 +3,7 @@
  * network. The server's version takes their place in the moment in which it has them.
  */
 
-import { BasicIndex, type CollectionConfig } from '@tanstack/db';
+import { BasicIndex, type CollectionConfig, type Transaction } from '@tanstack/db';
 import type { Connection } from '../connection/connection.ts';
 import type { Filter } from '../connection/filter.ts';
 import { backlogsOf } from '../connection/lane.ts';
@@ -54,10 +54,17 @@ export interface TidelineUtils<Row = Identified> extends Synced<Row> {
   readonly basedOn: (id: string) => string;
 }
 
+/** The handlers use no `utils`, so the options also fit a `CollectionConfig` that names none. */
+type TidelineConfig<Row extends Identified> = Pick<
+  CollectionConfig<Row, string>,
+  'onInsert' | 'onUpdate' | 'onDelete'
+> &
+  CollectionConfig<Row, string, never, TidelineUtils<Row>> & { readonly utils: TidelineUtils<Row> };
+
 /** Options for `createCollection`. The server knows documents by `_id`, so each row has one, also before it is sent. */
 export function tidelineCollectionOptions<Row extends Identified>(
   source: TidelineCollection<NoInfer<Row>>,
-): CollectionConfig<Row, string, never, TidelineUtils<Row>> & { readonly utils: TidelineUtils<Row> } {
+): TidelineConfig<Row> {
   const { connection, collection, offline, syncMode = 'eager', counters } = source;
   const place = offline === undefined ? undefined : `${collection} ${offline}`;
   const copies = new Copies<Row>(place);
@@ -83,6 +90,7 @@ export function tidelineCollectionOptions<Row extends Identified>(
     keepsUser: offline !== undefined,
     sync: (sink) => (syncMode === 'eager' ? syncAll : syncOnDemand)(source, copies, reports, sink),
   });
+  const write = ({ transaction }: { readonly transaction: Transaction<Row> }) => sessions.write(transaction);
   return {
     getKey: ({ _id }) => _id,
     syncMode,
@@ -97,8 +105,8 @@ export function tidelineCollectionOptions<Row extends Identified>(
       settle: (id, path, value) => sessions.settle(id, path, value),
       basedOn: (id) => (seen.basisOf(id) ?? noBasis).token,
     },
-    onInsert: ({ transaction }) => sessions.write(transaction),
-    onUpdate: ({ transaction }) => sessions.write(transaction),
-    onDelete: ({ transaction }) => sessions.write(transaction),
+    onInsert: write,
+    onUpdate: write,
+    onDelete: write,
   };
 }

@@ -235,6 +235,8 @@ class RunningReplica implements Replica {
     return this.#check().changes.read(request);
   }
 
+  *prepareChanges(): Steps<void> {}
+
   past(collections: readonly string[], since: number): LoggedPast | undefined {
     return recentPast(this.#check().state, collections, since);
   }

@@ -3,6 +3,7 @@ import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { type RedisServer, startRedis } from '../servers/redis.ts';
+import { there } from '../servers/there.ts';
 import type { TestServer } from '../servers/tideline.ts';
 import { readSite, releases, type StoredSite, sitesOf } from './fixtures.ts';
 import { expectAnswers, openSite } from './open-site.ts';
@@ -29,7 +30,7 @@ async function countAt(server: TestServer): Promise<number> {
 
 describe.each(releases())('what %s stored', (release) => {
   const large = sitesOf(release).filter((name) => name.startsWith('large-'));
-  const small = sitesOf(release).filter((name) => !/^(large|shops)-/.test(name));
+  const small = sitesOf(release).filter((name) => !/^(large|shops|default)-/.test(name));
 
   it.each(small)('opens whole, and takes writes: %s', async (name) => {
     const site = readSite(release, name);
@@ -64,6 +65,18 @@ describe.each(releases())('what %s stored', (release) => {
     // 7.5, then 100 at each of two replicas that were cut off, and 1,000 in the journal; later releases
     // add 1 with a key.
     expect([1_207.5, 1_208.5]).toContain(await countAt(other));
+  });
+
+  it('as a value beside a default shows the value, and no conflict', async () => {
+    const site = readSite(release, 'default-conflict');
+    const { query, data } = there(site.answers[0], 'answer');
+    await using stored = await openSite(release, site, redis);
+    await using server = await stored.serve();
+
+    const value = { _id: 'one', colour: 'red', size: 1 };
+    const conflicts = ['193dced', '2786244'].includes(release) ? [{ path: 'colour' }] : [];
+    expect(data).toEqual({ document: { value, conflicts } });
+    expect(await server.run(query)).toEqual({ document: { value, conflicts: [] } });
   });
 
   it.each(large)('above the limits of writes opens whole: %s', async (name) => {

@@ -63,6 +63,9 @@ export const readSite = (release: string, name: string): StoredSite => JSON.pars
 export const readSchemas = (release: string): readonly [ServedSchema, ...ServedSchema[]] =>
   JSON.parse(unpacked(release, 'schemas'));
 
+/** The paths of members.ts. */
+export const readMembers = (release: string): readonly string[] => JSON.parse(unpacked(release, 'members'));
+
 export async function writePacked(release: string, name: string, json: unknown): Promise<void> {
   const params = { [constants.BROTLI_PARAM_QUALITY]: 9, [constants.BROTLI_PARAM_LGWIN]: 24 };
   await writeFile(pathOf(release, `${name}.json.br`), brotliCompressSync(JSON.stringify(json), { params }));

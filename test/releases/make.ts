@@ -14,6 +14,7 @@ import { type RedisServer, startRedis } from '../servers/redis.ts';
 import { clientOf, type Environment, urlOf } from '../servers/tideline.ts';
 import { eventually } from '../servers/wait.ts';
 import { pathOf, readFiles, type ServedSchema, type StoredSite, writePacked } from './fixtures.ts';
+import { ExportedTypes } from './members.ts';
 import { dumpRedis } from './redis-dump.ts';
 import * as scenario from './scenario.ts';
 import * as shops from './shops.ts';
@@ -68,6 +69,9 @@ async function embedded(): Promise<void> {
 const isSent = async (server: scenario.Served) =>
   JSON.stringify(await server.run('{ replica { connected unsent } }')).includes('"connected":true,"unsent":0');
 
+const says = (server: scenario.Served, query: string, text: string) =>
+  eventually(`${query} says ${text}`, async () => JSON.stringify(await server.run(query)).includes(text));
+
 /** The lease of its writer has the same ending. */
 const snapshotIn = ({ client }: RedisServer) =>
   eventually('a snapshot is complete', async () => {
@@ -108,6 +112,26 @@ async function onRedis(): Promise<readonly string[]> {
   return surface;
 }
 
+/** Two replicas that are cut off write a value and a default for the same field. */
+async function besideDefault(): Promise<void> {
+  await using redis = await startRedis();
+  await using a = await start('value', { REDIS_URL: redis.url });
+  await using b = await start('default', { REDIS_URL: redis.url });
+  await redis.stop();
+  await scenario.upsert(a, 'things', { _id: 'one', colour: 'red' });
+  await scenario.upsert(b, 'things', { _id: 'one', colour: 'grey', size: 1 }, 'INSERT_DEFAULT_IF_ABSENT');
+  await redis.restart();
+  for (const server of [a, b]) await eventually('the journal is appended', () => isSent(server));
+  const query = '{ document(collection: "things", id: "one") { value conflicts { path } } }';
+  await says(a, query, 'size');
+  const answers = await scenario.record(a, [{ query }]);
+  await save('default-conflict', {
+    answers,
+    folder: await a.folderAfter('SIGTERM'),
+    redis: await dumpRedis(redis.client),
+  });
+}
+
 async function aboveLimits(): Promise<void> {
   await using alone = await start('large');
   const requests = await scenario.fillAboveLimits(alone);
@@ -125,9 +149,6 @@ async function aboveLimits(): Promise<void> {
 }
 
 const shopSettings = { COLLECTIONS: 'shops.ts', SPOKE_SECRET: shops.spokeSecret };
-
-const says = (server: scenario.Served, query: string, text: string) =>
-  eventually(`${query} says ${text}`, async () => JSON.stringify(await server.run(query)).includes(text));
 
 /** A hub and a spoke that have a refused write, and have both written since their link was cut. */
 async function linkedShops(): Promise<void> {
@@ -208,9 +229,12 @@ try {
   await mkdir(pathOf(release));
   const sample = await readFile(join(root, 'collections.ts'), 'utf8');
   await writePacked(release, 'schemas', [...(await schemasOf(sample)), ...(await schemasOf(scenario.takenNames))]);
+  using types = new ExportedTypes(root);
+  await writePacked(release, 'members', types.paths());
   await embedded();
   const surface = new Set([...surfaceOfFiles(root), ...commands(), ...(await onRedis())]);
   await writeFile(pathOf(release, 'surface.txt'), `${[...surface].sort().join('\n')}\n`);
+  await besideDefault();
   await aboveLimits();
   if (surface.has('setting HUB_URL')) {
     await writeFile(join(root, shopSettings.COLLECTIONS), shops.definitions);

@@ -9,12 +9,15 @@ import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
 import { loadDefinitions } from '../../definitions/load.ts';
+import { atOnce } from '../../replica/environment/turns.ts';
 import { buildSchema } from '../../schema/schema.ts';
 import { type RedisServer, startRedis } from '../servers/redis.ts';
 import { openServer, type TestServer } from '../servers/tideline.ts';
 import { root } from '../tidy/source-files.ts';
-import { pathOf, readSchemas, readSite, releases } from './fixtures.ts';
+import { pathOf, readMembers, readSchemas, readSite, releases } from './fixtures.ts';
+import { ExportedTypes } from './members.ts';
 import { openSite } from './open-site.ts';
+import { upsert } from './scenario.ts';
 import { surfaceOfCommand, surfaceOfFiles, surfaceOfServer } from './surface.ts';
 
 let redis: RedisServer;
@@ -43,6 +46,30 @@ describe.each(releases())('what %s offered', (release) => {
       await writeFile(file, definitions);
       expect(findBreakingChanges(schemaFromText(sdl), buildSchema(await loadDefinitions(file)))).toEqual([]);
     }
+  });
+});
+
+describe('the exported types', () => {
+  it('have all members that they had in a release', () => {
+    // The type of this option was the text of its refusal, so no program that ran had it.
+    const refusal = /^\. (FieldOptions|(attachment|counter|json) \(0\)) unique$/;
+    const offered = releases().flatMap(readMembers);
+    using types = new ExportedTypes(root);
+
+    expect(offered).toContain('./replica Replica prepareChanges');
+    expect(types.has('./replica Replica status unheardOf')).toBe(false);
+    expect(offered.filter((path) => !refusal.test(path) && !types.has(path))).toEqual([]);
+  });
+
+  it('keep their deprecated members working', async () => {
+    await using server = await openServer();
+    const { replica } = server.tideline;
+    await upsert(server, 'things', { _id: 'one', colour: 'red' });
+
+    atOnce(replica.prepareChanges('things'));
+
+    using view = replica.read();
+    expect(view.get('things', 'one')?.state.root.map?.children.get('colour')?.registers[0]?.value).toBe('red');
   });
 });
 

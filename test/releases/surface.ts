@@ -15,15 +15,20 @@ interface Package {
 
 export const packageIn = (root: string): Package => JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 
+/** The entries of the package, with the paths of their sources. */
+export const entriesOf = (root: string) =>
+  Object.entries(packageIn(root).exports).map(([entry, target]) => {
+    const built = typeof target === 'string' ? target : target.default;
+    return { entry, source: built.replace(/^\.\/dist\/(.*)\.js$/, '$1.ts') };
+  });
+
 /** The scripts of package.json, what its entries export (types, too), the settings and the codes of errors. */
 export function surfaceOfFiles(root: string): readonly string[] {
   const read = (path: string) => readFileSync(join(root, path), 'utf8');
-  const { scripts, exports } = packageIn(root);
-  const exported = Object.entries(exports).flatMap(([entry, target]) => {
-    const built = typeof target === 'string' ? target : target.default;
-    const source = read(built.replace(/^\.\/dist\/(.*)\.js$/, '$1.ts'));
-    return exportedNames(source).map((name) => `export ${entry} ${name}`);
-  });
+  const { scripts } = packageIn(root);
+  const exported = entriesOf(root).flatMap(({ entry, source }) =>
+    exportedNames(read(source)).map((name) => `export ${entry} ${name}`),
+  );
   // Releases have these files in different places.
   const readFirst = (...paths: readonly string[]) => read(paths.find((path) => existsSync(join(root, path))) ?? '');
   // test/server/config/table.test.ts holds this table to the code.

@@ -55,6 +55,7 @@ export function replicaOf(state: ReplicaState, live: LiveQueries): Replica {
     beginOnce: missing,
     commit: missing,
     changes: missing,
+    prepareChanges: missing,
     past: missing,
     transactions: missing,
     rehearse: missing,

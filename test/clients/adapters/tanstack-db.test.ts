@@ -1,5 +1,8 @@
 /** `tideline/tanstack-db`: a collection of a page. */
+import { type CollectionConfig, createCollection } from '@tanstack/db';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { WebSocket } from 'ws';
+import { Connection, type TidelineUtils, tidelineCollectionOptions } from '../../../clients/tanstack-db/tanstack-db.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
 import { Device, Page, type Row } from './page.ts';
 
@@ -45,6 +48,26 @@ it('shows own writes at once and never an older version again, and ends them onc
     document: { value: { _id: 'a', n: 30, hits: 30 } },
   });
   await page.close();
+});
+
+// test/clients/types.test.ts compiles the annotations, which programs of the releases have.
+it('has options that fit a CollectionConfig with their utils or without', async () => {
+  await server.run('mutation { upsert(collection: "typed", document: { _id: "a" }) { __typename } }');
+  const connection = new Connection({ url: device.url, webSocketImpl: WebSocket });
+  const options = tidelineCollectionOptions<Row>({ connection, collection: 'typed' });
+  const plain: CollectionConfig<Row, string> = options satisfies CollectionConfig<
+    Row,
+    string,
+    never,
+    TidelineUtils<Row>
+  >;
+
+  const collection = createCollection(plain);
+  await collection.preload();
+
+  expect([...collection.keys()]).toEqual(['a']);
+  await collection.cleanup();
+  await connection.dispose();
 });
 
 it('keeps rows and writes over a reload without a network', async () => {
