@@ -60,9 +60,11 @@ describe('a token', () => {
   it('is not here if its position is forgotten and the replica is not in the log', async () => {
     const { inside, link, standing: here, own } = await standing();
     Object.assign(inside.state.prefix.marks, { at: () => undefined });
-    expect(here.shows({ ...own, position: 1 })).toBe(true);
+    expect(here.shows({ ...own, position: 2 })).toBe(true);
+    // P100. The first entry has another chain hash.
+    expect(() => here.shows({ ...own, position: 1 })).toThrow(/history/);
     link.isInLog = false;
-    expect(here.shows({ ...own, position: 1 })).toBe(false);
+    expect(here.shows({ ...own, position: 2 })).toBe(false);
   });
 
   it('with journaled numbers is here once these transactions are in the log, or visible', async () => {
