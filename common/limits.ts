@@ -89,6 +89,8 @@ export const limits = {
    * Requests that need more at once would take the memory of all others.
    */
   operationMemoryBytes: 256 * mebibyte,
+  /** The share of the heap that the writes of one operation may take, as resolvers/write-size.ts estimates them. */
+  writtenHeapShare: 1 / 2,
   /** The documents behind sets of references in one result. No argument sizes these lists, and nested ones multiply. */
   documentsBehindSets: 100_000,
   /** A custom resolver may wait for other services, but no longer than clients wait for an answer. */
@@ -139,7 +141,7 @@ export const limits = {
   searchFieldVariants: 20_000,
   /** Q69. The characters of ASCII that are split without a pause: some ten milliseconds. */
   longTextEffort: 128 * kibibyte,
-  /** The words of long texts whose counts are kept: some 20 MB, and all fields of a document before and after a write. */
+  /** The words of long texts whose counts are kept: some 20 MB, enough for a document before and after a write. */
   keptWords: 330_000,
   /** The fields of a text index: each adds a character to every key. */
   searchFields: 16,

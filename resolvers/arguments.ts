@@ -8,12 +8,11 @@ import { emptyObject, type Value, type ValueObject } from '../replica/values/val
 /** @throws {BadUserInputError} */
 export function checkCollection(name: string, argument = 'collection'): string {
   if (name.length === 0) throw new BadUserInputError(argument, 'a collection name must not be empty');
-  // Counting code points is only needed above the limit: a code point has one or two UTF-16 units.
-  const characters = name.length > limits.collectionCharacters ? [...name].length : name.length;
-  if (characters > limits.collectionCharacters) {
-    const problem = `a collection name may have at most ${limits.collectionCharacters} characters, not ${characters}`;
-    throw new BadUserInputError(argument, problem);
-  }
+  const most = limits.collectionCharacters;
+  // A code point has one or two UTF-16 units, so only a name near the limit needs counting.
+  const characters = name.length > most && name.length <= 4 * most ? [...name].length : name.length;
+  if (characters > most)
+    throw new BadUserInputError(argument, `a collection name may have at most ${most} characters, not ${characters}`);
   if (/[\p{Cc}\p{Cs}]/u.test(name)) {
     throw new BadUserInputError(argument, 'a collection name must not contain control characters or lone surrogates');
   }

@@ -27,9 +27,7 @@ import { formatKeypath, type Path } from '../replica/values/keypath.ts';
 import type { Value, ValueObject } from '../replica/values/value.ts';
 import type { Context } from './context.ts';
 import { checkTargetsAtCommit } from './reference-targets.ts';
-
-/** The name of a field in the arguments of the operation. */
-export type ArgumentOf = (path: Path) => string;
+import { type ArgumentOf, overfullError } from './write-size.ts';
 
 type Convert = (definition: CollectionDefinition, before: StoredDocument) => readonly UpdateOperation[];
 
@@ -138,12 +136,7 @@ export class DefinedWriter {
     argumentOf: ArgumentOf,
   ): Steps<void> {
     const overfull = yield* overfullField(this.#limited, before, written);
-    if (overfull === undefined) return;
-    const { path, kind, most } = overfull;
-    throw new BadUserInputError(
-      argumentOf(path),
-      `${formatKeypath(path)} would have more than ${most} ${kind}, and its index takes at most ${most} of one document: keep them as documents of another collection, or remove the index`,
-    );
+    if (overfull !== undefined) throw overfullError(overfull, argumentOf);
   }
 
   /** Judges whole documents: a write may hide a field from its writer, and the field keeps its value. */

@@ -23,7 +23,7 @@ export const globalId = ({ collection, id }: Pick<StoredDocument, 'collection' |
   encodeGlobalId({ view: 'document', collection, id });
 
 export function value(document: StoredDocument, _: unknown, { memory }: Pick<Context, 'memory'>): Json {
-  memory.retain(sizeOfDocument(document.state).memoryBytes);
+  memory.retain(sizeOfDocument(document.state).memoryBytes, document);
   return documentJson(document);
 }
 
@@ -37,7 +37,7 @@ export function at(
   const found = isIdPath(path) ? document.id : definedValueAt(definition, document, path);
   if (found === undefined) warnings?.keypath(document.collection, path);
   if (found === undefined) return undefined;
-  memory.retainValue(found);
+  memory.retainValue(found, document);
   return jsonFromValue(found);
 }
 

@@ -1,4 +1,5 @@
 /** `Document.fieldTypes`: how values merge, where their JSON does not tell. */
+import { limits } from '../common/limits.ts';
 import type { MapNode } from '../replica/crdt/map-node.ts';
 import { sizeOfDocument } from '../replica/crdt/memory.ts';
 import { shownType } from '../replica/crdt/node.ts';
@@ -9,7 +10,8 @@ import { isValueObject } from '../replica/values/value.ts';
 import type { Context } from './context.ts';
 
 export function fieldTypes({ state }: StoredDocument, _: unknown, { memory }: Pick<Context, 'memory'>): Json {
-  memory.retain(sizeOfDocument(state).memoryBytes);
+  // No value is copied, so an oversized document counts as one of the largest size.
+  memory.retain(Math.min(sizeOfDocument(state).memoryBytes, limits.documentMemoryBytes));
   const types: Json[] = [];
   const visit = (map: MapNode | undefined, above: Path): void =>
     map?.forEach(

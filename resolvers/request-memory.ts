@@ -5,8 +5,10 @@
  */
 import type { GraphQLResolveInfo } from 'graphql';
 import { PayloadTooLargeError } from '../common/errors.ts';
+import { heapBytes } from '../common/heap.ts';
 import { limits } from '../common/limits.ts';
-import { Tally } from '../replica/crdt/memory.ts';
+import { sizeOfDocument, Tally } from '../replica/crdt/memory.ts';
+import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { memoryOf } from '../replica/values/memory-costs.ts';
 import type { Value } from '../replica/values/value.ts';
 import { countFields } from './selection.ts';
@@ -14,23 +16,44 @@ import { countFields } from './selection.ts';
 /** Shorter lists are not counted: together, the fields of an operation take little more than its text. */
 const countedItems = 100;
 
+const mostWrittenBytes = Math.floor(heapBytes * limits.writtenHeapShare);
+
 export class RequestMemory {
   #bytes = 0;
   #behindSets = 0;
+  #writtenBytes = 0;
+  /** What the result may take beyond the limit. */
+  #grantedBytes = 0;
 
-  /** @throws {PayloadTooLargeError} */
-  retain(bytes: number): void {
+  /**
+   * Merges and the first release have left documents above the limits. Their owner must read them to split them, so a
+   * result has room for one of them besides.
+   * @param document the one that the bytes show @throws {PayloadTooLargeError}
+   */
+  retain(bytes: number, document?: StoredDocument): void {
     this.#bytes += bytes;
-    if (this.#bytes <= limits.operationMemoryBytes) return;
+    if (document && this.#bytes > limits.documentMemoryBytes) {
+      const { memoryBytes } = sizeOfDocument(document.state);
+      if (memoryBytes > limits.documentMemoryBytes) this.#grantedBytes = Math.max(this.#grantedBytes, memoryBytes);
+    }
+    if (this.#bytes <= limits.operationMemoryBytes + this.#grantedBytes) return;
     const remedy = 'ask for shorter pages, for fewer fields, or in several operations';
     throw new PayloadTooLargeError('the result, in memory,', undefined, limits.operationMemoryBytes, remedy);
   }
 
   /** @throws {PayloadTooLargeError} */
-  retainValue(value: Value): void {
+  retainValue(value: Value, document?: StoredDocument): void {
     const tally = new Tally();
     tally.addValue(value);
-    this.retain(tally.memoryBytes);
+    this.retain(tally.memoryBytes, document);
+  }
+
+  /** Counts a write before it is made. @throws {PayloadTooLargeError} */
+  retainWritten(bytes: number): void {
+    this.#writtenBytes += bytes;
+    if (this.#writtenBytes <= mostWrittenBytes) return;
+    const remedy = 'write fewer fields, members and words at once, or give the server a larger heap';
+    throw new PayloadTooLargeError('what this operation writes, in memory,', undefined, mostWrittenBytes, remedy);
   }
 
   /** Counts the documents that a set of references names, before they are read. @throws {PayloadTooLargeError} */

@@ -19,6 +19,7 @@ import { checkBytes } from './arguments.ts';
 import type { Context } from './context.ts';
 import { type HasDocument, hasIn, withNamedIds } from './document-names.ts';
 import { type MemberChange, memberOperations, takesChange } from './member-operations.ts';
+import type { WriteSize } from './write-size.ts';
 
 /** Exactly one member is set, as the schema declares it @oneOf. */
 export interface UpdateOperationInput {
@@ -48,6 +49,7 @@ export function checkOperations(
   inputs: readonly UpdateOperationInput[],
   collection: string,
   { definitions, reader, principal }: Context,
+  size: WriteSize,
 ): readonly UpdateOperation[] {
   const definition = definitions.get(collection);
   const root = rootOf(definition);
@@ -57,11 +59,15 @@ export function checkOperations(
     if (kind === undefined)
       throw new BadUserInputError(`operations.${index}`, `an operation must be one of ${kinds.join(', ')}`);
     const argument = `operations.${index}.${kind}`;
+    // What a later name removes depends on the document: see withStoredRemovals.
+    const path = pathOf(input[kind], argument, kind === 'remove' ? undefined : root);
+    const json = input.set?.as === 'REGISTER' ? undefined : (input.set ?? input.add ?? input.discard)?.value;
+    size.add(path, json, kind === 'discard' ? undefined : () => 'operations');
     if (kind === 'add' || kind === 'discard') {
-      for (const operation of ofMembers(kind, input, argument, root, hasIn(reader))) checked.push(operation);
+      for (const operation of ofMembers(kind, input, path, argument, root, hasIn(reader))) checked.push(operation);
       continue;
     }
-    const asked = operationOf(input, argument, root);
+    const asked = operationOf(input, path, argument, root);
     const [given] = definition ? givenOperations(definition, principal, [asked]) : [asked];
     if (given === undefined) continue;
     const operation = definitions.checkUpdate(collection, given, argument);
@@ -69,7 +75,7 @@ export function checkOperations(
       checked.push(operation);
       continue;
     }
-    const { path, value } = operation;
+    const { value } = operation;
     // A counter starts again from a number that is set: a plain `set` would leave a register there, which later
     // increments could not change.
     if (typeof value === 'number' && definitions.isCounter(collection, path)) checked.push({ kind: 'remove', path });
@@ -81,12 +87,12 @@ export function checkOperations(
 function ofMembers(
   change: MemberChange,
   { [change]: input }: UpdateOperationInput,
+  path: Path,
   argument: string,
   root: FieldDefinition | undefined,
   has: HasDocument,
 ): readonly UpdateOperation[] {
   invariant(input != null, 'an operation has the member of its kind');
-  const path = pathOf(input, argument, root);
   const field = fieldBelow(root, path);
   if (takesChange(change, field))
     return memberOperations(change, { path, field }, input.value, `${argument}.value`, has);
@@ -97,38 +103,37 @@ function ofMembers(
 /** @param argument the operation's name in errors: `operations.0.set` */
 function operationOf(
   input: UpdateOperationInput,
+  path: Path,
   argument: string,
   root: FieldDefinition | undefined,
 ): UpdateOperation {
   const { set, remove, replaceWithCounter, increment, setAttachment, keep } = input;
   if (set) {
     if (set.value === undefined) throw new BadUserInputError(`${argument}.value`, 'is missing: send null to set null');
-    const path = pathOf(set, argument, root);
     const value = writtenValue(set.value, path, `${argument}.value`, root);
     if (set.as === 'MAP' && !isValueObject(value)) {
       throw new BadUserInputError(`${argument}.as`, 'only an object can be stored as a map');
     }
     return { kind: 'set', path, value, as: set.as ?? undefined };
   }
-  // What a later name removes depends on the document: see withStoredRemovals.
-  if (remove) return { kind: 'remove', path: pathOf(remove, argument, undefined) };
-  if (replaceWithCounter) return { kind: 'replaceWithCounter', path: pathOf(replaceWithCounter, argument, root) };
+  if (remove) return { kind: 'remove', path };
+  if (replaceWithCounter) return { kind: 'replaceWithCounter', path };
   if (keep) {
     if (keep.type === 'REGISTER') throw new BadUserInputError(`${argument}.type`, 'to keep a register, set its value');
-    return { kind: 'keep', path: pathOf(keep, argument, root), type: keep.type };
+    return { kind: 'keep', path, type: keep.type };
   }
-  if (increment)
-    return {
-      kind: 'increment',
-      path: pathOf(increment, argument, root),
-      by: checkFinite(increment.by, `${argument}.by`),
-    };
+  if (increment) return { kind: 'increment', path, by: checkFinite(increment.by, `${argument}.by`) };
   invariant(setAttachment != null, 'an operation has one of the kinds');
   const value = new AttachmentToken(setAttachment.attachment);
-  return { kind: 'set', path: pathOf(setAttachment, argument, root), value, as: undefined };
+  return { kind: 'set', path, value, as: undefined };
 }
 
-function pathOf(input: { readonly path: string }, argument: string, root: FieldDefinition | undefined): Path {
+function pathOf(
+  input: { readonly path: string } | null | undefined,
+  argument: string,
+  root: FieldDefinition | undefined,
+): Path {
+  invariant(input != null, 'an operation has the member of its kind');
   const path = parseKeypath(input.path, `${argument}.path`);
   if (path[0] === '_id') throw new IdImmutableError(`${argument}.path`);
   return storedKeypath(root, path);

@@ -21,7 +21,7 @@ import { checkDocumentCount } from '../replica/transaction.ts';
 import { formatKeypath } from '../replica/values/keypath.ts';
 import { type CheckedDocument, checkDocument } from './arguments.ts';
 import type { Context } from './context.ts';
-import { type ArgumentOf, DefinedWriter } from './defined-writer.ts';
+import { DefinedWriter } from './defined-writer.ts';
 import { checkName, hasIn, membersWithNamedIds, namedId, writableId } from './document-names.ts';
 import type { DocumentArguments } from './documents.ts';
 import { checkFilter, checkSelection, type FilterInput, scopeOf } from './filters.ts';
@@ -29,6 +29,7 @@ import { type DocumentName, type DocumentView, encodeGlobalId } from './global-i
 import { openCollection } from './open-collections.ts';
 import { checkPrecondition, type PreconditionArguments } from './preconditions.ts';
 import { checkAttachments, checkOperations, namedAttachments, type UpdateOperationInput } from './update-operations.ts';
+import { type ArgumentOf, WriteSize } from './write-size.ts';
 
 export interface DocumentPayload {
   readonly document: StoredDocument;
@@ -116,10 +117,11 @@ export function upsertOf(
   strategy: WriteStrategy,
   attachments: readonly string[] = [],
 ): Write {
+  const argumentOf: ArgumentOf = (path) => `${argument}.${formatKeypath(path)}`;
+  new WriteSize(context, collection, isRecord(json) && json._id).add([], json, argumentOf);
   const { id, fields } = checkDefined(context, collection, json, argument);
   return (writer, newId) => {
     checkAttachments(writer, attachments);
-    const argumentOf: ArgumentOf = (path) => `${argument}.${formatKeypath(path)}`;
     return new DefinedWriter(writer, collection, context).upsert(id ?? newId(), fields, strategy, argumentOf);
   };
 }
@@ -176,7 +178,7 @@ export interface UpdateArguments extends DocumentArguments, PreconditionArgument
 export function update(_: unknown, args: UpdateArguments, context: Context): MaybePromise<DocumentPayload> {
   const collection = openCollection(context, args.collection);
   const name = checkName(context, collection, args.id);
-  const updater = checkUpdate(collection, args.operations, context);
+  const updater = checkUpdate(collection, args.operations, context, name.id);
   return writeOne(context, updateOf(name, updater, args), (document) => ({ document }));
 }
 
@@ -201,8 +203,8 @@ export function updateMany(_: unknown, args: UpdateManyArguments, context: Conte
   return updateSelected(context, selection, updater, (documents) => ({ documents }));
 }
 
-/** Begins an update in a request, and returns the function that updates one document. */
-export type Updater = (writer: GuardedWriter) => (id: string) => Steps<StoredDocument>;
+/** Begins an update of so many documents in a request, and returns the function that updates one document. */
+export type Updater = (writer: GuardedWriter, documents?: number) => (id: string) => Steps<StoredDocument>;
 
 /** @param attachments those that must exist */
 export function updaterOf(
@@ -211,17 +213,25 @@ export function updaterOf(
   operations: readonly UpdateOperation[],
   attachments: readonly string[],
   argumentOf: ArgumentOf,
+  size: WriteSize,
 ): Updater {
-  return (writer) => {
+  return (writer, documents = 1) => {
+    size.repeat(documents);
     checkAttachments(writer, attachments);
     const defined = new DefinedWriter(writer, collection, context);
     return (id) => defined.update(id, operations, argumentOf);
   };
 }
 
-function checkUpdate(collection: string, inputs: readonly UpdateOperationInput[], context: Context): Updater {
-  const operations = checkOperations(inputs, collection, context);
-  return updaterOf(context, collection, operations, namedAttachments(inputs), () => 'operations');
+function checkUpdate(
+  collection: string,
+  inputs: readonly UpdateOperationInput[],
+  context: Context,
+  id?: string,
+): Updater {
+  const size = new WriteSize(context, collection, id);
+  const operations = checkOperations(inputs, collection, context, size);
+  return updaterOf(context, collection, operations, namedAttachments(inputs), () => 'operations', size);
 }
 
 /** The documents that a mutation of many is about. */
@@ -249,7 +259,7 @@ export function updateSelected<Payload>(
   payloadOf: (documents: readonly StoredDocument[]) => Payload,
 ): MaybePromise<Payload> {
   const updated = transactionOf(context).requestMany(collection, filterIn, (writer, ids) =>
-    writeEach(ids, updater(writer), writtenAtOnce),
+    writeEach(ids, updater(writer, ids.length), writtenAtOnce),
   );
   return context.turns.run(converted(updated, payloadOf));
 }

@@ -12,6 +12,7 @@ import { checkName, namedId, writableId } from '../document-names.ts';
 import { type LiveResult, openLiveBy } from '../live.ts';
 import { withSelection } from '../live-selection.ts';
 import { checkPrecondition, type PreconditionArguments } from '../preconditions.ts';
+import { RequestMemory } from '../request-memory.ts';
 import type { Source } from '../streams.ts';
 import { liveBy, type TypedLiveArguments, type TypedQueryArguments, typedReads } from './documents.ts';
 import type { TypedInput } from './filters.ts';
@@ -53,11 +54,12 @@ const reader = (context: Context) => ({
   },
 });
 
-/**
- * Own code may catch the error of a write, so each is atomic.
- * @param context reads what the run of the transaction has written so far
- */
-export const writerOf = (context: Context, writer: GuardedWriter, newId: () => string) => ({
+/** Each run of a transaction reads what it has written so far, and counts the memory of its own writes. */
+export const writerOf = (context: Context, writer: GuardedWriter, newId: () => string) =>
+  writerIn({ ...context, reader: writer, memory: new RequestMemory() }, writer, newId);
+
+/** Own code may catch the error of a write, so each is atomic. */
+const writerIn = (context: Context, writer: GuardedWriter, newId: () => string) => ({
   get: reader(context).get,
 
   upsert(collection: string, document: TypedInput): ResolverDocument {
@@ -66,7 +68,7 @@ export const writerOf = (context: Context, writer: GuardedWriter, newId: () => s
   },
 
   update(collection: string, id: string, changes: TypedChanges & PreconditionArguments): ResolverDocument {
-    const update = checkChanges(definitionOf(context, collection), changes, context)(writer);
+    const update = checkChanges(definitionOf(context, collection), changes, context, id)(writer);
     const named = writableId(writer, checkName(context, collection, id));
     return writer.atomically(() =>
       shown(atOnce(update(checkPrecondition(collection, changes)(writer, named))), context),
@@ -87,7 +89,7 @@ function transaction(
   if (context.transaction === undefined) throw new Error('custom resolvers can write in mutations only');
   const stored = (own: ResolverDocument): StoredDocument => ResolverDocument.typed(own).document;
   const write = (writer: GuardedWriter, newId: () => string): StoredDocument | readonly StoredDocument[] => {
-    const written = run(writerOf({ ...context, reader: writer }, writer, newId));
+    const written = run(writerOf(context, writer, newId));
     if (written instanceof ResolverDocument) return stored(written);
     if (Array.isArray(written)) return written.map(stored);
     throw new Error('the function of a transaction must return a document or a list of documents, and no promise');

@@ -40,10 +40,10 @@ export function shownValue(
   if (value === null) return null;
   switch (field.kind) {
     case 'json':
-      context.memory.retainValue(value);
+      context.memory.retainValue(value, document);
       return jsonFromValue(value);
     case 'mapOf':
-      context.memory.retainValue(value);
+      context.memory.retainValue(value, document);
       return jsonFromValue(fittingPart(field, value));
     case 'attachment':
       return value instanceof AttachmentToken ? attachmentIn(context.reader, value.id, document) : null;
@@ -52,7 +52,7 @@ export function shownValue(
     case 'list':
     case 'setOf': {
       if (!Array.isArray(value)) return null;
-      context.memory.retain(value.length * memoryOf.scalar);
+      context.memory.retain(value.length * memoryOf.scalar, document);
       if (field.of.kind === 'reference') context.memory.retainBehindSet(value.length);
       const items = value.map((item: Value) => shownValue(field.of, item, document, context));
       // D26. A set of references shows the documents that exist, and that the reader sees.

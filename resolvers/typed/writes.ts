@@ -14,6 +14,7 @@ import type { Context } from '../context.ts';
 import { checkName, hasIn } from '../document-names.ts';
 import type { TypedDocument } from '../nodes.ts';
 import type { PreconditionArguments } from '../preconditions.ts';
+import { WriteSize } from '../write-size.ts';
 import {
   checkDefined,
   type IdsPayload,
@@ -80,7 +81,7 @@ export function typedWrites(definition: CollectionDefinition) {
 
     update(_: unknown, args: TypedUpdateArguments, context: Context): MaybePromise<TypedDocument> {
       const name = checkName(context, collection, args.id);
-      const updater = checkChanges(definition, args, context);
+      const updater = checkChanges(definition, args, context, name.id);
       return writeOne(context, updateOf(name, updater, args), typed);
     },
 
@@ -110,8 +111,18 @@ export function checkUpsert(
   return upsertOf(context, collection, json, argument, strategy, attachments);
 }
 
-export function checkChanges(definition: CollectionDefinition, args: TypedChanges, context: Context): Updater {
+/** @param id of the document, unless a filter selects them */
+export function checkChanges(
+  definition: CollectionDefinition,
+  args: TypedChanges,
+  context: Context,
+  id?: string,
+): Updater {
   const { json, attachments } = typedJson(definition.fields, args.set ?? {});
+  const size = new WriteSize(context, definition.name, id);
+  size.add([], json, (path) => `set.${formatKeypath(path)}`);
+  if (args.add) size.add([], args.add, (path) => `add.${formatKeypath(path)}`);
+  if (args.discard) size.add([], args.discard, undefined);
   const operations = [
     ...removals(definition, args.remove ?? [], json, context),
     ...replacements(definition, json, context),
@@ -125,7 +136,7 @@ export function checkChanges(definition: CollectionDefinition, args: TypedChange
     if (added.includes(key)) return `add.${formatKeypath(path)}`;
     return Object.hasOwn(json, key) ? `set.${formatKeypath(path)}` : 'remove';
   };
-  return updaterOf(context, definition.name, operations, attachments, argumentOf);
+  return updaterOf(context, definition.name, operations, attachments, argumentOf, size);
 }
 
 function removals(

@@ -16,6 +16,7 @@ import { tokensOf } from '../operation/causality.ts';
 import { earlierIn, earlierWriteOf } from '../operation/earlier.ts';
 import { withExactVariables } from '../operation/exact-variables.ts';
 import { publicError, requestError } from '../operation/graphql-errors.ts';
+import { checkLargeVariables } from '../operation/large-variables.ts';
 import { type Operation, Operations } from '../operation/operation-cache.ts';
 import type { PersistedDocuments } from '../operation/persisted-documents.ts';
 import { type OperationKind, type OperationRequest, Prepared } from '../operation/request.ts';
@@ -168,6 +169,7 @@ export class Execution {
         throw new ForbiddenError('the schema is for the admin only: send ADMIN_SECRET, or set INTROSPECTION=everyone');
       }
       const tried = asTried(request, operation, this.#options);
+      checkLargeVariables(tried, operation.definition, this.#options.schema);
       const exact = withExactVariables(tried, operation.definition, this.#options.schema);
       return new Prepared(operation, query === request.query ? exact : { ...exact, query });
     } catch (error) {

@@ -141,7 +141,7 @@ export class JobAccess {
     const hasCounted = await this.write(actor, key, (context) => {
       invariant(context.transaction !== undefined, 'the context of a transaction has it');
       context.transaction.request((writer, newId) => {
-        result = run(writerOf({ ...context, reader: writer }, writer, newId));
+        result = run(writerOf(context, writer, newId));
         if (!(result instanceof Promise)) return [];
         result.catch(() => undefined);
         throw new Error('the function of a transaction must not be async: await what it needs before');

@@ -40,7 +40,7 @@ export function commandsFor(
   const known = wasThere ? kinds : { ...kinds, isSet: () => false };
   const whole = wasThere ? settled : [];
   const [was, is] = [wasThere ? fieldsOf(before) : {}, fieldsOf(after)];
-  const { changed, operations } = difference(whole.reduce(without, was), whole.reduce(without, is), [], known);
+  const { changed, operations } = difference(without(was, whole), without(is, whole), [], known);
   const settling = whole.map((path) => writeOf(path, valueAt(is, path)));
   const upsert: Command = { method: 'upsert', collection, id, value: changed };
   const update: Command = { method: 'update', collection, id, value: [...operations, ...settling] };
@@ -65,11 +65,18 @@ const isMap = (value: unknown): value is Fields =>
 const valueAt = (fields: Fields, path: Path): unknown =>
   path.reduce<unknown>((map, key) => (isMap(map) && Object.hasOwn(map, key) ? map[key] : undefined), fields);
 
-function without(fields: Fields, [key, ...below]: Path): Fields {
-  if (key === undefined || !Object.hasOwn(fields, key)) return fields;
-  const { [key]: value, ...others } = fields;
-  if (below.length === 0) return others;
-  return isMap(value) ? { ...fields, [key]: without(value, below) } : fields;
+function without(fields: Fields, paths: readonly Path[]): Fields {
+  if (paths.length === 0) return fields;
+  const belowByKey = new Map<string | undefined, Path[]>();
+  for (const [key, ...below] of paths) {
+    const others = belowByKey.get(key);
+    if (others) others.push(below);
+    else belowByKey.set(key, [below]);
+  }
+  const kept = Object.entries(fields).filter(([key]) => !belowByKey.get(key)?.some(({ length }) => length === 0));
+  return Object.fromEntries(
+    kept.map(([key, value]) => [key, isMap(value) ? without(value, belowByKey.get(key) ?? []) : value]),
+  );
 }
 
 const writeOf = (path: Path, value: unknown): Operation =>
@@ -101,7 +108,7 @@ function difference(before: Fields, after: Fields, path: Path, kinds: Kinds): Di
       const inside = difference(isMap(former) ? former : {}, value, at, kinds);
       // Operations cannot reach into a value from before the field was a map.
       if (former != null && !isMap(former) && inside.operations.length > 0) operations.push(writeOf(at, {}));
-      operations.push(...inside.operations);
+      for (const operation of inside.operations) operations.push(operation);
       if (!isMap(former) || Object.keys(inside.changed).length > 0) changed[key] = inside.changed;
     } else changed[key] = value;
   }

@@ -232,9 +232,12 @@ export const errorsSchema = z
   .meta({ description: 'Errors in the form of GraphQL. docs/guide/errors.md lists the codes.' })
   .register(components, { id: 'Errors' });
 
+/** Zod would otherwise gather an issue for each of a million faulty items. */
+const untilFirstIssue: z.core.ParseContextInternal<z.core.$ZodIssue> = { abortEarly: true };
+
 /** @throws {BadUserInputError} names the first member that does not fit: `commands.0.id` */
 export function checked<Schema extends z.ZodType>(schema: Schema, body: unknown): z.infer<Schema> {
-  const { data, error } = schema.safeParse(body);
+  const { data, error } = schema.safeParse(body, untilFirstIssue);
   if (error === undefined) return data;
   const [issue] = error.issues;
   const argument = issue?.path.join('.') || 'the body';

@@ -1,17 +1,21 @@
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { command as exporting } from '../../cli/commands/export.ts';
 import { encodeDocument } from '../../replica/codec/document-codec.ts';
 import { applyOperations } from '../../replica/crdt/document.ts';
 import type { Value, ValueObject } from '../../replica/values/value.ts';
+import { runCommand } from '../cli/start-script.ts';
 import { damage, forgetDocumentFormat } from '../replica/lmdb/folders.ts';
+import { temporaryFolder } from '../replica/replicas.ts';
 import { openServer, startServer } from '../servers/tideline.ts';
+import { post } from './limits/requests.ts';
 
-/** 16 MB of `{}`, which need a gigabyte of memory. Former versions accepted such documents. */
-function oversizedDocument(): Buffer {
+/** By default 16 MB of `{}`, which need a gigabyte of memory. Former versions accepted such documents. */
+function oversizedDocument(objects = 5_500_000): Buffer {
   const empty: ValueObject = Object.create(null);
-  const value = Array<Value>(5_500_000).fill(empty);
+  const value = Array<Value>(objects).fill(empty);
   const writer = { origin: 'test', number: 1, time: 1, log: 'log', position: 1, covers: () => true };
   const state = applyOperations(
     undefined,
@@ -21,6 +25,29 @@ function oversizedDocument(): Buffer {
   if (state === undefined) throw new Error('nothing was assigned');
   return Buffer.from(encodeDocument(state));
 }
+
+it('a document that is larger than a result may be is read, pulled and exported, but not many times at once', async () => {
+  await using folder = await temporaryFolder();
+  const [DATA_DIR, file] = [join(folder.path, 'data'), join(folder.path, 't.ndjson')];
+  const upsert = 'mutation ($d: JSON!) { upsert(collection: "t", document: $d) { __typename } }';
+  {
+    await using first = await openServer({ DATA_DIR });
+    await first.run(upsert, { d: { _id: 'large' } });
+  }
+  const objects = 1_500_000;
+  await damage(DATA_DIR, 'kept-states', () => oversizedDocument(objects));
+  await using server = await startServer({ DATA_DIR, NODE_OPTIONS: '--max-old-space-size=1024' });
+  await server.run(upsert, { d: { _id: 'small' } });
+  const read = (fields: string) =>
+    post('/graphql', { query: `{ document(collection: "t", id: "large") { ${fields} } }` })(server);
+  const objectsIn = (text: string) => text.split('{}').length - 1;
+
+  expect(objectsIn(await read('value fieldTypes'))).toBe(objects);
+  expect(objectsIn(await post('/api/v1/replication/t/pull', {})(server))).toBe(objects);
+  expect(await runCommand(exporting, 't', '--output', folder.path, '--url', server.url)).toMatchObject({ code: 0 });
+  expect(objectsIn(await readFile(file, 'utf8'))).toBe(objects);
+  expect((await read('value again: value')).slice(0, 1_000)).toContain('PAYLOAD_TOO_LARGE');
+}, 240_000);
 
 /** In the log of the server, which is JSON. */
 const problem = 'document \\"a\\" of collection \\"t\\" does not decode';

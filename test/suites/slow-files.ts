@@ -48,6 +48,7 @@ export const slowFiles: readonly string[] = [
   'test/server/http/http.test.ts',
   'test/server/identity/renewal.test.ts',
   'test/server/in-flight.test.ts',
+  'test/server/limits/hundredfold.test.ts',
   'test/server/operation/operation-cache.test.ts',
   'test/server/operation/plans/plan.test.ts',
   'test/server/oversized-document.test.ts',

@@ -2,7 +2,7 @@
 import { foldCase } from '../../values/case.ts';
 
 /**
- * Accents, the vowel points of Hebrew and Arabic, the apostrophes that Unicode counts as letters, and what is invisible.
+ * Accents, the vowel points of Hebrew and Arabic, apostrophes that Unicode counts as letters, and what is invisible.
  * The marks of other scripts, such as the vowels of Hindi, tell words apart.
  */
 const ignored =
@@ -39,7 +39,7 @@ export const fold = (run: string): string =>
     .normalize('NFC');
 
 /**
- * Joins the letters of Thai and Lao that NFKD takes apart, and NFC leaves so: the vowel am, within which typists may put
+ * Joins the letters of Thai and Lao that NFKD takes apart, and NFC leaves so: the vowel am, in which typists may put
  * the tone mark, and two ligatures. The dictionaries know words only with the whole letters.
  */
 export const withWholeLetters = (folded: string): string =>

@@ -38,6 +38,19 @@ describe('Q17: an indexed list or map', () => {
     expect(await api.run('{ notes { totalCount } }')).toEqual({ notes: { totalCount: 1 } });
   });
 
+  it('that is far larger already can be sent back whole, and repetitions do not count', async () => {
+    await using api = await openApi(definitions);
+    const transaction = api.replica.begin();
+    const tags = texts(11 * most);
+    transaction.request((writer) => writer.upsert('notes', 'a', { tags }, 'MERGE', () => false));
+    await api.replica.commit(transaction);
+
+    await api.run(upsert, { note: { _id: 'a', tags } });
+    await api.run(upsert, { note: { _id: 'b', tags: tags.map(() => 'same') } });
+
+    expect(await api.refused(upsert, { note: { _id: 'b', tags } })).toMatchObject({ argument: 'note.tags' });
+  });
+
   it('that is larger already is found by each entry, and takes writes that add none', async () => {
     await using api = await openApi(definitions);
     const transaction = api.replica.begin();
