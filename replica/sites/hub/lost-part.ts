@@ -2,7 +2,7 @@
  * S38. Merges a spoke's copy of a document into the hub's, as operations. Entries keep their times, so they win and
  * lose as they did, and a second copy adds nothing that the first one has brought.
  */
-import type { Cell, Counter } from '../../crdt/counter.ts';
+import { type Cell, type Counter, raiseFloors } from '../../crdt/counter.ts';
 import type { DotName, WireOperation } from '../../crdt/delta.ts';
 import { stampsInNode } from '../../crdt/document.ts';
 import type { DocumentNode } from '../../crdt/document-node.ts';
@@ -39,18 +39,21 @@ export function* lostPart(
   path: Path = [],
 ): Generator<LostOperation> {
   const heldEntries = entriesAt(held, path);
-  const isBack = ({ stamp, part }: Entry) =>
-    heldEntries.some((entry) => entry.part === part && entry.stamp.time === stamp.time);
   const entries = entriesAt(copy, path);
-  const lost = entries.filter((entry) => histories.fateOf(entry.stamp) === 'lost' && !isBack(entry));
   const kept = distinctDots(entries.map(({ stamp }) => stamp));
+  // Concurrent writes may have one time, so an entry that the copy has too stands for no other.
+  const isBack = ({ stamp, part }: Entry) =>
+    heldEntries.some((entry) => entry.part === part && entry.stamp.time === stamp.time && !isAmong(kept, entry.stamp));
+  const lost = entries.filter((entry) => histories.fateOf(entry.stamp) === 'lost' && !isBack(entry));
   const droppedOf = (stamps: readonly Stamp[]) =>
     distinctDots(stamps.filter((stamp) => histories.isKnownToSpoke(stamp) && !isAmong(kept, stamp)));
   if (!mapIsLive(copy.map) && !kept.some((dot) => histories.fateOf(dot) === 'awaited')) {
-    const floors = floorsOf(held, path, true).filter(
-      (floor) =>
-        histories.isKnownToSpoke(birthOf(floor)) && (floor.path.length > path.length || !cellIn(copy.counter, floor)),
-    );
+    const floors = floorsOf(held, path, true).flatMap((floor) => {
+      const cell = floor.path.length === path.length ? cellIn(copy.counter, floor) : undefined;
+      if (cell === undefined) return histories.isKnownToSpoke(birthOf(floor)) ? floor : [];
+      const isReset = hasReached(floorOf(cellIn(held.counter, cell) ?? cell), floorOf(cell));
+      return isReset ? [] : { ...floor, ...floorOf(cell) };
+    });
     const dropped = droppedOf(stampsInNode(held));
     if (dropped.length + floors.length > 0)
       yield { operation: naming(dropped, { kind: 'remove', path, floors }), time: lost[0]?.stamp.time };
@@ -95,6 +98,8 @@ const birthOf = ({ origin, birth }: CellName): DotName => ({ origin, number: bir
 const cellIn = (counter: Counter | undefined, { origin, birth }: CellName): Cell | undefined =>
   counter?.cells.find((cell) => cell.origin === origin && cell.birth === birth);
 
+const floorOf = ({ upFloor, downFloor }: Cell): Totals => ({ up: upFloor, down: downFloor });
+
 const countedIn = ({ up, down, upFloor, downFloor, voided }: Cell): Totals => ({
   up: up - upFloor - sumOf(voided?.up ?? []),
   down: down - downFloor - sumOf(voided?.down ?? []),
@@ -109,7 +114,8 @@ function* lostIncrements(copy: Counter, held: Counter | undefined, histories: Hi
     const same = cellIn(held, cell);
     if (!hasLost(cell, same, histories)) continue;
     const birth = standInBirth(cell);
-    const present = (held?.cells ?? []).filter((other) => other === same || other.birth === birth).map(countedIn);
+    const remaining = raiseFloors(same ? [same] : [], cell.origin, cell.birth, floorOf(cell));
+    const present = [...remaining, ...(held?.cells ?? []).filter((other) => other.birth === birth)].map(countedIn);
     const before = { up: 0, down: 0 };
     for (const { up, down } of present) Object.assign(before, { up: before.up + up, down: before.down + down });
     const counted = countedIn(cell);
@@ -120,9 +126,9 @@ function* lostIncrements(copy: Counter, held: Counter | undefined, histories: Hi
   }
 }
 
-/** A cell that the hub once had, and lacks now, was reset there. */
+/** A cell that the hub once had, and lacks now, was reset. Floors in the copy show that increments outlived a reset. */
 function hasLost(cell: Cell, held: Cell | undefined, histories: Histories): boolean {
-  if (held === undefined) return histories.fateOf(birthOf(cell)) === 'lost';
-  if (hasReached(held, cell)) return histories.hasGap(cell.origin);
+  if (held === undefined && cell.upFloor + cell.downFloor === 0) return histories.fateOf(birthOf(cell)) === 'lost';
+  if (held !== undefined && hasReached(held, cell)) return histories.hasGap(cell.origin);
   return histories.fateOf({ origin: cell.origin, number: Number.POSITIVE_INFINITY }) === 'lost';
 }

@@ -143,7 +143,10 @@ function randomWrite(random: Random, store: string, collections: readonly string
   };
 }
 
-it.for(Array.from({ length: scaled(3) }, (_, index) => 1_000 * firstSeed + index))(
+/** Two writes with one time, and an increment that is concurrent with a reset at either site. */
+const pinned = [2_011, 2_056, 2_190];
+
+it.for([...pinned, ...Array.from({ length: scaled(3) }, (_, index) => 1_000 * firstSeed + index)])(
   'S37, S38: spokes lose nothing to a restored hub, which gets each write back from them once: seed %i',
   async (seed) => {
     const all = await shops(seed);

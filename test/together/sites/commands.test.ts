@@ -11,6 +11,7 @@ import { adminSecret } from '../../server/identity/tokens.ts';
 import { countAt, download, openShops, order } from '../../server/sites/files.ts';
 import { recordingLogger } from '../../server/sites/shop.ts';
 import { freePort } from '../../servers/free-port.ts';
+import type { Site } from '../../servers/sites.ts';
 import { restoredCopyOf } from './restored-copy.ts';
 import { edit, openHeadOffice, system, task, team, withPeople } from './shops.ts';
 
