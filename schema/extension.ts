@@ -18,6 +18,7 @@ import type { TypedDocument } from '../resolvers/nodes.ts';
 import { contextAt, readsOthers } from '../resolvers/recording.ts';
 import { Source } from '../resolvers/streams.ts';
 import { resolverEvent } from '../resolvers/typed/extension-tools.ts';
+import { splitLongArguments } from '../resolvers/typed/long-arguments.ts';
 import { ResolverDocument, resolverDocument } from '../resolvers/typed/resolver-documents.ts';
 
 const customMark = 'isCustom';
@@ -38,8 +39,12 @@ function prepare(field: GraphQLField<unknown, Context>, name: string): void {
   const { subscribe } = field;
   const resolve: GraphQLFieldResolver<unknown, Context> = field.resolve ?? defaultFieldResolver;
   field.resolve = (source, args, context, info) => {
-    const value = resolve(own(source, context, info), withDoubles(args), contextAt(context, info), info);
-    return typed(value, name, (items) => context.memory.retainList(items, info));
+    const run = () => {
+      const value = resolve(own(source, context, info), withDoubles(args), contextAt(context, info), info);
+      return typed(value, name, (items) => context.memory.retainList(items, info));
+    };
+    const splitting = info.path.prev === undefined && splitLongArguments(args, context);
+    return splitting instanceof Promise ? splitting.then(run) : run();
   };
   if (subscribe)
     field.subscribe = async (source, args, context, info) => {

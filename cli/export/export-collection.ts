@@ -55,16 +55,30 @@ export async function* exportPages(
   let first = 50;
   let after: string | undefined;
   do {
-    const page = pageOf(await read({ first, after }));
+    const page = await fittingPage(read, first, after);
     stopped.throwIfAborted();
     const text = page.nodes.map(({ value }) => `${stringifyExactly(shown(value))}\n`).join('');
     yield text;
     const named = text.match(/\{"\$attachment":/g)?.length ?? 0;
     exported = { documents: exported.documents + page.nodes.length, attachments: exported.attachments + named };
     onPage(exported, page.total);
-    first = nextPageSize(first, text.length);
+    first = nextPageSize(page.nodes.length, text.length);
     after = page.hasNextPage ? page.endCursor : undefined;
   } while (after !== undefined);
+}
+
+/** A page of large documents may be too large for a result, but one document never is. */
+async function fittingPage(
+  read: PageReader,
+  first: number,
+  after: string | undefined,
+): Promise<ReturnType<typeof pageOf>> {
+  try {
+    return pageOf(await read({ first, after }));
+  } catch (error) {
+    if (first === 1 || !isRecord(error) || error.code !== 'PAYLOAD_TOO_LARGE') throw error;
+    return fittingPage(read, Math.ceil(first / 8), after);
+  }
 }
 
 export const pageReaderOf =

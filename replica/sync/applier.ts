@@ -8,6 +8,7 @@ import { atOnce, type Steps } from '../environment/turns.ts';
 import type { WriteObserver } from '../environment/write-observer.ts';
 import { isConditional, type StagedTransaction } from '../history/staged.ts';
 import type { LogEntry } from '../log/log.ts';
+import { hasLongTexts } from '../state/indexes/long-texts.ts';
 import type { PreparedEntry } from '../state/prefix/prefix.ts';
 import type { OwnWrites } from '../state/roles.ts';
 import type { ReplicaState } from '../state/state.ts';
@@ -37,6 +38,15 @@ export class Applier {
   /** @param entry the one after the head */
   apply(entry: LogEntry, deltas: readonly Delta[]): void {
     this.show(atOnce(this.#options.state.prefix.prepare(entry, deltas)));
+  }
+
+  hasLongTexts(deltas: readonly Delta[]): boolean {
+    const { prefix } = this.#options.state;
+    return hasLongTexts(
+      deltas,
+      (collection) => prefix.documents.indexes.shapesOf(collection),
+      (collection, id) => prefix.state(collection, id),
+    );
   }
 
   /** Does what can be done before readers see anything of the entry. The result is valid until the head moves. */

@@ -106,11 +106,11 @@ export class Follower {
     if (theirs.log !== head.log || !isKnown || this.#isBlocked) this.readInBackground();
   }
 
-  /** P93. Whether deltas write to more documents than one turn should deal with. */
+  /** P93. Whether deltas write to more documents, or longer texts, than one turn should deal with. */
   isLarge(deltas: readonly Delta[]): boolean {
     let documents = 0;
     for (const { operations, conditions } of deltas) documents += Math.max(operations.length, conditions?.length ?? 0);
-    return documents > this.#options.appliedDocuments;
+    return documents > this.#options.appliedDocuments || this.#options.applier.hasLongTexts(deltas);
   }
 
   readInBackground(): void {

@@ -144,7 +144,9 @@ function ourError(error: unknown, fileBytes: number, fieldBytes: number): unknow
   if (error instanceof TidelineError) return error;
   if (!(error instanceof multer.MulterError)) {
     const problem = error instanceof Error ? error.message : String(error);
-    return new BadUserInputError('body', `is not a complete multipart form: ${problem}`, { cause: error });
+    // The parser reports a header that is too long as a malformed one.
+    const hint = problem.includes('part header') ? `. A filename may have at most ${limits.filenameBytes} bytes` : '';
+    return new BadUserInputError('body', `is not a complete multipart form: ${problem}${hint}`, { cause: error });
   }
   if (error.code === 'LIMIT_FILE_SIZE')
     return new PayloadTooLargeError(`the file ${error.field}`, undefined, fileBytes);

@@ -8,6 +8,7 @@
 import { limits } from '../../../common/limits.ts';
 import type { IndexProgress } from '../../codec/index-codec.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
+import type { Steps } from '../../environment/turns.ts';
 import type { DocumentKey, DocumentRecord } from '../../log/log.ts';
 import { attachmentsShape, documentsIn, keyOfText } from '../../query/indexes/attachment-index.ts';
 import type { QueryNote } from '../../query/indexes/document-reader.ts';
@@ -28,6 +29,7 @@ import type { Path } from '../../values/keypath.ts';
 import { FieldHistories, historyShape } from './field-histories.ts';
 import type { IndexDraft } from './index-draft.ts';
 import { IndexStore, type IndexStoreOptions } from './index-store.ts';
+import { effortIn, effortPerTurn, splitAhead } from './long-texts.ts';
 import { atStart, type StoredIndex } from './stored-index.ts';
 import { TouchIndexes, touchShape } from './touch-indexes.ts';
 
@@ -66,6 +68,8 @@ export class PrefixIndexes {
   readonly #asked = new Set<string>();
   /** C25. The collection for which a write has waited last. */
   #urgent: string | undefined;
+  /** Q69. Splits the long texts of the documents that `build` takes next. */
+  #splitting: Steps<void> | undefined;
 
   constructor(table: DocumentTable, options: IndexOptions) {
     for (const option of options.indexes) {
@@ -235,7 +239,7 @@ export class PrefixIndexes {
    */
   build(documents: DocumentsInOrder): void {
     const collection = this.#next();
-    if (collection === undefined) return;
+    if (collection === undefined || this.#splitting?.next().done === false) return;
     const indexes = [...(this.#byCollection.get(collection)?.values() ?? [])];
     const unfinished = indexes.find((index) => index.progress);
     const progress = unfinished?.progress;
@@ -244,7 +248,12 @@ export class PrefixIndexes {
       return;
     }
     try {
-      const some = nextDocuments(documents, collection, unfinished.shape, progress);
+      const shapes = indexes.filter((index) => index.progress?.upTo === progress.upTo).map(({ shape }) => shape);
+      const some = nextDocuments(documents, collection, unfinished.shape, progress, shapes);
+      const states = some.documents.map(({ state }) => state);
+      this.#splitting ??= splitAhead(shapes, states);
+      if (!this.#splitting.next().done) return;
+      this.#splitting = undefined;
       for (const index of indexes) {
         if (index.progress?.upTo !== progress.upTo) continue;
         if (progress.documents >= limits.burst.least && isDeferrable(index)) this.store.defer(index);
@@ -337,15 +346,18 @@ function nextDocuments(
   collection: string,
   shape: IndexShape,
   { upTo: from, documents: taken }: IndexProgress,
+  takenBy: readonly IndexShape[],
 ): { readonly documents: readonly StoredDocument[]; readonly progress: IndexProgress | undefined } {
   const some: StoredDocument[] = [];
   let visited = 0;
+  let effort = 0;
   for (const record of documents.statesAfter(collection === everything ? keyOfText(from) : { collection, id: from })) {
     if (collection !== everything && record.collection !== collection) break;
     const document = storedDocument(record.collection, record.id, record.state);
     if (document) some.push(document);
     visited += 1;
-    if (visited === documentsPerTurn)
+    effort += effortIn(takenBy, record.state);
+    if (visited === documentsPerTurn || effort > effortPerTurn)
       return { documents: some, progress: { upTo: shape.idOf(record), documents: taken + some.length } };
   }
   return { documents: some, progress: undefined };

@@ -20,6 +20,7 @@ import type { SpokeEffect } from '../../sites/effects.ts';
 import { HubRecords } from '../../sites/records.ts';
 import { UnsettledWrites } from '../../sites/unsettled.ts';
 import type { IndexDraft } from '../indexes/index-draft.ts';
+import { splitAhead } from '../indexes/long-texts.ts';
 import type { SomeTouches, Touched } from '../indexes/touch-indexes.ts';
 import { type ChangedRecord, type ChangesAhead, shownChanges } from './changes-ahead.ts';
 import { DocumentMap } from './document-map.ts';
@@ -251,6 +252,7 @@ export class Prefix implements Touched {
         const former = draft && earlier.states.get(touched.collection, touched.id);
         const record = this.#prepareDocument(transaction, touched, index, earlier);
         if (!draft || !record) continue;
+        yield* splitAhead(indexes.shapesOf(record.collection), [record.before, record.state]);
         this.#changeIndexes(record, transaction.position, former, draft);
         changes.push(...shownChanges([record]));
       }

@@ -1,5 +1,7 @@
 /** The result of one operation takes a limited amount of memory, however the operation asks for much. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { firstRefusal } from '../../../cli/client/server.ts';
+import { exportPages, type PageReader } from '../../../cli/export/export-collection.ts';
 import { limits } from '../../../common/limits.ts';
 import { memoryOf } from '../../../replica/values/memory-costs.ts';
 import { type Api, openApi } from '../api.ts';
@@ -39,4 +41,21 @@ describe('an operation whose result would take too much memory', () => {
     expect(error?.extensions.code).toBe('PAYLOAD_TOO_LARGE');
     expect(await errorOf(query(3))).toBeUndefined();
   });
+});
+
+it('an export asks for shorter pages until the result fits', async () => {
+  await api.run(upsertMany.replace('many', 'texts'), { d: Array(5).fill({ text: 'a'.repeat(2 ** 20) }) });
+  const query = `query ($first: Int, $after: String) { documents(collection: "texts", first: $first, after: $after) {
+    nodes { value ${aliases(100, 'value')} } pageInfo { hasNextPage endCursor }
+  } }`;
+  const read: PageReader = async (page) => {
+    const { data, errors } = await api.answer(query, page);
+    if (errors) throw firstRefusal(errors);
+    return { ...data };
+  };
+
+  let text = '';
+  for await (const page of exportPages(read, new AbortController().signal, () => {})) text += page;
+
+  expect(new Set(text.trim().split('\n')).size).toBe(5);
 });

@@ -195,7 +195,7 @@ const rows: readonly Row[] = [
   ['presenceDepth', 'a value', (n) => presence(JSON.parse('['.repeat(n) + ']'.repeat(n))), tooDeep],
   ['uploadBytes', 'a file', () => upload({ content: text(100 * uploadBytes) }), `${uploadBytes}`],
   ['uploadFiles', 'a form', (files) => upload({ files }), 'too many files'],
-  ['filenameBytes', 'a form', (n) => upload({ filename: text(n) }), 'part header'],
+  ['filenameBytes', 'a form', (n) => upload({ filename: text(n) })],
   ['attachmentMetadataBytes', 'a form', (n) => upload({ metadata: { text: text(n) } })],
 ];
 

@@ -1,7 +1,10 @@
 /** A long text within the limit of words leaves turns of the event loop to other requests. */
 import { expect, it, vi } from 'vitest';
 import { checkDefinitions } from '../../../definitions/check.ts';
+import { textIndex } from '../../replica/query/text/texts.ts';
+import { type OpenReplica, openEmbedded, temporaryFolder } from '../../replica/replicas.ts';
 import { openApi } from '../../schema/api.ts';
+import { eventually } from '../../servers/wait.ts';
 import collections from './collections.ts';
 
 const sentences = 3_000;
@@ -28,6 +31,7 @@ it.each([
   'upsertThings(documents: [{ topics: [$text] }]) { __typename }',
   'updateThing(id: "a", set: { title: $text }) { __typename }',
   'updateThings(where: { _id: { eq: "a" } }, add: { topics: [$text] }) { __typename }',
+  'note(title: $text)',
 ])('Q69: %s splits a long text in turns, also for the index and a live search', async (field) => {
   await using api = await openThings();
   await api.run('mutation { upsertThing(thing: { _id: "a" }) { __typename } }');
@@ -38,4 +42,27 @@ it.each([
 
   expect(most).toBeLessThan(sentences / 4);
   expect(await live.next()).toEqual({ things: { totalCount: 1 } });
+});
+
+it('Q69: a text that no resolver has counted is split in turns, from the log and for a new index', async () => {
+  await using folder = await temporaryFolder();
+  const indexes = [textIndex(undefined)];
+  const write = ({ replica }: OpenReplica, id: string) => {
+    const transaction = replica.begin();
+    transaction.request((writer) => writer.upsert('things', id, { c: longText(id).repeat(10) }, 'MERGE', () => false));
+    return replica.commit(transaction);
+  };
+  const first = await openEmbedded(folder.path);
+  await write(first, 'stored');
+  await first.close();
+
+  const most = await longestTurnOf(async () => {
+    const second = await openEmbedded(folder.path, 'a', indexes);
+    await eventually('the index is built', () => second.replica.status.unindexedCount === 0);
+    await write(second, 'logged');
+    await second.close();
+  });
+
+  expect(most).toBeGreaterThan(0);
+  expect(most).toBeLessThan(10 * sentences);
 });
