@@ -40,12 +40,38 @@ describe('the decimal mark', () => {
     ['a;b\n1234.5;1.750', { a: 1234.5, b: 1.75 }],
     ['a\tb\n52,5163\t2,5', { a: 52.5163, b: 2.5 }],
     ['a;b\n2,5;x', { a: 2.5, b: 'x' }],
-    ['a;b\n2,5;0.5', { a: '2,5', b: 0.5 }],
+    ['a;b\n2,5;0.5', { a: 2.5, b: 0.5 }],
+    ['a;b\n36,38;0.5', { a: '36,38', b: 0.5 }],
+    ['a\tb\n4,5\tx', { a: 4.5, b: 'x' }],
+    ['a\tb\n8,10\tx', { a: '8,10', b: 'x' }],
+    ['a\tb\n3,17\t0.5', { a: '3,17', b: 0.5 }],
+    ['a|b\n12,75|x', { a: 12.75, b: 'x' }],
+    ['a;b\n19,99;1.750', { a: 19.99, b: 1750 }],
+    ['a;b\n2,5;1,750', { a: 2.5, b: 1.75 }],
     ['a\n"2,2"', { a: '2,2' }],
     ['price,kg\n"2,5",3', { price: 2.5, kg: 3 }, { definition }],
     ['price;kg\n2,5;1.750', { price: 2.5, kg: 1750 }, { definition }],
   ])('of %j gives %j', async (table, document, options) => {
     expect(await documentsIn(table, options)).toEqual([document]);
+  });
+
+  it.each([
+    ['a\tb\n4,50\t1.750', { a: 4.5, b: 1750 }],
+    ['a,b\n"4,05",1.750', { a: 4.05, b: 1750 }],
+    ['a;b\n1.5;1.750', { a: 1.5, b: 1.75 }],
+  ])('of %j comes from another column, with a warning as the separator does not back it', async (table, document) => {
+    expect(await read(table)).toMatchObject({
+      items: [{ document }],
+      warnings: [matching(/^line 2: b: "1.750" is read with the decimal .*--decimal/)],
+    });
+  });
+
+  it('of prices between commas holds only for their column', async () => {
+    expect(await documentsIn('a,b\n"19,99","3,17"\n"4,50","1,5"')).toEqual([
+      { a: 19.99, b: '3,17' },
+      { a: 4.5, b: '1,5' },
+    ]);
+    await expect(read('a,b\n"19,99",1.750\n"4,50",2')).rejects.toThrow(/--decimal/);
   });
 });
 
@@ -57,6 +83,8 @@ describe('a column without a definition', () => {
     ['a', ['2.10', '3.50'], [2.1, 3.5]],
     ['a', ['2.10', '3.50'], ['2.10', '3.50'], { text: ['A'] }],
     ['a', ['2.10', '2.1'], [2.1, 2.1], { decimal: 'point' }],
+    ['a', ['2.50', '2.5'], [2.5, 2.5]],
+    ['a', ['2.10', '2.1', '4.99'], [2.1, 2.1, 4.99]],
     ['a', ['4', 'n/a'], [4, null]],
     ['a', ['NA', 'DE'], ['NA', 'DE']],
     ['a', ['NA'], ['NA']],

@@ -186,8 +186,18 @@ export class Column {
     const own = this.marks;
     if (own === undefined || own.hasWeakComma(provenMarks)) return undefined;
     if (own.shown.size > 0) return only(own.shown);
-    if (own.hasPoint && this.#options.usualMarks.includes('point') && !shownMarks.has('comma')) return 'point';
+    const isPointLikely = this.#options.usualMarks.includes('point') || shownMarks.has('point');
+    if (own.hasPoint && isPointLikely && !shownMarks.has('comma')) return 'point';
     return shownMarks.size === 1 ? only(provenMarks) : undefined;
+  }
+
+  /** A wrong mark scales a number by 1,000, so the user hears if only other columns speak for the mark. */
+  #warnIfBorrowed(mark: DecimalMark): void {
+    const example = this.#doubtful.get('--decimal');
+    const [usual = 'point'] = this.#options.usualMarks;
+    if (example === undefined || mark === usual || this.#marks.shown.size > 0) return;
+    const problem = `${shown(example.cell)} is read with the decimal ${mark} of other columns`;
+    this.#warn('borrowed', example.line, `${problem}: give --decimal ${usual} if that is wrong`);
   }
 
   /**
@@ -198,6 +208,7 @@ export class Column {
     const { decimal = this.#markBy(file), dates = only(this.orders.size > 0 ? this.orders : file.orders) } =
       this.#given;
     this.#notation = { ...this.#given, decimal, dates };
+    if (decimal !== undefined) this.#warnIfBorrowed(decimal);
     if (this.field === guessed.number && this.#marks.matter && this.#marks.mayBeLists) {
       const { name } = this.heading;
       const problem = 'each cell is read as one number: if its commas separate items, name the column with --text';

@@ -11,6 +11,15 @@ const unmistakable = /\d[.,\s'’]\d{3}(?:(?<!,\d{3}),|(?<!\.\d{3})\.)\d|[.,]0\d
 /** The items of a list have about the same length, unlike the parts of `1234,5` or `52,5163`, and few begin with 0. */
 const likelyNumber = /^-?(?:0?[.,]|\d{3}[.,]\d$|\d{4,}[.,]\d\d?$|\d\d?[.,]\d{4})/;
 
+/** Whether a cell is like the sizes `38,40` or `8,10`. A column of fractions soon has a cell that is not. */
+function isPair(text: string): boolean {
+  const [, first, second] = /^(\d+),(?!(?:5|95|99)$)(\d+)$/.exec(text) ?? [];
+  return Number(first) <= Number(second) && Number(second) <= 2 * Number(first);
+}
+
+/** Halves, quarters and the ends of prices. */
+const commonFraction = /,(?:5|25|49|50|75|9[059])$/;
+
 export class Marks {
   readonly shown = new Set<DecimalMark>();
   readonly proven = new Set<DecimalMark>();
@@ -20,6 +29,8 @@ export class Marks {
   matter = false;
   /** Whether all such cells are like `104,110`, which may be thousands or a list. */
   mayBeLists = true;
+  /** Of the cells that show a comma: how many there are, are like pairs, and end in a common fraction. */
+  readonly #commas = { all: 0, pairs: 0, common: 0 };
   readonly #usual: readonly DecimalMark[];
   readonly #isDefined: boolean;
 
@@ -39,6 +50,11 @@ export class Marks {
     }
     const mark = point === undefined ? 'comma' : 'point';
     this.shown.add(mark);
+    if (mark === 'comma') {
+      this.#commas.all += 1;
+      if (isPair(text)) this.#commas.pairs += 1;
+      else if (commonFraction.test(text)) this.#commas.common += 1;
+    }
     if (!this.proven.has(mark) && this.#proves(text, mark)) this.proven.add(mark);
   }
 
@@ -47,26 +63,30 @@ export class Marks {
     const isUnusual = this.#usual.length > 0 && !this.#usual.includes(mark);
     if (mark === 'point' && !isUnusual) return true;
     if (mark === 'comma' && isUnusual) return false;
-    return this.#isDefined || likelyNumber.test(text);
+    if (this.#isDefined || likelyNumber.test(text)) return true;
+    return mark === 'comma' && !isPair(text) && (this.#usual.includes(mark) || commonFraction.test(text));
   }
 
   /** Whether cells show a decimal comma that neither the separator nor any column backs. */
   hasWeakComma(provenInFile: ReadonlySet<DecimalMark>): boolean {
     if (!this.shown.has('comma') || this.proven.has('comma')) return false;
-    return provenInFile.has('point') || !(provenInFile.has('comma') || this.#usual.includes('comma'));
+    if (provenInFile.has('point')) return true;
+    if (provenInFile.has('comma') || this.#usual.includes('comma')) return false;
+    const { all, pairs, common } = this.#commas;
+    return this.#usual.includes('point') ? common < 2 || common * 2 <= all : pairs === all;
   }
 }
 
 /** Tells versions and section numbers from fractions: as a number, `1.10` would be `1.1`. */
 export class Versions {
-  /** The cells like `1.1` and `1.10`, of which there are 1,800. Undefined once a cell can be no version. */
+  /** The cells like `1.1` and `1.10`, of which there are 1,300. Undefined once a cell is like `1.05` or `4.99`. */
   #cells: Set<string> | undefined = new Set();
   #withZero: string | undefined;
 
   see(text: string): void {
     if (/^\d+\.\d*0$/.test(text)) this.#withZero ??= text;
-    if (/^[1-9]?\d\.[1-9]0?$/.test(text)) this.#cells?.add(text);
-    else if (!/^\d+(?:\.[1-9]?\d)?$/.test(text)) this.#cells = undefined;
+    if (/^[1-9]?\d\.(?:[1-9]|[1-4]0)$/.test(text)) this.#cells?.add(text);
+    else if (!/^\d+(?:\.[1-4]?\d)?$/.test(text)) this.#cells = undefined;
   }
 
   /** @param name of the column @returns a cell whose last zero counts */
