@@ -26,6 +26,21 @@ const withoutNode: Plugin = {
   },
 };
 
+/** Vite lists the licences of the page's packages only. */
+const workerLicenses: Plugin = {
+  name: 'tideline-worker-licenses',
+  async generateBundle() {
+    const folders = [...this.getModuleIds()].flatMap(
+      (id) => /^.*node_modules.(?:@[\w-]+.)?[\w.-]+/.exec(id)?.[0] ?? [],
+    );
+    const sections = [...new Set(folders)].sort().map(async (folder) => {
+      const text = await this.fs.readFile(`${folder}/LICENSE`, { encoding: 'utf8' });
+      return `## ${folder.replace(/^.*node_modules./, '')}\n\n${text}`;
+    });
+    this.emitFile({ type: 'asset', fileName: 'worker-licenses.md', source: (await Promise.all(sections)).join('\n') });
+  },
+};
+
 export default defineConfig(({ command }) => ({
   // Relative, as the server may be mounted below any path.
   base: command === 'build' ? './' : '/console/',
@@ -34,6 +49,7 @@ export default defineConfig(({ command }) => ({
     // The code that the console shares with the commands imports these in their builds for Node.
     alias: [{ find: /^(csv-parse|csv-stringify)(\/sync)?$/, replacement: '$1/browser/esm$2' }],
   },
+  worker: { plugins: () => [withoutNode, workerLicenses] },
   html: { cspNonce: '{nonce}' },
   build: {
     assetsInlineLimit: 0,

@@ -37,6 +37,8 @@ export async function openSource(path: string): Promise<DocumentSource> {
     bytes: found?.isFile() ? found.size : undefined,
     bytesRead: () => bytesRead,
     read: () => unzipped(stored()),
+    // Only a workbook needs the library.
+    sheetsOf: async (content) => (await import('../formats/workbook/workbook-sheets.ts')).sheetsOf(content),
     async keep(content) {
       if (file !== undefined) return;
       file = await openSpool();

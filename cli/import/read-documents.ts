@@ -10,6 +10,8 @@ import { isBlank } from '../formats/csv/csv-rows.ts';
 import { csvTable, type Table } from '../formats/csv/csv-table.ts';
 import { decode, encodingOf, guessEncoding } from '../formats/decoding.ts';
 import { jsonDocuments } from '../formats/json-documents.ts';
+import type { Sheet } from '../formats/workbook/sheet.ts';
+import { workbookTable } from '../formats/workbook/workbook-table.ts';
 
 export interface Content {
   readonly path: string;
@@ -17,6 +19,8 @@ export interface Content {
   readonly read: () => AsyncIterable<Uint8Array>;
   /** Lets `read` begin anew. @param content all of the first reading, of which a pipe needs a copy */
   readonly keep: (content: AsyncIterable<Uint8Array>) => Promise<void>;
+  /** Parses a workbook, which the console does in a worker. @param content all of the first reading */
+  readonly sheetsOf: (content: AsyncIterable<Uint8Array>) => Promise<readonly Sheet[]>;
 }
 
 /** @throws {Error} the file is of no known format, or it is a table that leaves open how to read it */
@@ -48,8 +52,7 @@ async function opened(source: Content, reading: Reading): Promise<DocumentFile |
   const isEnough = (head: Uint8Array) =>
     head.length >= limits.importPeekBytes || (head.length >= 4 && /[!-~][^!-~]*[!-~]./s.test(latin1Of(head)));
   const { head, all } = await peek(source.read(), isEnough);
-  // The console loads the library only for a workbook.
-  if (isZip(head)) return (await import('../formats/workbook/workbook-table.ts')).workbookTable(all, reading);
+  if (isZip(head)) return workbookTable(await source.sheetsOf(all), reading);
   const marked = encodingOf(head);
   const named = reading.encoding ?? marked;
   const start = new TextDecoder(named).decode(head).trimStart();

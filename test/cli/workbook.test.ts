@@ -1,9 +1,12 @@
 /** An import of .xlsx files. */
+import { Readable } from 'node:stream';
 import { zipSync } from 'fflate';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { sheetsOf } from '../../cli/formats/workbook/workbook-sheets.ts';
+import { readDocuments } from '../../cli/import/read-documents.ts';
 import { limits } from '../../common/limits.ts';
 import { documentsIn, mapOf, read } from './read-content.ts';
-import { dated, formula, workbookOf } from './workbooks.ts';
+import { dated, edited, formatted, formula, workbookOf } from './workbooks.ts';
 
 it('keeps the kinds that the cells have, and numbers the rows as the sheet does', async () => {
   const long = { attributes: '', xml: '<v>9007199254740993</v>' };
@@ -78,6 +81,68 @@ it('takes the results of formulas, and warns of errors and of missing results', 
     'line 2, column 4: errors such as "#DIV/0!" are read as null',
     expect.stringMatching(/^line 2, column 5: formulas without a saved result/),
   ]);
+});
+
+it('keeps the zeros that a format puts before a code, unless the field holds numbers', async () => {
+  const codes = [formatted('00000', 123), formatted('000\\-0000', 45_678), formatted('&quot;No. &quot;000', 7)];
+  const numbers = [formatted('00000', 1.5), formatted('0.00%', 0.15), formatted('#,##0.00 &quot;days&quot;;[Red]0', 3)];
+  const file = workbookOf({ A: [[...'abcdef'], [...codes, ...numbers]] });
+
+  expect(await documentsIn(file)).toEqual([{ a: '00123', b: '004-5678', c: 'No. 007', d: 1.5, e: 0.15, f: 3 }]);
+  expect(await documentsIn(file, { definition: mapOf({ a: 'int' }) })).toMatchObject([{ a: 123 }]);
+});
+
+it('knows a date in any format, and takes no zone from the machine', async () => {
+  vi.stubEnv('TZ', 'Asia/Tokyo');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const spelled = { attributes: 't="d"', xml: '<v>2024-03-25T01:30:00</v>' };
+  const file = workbookOf({
+    A: [[...'abc'], [formatted('yyyymmdd', 45_376), formatted('d. mmm yyy;General', 45_376), spelled]],
+  });
+
+  expect(await documentsIn(file)).toEqual([{ a: '2024-03-25', b: '2024-03-25', c: '2024-03-25T01:30:00' }]);
+});
+
+it.each<[string, (text: string) => string]>([
+  ['its parts in no folder', (text) => text.replace(/^xl\//, '')],
+  ['another folder and absolute paths', (text) => text.replace(/^xl\//, 'b/').replace('Target="', 'Target="/b/')],
+  ['backslashes in its paths', (text) => (text.startsWith('xl/') ? text.replaceAll('/', '\\') : text)],
+  ['no addresses', (text) => text.replace(/ r="\w+"/g, '')],
+  ['some addresses', (text) => text.replace(/ r="B\d"/g, '')],
+  ['booleans as words', (text) => text.replace('<v>1</v>', '<v>true</v>')],
+])('reads a workbook with %s', async (_, edit) => {
+  const file = edited(workbookOf({ A: [[...'abc'], ['x', dated(45_376), true]] }), edit);
+
+  expect((await read(file)).items).toEqual([{ number: 2, document: { a: 'x', b: '2024-03-25', c: true } }]);
+});
+
+it('keeps text that is written as CDATA', async () => {
+  const file = workbookOf({ A: [[...'ab'], ['<![CDATA[<c> &amp;]]>', 'x <![CDATA[y]]> z']] });
+
+  expect(await documentsIn(file)).toEqual([{ a: '<c> &amp;', b: 'x y z' }]);
+});
+
+it('warns of cells that are merged across rows', async () => {
+  const merged = '<mergeCells><mergeCell ref="C1:D1"/><mergeCell ref="A2:A3"/></mergeCells>';
+  const file = workbookOf({ A: [[...'ab'], ['North', 1], [null, 2]] });
+
+  expect(await read(edited(file, (text) => text.replace('</sheetData>', `$&${merged}`)))).toMatchObject({
+    items: [{ document: { a: 'North', b: 1 } }, { document: { b: 2 } }],
+    warnings: [expect.stringMatching(/^only the first row of merged cells such as A2:A3/)],
+  });
+});
+
+it('tells its progress by the rows that it has given', async () => {
+  const file = workbookOf({ A: [['a'], [1], [2], [3]] });
+  const { items, shareGiven } = await readDocuments(
+    { path: '', read: () => Readable.from([file]), keep: async () => {}, sheetsOf },
+    { definition: undefined, idField: undefined, from: 1, stopped: new AbortController().signal },
+  );
+
+  const shares = [];
+  for await (const _ of items) shares.push(shareGiven?.());
+
+  expect(shares).toEqual([0.5, 0.75, 1]);
 });
 
 it('reads the first sheet with cells and names the others, or reads the one that is asked for', async () => {

@@ -1,11 +1,37 @@
 /** Writes .xlsx files cell by cell, with the XML that spreadsheets save. */
-import { strToU8, zipSync } from 'fflate';
+import { strFromU8, strToU8, unzipSync, zipSync } from 'fflate';
 
 /** An object is the attributes and the content of the element. */
 type Cell = string | number | boolean | null | { readonly attributes: string; readonly xml: string };
 
 /** @param days since the workbook's day zero */
 export const dated = (days: number): Cell => ({ attributes: 's="1"', xml: `<v>${days}</v>` });
+
+const formats = [
+  '00000',
+  '000\\-0000',
+  '&quot;No. &quot;000',
+  '0.00%',
+  '#,##0.00 &quot;days&quot;;[Red]0',
+  'yyyymmdd',
+  'd. mmm yyy;General',
+] as const;
+
+export const formatted = (format: (typeof formats)[number], value: number): Cell => ({
+  attributes: `s="${formats.indexOf(format) + 2}"`,
+  xml: `<v>${value}</v>`,
+});
+
+const styles = `<styleSheet>
+  <numFmts>${formats.map((code, at) => `<numFmt formatCode="${code}" numFmtId="${164 + at}"/>`).join('')}</numFmts>
+  <cellXfs>${[0, 22, ...formats.map((_, at) => 164 + at)].map((id) => `<xf numFmtId="${id}"/>`).join('')}</cellXfs>
+</styleSheet>`;
+
+/** Edits the name and the XML of each part. */
+export function edited(workbook: Buffer, edit: (text: string) => string): Buffer {
+  const parts = Object.entries(unzipSync(workbook)).map(([name, xml]) => [edit(name), strToU8(edit(strFromU8(xml)))]);
+  return Buffer.from(zipSync(Object.fromEntries(parts)));
+}
 
 export const formula = (type: string, result: string): Cell => ({
   attributes: `t="${type}"`,
@@ -34,7 +60,7 @@ export function workbookOf(sheets: Readonly<Record<string, readonly (readonly Ce
   const parts: Record<string, string> = {
     'workbook.xml': `<workbook xmlns:r="${relationships}"><workbookPr ${properties}/><sheets>${names}</sheets></workbook>`,
     '_rels/workbook.xml.rels': `<Relationships>${paths}</Relationships>`,
-    'styles.xml': '<styleSheet><cellXfs><xf numFmtId="0"/><xf numFmtId="22"/></cellXfs></styleSheet>',
+    'styles.xml': styles,
   };
   for (const [at, rows] of Object.values(sheets).entries())
     parts[`${at}.xml`] = `<worksheet><sheetData>${rows.map(rowXml).join('')}</sheetData></worksheet>`;

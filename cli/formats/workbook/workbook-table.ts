@@ -6,12 +6,12 @@ import { nullCell } from '../csv/csv-cells.ts';
 import { layoutOfRows } from '../csv/csv-layout.ts';
 import { type CellKind, isBlank, type Row, rowOf } from '../csv/csv-rows.ts';
 import type { Table } from '../csv/csv-table.ts';
-import { type Cell, errorMark, type Sheet, sheetsOf, uncalculatedMark } from './workbook-sheets.ts';
+import { type Cell, errorMark, type Sheet, uncalculatedMark } from './sheet.ts';
 import { type TimeWriter, timeWriterOf } from './workbook-times.ts';
 
-/** @returns undefined if no sheet has a cell @throws {Error} the workbook cannot be read, or lacks the sheet */
-export async function workbookTable(chunks: AsyncIterable<Uint8Array>, reading: Reading): Promise<Table | undefined> {
-  const sheet = chosenOf(await sheetsOf(chunks), reading);
+/** @returns undefined if no sheet has a cell @throws {Error} the workbook lacks the sheet */
+export function workbookTable(sheets: readonly Sheet[], reading: Reading): Table | undefined {
+  const sheet = chosenOf(sheets, reading);
   if (sheet === undefined) return undefined;
   const timeText = timeWriterOf(sheet);
   let line = 0;
@@ -28,7 +28,14 @@ export async function workbookTable(chunks: AsyncIterable<Uint8Array>, reading: 
     if (first.length === limits.csvSampleRows) break;
   }
   const description = `sheet: ${shown(sheet.name)}`;
-  return { ...layoutOfRows(first, reading), rows, dialect: undefined, usualMarks: [], description, shareGiven };
+  const layout = layoutOfRows(first, reading);
+  const range = sheet.merged.find((each) => Number(each.replace(/^.*\D/, '')) > layout.header.line);
+  if (range !== undefined)
+    reading.warn?.(
+      'merged',
+      `only the first row of merged cells such as ${range} gets their value: unmerge and fill them if each row needs it`,
+    );
+  return { ...layout, rows, dialect: undefined, usualMarks: [], description, shareGiven };
 }
 
 function chosenOf(sheets: readonly Sheet[], { sheet: wanted, warn }: Reading): Sheet | undefined {

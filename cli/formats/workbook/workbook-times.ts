@@ -1,5 +1,5 @@
 /** A workbook stores a day, a time of day and a duration alike: as a count of days, without a time zone. */
-import type { Sheet } from './workbook-sheets.ts';
+import type { Sheet } from './sheet.ts';
 
 /** @returns `2026-02-28`, `2026-02-28T13:05:00` or `13:05:00` */
 export type TimeWriter = (date: Date, column: number) => string;

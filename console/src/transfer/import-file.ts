@@ -8,9 +8,9 @@ import { newKey } from '../../../clients/connection/connection.ts';
 import { limits } from '../../../common/limits.ts';
 import type { Api } from '../api/client.ts';
 import { serverUrl } from '../api/served.ts';
-import { contentOf } from './chunks.ts';
 import { fieldsOf } from './fields.ts';
 import { flagsOf, type Typed } from './flags.ts';
+import { sourceOf } from './source.ts';
 
 export interface FileImport {
   readonly api: Api;
@@ -46,14 +46,13 @@ async function open({ api, file, collection, typed }: FileImport, report: Report
   const flags = flagsOf(typed);
   const definition = await fieldsOf(api, collection, stopped);
   const warn = (topic: string, message: string) => report.warnings.set(topic, report.warnings.get(topic) ?? message);
-  const read = () =>
-    contentOf(file, (bytes) => {
-      stopped.throwIfAborted();
-      report.bytesRead = bytes;
-    });
+  const source = sourceOf(file, (bytes) => {
+    stopped.throwIfAborted();
+    report.bytesRead = bytes;
+  });
   const from = report.progress.next?.number ?? 1;
   const reading = { idField: undefined, ...flags, definition, from, stopped, warn };
-  const documents = await readDocuments({ path: file.name, read, keep: async () => {} }, reading);
+  const documents = await readDocuments(source, reading);
   report.unit = documents.unit;
   report.shareGiven = documents.shareGiven;
   report.choices = documents.choices ?? [];

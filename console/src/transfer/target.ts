@@ -2,10 +2,10 @@
 import { readKeys } from '../../../cli/import/read-documents.ts';
 import type { Api } from '../api/client.ts';
 import { operation } from '../api/operation.ts';
-import { contentOf } from './chunks.ts';
 import { fieldsOf } from './fields.ts';
 import { collectionNameOf, fits } from './fit.ts';
 import { type FileImport, newReport, previewOf } from './import-file.ts';
+import { sourceOf } from './source.ts';
 
 const namesQuery = operation<{ collections: readonly { name: string }[] }>(
   'query ConsoleImportNames { collections(includeEmpty: true) { name } }',
@@ -30,7 +30,7 @@ async function rejectsAll(work: FileImport, signal: AbortSignal): Promise<boolea
 
 /** The open collection if the file fits it, else one with the file's name. */
 export async function targetOf(api: Api, file: File, open: string | undefined, signal: AbortSignal): Promise<Target> {
-  const content = { path: file.name, read: () => contentOf(file, () => signal.throwIfAborted()), keep: async () => {} };
+  const content = sourceOf(file, () => signal.throwIfAborted());
   const [{ collections }, keys] = await Promise.all([
     api.request(namesQuery, {}, { signal }),
     // The preview says what is wrong with the file.

@@ -261,11 +261,13 @@ describe('import and export', () => {
     }
   });
 
-  it('read the chosen sheet of a workbook', async () => {
-    // The library would unpack a sheet of this size in a worker, which the page's policy forbids.
+  it('read the chosen sheet of a workbook, which a worker parses once', async () => {
+    // The library would unpack a sheet of this size in a worker from a blob, which the policy forbids.
     const Notes = [['note'], ...Array(40).fill(['long '.repeat(4_000)])];
     const page = await stage.open('/data/users');
     await button(page, 'Import').waitFor();
+    const workers: string[] = [];
+    page.on('worker', (worker) => workers.push(worker.url()));
 
     await drop(
       page,
@@ -284,6 +286,7 @@ describe('import and export', () => {
     await button(page, 'Done').click();
 
     await page.getByRole('grid', { name: 'trips' }).getByText('2024-03-25').waitFor();
+    expect(workers).toEqual([expect.stringContaining('workbook-worker')]);
   });
 
   it('stop, and continue without adding a document twice', async () => {
