@@ -54,12 +54,13 @@ export function* lostPart(
       const isReset = hasReached(floorOf(cellIn(held.counter, cell) ?? cell), floorOf(cell));
       return isReset ? [] : { ...floor, ...floorOf(cell) };
     });
-    const dropped = droppedOf(stampsInNode(held));
+    // M27. To remove the presence of a counter that lives on would reset the cells that have noted its dot.
+    const dropped = droppedOf(counterIsLive(copy.counter) ? stampsBesidePresence(held) : stampsInNode(held));
     if (dropped.length + floors.length > 0)
       yield { operation: naming(dropped, { kind: 'remove', path, floors }), time: lost[0]?.stamp.time };
   }
   for (const { stamp, operation, part } of lost) {
-    const dropped = part === 'map' ? droppedOf(heldEntries.map((entry) => entry.stamp)) : [];
+    const dropped = part === 'map' || part === 'counter' ? droppedOf(heldEntries.map((entry) => entry.stamp)) : [];
     yield { operation: naming(dropped, operation), time: stamp.time };
   }
   if (counterIsLive(copy.counter)) yield* lostIncrements(copy.counter, held.counter, histories, path);
@@ -90,6 +91,11 @@ function entriesAt({ registers, map, counter }: DocumentNode, path: Path): reado
     entries.push({ stamp, part: 'counter', operation: { kind: 'makeCounter', base: undefined, ...at(stamp) } });
   return entries;
 }
+
+const stampsBesidePresence = ({ registers, map, counter }: DocumentNode): readonly Stamp[] => [
+  ...stampsInNode({ registers, map, counter: undefined }),
+  ...(counter?.bases ?? []).map(({ stamp }) => stamp),
+];
 
 type CellName = Pick<Cell, 'origin' | 'birth'>;
 

@@ -8,7 +8,7 @@ import { emptyServer } from '../server.ts';
 import { type Request, upserting } from '../site.ts';
 import { lowered } from './limits.ts';
 import type { Site } from './network.ts';
-import { at, incrementing, many, removing, type Shops, shops } from './shops.ts';
+import { at, incrementing, many, removing, type Shops, send, shops } from './shops.ts';
 
 const unsetting =
   (collection: string, id: string, ...path: string[]): Request =>
@@ -102,6 +102,23 @@ describe('a spoke of a restored hub', () => {
       expect(at(site, 'menu').tea).toMatchObject({ cents: 2, conflicts: [1], size: 1, n: 15 });
   });
 
+  it('M27, S38: keeps the increments that it had made with an idempotency key', async () => {
+    const all = await shops(66);
+    const { network, hub, east, write, settle } = all;
+    await write(east, upserting('stock', { _id: 'tea' }));
+    await network.settled(send(east.nodes[0].replica, [incrementing('stock', 'tea', 111)], 'a'.repeat(32)));
+    await settle();
+    const saved = hub.server.save();
+    await write(hub, incrementing('stock', 'tea', 1_000));
+    await settle();
+
+    hub.restore(saved);
+    await recall(all, 'east', 'west');
+    await settle();
+
+    expect(at(hub, 'stock')).toEqual({ tea: { n: 1_111 } });
+  });
+
   it('S38: returns its own writes that are older than its backlog', async () => {
     using _ = lowered({ confirmedMilliseconds: 1_000 });
     const all = await shops(65);
@@ -150,9 +167,13 @@ it.for([...pinned, ...Array.from({ length: scaled(3) }, (_, index) => 1_000 * fi
   'S37, S38: spokes lose nothing to a restored hub, which gets each write back from them once: seed %i',
   async (seed) => {
     const all = await shops(seed);
-    const { network, hub, east, west, write, settle } = all;
+    const { network, hub, east, west, settle } = all;
     const { random } = network;
     let value = 0;
+    const write = ({ nodes }: Site, request: Request) => {
+      const isKeyed = !pinned.includes(seed) && value % 3 > 0;
+      return network.settled(send(nodes[0].replica, [request], isKeyed ? `${value}`.padStart(32, '0') : undefined));
+    };
     const trade = async (writes: number) => {
       for (let left = writes; left > 0; left -= 1) {
         const shop = random.pick([east, west]);
