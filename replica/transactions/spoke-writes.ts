@@ -1,4 +1,5 @@
 /** S3, S4. What a commit checks and records at a spoke. */
+
 import { ForbiddenError, StoreUnavailableError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { DocumentOperations, Numbers } from '../crdt/delta.ts';
@@ -9,7 +10,8 @@ import type { Steps } from '../environment/turns.ts';
 import { storedDocument } from '../query/stored-document.ts';
 import { filterOf } from '../sites/filters.ts';
 import { spokeOf } from '../sites/names.ts';
-import type { HubRecords } from '../sites/records.ts';
+import type { HubRecords, StateReader } from '../sites/records.ts';
+import { shadowsOf } from '../values/collections.ts';
 import type { PrivateView } from './private-view.ts';
 
 /**
@@ -18,10 +20,11 @@ import type { PrivateView } from './private-view.ts';
  * @throws {ForbiddenError} @throws {StoreUnavailableError}
  */
 export function* observedAtSpoke(
-  hub: HubRecords,
+  logged: StateReader & { readonly hub: HubRecords },
   view: Pick<PrivateView, 'origin' | 'number' | 'time' | 'formerOf'>,
   operations: readonly DocumentOperations[],
 ): Steps<Numbers | undefined> {
+  const { hub } = logged;
   const { name, shared, writable } = hub.settings;
   if (name === '') return undefined;
   const { origin, number, time } = view;
@@ -39,7 +42,10 @@ export function* observedAtSpoke(
     const state = former || filter ? applyOperations(former, touched.operations, writer) : undefined;
     // S7
     const judged = filter && storedDocument(touched.collection, touched.id, documentExists(former) ? former : state);
-    if (judged && !filter.isMatch(judged))
+    // S41. A shadow shows that the hub has this id outside the scope.
+    const isTaken = () =>
+      !documentExists(former) && documentExists(logged.state(shadowsOf(touched.collection), touched.id));
+    if (judged && (!filter.isMatch(judged) || isTaken()))
       throw new ForbiddenError(
         `document ${JSON.stringify(judged.id)} of ${judged.collection} is outside the part that the hub shares with this site: write to it at the hub`,
       );

@@ -288,7 +288,7 @@ export class Transactions {
     const author = idempotent.hasKeys ? principal : undefined;
     const subject = commit.subject !== undefined && format.isOrdered ? commit.subject : undefined;
     const { number, time, earlier } = view;
-    const observed = yield* this.#paced(view, observedAtSpoke(state.prefix.hub, view, operations));
+    const observed = yield* this.#paced(view, observedAtSpoke(state.prefix, view, operations));
     const delta = {
       origin,
       number,

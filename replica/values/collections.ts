@@ -17,6 +17,9 @@ export const refusedCollection = '__refusedWrites';
 export const recallsCollection = '__recalls';
 export const endedSessionsCollection = '__endedSessions';
 
+/** S41 */
+export const shadowsOf = (collection: string): string => `__shadows_${collection}`;
+
 /** S15. Whether a spoke pauses if its hub loses writes to a collection. The link repairs its own records. */
 export const isMissedIfLost = (name: string): boolean => !isSystemCollection(name) || name === endedSessionsCollection;
 

@@ -2,14 +2,14 @@
  * S41. A spoke has a shadow of each document that is in its part of a key, but outside its scope. The shadow has a hash
  *      of the key's values, and the number of a sequence.
  */
+
 import { memoized } from '../../common/memoized.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { indexFieldsOf, type UniqueKey, uniqueKeysOf } from '../../definitions/unique-keys.ts';
 import type { IndexDefinition } from '../../replica/query/indexes/index-shape.ts';
+import { shadowsOf } from '../../replica/values/collections.ts';
 import { dividingFields, idOfKey } from './deciders.ts';
 import { idOfValues, type KeyValues } from './key-values.ts';
-
-export const shadowsOf = (collection: string): string => `__shadows_${collection}`;
 
 /** The key as the shadows have it. Its fields keep the names that errors show. */
 export const shadowKeyOf = memoized((key: UniqueKey): UniqueKey => {

@@ -1,4 +1,5 @@
 /** S40 to S44. The parts of keys that the scope of a spoke fixes, and the system documents that it gets for them. */
+
 import type { Definitions } from '../../definitions/definitions.ts';
 import { sortedPath } from '../../definitions/field-comparison.ts';
 import { haveUniqueKeys, type UniqueKey, uniqueKeysOf } from '../../definitions/unique-keys.ts';
@@ -6,6 +7,7 @@ import type { Filter } from '../../replica/query/filters/filter.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { fixedBy } from '../../replica/sites/filters.ts';
 import type { SharedCollection, Spoke } from '../../replica/sites.ts';
+import { shadowsOf } from '../../replica/values/collections.ts';
 import { equalValues, type Value } from '../../replica/values/value.ts';
 import {
   dividingFields,
@@ -17,7 +19,7 @@ import {
 import { answersCollection, requestsCollection } from '../../resolvers/constraints/key-requests.ts';
 import { heldValues } from '../../resolvers/constraints/key-values.ts';
 import { lastNumbersCollection } from '../../resolvers/constraints/last-numbers.ts';
-import { shadowKeyOf, shadowsOf, shadowValues } from '../../resolvers/constraints/shadows.ts';
+import { shadowKeyOf, shadowValues } from '../../resolvers/constraints/shadows.ts';
 
 /** S45. A spoke says here that it has let go of a part. */
 export const releasesCollection = '__keyReleases';

@@ -126,7 +126,9 @@ function judgeSpokes(spokes: readonly SpokeLinkStatus[], takesSpokes: boolean, n
   );
   add(
     (names) =>
-      fault(`This hub has lost writes that spokes have seen, so these wait: ${names}. To go on, ${remedyOfPause} each`),
+      fault(
+        `This hub has lost writes that spokes have seen, so these wait: ${names}. To go on, ${remedyOfPause} each. Doctor at a spoke says what it waits for`,
+      ),
     (spoke) => spoke.state === 'PAUSED' && since(spoke),
   );
   add(

@@ -132,6 +132,7 @@ it('S41, S44: a wiped shop goes on after archived and removed receipts, and know
     await using shop = await openShop('north');
     shop.link.cut();
     expect(await sell(shop.ann, 'north', 'code: "n2"')).toBe('NOT_UNIQUE');
+    expect(await sell(shop.ann, 'north', '_id: "n2"')).toBe('FORBIDDEN');
     expect(await sell(shop.ann, 'north', '_id: "n4"')).toBe(4);
     await shop.ann.write('removeOrder(id: "n4") { __typename }');
     await hub.ann.write(change('n2', 'code: null'));
