@@ -92,9 +92,9 @@ export function openSites(parts: SiteParts, jobs: SiteJobs, dismissals: Dismissa
         await makeReceiptKey(replica, random).catch((err: unknown) => logger.warn({ err }, lacksKey));
       }
       if (problem === undefined) startDeciding(parts, jobs);
+      if (awaited() !== undefined) logger.info({}, `${awaited()}, and is not ready before`);
       if (isLinked && (await signsWithJwtSecret(configuration.identity, hub?.settings.authorization)))
         logger.warn({}, jwtSecretWarning);
-      if (awaited() !== undefined) logger.info({}, `${awaited()}, and is not ready before`);
       while (awaited() !== undefined)
         if (!(await wait(timers, common.limits.refreshLookMilliseconds, closing.signal)))
           throw new StoreUnavailableError('this replica is stopping');
