@@ -30,7 +30,7 @@ it.each<readonly [string, Field, Field]>([
   ['a.c is new and required, and has no default', one, more],
   ['a takes fewer values, with min: 0, max: 5', t.int({ max: 6 }), t.int({ min: 0, max: 5 })],
   ['a takes fewer values, with max: 9.5', t.decimal({ max: '10' }), t.decimal({ max: '9.5' })],
-  ['a takes fewer values, with max: 9007199254740993', t.int64(), t.int64({ max: '9007199254740993' })],
+  ['a takes fewer values, with max: 9007199254740993', t.int64(), t.int64({ max: 9007199254740993n })],
   ['a takes fewer values, with pattern: /b/', t.string({ pattern: /a/ }), t.string({ pattern: /b/ })],
   ['a takes fewer values, with format: email', t.string(), t.email()],
   ['a takes fewer values, with mustExist: true', t.reference('notes'), t.reference('notes', { mustExist: true })],

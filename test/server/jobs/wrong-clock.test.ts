@@ -51,8 +51,10 @@ it('S52: later writes have the right time and win, at the replica and at one tha
 it.each([year, 10 * minute])('S52: a schedule goes on after a clock that was %d ms ahead', async (ahead) => {
   const clock = new WrongClock();
   const runs: boolean[] = [];
-  const schedules = { often: schedule('* * * * * *', ({ dueAt }) => runs.push(isRight(dueAt))) };
-  await openSite(defineCollections(sources, { schedules }), {}, { timers: clock });
+  const definitions = defineCollections(sources, {
+    schedules: { often: schedule('* * * * * *', ({ dueAt }) => runs.push(isRight(dueAt))) },
+  });
+  await openSite(definitions, {}, { timers: clock });
   clock.ahead = ahead;
   await expect.poll(() => runs.at(-1)).toBe(false);
 

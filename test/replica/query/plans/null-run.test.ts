@@ -13,7 +13,7 @@ import { idsOf, storeOf, things } from '../store.ts';
 const collection = 'things';
 const indexed = (rows: readonly ValueObject[], keys: string) =>
   storeOf(Object.fromEntries(rows.map((row, number) => [`d${number}`, row])), [
-    { collection, fields: Array.from(keys, (key) => ({ kind: 'value', path: [key] })) },
+    { fields: Array.from(keys, (key) => ({ kind: 'value', path: [key] })) },
   ]);
 const by = (keys: Iterable<string>, direction: OrderField['direction']): OrderField[] =>
   Array.from(keys, (key) => ({ path: [key], direction, isMissingNull: true }));
