@@ -13,7 +13,7 @@ import { memoized } from '../../../common/memoized.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import { formatKeypath, type Path, parseKeypath } from '../../values/keypath.ts';
 import type { StoredDocument } from '../stored-document.ts';
-import { type Occurrences, occurrencesAt } from './word-counts.ts';
+import { type FieldWords, wordsAt } from './word-counts.ts';
 import { readingsOf, type SearchWords, type Wanted } from './words.ts';
 
 /** A search has at least one word. */
@@ -48,7 +48,7 @@ export const relevanceReader = memoized((path: Path): ((document: StoredDocument
   return ({ state }) => {
     const known = ofMatches.get(state);
     if (known !== undefined) return known;
-    const found = search.fields.map((field) => occurrencesAt(state, field));
+    const found = search.fields.map((field) => wordsAt(state, field));
     const relevance = Math.max(...readings.map((reading) => weighed(relevanceOf(found, reading), reading, search)));
     if (relevance > 0) ofMatches.set(state, relevance);
     return relevance;
@@ -56,14 +56,14 @@ export const relevanceReader = memoized((path: Path): ((document: StoredDocument
 });
 
 /** @param found the words of each field of a document */
-function relevanceOf(found: readonly Occurrences[], reading: readonly Wanted[]): number {
+function relevanceOf(found: readonly FieldWords[], reading: readonly Wanted[]): number {
   let relevance = 0;
   for (const { word: wanted, isPrefix, isLast } of reading) {
     let score = 0;
-    for (const [field, ofField] of found.entries())
-      for (const [word, occurrences] of ofField)
+    for (const [field, { words, counts }] of found.entries())
+      for (const word of words)
         if (isPrefix ? word.startsWith(wanted) : word === wanted)
-          score = raised(score, found.length - field, !isLast || word === wanted, occurrences);
+          score = raised(score, found.length - field, !isLast || word === wanted, counts?.get(word) ?? 1);
     if (score === 0) return 0;
     relevance += score;
   }

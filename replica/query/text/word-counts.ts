@@ -13,11 +13,16 @@ import { isValueObject, type Value } from '../../values/value.ts';
 import { readAt } from '../members.ts';
 import { termsOf } from './words.ts';
 
-/** How often each word or variant occurs. */
-export type Occurrences = ReadonlyMap<string, number>;
+/** The words of a field, and their variants. */
+export interface FieldWords {
+  /** With repetitions, unless they are counted. */
+  readonly words: string[];
+  readonly counts?: ReadonlyMap<string, number>;
+}
 
 interface WordCounts {
-  readonly occurrences: Occurrences;
+  /** How often each word or variant occurs. */
+  readonly occurrences: ReadonlyMap<string, number>;
   /** The number of distinct words, without variants. */
   readonly distinct: number;
 }
@@ -37,8 +42,25 @@ export const effortOf = (texts: readonly string[]): number =>
 
 export const isLong = (texts: readonly string[]): boolean => effortOf(texts) > limits.longTextEffort;
 
-export const occurrencesAt = (state: DocumentState, path: Path): Occurrences =>
-  atOnce(countWords(textsAt(state, path))).occurrences;
+/** Counting takes longer than splitting, so only a text that is long, or may reach a limit, is counted. */
+export function wordsAt(state: DocumentState, path: Path): FieldWords {
+  const texts = textsAt(state, path);
+  const words = isLong(texts) ? undefined : listed(texts);
+  if (words) return { words };
+  const counts = atOnce(countWords(texts)).occurrences;
+  return { words: [...counts.keys()], counts };
+}
+
+/** Undefined if there may be too many variants. */
+function listed(texts: readonly string[]): string[] | undefined {
+  const all: string[] = [];
+  for (const text of texts)
+    for (const { words, variants } of termsOf(text)) {
+      all.push(...words);
+      all.push(...variants);
+    }
+  return all.length <= limits.searchFieldVariants ? all : undefined;
+}
 
 /** @param most the count ends as soon as there are more distinct words */
 export function* countWords(texts: readonly string[], most = Number.POSITIVE_INFINITY): Steps<WordCounts> {
@@ -59,8 +81,7 @@ function* split(texts: readonly string[], most: number): Steps<WordCounts> {
   let sincePause = 0;
   for (const text of texts)
     for (const { words, variants } of termsOf(text)) {
-      for (const word of words) add(occurrences, word, 1);
-      if (occurrences.size > most) return { occurrences, distinct: most + 1 };
+      for (const word of words) if (add(occurrences, word, 1).size > most) return { occurrences, distinct: most + 1 };
       for (const word of variants)
         if (ofVariants.size < limits.searchFieldVariants || ofVariants.has(word)) add(ofVariants, word, 1);
       sincePause += words.length || 1;

@@ -6,9 +6,9 @@
  */
 import type { DocumentState } from '../../crdt/document-node.ts';
 import type { Path } from '../../values/keypath.ts';
-import { sortStrings, type Value } from '../../values/value.ts';
+import { compareStrings, sortStrings, type Value } from '../../values/value.ts';
 import { mostOccurrences } from './search.ts';
-import { occurrencesAt } from './word-counts.ts';
+import { wordsAt } from './word-counts.ts';
 
 /** The field of a text index. All of it is part of the index's name, so the index is built again if any changes. */
 export interface WordsField {
@@ -31,18 +31,30 @@ const noOccurrence = '0'.charCodeAt(0);
 
 /** Distinct and ascending. */
 export function wordKeys(state: DocumentState, paths: readonly Path[], tenant: Value | undefined): readonly string[] {
-  const fields = paths.map((path) => occurrencesAt(state, path));
-  const words = new Set<string>();
-  for (const field of fields) for (const word of field.keys()) words.add(word);
-  const middle = separator + tenantOf(tenant);
-  // Keys sort as their words do.
-  return sortStrings([...words]).map((word) => {
-    let counts = separator;
-    for (const field of fields)
-      counts += String.fromCharCode(noOccurrence + Math.min(field.get(word) ?? 0, mostOccurrences));
-    const head = headOf(word);
-    return head + middle + (word.slice(head.length) + counts);
+  const fields = paths.map((path) => {
+    const { words, counts } = wordsAt(state, path);
+    return { words: sortStrings(words), counts, taken: 0 };
   });
+  const middle = separator + tenantOf(tenant);
+  const keys: string[] = [];
+  // Merges the fields. Keys sort as their words do.
+  for (;;) {
+    let least: string | undefined;
+    for (const { words, taken } of fields) {
+      const word = words[taken];
+      if (word !== undefined && (least === undefined || compareStrings(word, least) < 0)) least = word;
+    }
+    if (least === undefined) return keys;
+    let counts = separator;
+    for (const field of fields) {
+      const from = field.taken;
+      while (field.words[field.taken] === least) field.taken += 1;
+      const occurrences = field.counts?.get(least) ?? field.taken - from;
+      counts += String.fromCharCode(noOccurrence + Math.min(occurrences, mostOccurrences));
+    }
+    const head = headOf(least);
+    keys.push(head + middle + (least.slice(head.length) + counts));
+  }
 }
 
 /** How often the word of a key occurs in a field. @param fromEnd 1 for the last field of the index */

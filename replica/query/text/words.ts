@@ -26,8 +26,8 @@ const link = "(?:[-‐‑'’‘`´_&·׳״]|(?<!\\p{N})[./]|[./](?!\\p{N}))";
 const sign = '(?:[+＋]{2}|[#＃♯]|[+＋](?![+＋0-9]))(?![a-zA-Z])';
 const terms = new RegExp(`(${run}(?:${link}${run}){0,7})(${sign})?`, 'gu');
 
-/** Most texts have neither a link nor a sign, and are split several times as fast in one piece. */
-const notPlain = /[\u0080-\uffff+#]|[a-zA-Z0-9][-'`_&./][a-zA-Z0-9]/;
+/** Most words have neither a link nor a sign, and are split several times as fast together. */
+const notPlain = /[\u0080-\uffff+#]|[-'`_&./][a-zA-Z0-9]/;
 const plainCharacters = 4_096;
 const plainWords = new RegExp(`[a-z0-9]{1,${limits.wordCharacters}}`, 'g');
 
@@ -43,7 +43,7 @@ const hasSoutheastAsian = new RegExp(`[${southeastAsian}]`, 'u');
 const byScript = new RegExp(`[${southeastAsian}]+|[^${southeastAsian}]+`, 'gu');
 const withoutSpaces = new RegExp(`^[\\p{scx=Han}\\p{scx=Hira}\\p{scx=Kana}${southeastAsian}]+$`, 'u');
 
-/** A piece of a text: most often a word, or some that stand together without a space. */
+/** A piece of a text: plain words, or some words that stand together without a space. */
 export interface Term {
   /** In their order, with repetitions. A longer word than `limits.wordCharacters` counts as several. */
   readonly words: readonly string[];
@@ -59,34 +59,48 @@ const none: readonly string[] = [];
 const plainTerm = (words: readonly string[]): Term => ({ words, variants: none, typed: words, joined: words });
 
 export function* termsOf(text: string): Generator<Term, void, undefined> {
-  if (text.length <= plainCharacters && !notPlain.test(text)) {
-    yield plainTerm(text.toLowerCase().match(plainWords) ?? none);
-    return;
+  for (let place = 0; place < text.length; ) {
+    const ahead = text.slice(place, place + plainCharacters);
+    const special = ahead.search(notPlain);
+    const plainEnd = place + (special < 0 ? ahead.length : special);
+    // No term reaches across a space.
+    const length = plainEnd === text.length ? ahead.length : ahead.lastIndexOf(' ', plainEnd - place);
+    if (length > 0) {
+      yield plainTerm(ahead.slice(0, length).toLowerCase().match(plainWords) ?? none);
+      place += length;
+    }
+    while (place <= plainEnd && place < text.length) {
+      // Several texts are split in turns, so each keeps its own place.
+      terms.lastIndex = place;
+      const found = terms.exec(text);
+      if (found === null) return;
+      place = terms.lastIndex;
+      yield termOf(found[1] ?? '', found[2]);
+    }
   }
-  // Several texts are split in turns, so each keeps its own place.
-  for (let place = 0; ; ) {
-    terms.lastIndex = place;
-    const found = terms.exec(text);
-    if (found === null) return;
-    place = terms.lastIndex;
-    yield termOf(found[1] ?? '', found[2]);
-  }
+}
+
+/** The method `flatMap` takes several times as long for short lists. */
+function wordsOfEach<Item>(items: readonly Item[], wordsOf: (item: Item) => readonly string[]): string[] {
+  const words: string[] = [];
+  for (const item of items) for (const word of wordsOf(item)) words.push(word);
+  return words;
 }
 
 function termOf(text: string, sign: string | undefined): Term {
   if (sign === undefined && asciiWord.test(text)) return plainTerm([text.toLowerCase()]);
   const parts = (text.match(runs) ?? []).map(divisionsOf);
-  const words = parts.flatMap((part) => part.words);
+  const words = wordsOfEach(parts, (part) => part.words);
   if (sign === undefined && parts.length === 1 && parts[0]?.typed === parts[0]?.words) return plainTerm(words);
   const chains = chainsOf(parts.map((part) => part.typed));
-  const unsigned = chains.flat();
+  const unsigned = wordsOfEach(chains, (chain) => chain);
   const last = unsigned.at(-1) ?? '';
   // A longer word is told apart without its sign, which may also be that of issue#12.
   const signed = sign && /^[a-z]$/.test(last) && last + sign.normalize('NFKC').replace('♯', '#');
   const typed = signed ? unsigned.with(-1, signed) : unsigned;
-  const variants = new Set([...unsigned, ...typed, ...chains.flatMap(joinsOf)]);
+  const variants = new Set(unsigned.concat(signed || none, wordsOfEach(chains, joinsOf)));
   for (const word of words) variants.delete(word);
-  return { words, variants: [...variants], typed, joined: signed ? typed : chains.flatMap(asOneWord) };
+  return { words, variants: [...variants], typed, joined: signed ? typed : wordsOfEach(chains, asOneWord) };
 }
 
 /**
@@ -95,7 +109,7 @@ function termOf(text: string, sign: string | undefined): Term {
  */
 function divisionsOf(run: string): Pick<Term, 'words' | 'typed'> {
   const folded = isAscii(run) ? [run.toLowerCase()] : (fold(run).match(foldedRuns) ?? []);
-  const words = folded.flatMap(segments);
+  const words = wordsOfEach(folded, segments);
   if (!hasSoutheastAsian.test(run)) return { words, typed: words };
   const whole = folded.flatMap((part) => withWholeLetters(part).match(byScript) ?? []);
   if (whole.join(' ') === folded.join(' ')) return { words, typed: words };
@@ -121,7 +135,9 @@ function chainsOf(parts: readonly (readonly string[])[]): string[][] {
 
 /** Wi-Fi-Router is found by `wifirouter`, and by `wifi router`. */
 const joinsOf = (chain: readonly string[]): readonly string[] =>
-  [chain, ...chain.slice(1).map((_, place) => chain.slice(place, place + 2))].flatMap(asOneWord);
+  chain.length <= 2
+    ? asOneWord(chain)
+    : wordsOfEach([chain, ...chain.slice(1).map((_, place) => chain.slice(place, place + 2))], asOneWord);
 
 function asOneWord(chain: readonly string[]): readonly string[] {
   const word = chain.join('');

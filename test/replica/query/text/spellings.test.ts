@@ -65,6 +65,15 @@ it('Q68: variants do not count as words, and their number is bounded', () => {
   expect([distinct, occurrences.size]).toEqual([150, 150 + limits.searchFieldVariants]);
 });
 
+it.each([' ', '\n'])('Q68: a term has the same words at any place among plain words and %j', (space) => {
+  for (let length = 4_070; length < 4_100; length += 1) {
+    const { words, variants } = searchWordsOf(`An${space.repeat(length)}open Wi-Fi café, in C++ too`);
+
+    expect(words.join(' ')).toBe('an open wi fi cafe in c++ too');
+    expect(variants?.[0]?.join(' ')).toBe('an open wifi cafe in c++ too');
+  }
+});
+
 it('Q69: a long text is split in short steps, and only once', () => {
   const texts = ['北京欢迎你。'.repeat(5_000)];
 
