@@ -91,6 +91,8 @@ export const limits = {
   operationMemoryBytes: 256 * mebibyte,
   /** The share of the heap that the writes of one operation may take, as resolvers/write-size.ts estimates them. */
   writtenHeapShare: 1 / 2,
+  /** Operations that run side by side have that share together. One that writes no more than this always has room. */
+  smallWrittenBytes: 4 * mebibyte,
   /** The documents behind sets of references in one result. No argument sizes these lists, and nested ones multiply. */
   documentsBehindSets: 100_000,
   /** A custom resolver may wait for other services, but no longer than clients wait for an answer. */

@@ -4,7 +4,7 @@
  * memory of the server.
  */
 import type { GraphQLResolveInfo } from 'graphql';
-import { PayloadTooLargeError } from '../common/errors.ts';
+import { PayloadTooLargeError, ServerBusyError } from '../common/errors.ts';
 import { heapBytes } from '../common/heap.ts';
 import { limits } from '../common/limits.ts';
 import { sizeOfDocument, Tally } from '../replica/crdt/memory.ts';
@@ -18,10 +18,14 @@ const countedItems = 100;
 
 const mostWrittenBytes = Math.floor(heapBytes * limits.writtenHeapShare);
 
+/** What the operations that run side by side write. All servers of a process have one heap. */
+let sharedBytes = 0;
+
 export class RequestMemory {
   #bytes = 0;
   #behindSets = 0;
   #writtenBytes = 0;
+  #isSharing = false;
   /** What the result may take beyond the limit. */
   #grantedBytes = 0;
 
@@ -48,12 +52,31 @@ export class RequestMemory {
     this.retain(tally.memoryBytes, document);
   }
 
-  /** Counts a write before it is made. @throws {PayloadTooLargeError} */
+  /** Counts a write before it is made. @throws {PayloadTooLargeError} @throws {ServerBusyError} */
   retainWritten(bytes: number): void {
     this.#writtenBytes += bytes;
-    if (this.#writtenBytes <= mostWrittenBytes) return;
-    const remedy = 'write fewer fields, members and words at once, or give the server a larger heap';
-    throw new PayloadTooLargeError('what this operation writes, in memory,', undefined, mostWrittenBytes, remedy);
+    if (this.#isSharing) sharedBytes += bytes;
+    if (this.#writtenBytes > mostWrittenBytes) {
+      const remedy = 'write fewer fields, members and words at once, or give the server a larger heap';
+      throw new PayloadTooLargeError('what this operation writes, in memory,', undefined, mostWrittenBytes, remedy);
+    }
+    if (!this.#isSharing || sharedBytes <= mostWrittenBytes || this.#writtenBytes <= limits.smallWrittenBytes) return;
+    // The other operations may run before this one has ended, and must not be refused too.
+    sharedBytes -= this.#writtenBytes;
+    this.#writtenBytes = 0;
+    throw new ServerBusyError();
+  }
+
+  /** Counts the writes together with those of other operations, until the result is disposed. */
+  share(): Disposable {
+    this.#isSharing = true;
+    sharedBytes += this.#writtenBytes;
+    return {
+      [Symbol.dispose]: () => {
+        if (this.#isSharing) sharedBytes -= this.#writtenBytes;
+        this.#isSharing = false;
+      },
+    };
   }
 
   /** Counts the documents that a set of references names, before they are read. @throws {PayloadTooLargeError} */

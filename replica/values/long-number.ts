@@ -26,7 +26,9 @@ const isPlain = (json: unknown): json is object =>
 export function hasLongNumber(json: unknown): boolean {
   if (typeof json !== 'object') return false;
   if (Array.isArray(json)) return json.some(hasLongNumber);
-  return json instanceof LongNumber || (isPlain(json) && Object.values(json).some(hasLongNumber));
+  if (json instanceof LongNumber) return true;
+  // For an object with very many keys, Object.values takes twice as long.
+  return isPlain(json) && Object.keys(json).some((key) => hasLongNumber(Reflect.get(json, key)));
 }
 
 /** The JSON as JSON.parse reads it; the same if it has no long number. */

@@ -64,7 +64,10 @@ export class Mutations {
   async #runIn(transaction: Transaction, operation: Operation, request: OperationRequest): Promise<Result> {
     try {
       const context = this.#runner.contextOf(request, transaction.reader, transaction);
+      using sharing = context.memory.share();
       const executed = this.#runner.executeWithoutPlan(operation, request, context);
+      // Only a mutation that pauses keeps its drafts while others make theirs.
+      if (!(executed instanceof Promise)) sharing[Symbol.dispose]();
       const first = executed instanceof Promise ? await executed : executed;
       if (first.errors !== undefined) return 'data' in first ? { errors: first.errors, data: null } : first;
       if (!isDryRun(request)) return await this.#commit(transaction, first, operation, request, context.warnings);

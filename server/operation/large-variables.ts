@@ -9,13 +9,20 @@ import {
   type GraphQLSchema,
   type GraphQLType,
   getNamedType,
+  Kind,
   type OperationDefinitionNode,
+  TypeInfo,
   typeFromAST,
+  visit,
+  visitWithTypeInfo,
 } from 'graphql';
 import { BadUserInputError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import { memoized } from '../../common/memoized.ts';
 import { isRecord } from '../../definitions/check-conditions.ts';
+import { checkDocumentCount } from '../../replica/transaction.ts';
+import { checkOrderLength } from '../../resolvers/filters.ts';
+import { isCustomField } from '../../schema/extension.ts';
 import type { OperationRequest } from './request.ts';
 
 const inputsOf = memoized((schema: GraphQLSchema) =>
@@ -28,24 +35,68 @@ const inputsOf = memoized((schema: GraphQLSchema) =>
 
 const hasFields = (type: GraphQLType | undefined): boolean => getNamedType(type) instanceof GraphQLInputObjectType;
 
-/** @throws {BadUserInputError} */
+/** The built-in arguments whose resolvers refuse a long list. */
+const lengthChecks = new Map([
+  ['documents', checkDocumentCount],
+  ['orderBy', checkOrderLength],
+]);
+
+/** A shorter list is left to the resolver, whose error has the path of its field. */
+const longList = 2 * limits.transactionDocuments;
+
+/** @throws {BadUserInputError} @throws {PayloadTooLargeError} */
 export function checkLargeVariables(
   { variables }: OperationRequest,
   operation: OperationDefinitionNode,
   schema: GraphQLSchema,
 ): void {
-  for (const { name, type } of inputsOf(schema)(operation)) check(type, variables?.[name], name);
+  for (const { name, type } of inputsOf(schema)(operation)) {
+    const value = variables?.[name];
+    if (Array.isArray(value) && value.length > longList) checkLength(name, value.length, operation, schema);
+    check(type, value, name);
+  }
 }
 
-function check(given: GraphQLType | undefined, value: unknown, argument: string): void {
+function checkLength(
+  variable: string,
+  length: number,
+  operation: OperationDefinitionNode,
+  schema: GraphQLSchema,
+): void {
+  const types = new TypeInfo(schema);
+  const visitor = visitWithTypeInfo(types, {
+    enter(node) {
+      // A directive may skip the field.
+      if ('directives' in node && node.directives?.length) return false;
+      if (node.kind !== Kind.ARGUMENT || node.value.kind !== Kind.VARIABLE) return undefined;
+      const field = types.getFieldDef();
+      if (node.value.name.value === variable && field && !isCustomField(field))
+        lengthChecks.get(node.name.value)?.(length);
+      return undefined;
+    },
+  });
+  visit(operation, visitor);
+}
+
+/** @param filter counts the conditions of the filter that the value is part of */
+function check(given: GraphQLType | undefined, value: unknown, argument: string, filter?: FilterSize): void {
   const type = given instanceof GraphQLNonNull ? given.ofType : given;
   if (type instanceof GraphQLList) {
-    if (!Array.isArray(value)) check(type.ofType, value, argument);
-    else for (const [index, item] of value.entries()) check(type.ofType, item, `${argument}.${index}`);
-  } else if (type instanceof GraphQLInputObjectType && isRecord(value)) checkFields(type, value, argument);
+    if (!Array.isArray(value)) check(type.ofType, value, argument, filter);
+    else for (const [index, item] of value.entries()) check(type.ofType, item, `${argument}.${index}`, filter);
+  } else if (type instanceof GraphQLInputObjectType && isRecord(value)) checkFields(type, value, argument, filter);
 }
 
-function checkFields(type: GraphQLInputObjectType, value: Readonly<Record<string, unknown>>, argument: string): void {
+interface FilterSize {
+  conditions: number;
+}
+
+function checkFields(
+  type: GraphQLInputObjectType,
+  value: Readonly<Record<string, unknown>>,
+  argument: string,
+  filter: FilterSize = { conditions: 0 },
+): void {
   const [fields, names] = [type.getFields(), Object.keys(value)];
   const unknown = names.find((name) => fields[name] === undefined);
   if (unknown !== undefined) {
@@ -56,10 +107,11 @@ function checkFields(type: GraphQLInputObjectType, value: Readonly<Record<string
   for (const name of names) {
     const [member, inner] = [value[name], fields[name]?.type];
     if (typeof member !== 'object' || !hasFields(inner)) continue;
-    const isJunction = (name === 'and' || name === 'or') && getNamedType(inner) === type;
-    // For a shorter list, the resolver names the first condition too many.
-    if (isJunction && Array.isArray(member) && member.length > 10 * limits.filterNodes)
+    const isJunction = (name === 'and' || name === 'or' || name === 'not') && getNamedType(inner) === type;
+    if (isJunction) filter.conditions += Array.isArray(member) ? member.length : 1;
+    // For a smaller filter, the resolver names the first condition too many.
+    if (filter.conditions > 10 * limits.filterNodes)
       throw new BadUserInputError(`${argument}.${name}`, `a filter may have at most ${limits.filterNodes} conditions`);
-    check(inner, member, `${argument}.${name}`);
+    check(inner, member, `${argument}.${name}`, isJunction ? filter : undefined);
   }
 }

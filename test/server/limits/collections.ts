@@ -14,6 +14,10 @@ export default defineCollections(
   { things: collection('Thing', fields, { search: ['title', 'topics'] }) },
   {
     extend(builder, { transaction }) {
+      const Line = builder.inputType('Line', { fields: (t) => ({ text: t.string() }) });
+      builder.queryField('countLines', (t) =>
+        t.int({ args: { documents: t.arg({ type: [Line] }) }, resolve: (_, { documents }) => documents?.length ?? 0 }),
+      );
       builder.mutationField('note', (t) =>
         t.string({
           args: { title: t.arg.string(), labels: t.arg.stringList() },

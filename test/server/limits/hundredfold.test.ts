@@ -220,3 +220,34 @@ for (const [limit, how, request, refusal = `${limits[limit]}`] of rows)
     expect(answer.slice(0, 2_000)).toMatch(new RegExp(`^(?=4400|.*"message":).*\\b${refusal}\\b`));
     expect(await otherWrite()).toEqual({ upsertThing: { thing: { _id: 'a' } } });
   }, 120_000);
+
+// Coercion would complain of each null.
+const nulls = (length: number) => many(length, () => null);
+
+it.each([
+  ['10000 documents', mutation('[ThingInput!]!', 'upsertThings(documents: $v)', nulls(30_000))],
+  ['16 fields', documents('orderBy', '[Order!]', nulls(30_000))],
+  ['1000 conditions', documents('where', 'Filter', { or: many(200, () => ({ not: { and: nulls(200) } })) })],
+])('the server refuses far more than %s before it coerces them', async (most, request) => {
+  expect(await request(server)).toContain(`at most ${most}`);
+});
+
+it('the server coerces a long list for a custom field, and for a skipped field', async () => {
+  const text = `query ($lines: [Line!], $order: [Order!]) {
+    countLines(documents: $lines)
+    documents(collection: "things", orderBy: $order) @skip(if: true) { __typename }
+  }`;
+  const variables = { lines: many(30_000, () => ({})), order: many(30_000, () => ({ path: 'a' })) };
+
+  expect(await server.run(text, variables)).toEqual({ countLines: 30_000 });
+});
+
+it('the server outlives four of the largest writes at once, and then has room again', async () => {
+  const writeWith = (fields: number) => upsertMany(Array(limits.transactionDocuments).fill(keys(fields)))(server);
+
+  const answers = await Promise.all(many(4, () => writeWith(95)));
+
+  for (const answer of answers) expect(answer).toMatch(/DocumentsPayload|SERVER_BUSY|memory of this server/);
+  expect(answers.join()).toContain('DocumentsPayload');
+  expect(await writeWith(25)).toContain('DocumentsPayload');
+}, 240_000);
