@@ -1,6 +1,7 @@
 /** A closed head office that is restored from a backup, and the shop that has seen more. */
 
 import { expect, it, onTestFinished } from 'vitest';
+import { blocksOf } from '../../guide/pages.ts';
 import { temporaryFolder } from '../../replica/replicas.ts';
 import { download, openShops, order } from '../../server/sites/files.ts';
 import { freePort } from '../../servers/free-port.ts';
@@ -116,7 +117,8 @@ it('S21, S38: the hub takes back a lost document with the file that the shop had
     .poll(() => hub.admin.query('{ replica { spokes { state } } }'))
     .toEqual({ replica: { spokes: [{ state: 'PAUSED' }] } });
 
-  await hub.admin.write('takeBackCopies(spoke: "store-7")');
+  const ofGuide = blocksOf('docs/guide/watching-links.md').find(({ text }) => text.includes('mutation TakeBack'));
+  await hub.admin.query(ofGuide?.text ?? '');
 
   await expect.poll(() => download(hub, '7a')).toBe('lost');
 });
