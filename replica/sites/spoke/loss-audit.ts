@@ -88,6 +88,8 @@ export class LossAudit {
 
   #isRevived(name: DocumentName, theirs: DocumentState, own: DocumentState | undefined): boolean {
     const { hub, unsettled } = this.#prefix;
+    // A replay only takes known entries away, and a busy counter has a record for each write of the backlog.
+    if (!this.#lacksKnownEntry(own?.root, theirs.root)) return false;
     let merged: DocumentState | undefined = theirs;
     for (const [count, index] of unsettled.touches(name)) {
       const record = count > hub.settled ? hub.record(count) : undefined;
