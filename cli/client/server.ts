@@ -38,6 +38,7 @@ const temporaryCodes = new Set([
   'REPLICA_BEHIND',
   'TRANSACTION_CONFLICT',
   'RATE_LIMITED',
+  'SERVER_BUSY',
 ]);
 
 const temporaryStatuses = new Set([429, 502, 503, 504]);
