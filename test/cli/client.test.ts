@@ -3,8 +3,8 @@ import { createServer } from 'node:http';
 import { expect, it } from 'vitest';
 import { Server } from '../../cli/client/server.ts';
 
-it('A command that has used up its budget sends the request again', async () => {
-  const answers = [{ errors: [{ message: 'wait', extensions: { code: 'RATE_LIMITED' } }] }, { data: { a: 1 } }];
+it.each(['RATE_LIMITED', 'SERVER_BUSY'])('A command that gets %s sends the request again', async (code) => {
+  const answers = [{ errors: [{ message: 'wait', extensions: { code } }] }, { data: { a: 1 } }];
   const limited = createServer((_, response) => response.end(JSON.stringify(answers.shift()))).listen(0, '127.0.0.1');
   await once(limited, 'listening');
   const url = `http://127.0.0.1:${Object(limited.address()).port}`;
