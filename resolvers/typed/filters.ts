@@ -261,5 +261,10 @@ function orderField(fields: Fields, input: TypedInput, argument: string): OrderF
     member = entry[1];
   }
   if (member !== 'ASC' && member !== 'DESC') throw new BadUserInputError(argument, 'must be ASC or DESC');
-  return { path: sortedPath(path, field?.kind), direction: member, isMissingNull: true };
+  return {
+    path: sortedPath(path, field?.kind),
+    direction: member,
+    isMissingNull: true,
+    ...(field?.kind === 'counter' && { isMissingZero: true }),
+  };
 }

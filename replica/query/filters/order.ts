@@ -16,13 +16,18 @@ export interface OrderField {
   readonly direction: 'ASC' | 'DESC';
   /** Q28. Whether a missing value ties with null, as in the typed API, which shows both alike. */
   readonly isMissingNull?: boolean;
+  /** In such an order: whether it ties with 0 instead, as a counter does that has never counted. */
+  readonly isMissingZero?: boolean;
 }
 
 const compareAsNull: typeof compareValues = (a, b) => compareValues(a ?? null, b ?? null);
+const compareAsZero: typeof compareValues = (a = 0, b = 0) => compareValues(a, b);
 
 /** Compares the values of a field, ascending. */
-export const comparerOf = ({ isMissingNull }: Pick<OrderField, 'isMissingNull'>): typeof compareValues =>
-  isMissingNull ? compareAsNull : compareValues;
+export function comparerOf(field: Pick<OrderField, 'isMissingNull' | 'isMissingZero'>): typeof compareValues {
+  if (!field.isMissingNull) return compareValues;
+  return field.isMissingZero ? compareAsZero : compareAsNull;
+}
 
 /** The values at the order's keypaths; undefined where a document has none. */
 export type OrderKeys = readonly (Value | undefined)[];

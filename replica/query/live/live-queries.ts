@@ -82,7 +82,12 @@ export class LiveQueries {
 
 function keyOfQuery(definition: LiveQueryDefinition, spell: Spell): string {
   const { collection, filter, order, first, isCounted, visible, hidden = [], masks, most } = definition;
-  const fields = order.map(({ path, direction, isMissingNull = false }) => [path, direction, isMissingNull]);
+  const fields = order.map(({ path, direction, isMissingNull = false, isMissingZero = false }) => [
+    path,
+    direction,
+    isMissingNull,
+    isMissingZero,
+  ]);
   const spelt = [spell(filter), spell(visible), spellMasks(masks, spell)];
   return JSON.stringify([collection, spelt, fields, first ?? null, isCounted ?? null, hidden, most ?? null]);
 }

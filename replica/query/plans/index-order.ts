@@ -21,25 +21,32 @@ export function plainOrder(order: readonly OrderField[], conjunction: Conjunctio
   const paths: Path[] = [];
   let areKeysFalling: boolean | undefined;
   let tiesNull: boolean | undefined;
-  for (const { path, direction, isMissingNull = false } of tie === undefined ? order : order.slice(0, -1)) {
+  const zeroPlaces: number[] = [];
+  for (const { path, direction, isMissingNull = false, isMissingZero } of tie === undefined
+    ? order
+    : order.slice(0, -1)) {
     if (isIdPath(path)) return undefined;
     if (fixedKeyAt(conjunction, path) !== undefined || paths.some((other) => samePath(other, path))) continue;
     areKeysFalling ??= direction === 'DESC';
     tiesNull ??= isMissingNull;
     if (areKeysFalling !== (direction === 'DESC') || tiesNull !== isMissingNull) return undefined;
+    if (isMissingZero) zeroPlaces.push(paths.length);
     paths.push(path);
   }
-  return { paths, areKeysFalling: areKeysFalling ?? areIdsFalling, areIdsFalling, isMissingNull: tiesNull ?? false };
+  return {
+    paths,
+    areKeysFalling: areKeysFalling ?? areIdsFalling,
+    areIdsFalling,
+    isMissingNull: tiesNull ?? false,
+    zeroPlaces,
+  };
 }
 
 /** Q1. The index must end with the order's fields. A plan also needs a list of the keys of each leading field. */
-export function orderIn(
-  shape: IndexShape,
-  { paths, areKeysFalling, areIdsFalling, isMissingNull }: PlainOrder,
-): IndexOrder | undefined {
+export function orderIn(shape: IndexShape, { paths, ...order }: PlainOrder): IndexOrder | undefined {
   const leading = (isIdPath(shape.path) ? 0 : shape.fields.length) - paths.length;
   const hasOrder = leading >= 0 && paths.every((path, at) => placeOfValue(shape, path) === leading + at);
-  return hasOrder ? { leading, areKeysFalling, areIdsFalling, isMissingNull } : undefined;
+  return hasOrder ? { leading, ...order } : undefined;
 }
 
 /** Reads from an entry the keys that its match has at some keypaths. @param paths see `Planner.isFromKeys` */

@@ -3,9 +3,10 @@
  * generic order.
  * Q28. A block is the entries that agree up to a field in which they have null or nothing. It has the same offsets in
  *      both orders, so only a block that a page or a cursor touches is merged, and by searches instead of a sort.
+ *      A missing counter ties with 0, so all entries that agree up to a counter are a block too.
  */
 import { invariant } from '../../../common/invariant.ts';
-import { compareStrings } from '../../values/value.ts';
+import { compareStrings, compareValues } from '../../values/value.ts';
 import type { Key } from '../filters/key-set.ts';
 import { type IndexShape, tupleOf } from '../indexes/index-shape.ts';
 import type { IndexEntry, SortedIndex } from '../indexes/sorted-index.ts';
@@ -21,6 +22,8 @@ interface Part {
 export interface NullOrder {
   readonly shape: IndexShape;
   readonly isFalling: boolean;
+  /** For each field of the index, whether a missing value ties with 0 instead. */
+  readonly tiesZero: readonly boolean[];
   compare(one: IndexEntry, other: IndexEntry): number;
 }
 
@@ -52,17 +55,21 @@ export class NullRun implements Run {
   #count(index: SortedIndex, part: Part, isBefore: IsBefore): number {
     const run = this.#stored(part);
     if (run.length === 0) return 0;
+    const zeros = this.#cutAtZeros(index, part);
+    if (zeros) return this.#count(index, zeros.equal, isBefore) + this.#count(index, zeros.greater, isBefore);
     const offset = run.countWhile(index, (key, id) => {
       const block = this.#blockOf(key, part);
       if (block === undefined) return isBefore(key, id);
-      return isBefore(this.#order.shape.fields.length > 1 ? tupleOf(block) : undefined, '');
+      return isBefore(this.#order.shape.fields.length > 1 ? tupleOf([...block, null]) : null, '');
     });
     const first = Math.max(0, offset - 1);
     let count = offset;
     for (const [at, { key }] of run.read(index, first, Math.min(run.length, offset + 1)).entries()) {
       const block = this.#blockOf(key, part);
       if (block === undefined) continue;
-      const halves = noValue.map((value) => this.#cut(index, part, [...block, value]).equal);
+      const isWhole = this.#order.tiesZero[block.length] && block.length > part.prefix.length;
+      const prefixes = isWhole ? [block] : noValue.map((value) => [...block, value]);
+      const halves = prefixes.map((prefix) => this.#cut(index, part, prefix).equal);
       if (first + at < offset) count -= lengthOf(halves);
       for (const half of halves) count += this.#count(index, half, isBefore);
     }
@@ -78,7 +85,7 @@ export class NullRun implements Run {
     const [longest] = parts;
     if (longest === undefined || from >= to) return [];
     const run = this.#stored(longest);
-    const stored = parts.length === 1 ? run.read(index, from, to) : undefined;
+    const stored = parts.length === 1 && !this.#cutAtZeros(index, longest) ? run.read(index, from, to) : undefined;
     if (stored?.every(({ key }) => this.#blockOf(key, longest) === undefined)) return stored;
     if (lengthOf(parts) <= to - from + spareEntries) {
       const entries = parts.flatMap(({ ranges }) => ranges.flatMap((range) => entriesAt(index, range.from, range.to)));
@@ -100,12 +107,34 @@ export class NullRun implements Run {
     const { shape, isFalling } = this.#order;
     if (field === shape.fields.length)
       return sidesOf(parts.map((part) => this.#cut(index, part, part.prefix, pivot.id)));
+    if (this.#order.tiesZero[field]) {
+      const sides = sidesOf(parts.flatMap((part) => this.#cutCounter(index, part, shape.keyAt(pivot.key, field))));
+      return isFalling ? sides.reverse() : sides;
+    }
     const cutAt = (value: Key) => sidesOf(parts.map((part) => this.#cut(index, part, [...part.prefix, value])));
     const value = shape.keyAt(pivot.key, field) ?? null;
     const [less, equal, greater] = cutAt(value);
     // Only a missing value is less than null.
     const sides = value === null ? [[...cutAt(undefined)[1], ...equal], greater] : [less, equal, greater];
     return isFalling ? sides.reverse() : sides;
+  }
+
+  /** Undefined unless the part's first field is a counter that some entries lack. */
+  #cutAtZeros(index: SortedIndex, part: Part): Cut | undefined {
+    if (!this.#order.tiesZero[part.prefix.length]) return undefined;
+    const cut = this.#cut(index, part, [...part.prefix, undefined]);
+    return cut.equal.ranges.length > 0 ? cut : undefined;
+  }
+
+  /** Cuts at a value of the part's first field. The entries that lack it go to the side of 0. */
+  #cutCounter(index: SortedIndex, part: Part, value: Key = 0): readonly Cut[] {
+    const { less: none, equal: missing, greater: present } = this.#cut(index, part, [...part.prefix, undefined]);
+    const side = compareValues(0, value);
+    const undivided = { ...missing, prefix: part.prefix };
+    return [
+      this.#cut(index, present, [...part.prefix, value]),
+      { less: side < 0 ? undivided : none, equal: side === 0 ? missing : none, greater: side > 0 ? undivided : none },
+    ];
   }
 
   #cut(index: SortedIndex, part: Part, prefix: readonly Key[], id?: string): Cut {
@@ -128,9 +157,10 @@ export class NullRun implements Run {
 
   /** The fields that the entries of a key's block agree in; undefined if the key is in no block of the part. */
   #blockOf(key: Key, { prefix }: Part): readonly Key[] | undefined {
-    const { shape } = this.#order;
+    const { shape, tiesZero } = this.#order;
     for (let field = prefix.length; field < shape.fields.length; field += 1)
-      if ((shape.keyAt(key, field) ?? null) === null) return prefixOf(shape, key, field);
+      if ((shape.keyAt(key, field) ?? null) === null || (tiesZero[field] && field > prefix.length))
+        return prefixOf(shape, key, field);
     return undefined;
   }
 }

@@ -19,6 +19,8 @@ export interface IndexOrder {
   readonly areKeysFalling: boolean;
   readonly areIdsFalling: boolean;
   readonly isMissingNull: boolean;
+  /** Q28. The fields of the order in which a missing value ties with 0. */
+  readonly zeroPlaces: readonly number[];
 }
 
 /** A point in the merged runs: its offset in each, and their sum. */
@@ -47,19 +49,25 @@ export class OrderedEntries {
   readonly #isReversed: boolean;
   readonly #isFalling: boolean;
   readonly #runs: readonly Run[];
-  readonly #compareValues: typeof compareValues;
+  readonly #comparers: readonly (typeof compareValues)[];
   /** The points that were found besides the two ends. A page begins at one. */
   readonly #known: Point[] = [];
 
-  constructor(ranges: IndexRanges, { leading, areKeysFalling, areIdsFalling, isMissingNull }: IndexOrder) {
+  constructor(ranges: IndexRanges, { leading, areKeysFalling, areIdsFalling, isMissingNull, zeroPlaces }: IndexOrder) {
     this.length = ranges.length;
     this.#ranges = ranges;
     this.#leading = leading;
     this.#isReversed = areIdsFalling;
     this.#isFalling = areKeysFalling !== areIdsFalling;
-    this.#compareValues = comparerOf({ isMissingNull });
     const { shape } = ranges.fit;
-    const order: NullOrder = { shape, isFalling: this.#isFalling, compare: (a, b) => this.#compare(a.key, a.id, b) };
+    const tiesZero = shape.fields.map((_, place) => zeroPlaces.includes(place - leading));
+    this.#comparers = tiesZero.map((isMissingZero) => comparerOf({ isMissingNull, isMissingZero }));
+    const order: NullOrder = {
+      shape,
+      tiesZero,
+      isFalling: this.#isFalling,
+      compare: (a, b) => this.#compare(a.key, a.id, b),
+    };
     this.#runs = byPrefix(ranges.ranges, leading).map(({ prefix, members }) =>
       isMissingNull ? new NullRun(order, prefix, members) : new SortedRun(shape, prefix, members, this.#isFalling),
     );
@@ -180,7 +188,8 @@ export class OrderedEntries {
   #compare(key: Key, id: string, other: IndexEntry): number {
     const { shape } = this.#ranges.fit;
     for (let place = this.#leading; place < shape.fields.length; place += 1) {
-      const compared = this.#compareValues(shape.keyAt(key, place), shape.keyAt(other.key, place));
+      const compare = this.#comparers[place] ?? compareValues;
+      const compared = compare(shape.keyAt(key, place), shape.keyAt(other.key, place));
       if (compared !== 0) return this.#isFalling ? -compared : compared;
     }
     return compareStrings(id, other.id);

@@ -50,7 +50,9 @@ export const orders: fc.Arbitrary<OrderField[]> = fc
     fc.array(fc.record({ path: filterPaths, direction: fc.constantFrom('ASC', 'DESC') }), { maxLength: 2 }),
     fc.boolean(),
   )
-  .map(([fields, isMissingNull]) => fields.map((field) => ({ ...field, isMissingNull })));
+  .map(([fields, isMissingNull]) =>
+    fields.map((field) => ({ ...field, isMissingNull, isMissingZero: isMissingNull && field.path[0] === 'a' })),
+  );
 
 function read(document: StoredDocument, path: Path): Value | undefined {
   if (isSearchPath(path)) return relevanceIn(document, path);
@@ -108,9 +110,11 @@ export function freshly(
   return documents
     .filter((document) => filter === undefined || holds(filter, document))
     .sort((a, b) => {
-      for (const { path, direction, isMissingNull } of order) {
+      for (const { path, direction, isMissingNull, isMissingZero } of order) {
         const [one, other] = [read(a, path), read(b, path)];
-        const compared = isMissingNull ? compareValues(one ?? null, other ?? null) : compareValues(one, other);
+        const shown = (value: typeof one) =>
+          value === undefined && isMissingNull ? (isMissingZero ? 0 : null) : value;
+        const compared = compareValues(shown(one), shown(other));
         if (compared !== 0) return direction === 'ASC' ? compared : -compared;
       }
       return compareValues(a.id, b.id);

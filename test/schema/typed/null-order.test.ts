@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { checkDefinitions } from '../../../definitions/check.ts';
-import { collection, int, string } from '../../../definitions/language.ts';
+import { collection, counter, int, string } from '../../../definitions/language.ts';
 import { idsAt, openApi } from '../api.ts';
 
 const fields = { title: string(), rank: int() };
@@ -45,3 +45,17 @@ describe.each([
     expect(idsAt(await typed.next(), 'tasks.nodes')).toBe('abcd');
   });
 });
+
+it.each([false, true])(
+  'Q28: a counter that has never counted sorts as the 0 that it shows (index: %s)',
+  async (index) => {
+    await using api = await openApi(checkDefinitions({ tasks: collection('Task', { votes: counter({ index }) }) }));
+    const votes = Object.entries({ b: -1, c: 0, e: 1 });
+    await api.run(`mutation { upsertTasks(documents: [${[...'abcde'].map((id) => `{ _id: "${id}" }`)}]) { __typename }
+    ${votes.map(([id, by]) => `${id}: updateTask(id: "${id}", increment: { votes: ${by} }) { __typename }`)} }`);
+    const ids = async (way: string) =>
+      idsAt(await api.run(`{ tasks(orderBy: { votes: ${way} }) { nodes { _id } } }`), 'tasks.nodes');
+
+    expect([await ids('ASC'), await ids('DESC')]).toEqual(['bacde', 'eacdb']);
+  },
+);

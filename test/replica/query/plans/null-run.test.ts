@@ -18,7 +18,7 @@ const indexed = (rows: readonly ValueObject[], keys: string) =>
 const by = (keys: Iterable<string>, direction: OrderField['direction']): OrderField[] =>
   Array.from(keys, (key) => ({ path: [key], direction, isMissingNull: true }));
 
-const value = fc.constantFrom(undefined, null, 1, 2);
+const value = fc.constantFrom(undefined, null, -1, 0, 1, 2);
 const row = fc.record({ a: value, b: value, c: value }).map((all): ValueObject => JSON.parse(JSON.stringify(all)));
 const directions = fc.constantFrom('ASC', 'DESC');
 const conditions = fc
@@ -32,20 +32,24 @@ const conditions = fc
     ),
   );
 
-it('Q28: each page from an index is that of a sort in which missing values are null', () => {
+it('Q28: each page from an index is that of a sort in which missing values are null, or 0', () => {
   const cases = fc.record({
     rows: fc.array(row, { minLength: 40, maxLength: 90 }),
     keys: fc.constantFrom('a', 'ab', 'abc'),
     leading: fc.constantFrom(0, 0, 1),
     direction: directions,
     ofIds: directions,
+    counters: fc.subarray(['a', 'b', 'c']),
     filters: fc.array(conditions, { maxLength: 2 }),
     size: fc.integer({ min: 1, max: 12 }),
   });
   fc.assert(
-    fc.property(cases, ({ rows, keys, leading, direction, ofIds, filters, size }) => {
+    fc.property(cases, ({ rows, keys, leading, direction, ofIds, counters, filters, size }) => {
       const store = indexed(rows, keys);
-      const order = [...by(keys.slice(leading), direction), ...by(['_id'], ofIds)];
+      const order = [...by(keys.slice(leading), direction), ...by(['_id'], ofIds)].map((field) => ({
+        ...field,
+        isMissingZero: counters.includes(String(field.path)),
+      }));
       const filter: Filter = { kind: 'and', filters };
       const all = freshly(things(store), filter, order);
       const page = (cut: object) => idsOf(pageOf(store, { collection, filter, order, ...cut }).documents);
@@ -73,3 +77,21 @@ it.each(['ASC', 'DESC'] as const)('Q28: a page amid 2,000 documents without a va
   expect(store.queries.scan).toBe(0);
   expect(keyAt.mock.calls.length).toBeLessThan(150);
 });
+
+it.each(['b', 'ab'])(
+  'Q28: a page by a counter that many documents lack reads few entries, with the index %s',
+  (keys) => {
+    const rows = Array.from({ length: 3_000 }, (_, at) => ({ a: at % 2, ...(at % 3 > 0 && { b: at - 1_500 }) }));
+    const store = indexed(rows, keys);
+    const order = by(keys, 'DESC').map((field) => ({ ...field, isMissingZero: field.path[0] === 'b' }));
+    const all = freshly(things(store), undefined, order);
+    for (const offset of [0, 700, 1_400, 2_900]) {
+      using keyAt = vi.spyOn(PagedIndex.prototype, 'keyAt');
+
+      const { documents } = pageOf(store, { collection, filter: undefined, order, first: 3, offset });
+
+      expect([idsOf(documents), store.queries.scan]).toEqual([idsOf(all.slice(offset, offset + 3)), 0]);
+      expect(keyAt.mock.calls.length).toBeLessThan(200);
+    }
+  },
+);
