@@ -65,6 +65,16 @@ describe('the status of a peer', () => {
     expect(silent()).not.toContain('gone.00000000');
   });
 
+  it('S52: becomes silent although the clock was a year ahead at its last heartbeat', () => {
+    const { hear, pass, silent } = started();
+    const year = 365 * 86_400;
+    pass(year);
+    hear('gone.00000000');
+    pass(-year);
+    pass(limits.silentHeartbeats + 1);
+    expect(silent()).toEqual(['gone.00000000']);
+  });
+
   it('is kept for only twenty silent ones', () => {
     const { hear, pass, silent } = started();
     for (let number = 0; number < 30; number += 1) hear(`r${number}.00000000`);

@@ -1,6 +1,7 @@
 /** What spokes keep from a hub that was restored, and give back to it. docs/internals/linked-sites.md has the rules. */
 
 import { describe, expect, it } from 'vitest';
+import { limits } from '../../../common/limits.ts';
 import { isRemnant } from '../../../replica/crdt/unsettled.ts';
 import { seed as firstSeed, scaled } from '../../seed.ts';
 import type { Random } from '../random.ts';
@@ -117,6 +118,31 @@ describe('a spoke of a restored hub', () => {
     await settle();
 
     expect(at(hub, 'stock')).toEqual({ tea: { n: 1_111 } });
+  });
+
+  it.for([true, false])('S15: misses a lost increment under a later one of its own (seen: %s)', async (isSeen) => {
+    const all = await shops(67);
+    const { network, hub, east, west, write, settle } = all;
+    await write(hub, upserting('stock', { _id: 'tea' }), incrementing('stock', 'tea', 1));
+    await settle();
+    const saved = hub.server.save();
+    west.line.cut();
+    if (!isSeen) east.line.cut();
+    await write(hub, incrementing('stock', 'tea', 10));
+    await settle();
+    await write(east, incrementing('stock', 'tea', 100));
+    for (const { line } of [east, west]) {
+      line.isUp = true;
+      await settle();
+    }
+
+    hub.restore(saved);
+    await network.pass(2 * limits.contextMilliseconds);
+
+    expect([east.line.bridge?.state, at(east, 'stock')]).toEqual(['PAUSED', { tea: { n: 111 } }]);
+    await recall(all, 'east', 'west');
+    await settle();
+    for (const site of [hub, east, west]) expect(at(site, 'stock')).toEqual({ tea: { n: 111 } });
   });
 
   it('S38: returns its own writes that are older than its backlog', async () => {
