@@ -13,6 +13,11 @@ export const owedCollection = '__owedAttachments';
 /** A document for each attachment and each document that waits for it, with the spoke that owes it. */
 export const awaitedCollection = '__awaitedAttachments';
 
+/** A spoke may use an attachment at once, or when the debtor has sent the bytes. */
+export interface AttachmentRight {
+  readonly debtor: string | undefined;
+}
+
 export const owedId = (attachment: string, spoke: string): string => `${attachment} ${spoke}`;
 
 export const awaitedId = (attachment: string, { collection, id }: DocumentKey): string =>

@@ -1,6 +1,7 @@
 /** S7, S50. How a hub stores the content of a refused write, and reads it again. */
 import { BadUserInputError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
+import type { AttachmentRight } from './attachment-debts.ts';
 import { decodeDelta, encodeDelta } from './codec/delta-codec.ts';
 import type { Delta, DocumentName, Intent, WireOperation } from './crdt/delta.ts';
 import { valueAt } from './crdt/document.ts';
@@ -65,6 +66,13 @@ export function contentOf(reader: Pick<DocumentReader, 'get'>, record: StoredDoc
 /** The attachments that a refused write may put into documents. */
 export const attachmentsOfRefused = ({ state }: StoredDocument): readonly string[] =>
   String(valueAt(state, ['writes']) ?? valueAt(state, ['attachments'])).match(/attachment_[0-9a-f]{64}/g) ?? [];
+
+/** S51. The field `attachmentRights` of a record. */
+export const storedRights = (rights: ReadonlyMap<string, AttachmentRight>): string => JSON.stringify([...rights]);
+
+/** By attachment, the rights that the spoke had when the hub refused its write. */
+export const rightsOfRefused = ({ state }: StoredDocument): ReadonlyMap<string, AttachmentRight> =>
+  new Map(JSON.parse(String(valueAt(state, ['attachmentRights']) ?? '[]')));
 
 function intentOf(operation: WireOperation): Intent {
   const { observed: _, ...effect } = operation;

@@ -2,20 +2,32 @@
  * Applies refused writes at the hub, for its operator.
  * S50. Each write becomes one transaction that was made earlier (W1), so it merges as if the hub had taken it. That
  *      transaction removes the record on condition that it is still there, so the write counts once.
- * S51. A refusal keeps no record of an attachment. The spoke owes those that the hub lacks, with their bytes.
+ * S51. A refusal keeps no record of an attachment. The spoke owes each attachment to which it had no right.
  */
-import { awaitInCopy } from '../../access/awaited-copies.ts';
 import { followRemoval } from '../../access/dependents.ts';
 import { unusedCollection } from '../../access/unused.ts';
 import { ForbiddenError, OutcomeUnknownError, StoreUnavailableError, TidelineError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
-import { awaitedCollection, awaitedId, owedCollection, owedId } from '../../replica/attachment-debts.ts';
+import {
+  type AttachmentRight,
+  awaitedCollection,
+  awaitedId,
+  owedCollection,
+  owedId,
+} from '../../replica/attachment-debts.ts';
+import { namedAttachments } from '../../replica/crdt/attachments.ts';
 import { pause, type Timers } from '../../replica/environment/timers.ts';
 import { each, type Steps } from '../../replica/environment/turns.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
-import { contentOf, partIdsOf, refusedPartsCollection, type Written } from '../../replica/refused-writes.ts';
+import {
+  contentOf,
+  partIdsOf,
+  refusedPartsCollection,
+  rightsOfRefused,
+  type Written,
+} from '../../replica/refused-writes.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { DocumentWriter, EarlierWrite } from '../../replica/transaction.ts';
 import { attachmentsCollection, isSystemCollection, refusedCollection } from '../../replica/values/collections.ts';
@@ -40,6 +52,7 @@ interface Refused {
   readonly record: StoredDocument;
   readonly spoke: string;
   readonly content: readonly Written[];
+  readonly rights: ReadonlyMap<string, AttachmentRight>;
 }
 
 const actor = actorOf('refused-writes');
@@ -115,7 +128,7 @@ export class RefusedApplier {
     if (record === undefined) return undefined;
     const content = contentOf(view, record);
     if (content.some(isForged)) throw new ForbiddenError('it writes to a document that no client can write to');
-    return { record, spoke: text(record, 'spoke') ?? '', content };
+    return { record, spoke: text(record, 'spoke') ?? '', content, rights: rightsOfRefused(record) };
   }
 
   /** Waits a little for their records, which other spokes get only together with a document. */
@@ -127,11 +140,7 @@ export class RefusedApplier {
     };
     const unknown = content.flatMap(attachmentsOf).filter(isUnknown);
     if (unknown.length === 0) return;
-    await this.#commit((writer) =>
-      each(unknown, (attachment) =>
-        writer.upsert(owedCollection, owedId(attachment, spoke), { spoke }, 'MERGE', () => false),
-      ),
-    );
+    await this.#commit((writer) => each(unknown, (attachment) => noteDebt(writer, attachment, spoke)));
     let left = isLinked(spoke) ? limits.linkedFiles.questionMilliseconds : 0;
     for (; left > 0 && unknown.some(isUnknown); left -= pollMilliseconds) await pause(timers, pollMilliseconds);
   }
@@ -176,7 +185,7 @@ function* redo(
   for (const written of refused.content) {
     const { collection, id, operations } = written;
     touched.add(collection, id);
-    noteAttachments(writer, written, refused.spoke);
+    noteAttachments(writer, written, refused);
     const hasExisted = writer.stored(collection, id) !== undefined;
     yield* each(operations, (intent) => writer.redo(collection, id, intent));
     if (hasExisted && operations.some(({ kind, path }) => kind === 'remove' && path.length === 0))
@@ -188,10 +197,20 @@ function* redo(
     yield* followRemoval(writer, definitions, document, ({ collection, id }) => touched.add(collection, id));
 }
 
-function noteAttachments(writer: DocumentWriter, written: Written, spoke: string): void {
-  for (const attachment of attachmentsOf(written)) {
+const noteDebt = (writer: DocumentWriter, attachment: string, spoke: string) =>
+  writer.upsert(owedCollection, owedId(attachment, spoke), { spoke }, 'MERGE', () => false);
+
+/** The operator allows the write, but cannot tell whose file an id names. */
+function noteAttachments(writer: DocumentWriter, written: Written, { spoke, rights }: Refused): void {
+  const attachments = attachmentsOf(written);
+  const former = attachments.length > 0 ? writer.get(written.collection, written.id) : undefined;
+  const kept = new Set(former && namedAttachments(former.state));
+  for (const attachment of attachments) {
     writer.remove(unusedCollection, attachment);
-    if (writer.get(owedCollection, owedId(attachment, spoke)) === undefined) awaitInCopy(writer, attachment, written);
-    else writer.upsert(awaitedCollection, awaitedId(attachment, written), { spoke }, 'MERGE', () => false);
+    if (kept.has(attachment)) continue;
+    if (!rights.has(attachment)) noteDebt(writer, attachment, spoke);
+    const { debtor } = rights.get(attachment) ?? { debtor: spoke };
+    if (debtor !== undefined)
+      writer.upsert(awaitedCollection, awaitedId(attachment, written), { spoke: debtor }, 'MERGE', () => false);
   }
 }

@@ -1,6 +1,7 @@
 /** S21. Decides which attachments a spoke may have, and which it owes. docs/internals/linked-sites.md. */
 import { limits } from '../../../common/limits.ts';
 import {
+  type AttachmentRight,
   awaitedCollection,
   awaitedId,
   debtorOf,
@@ -22,12 +23,7 @@ import { assigning, withFields } from '../records.ts';
 import { keyOf } from '../unsettled.ts';
 import type { Scope } from './scope.ts';
 
-/** A spoke may use an attachment at once, or when the debtor has sent the bytes. */
-interface Right {
-  readonly debtor: string | undefined;
-}
-
-const granted: Right = { debtor: undefined };
+const granted: AttachmentRight = { debtor: undefined };
 
 export class SpokeAttachments {
   readonly #prefix: Prefix;
@@ -61,7 +57,7 @@ export class SpokeAttachments {
   /** @see Spokes.mayFetch */
   *mayFetch(attachment: string, through: DocumentName): Steps<boolean> {
     if (this.#owes(attachment)) return false;
-    const isGranted = (right: Right | undefined) => right !== undefined && right.debtor === undefined;
+    const isGranted = (right: AttachmentRight | undefined) => right !== undefined && right.debtor === undefined;
     return isGranted(this.#rightThrough(through, attachment)) || isGranted(yield* this.#rightInScope(attachment));
   }
 
@@ -78,7 +74,7 @@ export class SpokeAttachments {
     const add = (collection: string, id: string, fields: Iterable<readonly [string, Value]>) =>
       added.set(keyOf({ collection, id }), { collection, id, operations: assigning(fields) });
     const { name } = this.#spoke;
-    const rights = new Map<string, Right>();
+    const rights = new Map<string, AttachmentRight>();
     for (const touched of delta.operations) {
       const put = attachmentsPutIn(touched);
       const former = put.length > 0 ? this.#read(touched.collection, touched.id) : undefined;
@@ -104,8 +100,20 @@ export class SpokeAttachments {
     return [...added.values()];
   }
 
+  /** S51. The spoke's rights to the attachments of a write that the hub refuses. */
+  *rightsIn(delta: Delta, records: ReadonlyMap<string, PushedRecord>): Steps<ReadonlyMap<string, AttachmentRight>> {
+    const rights = new Map<string, AttachmentRight>();
+    for (const id of new Set(delta.operations.flatMap(attachmentsPutIn))) {
+      yield;
+      const right = yield* this.#rightTo(id, records.get(id)?.receipt);
+      if (right !== undefined) rights.set(id, right);
+      if (rights.size === limits.sites.messageItems) break;
+    }
+    return rights;
+  }
+
   /** Undefined if the spoke must show that it has the bytes. */
-  *#rightTo(attachment: string, receipt: string | undefined): Steps<Right | undefined> {
+  *#rightTo(attachment: string, receipt: string | undefined): Steps<AttachmentRight | undefined> {
     if (this.#read(attachmentsCollection, attachment) === undefined) return undefined;
     if (this.#owes(attachment)) return { debtor: this.#spoke.name };
     // The document from which the spoke took it may have changed here since.
@@ -113,11 +121,11 @@ export class SpokeAttachments {
     return yield* this.#rightInScope(attachment);
   }
 
-  *#rightInScope(attachment: string): Steps<Right | undefined> {
+  *#rightInScope(attachment: string): Steps<AttachmentRight | undefined> {
     const documents: DocumentName[] = [];
     for (const document of this.#prefix.documents.indexes.documentsWith(attachment) ?? [])
       if (documents.push(document) >= limits.linkedFiles.documentsSearched) break;
-    let right: Right | undefined;
+    let right: AttachmentRight | undefined;
     for (const document of documents) {
       yield;
       right = this.#rightThrough(document, attachment) ?? right;
@@ -126,7 +134,7 @@ export class SpokeAttachments {
     return right;
   }
 
-  #rightThrough(document: DocumentName, attachment: string): Right | undefined {
+  #rightThrough(document: DocumentName, attachment: string): AttachmentRight | undefined {
     const state = this.#scope.get(document.collection) && this.#read(document.collection, document.id);
     if (!state || !this.#scope.has(document, state) || !namedAttachments(state).includes(attachment)) return undefined;
     return { debtor: debtorOf(this.#read, awaitedId(attachment, document)) };

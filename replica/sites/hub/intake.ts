@@ -84,20 +84,18 @@ class Judge {
   /** @returns the transaction that the log gets under the write's number */
   *verdictOn(delta: Delta, wasRefused: boolean): Steps<Delta> {
     const { prefix, attachments } = this.#intake;
-    const { origin, number, context, time, idempotency } = delta;
+    const { idempotency } = delta;
     const key = idempotency?.key;
     const counted = key && (this.#fingerprints.get(key) ?? prefix.idempotencyKeys.find(key)?.fingerprint);
     const isVoid = counted !== undefined && counted === idempotency?.fingerprint;
     const writer = this.#drafts.writerOf(delta);
-    // S8. A void write's request has counted. An operator who found a record of it would write it a second time.
-    const refused = (reason: string): Delta =>
-      isVoid ? { origin, number, context, time, operations: [] } : this.#refusal(delta, reason, writer);
-    if (wasRefused) return refused(refusedBefore);
-    if (counted !== undefined && !isVoid) return refused(keyIsTaken);
+    const refused = (reason: string) => this.#refusal(delta, reason, writer, isVoid);
+    if (wasRefused) return yield* refused(refusedBefore);
+    if (counted !== undefined && !isVoid) return yield* refused(keyIsTaken);
     const files = yield* attachments.additionsTo(delta, this.#records);
-    if (typeof files === 'string') return refused(files);
+    if (typeof files === 'string') return yield* refused(files);
     const written = yield* this.#merged(delta, writer);
-    if (typeof written === 'string') return refused(written);
+    if (typeof written === 'string') return yield* refused(written);
     if (isVoid) return extended(delta, files);
     if (idempotency) this.#fingerprints.set(idempotency.key, idempotency.fingerprint);
     for (const document of written) this.#drafts.keep(document, document);
@@ -146,13 +144,17 @@ class Judge {
   }
 
   /** S34 */
-  #refusal(delta: Delta, reason: string, writer: Writer): Delta {
-    const { spoke, now } = this.#intake;
+  *#refusal(delta: Delta, reason: string, writer: Writer, isVoid: boolean): Steps<Delta> {
+    const { origin, number, context, time } = delta;
+    // S8. A void write's request has counted. An operator who found a record of it would write it a second time.
+    if (isVoid) return { origin, number, context, time, operations: [] };
+    const { spoke, now, attachments } = this.#intake;
+    const rights = yield* attachments.rightsIn(delta, this.#records);
     const created = delta.operations
       .slice(0, limits.transactionDocuments)
       .filter((touched) => this.#rights.isCreation(touched));
     const bars = created.map((document) => barring(document, spoke, now));
-    return extended(refusal(this.#intake, delta, reason), this.#drafted(bars, writer));
+    return extended(refusal(this.#intake, delta, reason, rights), this.#drafted(bars, writer));
   }
 
   #drafted(notes: readonly DocumentOperations[], writer: Writer): readonly DocumentOperations[] {

@@ -1,11 +1,12 @@
 /** S7. The records of refused writes, and how many of them a hub keeps for one spoke. */
 import { limits } from '../../../common/limits.ts';
+import type { AttachmentRight } from '../../attachment-debts.ts';
 import { millisecondsOf } from '../../crdt/clock.ts';
 import type { Delta } from '../../crdt/delta.ts';
 import { valueAt } from '../../crdt/document.ts';
 import type { Steps } from '../../environment/turns.ts';
 import { everything } from '../../query/filters/selection.ts';
-import { partCharacters, partId, refusedPartsCollection, storedContent } from '../../refused-writes.ts';
+import { partCharacters, partId, refusedPartsCollection, storedContent, storedRights } from '../../refused-writes.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import { refusedCollection } from '../../values/collections.ts';
 import type { Value } from '../../values/value.ts';
@@ -22,6 +23,7 @@ export function refusal(
   { spoke, now }: { readonly spoke: string; readonly now: number },
   delta: Delta,
   reason: string,
+  rights: ReadonlyMap<string, AttachmentRight>,
 ): Delta {
   const { origin, number, context, time } = delta;
   const { writes, parts } = storedContent(delta);
@@ -29,6 +31,7 @@ export function refusal(
   const fields = {
     ...{ spoke, ...said, writtenAt: millisecondsOf(time), refusedAt: Math.floor(now), writes },
     ...(parts.length > 0 && { parts: parts.length, attachments: attachmentsIn(delta) }),
+    ...(rights.size > 0 && { attachmentRights: storedRights(rights) }),
   };
   const id = refusalId(delta);
   const record = { collection: refusedCollection, id, operations: assigning(Object.entries(fields)) };

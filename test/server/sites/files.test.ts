@@ -8,15 +8,13 @@ import { BackupSource } from '../../../cli/site/backup-source.ts';
 import { limits } from '../../../common/limits.ts';
 import { awaitedCollection } from '../../../replica/attachment-debts.ts';
 import { attachmentsCollection } from '../../../replica/values/collections.ts';
-import { AttachmentToken, type ValueObject } from '../../../replica/values/value.ts';
+import { AttachmentToken } from '../../../replica/values/value.ts';
 import { readConfiguration } from '../../../server/config/configuration.ts';
-import { attachmentOf, UploadedFile } from '../../../uploads/records/attachments.ts';
 import { timers } from '../../replica/replicas.ts';
 import { silentLogger } from '../../servers/silent-logger.ts';
 import type { HubSite, SpokeSite } from '../../servers/sites.ts';
 import type { EmbeddedServer } from '../../servers/tideline.ts';
 import { eventually } from '../../servers/wait.ts';
-import { sha256 } from '../../uploads/blobs/contract.ts';
 import { person } from '../../uploads/people.ts';
 import { adminSecret, bearer } from '../identity/tokens.ts';
 import {
@@ -25,11 +23,14 @@ import {
   countAt,
   download,
   fileOf,
+  forge,
   largeText,
   openShops,
   order,
+  orderWith,
   partialsAt,
   put,
+  recordFor,
   stateAt,
   upload,
 } from './files.ts';
@@ -58,21 +59,6 @@ async function askHub(spoke: string, path: string, method: string, headers = {},
 
 const statusOfFetch = async (spoke: string, file: string, id: string) =>
   (await askHub(spoke, `/${file}?collection=orders&id=${id}`, 'GET', { range: 'bytes=0-' }))[0];
-
-/** Writes past the rules, as a spoke can that runs another program. */
-async function forge({ tideline: { replica } }: EmbeddedServer, documents: Record<string, ValueObject>) {
-  const transaction = replica.begin();
-  for (const [id, fields] of Object.entries(documents)) {
-    const collection = id.startsWith('attachment_') ? attachmentsCollection : 'orders';
-    transaction.request((writer) => writer.upsert(collection, id, fields, 'MERGE', () => false));
-  }
-  await replica.commit(transaction);
-  transaction.close();
-}
-
-const orderWith = (file: string, store = '7') => ({ store, team: 't', file: new AttachmentToken(file) });
-const recordFor = (content: string, filename: string) =>
-  attachmentOf(new UploadedFile(sha256(Buffer.from(content)), content.length, filename, 'text/plain'), {});
 
 const evict = async (at: EmbeddedServer, id: string) =>
   (await at.ask('mutation ($id: ID!) { evictAttachment(id: $id) { id } }', { id }, admin)).errors[0]?.extensions.code;

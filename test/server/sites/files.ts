@@ -6,8 +6,11 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
 import { limits } from '../../../common/limits.ts';
 import { owedCollection } from '../../../replica/attachment-debts.ts';
+import { attachmentsCollection } from '../../../replica/values/collections.ts';
+import { AttachmentToken, type ValueObject } from '../../../replica/values/value.ts';
 import { openFolderBlobs } from '../../../uploads/blobs/folder.ts';
 import { Collector } from '../../../uploads/collector.ts';
+import { attachmentOf, UploadedFile } from '../../../uploads/records/attachments.ts';
 import { timers } from '../../replica/replicas.ts';
 import { silentLogger } from '../../servers/silent-logger.ts';
 import { type HubSite, openHub, type SiteOptions } from '../../servers/sites.ts';
@@ -99,3 +102,18 @@ export async function collectForMonths({ tideline: { replica }, dataFolder }: Em
   for (let month = 0; month < 3; month += 1, now += limits.expiredKeepMilliseconds) await collector.collect();
   return async (content: string) => (await blobs.size(sha256(Buffer.from(content)))) !== undefined;
 }
+
+/** Writes past the rules, as a spoke can that runs another program. */
+export async function forge({ tideline: { replica } }: EmbeddedServer, documents: Record<string, ValueObject>) {
+  const transaction = replica.begin();
+  for (const [id, fields] of Object.entries(documents)) {
+    const collection = id.startsWith('attachment_') ? attachmentsCollection : 'orders';
+    transaction.request((writer) => writer.upsert(collection, id, fields, 'MERGE', () => false));
+  }
+  await replica.commit(transaction);
+  transaction.close();
+}
+
+export const orderWith = (file: string, store = '7') => ({ store, team: 't', file: new AttachmentToken(file) });
+export const recordFor = (content: string, filename: string) =>
+  attachmentOf(new UploadedFile(sha256(Buffer.from(content)), content.length, filename, 'text/plain'), {});
