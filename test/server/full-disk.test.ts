@@ -3,14 +3,12 @@ import { expect, it } from 'vitest';
 import { program } from '../servers/programs.ts';
 import { answerOf, startServer } from '../servers/tideline.ts';
 
+/** A limit on the size of each file makes writes fail as a full disk does. */
+const startWithRoom = (kibibytes: number) =>
+  startServer({ LOG_LEVEL: 'warn' }, true, [program('bash'), '-c', `ulimit -S -f ${kibibytes}; exec "$@"`, '--']);
+
 it('a server refuses writes while its disk is full, and /health/ready gives the reason until a write succeeds', async () => {
-  // The limit of 4 MB per file makes writes fail as a full disk does.
-  await using server = await startServer({ LOG_LEVEL: 'warn' }, true, [
-    program('bash'),
-    '-c',
-    'ulimit -S -f 4096; exec "$@"',
-    '--',
-  ]);
+  await using server = await startWithRoom(4_096);
   const write = (id: string) =>
     server.ask('mutation ($d: JSON!) { upsert(collection: "full", document: $d) { document { _id } } }', {
       d: { _id: id, text: 'x'.repeat(400_000) },
@@ -30,4 +28,22 @@ it('a server refuses writes while its disk is full, and /health/ready gives the 
   form.set('file', new Blob(['x'.repeat(5_000_000)]), 'large');
   const upload = await answerOf(await fetch(`${server.url}/attachments`, { method: 'POST', body: form }));
   expect(upload).toMatchObject({ status: 503, errors: [{ extensions: { code: 'STORE_UNAVAILABLE' } }] });
+});
+
+// lmdb 3.5.6 overflows a buffer in its report of a failed write, if the numbers in that report are long.
+it.each([512, 1_024, 1_536])('a server with room for %i KiB outlives many failed commits', async (kibibytes) => {
+  await using server = await startWithRoom(kibibytes);
+  const write = 'mutation ($d: JSON!) { upsert(collection: "full", document: $d) { __typename } }';
+  let [answered, refused] = [0, 0];
+
+  for (let number = 0; refused < 100; number += 1) {
+    const { errors } = await server.ask(write, { d: { text: 'x'.repeat(2 ** (9 + (number % 9))) } });
+    for (const { extensions } of errors) expect(extensions.code).toBe('STORE_UNAVAILABLE');
+    if (errors.length === 0) answered += 1;
+    else refused += 1;
+  }
+
+  expect(await server.run('{ documents(collection: "full") { totalCount } }')).toEqual({
+    documents: { totalCount: answered },
+  });
 });
