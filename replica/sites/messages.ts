@@ -18,6 +18,9 @@ interface Codec<Value> {
 type Shape = Readonly<Record<string, Codec<unknown>>>;
 type ValuesOf<Codecs extends Shape> = { readonly [Key in keyof Codecs]: ReturnType<Codecs[Key]['read']> };
 
+const newWriter = () => new ByteWriter(new StringTable('FIRST_USE'));
+const readerOf = (message: Uint8Array) => new ByteReader(message, 'a message of the other site', 0, 'FIRST_USE');
+
 const count: Codec<number> = { write: (writer, value) => writer.varint(value), read: (reader) => reader.varint() };
 const signed: Codec<number> = {
   write: (writer, value) => writer.varint(value < 0 ? -2 * value - 1 : 2 * value),
@@ -43,6 +46,18 @@ const optionalFlag = (tag: number): Codec<boolean> => ({
     writer.varint(0);
   },
   read: (reader) => reader.skips(tag) && reader.sized().length === 0,
+});
+
+/** Like `optionalFlag`, with a value. */
+const optionalField = <Value>(tag: number, codec: Codec<Value>): Codec<Value | undefined> => ({
+  write(writer, value) {
+    if (value === undefined) return;
+    const field = newWriter();
+    codec.write(field, value);
+    writer.varint(tag);
+    writer.sized(field.take());
+  },
+  read: (reader) => (reader.skips(tag) ? codec.read(readerOf(reader.sized())) : undefined),
 });
 
 const list = <Item>(item: Codec<Item>): Codec<readonly Item[]> => ({
@@ -147,11 +162,13 @@ const kinds = {
   /**
    * With `end`, the pages so far lead to one state of the hub. `confirmed` has the numbers that changed.
    * `untouched` names those of its documents that no write has touched since the cursor of `open`.
+   * S37. A hub that lacks the cursor adds `beforeCursor`: the numbers up to which dots of the documents are older.
    */
   page: record({
     documents,
     untouched: names,
     end: optional(record({ cursor: head, confirmed: numbers, answers: list(answer) })),
+    beforeCursor: optionalField(1, numbers),
   }),
   took: record({ messages: count }),
   /** For operators. `clockAhead` is in seconds, the other times are in milliseconds. */
@@ -172,7 +189,7 @@ export type Message<Kind extends keyof Kinds = keyof Kinds> = {
 const table: readonly (readonly [string, Codec<object>])[] = Object.entries(kinds);
 
 export function encodeMessage(message: Message): Uint8Array {
-  const writer = new ByteWriter(new StringTable('FIRST_USE'));
+  const writer = newWriter();
   const tag = table.findIndex(([kind]) => kind === message.kind);
   writer.byte(tag);
   table[tag]?.[1].write(writer, message);
@@ -181,7 +198,7 @@ export function encodeMessage(message: Message): Uint8Array {
 
 /** @throws {MalformedBytesError} */
 export function decodeMessage(message: Uint8Array): Message {
-  const reader = new ByteReader(message, 'a message of the other site', 0, 'FIRST_USE');
+  const reader = readerOf(message);
   const [kind, codec] = table[reader.byte()] ?? [];
   if (codec === undefined) throw reader.malformed('its kind is unknown');
   const decoded = { kind, ...codec.read(reader) } as Message;

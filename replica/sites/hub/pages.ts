@@ -12,6 +12,7 @@ import type { ListedDocument } from '../messages.ts';
 import { keyOf } from '../unsettled.ts';
 import type { SpokeAttachments } from './attachments.ts';
 import type { Scope } from './scope.ts';
+import { numbersOfPast, type SharedPast } from './shared-past.ts';
 
 export class Pages {
   readonly #prefix: Prefix;
@@ -30,8 +31,10 @@ export class Pages {
   #isEndDue = false;
   #toldUpTo: Head | undefined;
   isFollowed = false;
-  /** Up to where the spoke's cursor had this log when the connection began, if the hub knows that. */
-  cursorPosition: Position | undefined;
+  /** The position of the cursor at which the connection has continued. */
+  continuedAt: Position | undefined;
+  /** S37. Set if the hub lacks the cursor. */
+  sharedPast: SharedPast | undefined;
 
   constructor(prefix: Prefix, scope: Scope, attachments: SpokeAttachments, wire: Wire, turns: Turns) {
     this.#prefix = prefix;
@@ -136,13 +139,14 @@ export class Pages {
     const answers = Array.from(this.#answers, ([question, isReached]) => ({ question, isReached }));
     const end = isLast ? { cursor: this.#prefix.head, confirmed: this.#confirmed, answers } : undefined;
     if (end) this.#answers.clear();
-    this.noteSent(this.#wire.send({ kind: 'page', documents, untouched, end }));
+    const beforeCursor = this.sharedPast && numbersOfPast(this.sharedPast, documents);
+    this.noteSent(this.#wire.send({ kind: 'page', documents, untouched, end, beforeCursor }));
     if (end) [this.#confirmed, this.#isEndDue, this.#toldUpTo] = [new Map(), false, end.cursor];
   }
 
   #isUntouched({ collection, id }: DocumentName): boolean {
-    if (this.cursorPosition === undefined || this.#toldUpTo || !this.#scope.get(collection)) return false;
-    return (this.#prefix.touchOf(this.#scope.sourceOf(collection), id) ?? 0) <= this.cursorPosition;
+    if (this.continuedAt === undefined || this.#toldUpTo || !this.#scope.get(collection)) return false;
+    return (this.#prefix.touchOf(this.#scope.sourceOf(collection), id) ?? 0) <= this.continuedAt;
   }
 
   #changed(): void {

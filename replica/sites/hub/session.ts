@@ -4,7 +4,6 @@ import { limits } from '../../../common/limits.ts';
 import type { DocumentName } from '../../crdt/delta.ts';
 import type { Head, Origin, Position } from '../../crdt/version.ts';
 import type { Steps } from '../../environment/turns.ts';
-import { isAncestor } from '../../history/closed-logs.ts';
 import type { SiteConnection, SiteSocket, Spoke, SpokeStatus } from '../../sites.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import type { Formers } from '../../state/prefix/recent-history.ts';
@@ -23,6 +22,7 @@ import { Probes } from './probes.ts';
 import { Recall } from './recall.ts';
 import { Refusals } from './refusals.ts';
 import { Scope } from './scope.ts';
+import { pastBefore } from './shared-past.ts';
 
 /** The requests that an honest spoke may have sent ahead. */
 const requestsAtOnce = 10_000;
@@ -36,6 +36,8 @@ export interface SessionParts {
   readonly spoke: Spoke;
   readonly socket: SiteSocket;
   readonly pace: Pace;
+  /** The head when the replica last connected to its log. */
+  readonly attachedAt: Head;
   /** Makes `pages` learn the changes of the scope from this turn on. */
   readonly watch: () => void;
 }
@@ -53,6 +55,7 @@ export class Session implements SiteConnection {
   readonly #wants: Lane;
   readonly #pushes: Lane;
   readonly #pace: Pace;
+  readonly #attachedAt: Head;
   readonly #refusals: Refusals;
   readonly #probes: Probes;
   readonly #answering: Answering;
@@ -65,7 +68,7 @@ export class Session implements SiteConnection {
   #since: Position | undefined;
   #recall: Recall | undefined;
 
-  constructor({ site, spoke, socket, pace, watch }: SessionParts) {
+  constructor({ site, spoke, socket, pace, attachedAt, watch }: SessionParts) {
     this.name = spoke.name;
     this.scope = new Scope(spoke);
     this.#site = site;
@@ -75,6 +78,7 @@ export class Session implements SiteConnection {
     this.#wants = new Lane(this.#wire);
     this.#pushes = new Lane(this.#wire);
     this.#pace = pace;
+    this.#attachedAt = attachedAt;
     this.#refusals = new Refusals(this.#prefix, spoke.name);
     this.#probes = new Probes(this.#wire, site.timers);
     this.#watch = watch;
@@ -194,6 +198,7 @@ export class Session implements SiteConnection {
     const own = Array.from(seen.keys(), (origin) => [origin, this.#prefix.origins.get(origin) ?? 0] as const);
     const lower = new Map(own.filter(([origin, number]) => number < (seen.get(origin) ?? 0)));
     const hasCursor = cursor !== undefined && this.#has(cursor);
+    if (cursor && !hasCursor) this.pages.sharedPast = pastBefore(cursor, this.#prefix.closedLogs, this.#attachedAt);
     this.#recall ??= Recall.of({ ...this.#writing, site: this.#site });
     this.#wire.send({ kind: 'checked', hasCursor, lower, isRecalled: this.#recall !== undefined });
   }
@@ -205,17 +210,11 @@ export class Session implements SiteConnection {
     for (const [origin, number] of this.#numbers()) this.pages.confirm(origin, number);
     const changed = cursor && this.#changedSince(cursor);
     if (changed) {
-      this.pages.cursorPosition = cursor.position;
+      this.pages.continuedAt = cursor.position;
       await this.#site.turns.inBackground(this.#continue(changed));
-    } else if (cursor && this.#beginsBefore(cursor)) this.pages.cursorPosition = 0;
+    }
     this.#wire.send({ kind: 'opened', continues: changed !== undefined });
     void this.#wire.run(() => this.pages.send());
-  }
-
-  /** S37. Whether this log has grown from a state that is older than the cursor, as a restored one has. */
-  #beginsBefore({ log, position }: Head): boolean {
-    const ancestor = this.#prefix.closedLogs.findLast(isAncestor);
-    return ancestor?.log === log && ancestor.position < position;
   }
 
   /** S10. By collection; undefined if recent history cannot say that. */

@@ -3,6 +3,7 @@
 import { BadUserInputError } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
 import type { DocumentName } from '../../crdt/delta.ts';
+import type { Head } from '../../crdt/version.ts';
 import { QueryIndex } from '../../query/live/query-index.ts';
 import { storedDocument } from '../../query/stored-document.ts';
 import type { HubCollections, SiteConnection, SiteSocket, Spoke, SpokeStatus, Spokes } from '../../sites.ts';
@@ -31,6 +32,8 @@ export class ConnectedSpokes implements Spokes, StateWatcher, LinkWatcher {
   readonly #paces = new Map<string, Pace>();
   readonly #index = new QueryIndex<Watch>();
   #prefix: Prefix;
+  /** S37. Undefined while the replica is not connected to its log. */
+  #attachedAt: Head | undefined;
   #timer: Disposable | undefined;
 
   constructor(site: HubSite) {
@@ -74,7 +77,8 @@ export class ConnectedSpokes implements Spokes, StateWatcher, LinkWatcher {
     };
     const pace = this.#paces.get(name) ?? new Pace(this.#site.timers);
     this.#paces.set(name, pace);
-    const session: Session = new Session({ site: this.#site, spoke, socket, pace, watch });
+    const attachedAt = this.#attachedAt ?? this.#site.state.prefix.head;
+    const session: Session = new Session({ site: this.#site, spoke, socket, pace, attachedAt, watch });
     const sessions = [...(this.#byName.get(name) ?? []), session];
     this.#byName.set(name, sessions);
     for (const oldest of sessions.slice(0, -limits.sites.connections))
@@ -112,11 +116,13 @@ export class ConnectedSpokes implements Spokes, StateWatcher, LinkWatcher {
   changed(): void {
     if (this.#prefix === this.#site.state.prefix) return;
     this.#prefix = this.#site.state.prefix;
+    this.#attachedAt &&= this.#prefix.head;
     this.#endAll('the replica of the hub has loaded its state anew');
   }
 
   linkChanged(): void {
-    const { link } = this.#site;
+    const { link, state } = this.#site;
+    this.#attachedAt = link.kind === 'attached' ? (this.#attachedAt ?? state.prefix.head) : undefined;
     if (link.kind === 'attached') return;
     this.#endAll(link.isClosed ? undefined : 'the replica of the hub is cut off from its site');
     this.#timer?.[Symbol.dispose]();

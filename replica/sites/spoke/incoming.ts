@@ -74,12 +74,12 @@ export class Incoming {
   async add({ untouched, end, ...page }: Message<'page'>): Promise<void> {
     const { site, heldBack } = this.#parts;
     const documents = page.documents.filter(({ collection }) => !heldBack.has(collection));
-    if (this.audit) await site.turns.inBackground(this.audit.inspect(documents, untouched));
+    if (this.audit) await site.turns.inBackground(this.audit.inspect({ ...page, documents }));
     const sizes = documents.map(bytesOf);
     const pageBytes = sizes.reduce((sum, bytes) => sum + bytes, 0);
     // Two refreshes are better than a large one, for which requests would wait.
     if (!this.#hasRoom(documents.length, pageBytes)) await this.finish();
-    if (untouched.length > 0 && !this.audit) await this.#countDifferences(documents, untouched);
+    if (untouched.length > 0) await this.#countDifferences(documents, untouched);
     for (const [index, document] of documents.entries()) {
       const [key, bytes = 0] = [keyOf(document), sizes[index]];
       if (!this.#hasRoom(1, bytes)) await this.#putAway();
@@ -180,6 +180,6 @@ export class Incoming {
     const isWritten = await this.#unsettledWrites();
     for (const document of documents)
       if (isWritten(document) || everMissing.has(keyOf(document))) this.#storedKeys.add(keyOf(document));
-    await refreshes.store(documents);
+    await refreshes.store(documents, this.audit?.beforeCursor);
   }
 }

@@ -17,7 +17,7 @@ import type { Path } from '../../values/keypath.ts';
 import type { Value } from '../../values/value.ts';
 import { replayed } from '../effects.ts';
 import { filtersIn } from '../filters.ts';
-import type { ListedDocument } from '../messages.ts';
+import type { Message } from '../messages.ts';
 import { withValuesAt } from '../records.ts';
 import { keyOf } from '../unsettled.ts';
 import { storedPage } from './refreshes.ts';
@@ -25,13 +25,13 @@ import { storedPage } from './refreshes.ts';
 export class LossAudit {
   /** By origin, a number up to which the hub had all writes at the spoke's cursor. */
   readonly known: Numbers;
+  /** More such numbers, by the hub's word. They pause the link, but have the hub remove nothing. */
+  readonly beforeCursor = new Map<Origin, number>();
   /** S38. The documents of which the spoke may know more than the hub; undefined unless the hub asks for them. */
   readonly copies: Map<string, DocumentName> | undefined;
   readonly #prefix: Prefix;
   /** By collection, those that chose the documents which the spoke has. */
   readonly #filters: ReadonlyMap<string, Filter | null>;
-  /** More such numbers, by the hub's word. They pause the link, but have the hub remove nothing. */
-  readonly #untouchedUpTo = new Map<Origin, number>();
   readonly #revived = new Map<string, DocumentName>();
 
   constructor(prefix: Prefix, isRecalled: boolean) {
@@ -50,7 +50,8 @@ export class LossAudit {
     for (const { collection, id } of this.#revived.values())
       if (names.push(`${collection} ${JSON.stringify(id)}`) === limits.linkStatus.namedDocuments) break;
     const more = size > names.length ? ` and ${size - names.length} more` : '';
-    return `the hub has documents or values again that were removed or moved away: repeat that at the hub, or send acceptLoss to this spoke. They are in ${names.join(', ')}${more}`;
+    const doubt = this.beforeCursor.size > 0 ? ' Look at each first: the hub may have got some since its restore.' : '';
+    return `the hub has documents or values again that were removed or moved away: repeat that at the hub, or send acceptLoss to this spoke.${doubt} They are in ${names.join(', ')}${more}`;
   }
 
   /** S13. The pages that earlier connections have stored do not come again. */
@@ -60,15 +61,13 @@ export class LossAudit {
   }
 
   /** A later state of a document replaces the verdict on its earlier one. */
-  *inspect(documents: readonly ListedDocument[], untouched: readonly DocumentName[] = []): Steps<void> {
-    const old = new Set(untouched.map(keyOf));
+  *inspect({ documents, beforeCursor }: Pick<Message<'page'>, 'documents' | 'beforeCursor'>): Steps<void> {
+    for (const [origin, number] of beforeCursor ?? [])
+      if (!this.#isKnown({ origin, number })) this.beforeCursor.set(origin, number);
     const { hub, unsettled } = this.#prefix;
     for (const { listed, ...name } of documents) {
       if (!isMissedIfLost(name.collection)) continue;
       yield;
-      if (typeof listed === 'object' && old.has(keyOf(name)))
-        for (const dot of [listed.lastWriter, ...stampsInNode(listed.root)])
-          if (!this.#isKnown(dot)) this.#untouchedUpTo.set(dot.origin, dot.number);
       yield* unsettled.reach(hub, hub.settled);
       const own = this.#prefix.documents.peek(name.collection, name.id);
       const isRevived = typeof listed === 'object' && this.#isRevived(name, listed, own);
@@ -84,7 +83,7 @@ export class LossAudit {
   }
 
   readonly #isKnown = ({ origin, number }: DotName): boolean =>
-    number <= (this.#untouchedUpTo.get(origin) ?? this.known.get(origin) ?? 0);
+    number <= (this.beforeCursor.get(origin) ?? this.known.get(origin) ?? 0);
 
   #isRevived(name: DocumentName, theirs: DocumentState, own: DocumentState | undefined): boolean {
     const { hub, unsettled } = this.#prefix;

@@ -7,7 +7,7 @@ import { noOthers } from '../../crdt/version.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import { isMissedIfLost } from '../../values/collections.ts';
 import { appendDirectly, type OwnSite } from '../connection/site.ts';
-import { decodeMessage, encodeMessage, type ListedDocument } from '../messages.ts';
+import { decodeMessage, encodeMessage, type ListedDocument, type Message } from '../messages.ts';
 import { contextAfter, spokeOf } from '../names.ts';
 import { incomingKey, recordDocument, recordIn, type Settings } from '../records.ts';
 
@@ -29,13 +29,13 @@ export interface Change {
 /** For the readers of the log, who tell a removal by its operation. */
 const removal: readonly WireOperation[] = [{ kind: 'remove', path: [], floors: [] }];
 
-/** S13. The documents of a page in `__incoming`. @throws {MalformedBytesError} */
-export function storedPage({ documents }: Prefix, number: number): readonly ListedDocument[] {
+/** S13. A page in `__incoming`. @throws {MalformedBytesError} */
+export function storedPage({ documents }: Prefix, number: number): Message<'page'> {
   const { collection, id } = incomingKey(number);
   const text = recordIn(documents.peek(collection, id));
   const page = typeof text === 'string' ? decodeMessage(Buffer.from(text, 'base64')) : undefined;
   if (page?.kind !== 'page') throw new MalformedBytesError(`the page ${number} of a refresh is damaged`);
-  return page.documents;
+  return page;
 }
 
 export class Refreshes {
@@ -81,9 +81,9 @@ export class Refreshes {
   }
 
   /** S13. Keeps documents as the next page in `__incoming`. */
-  store(documents: readonly ListedDocument[]): Promise<void> {
+  store(documents: readonly ListedDocument[], beforeCursor: Numbers | undefined): Promise<void> {
     const { stored } = this.#prefix.hub.settings;
-    const page = encodeMessage({ kind: 'page', documents, untouched: [], end: undefined });
+    const page = encodeMessage({ kind: 'page', documents, untouched: [], end: undefined, beforeCursor });
     const listed = recordDocument(Buffer.from(page).toString('base64'));
     return this.append({ documents: [{ ...incomingKey(stored), listed }], settings: { stored: stored + 1 } });
   }
@@ -93,7 +93,10 @@ export class Refreshes {
     const { hub } = this.#prefix;
     for (let { placing } = hub.settings; placing; { placing } = hub.settings) {
       const [next, count] = placing;
-      const documents = [...storedPage(this.#prefix, next), { ...incomingKey(next), listed: 'REMOVED' } as const];
+      const documents = [
+        ...storedPage(this.#prefix, next).documents,
+        { ...incomingKey(next), listed: 'REMOVED' } as const,
+      ];
       const settings = { placing: next + 1 < count ? ([next + 1, count] as const) : null };
       await this.append({ documents, settings });
     }

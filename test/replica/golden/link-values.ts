@@ -63,6 +63,7 @@ export const linkMessages: { readonly [Kind in Message['kind']]: Omit<Message<Ki
       { ...vw, listed: 'LEFT' },
     ],
     untouched: [bmw],
+    beforeCursor: undefined,
     end: { cursor, confirmed, answers: [{ question: 'q', isReached: true }] },
   },
   took: { kind: 'took', messages: 32 },
@@ -72,7 +73,7 @@ export const linkMessages: { readonly [Kind in Message['kind']]: Omit<Message<Ki
 };
 
 export const pageWithDocument: Message<'page'> = {
-  ...{ kind: 'page', untouched: [], end: undefined },
+  ...{ kind: 'page', untouched: [], end: undefined, beforeCursor: undefined },
   documents: [{ ...vw, listed: state }],
 };
 

@@ -49,7 +49,11 @@ describe('a hub', () => {
     ["another spoke's origin", 'no write of its own', [pushOf(by('east', write))]],
     ["the hub's origin", 'no write of its own', [pushOf({ ...write, origin: 'a.00000000' })]],
     ['a gap in its numbers', 'has lost writes', [pushOf(deltaOf(2, 'stock', 'forged'))]],
-    ['a page', 'out of its turn', [{ kind: 'page', documents: [], untouched: [], end: undefined }]],
+    [
+      'a page',
+      'out of its turn',
+      [{ kind: 'page', documents: [], untouched: [], end: undefined, beforeCursor: undefined }],
+    ],
     ['a second beginning', 'out of its turn', [open, open]],
     ['credit for nothing', 'never sent', [{ kind: 'took', messages: 2 ** 40 }]],
     ['too long an id', 'too long', [open, comparing(long)]],

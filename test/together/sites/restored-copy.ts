@@ -11,14 +11,18 @@ import type { Site } from '../../servers/sites.ts';
 
 const options = { timers, logger: silentLogger, allowsIncomplete: false, signal: new AbortController().signal };
 
-/** @returns a data folder with the site as it is now */
-export async function restoredCopyOf({ url, dataFolder, environment }: Site, folder: string): Promise<string> {
+/** @param moved the settings that differ for the restored site @returns a data folder with the site as it is now */
+export async function restoredCopyOf(
+  { url, dataFolder, environment }: Site,
+  folder: string,
+  moved = {},
+): Promise<string> {
   const [backups, DATA_DIR] = [join(folder, 'backups'), join(folder, 'restored')];
   await backUp(backups, {
     ...{ ...options, verifies: true, waitMilliseconds: 30_000 },
     server: new BackupSource(`${url}/graphql`, adminSecret, options.signal),
     configuration: () => readConfiguration({ ...environment, DATA_DIR: dataFolder }, 'test', folder),
   });
-  await restore(readConfiguration({ ...environment, DATA_DIR }, 'test', folder), backups, options);
+  await restore(readConfiguration({ ...environment, ...moved, DATA_DIR }, 'test', folder), backups, options);
   return DATA_DIR;
 }

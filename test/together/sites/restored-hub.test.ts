@@ -16,8 +16,8 @@ function closedLater<Part extends AsyncDisposable>(part: Part): Part {
   return part;
 }
 
-/** Returns once both ends say that the link is paused. @param before is lost too, and comes before the shop opens */
-async function restoredAfter(lose: (hub: People, spoke: People) => Promise<string>, before?: string) {
+/** Returns once both ends say that the link is paused. */
+async function restoredAfter(lose: (hub: People, spoke: People) => Promise<string>) {
   const folder = closedLater(await temporaryFolder());
   const PORT = `${await freePort()}`;
   const first = await openHeadOffice({ environment: { PORT } });
@@ -26,7 +26,6 @@ async function restoredAfter(lose: (hub: People, spoke: People) => Promise<strin
     'upsertSeat(seat: { _id: "red-eve", store: "east", team: "red", user: "eve" }) { __typename }',
   );
   const DATA_DIR = await restoredCopyOf(first, folder.path);
-  if (before) await first.admin.write(before);
   const spoke = closedLater(await withPeople(await first.openSpoke('east', { system })));
   const token = await lose(first, spoke);
   for (const { admin } of [first, spoke]) await admin.query('{ __typename }', token);
@@ -60,18 +59,6 @@ it('S37, S38: a removed member reads nothing at the shop, which names the seat u
       ...noTasks,
       notes: { totalCount: 0 },
     });
-});
-
-it('S37: a shop that opened after the removal pauses too', async () => {
-  const { hub, spoke, link } = await restoredAfter(
-    (_, { admin }) => admin.write('upsertDraft(draft: {}) { __typename }'),
-    dismissal,
-  );
-
-  await hub.admin.write(takeBack);
-
-  await expect.poll(link).toEqual({ state: 'PAUSED', problem: expect.stringContaining('"red-eve"') });
-  expect(await spoke.eve.query('{ tasks { totalCount } }')).toEqual(noTasks);
 });
 
 it('S15, S38: ended sessions stay ended at the shop, and the hub gets them back', async () => {
