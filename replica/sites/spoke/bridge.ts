@@ -205,6 +205,8 @@ export class SpokeBridge implements Bridge {
       this.#wire.send({ kind: 'follow' });
       return this.#wire.until(() => incoming.ends > ends);
     };
+    // S7. An earlier refresh would drop the records of refusals, and replay the refused writes.
+    await this.#wire.until(() => this.#pushing?.hasReturnedLost === true);
     await nextEnd();
     if (audit.copies) await this.#returnCopies(audit).then(nextEnd);
     for (let looks = 0; audit.problem !== undefined && !isLossAccepted(); looks += 1) {

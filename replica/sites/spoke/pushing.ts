@@ -28,12 +28,22 @@ export class Pushing {
   #sent: number;
   readonly #unanswered = new Unanswered();
   #isReading = false;
+  /** The hub may have lost the records up to this count. */
+  readonly #lostUpTo: number;
+  /** The answers that are missing for those records; undefined until all are sent. */
+  #answersDue: number | undefined;
 
   constructor(parts: PushingParts) {
     const { hub, confirmed } = parts;
     this.#parts = parts;
     const wentBack = [...hub.numbers('confirmed')].some(([origin, number]) => number > (confirmed.get(origin) ?? 0));
     this.#sent = wentBack ? hub.settings.dropped : hub.settled;
+    this.#lostUpTo = wentBack ? hub.newest : 0;
+  }
+
+  /** S15. Whether the hub has judged the writes again that it had lost. */
+  get hasReturnedLost(): boolean {
+    return this.#answersDue === 0;
   }
 
   /** Whether the hub gets all records before a message that is sent now, and has room for that message. */
@@ -47,17 +57,19 @@ export class Pushing {
 
   answered(): void {
     this.#unanswered.answered();
+    if (this.#answersDue) this.#answersDue -= 1;
   }
 
   /** Runs until the connection ends. */
   async run(): Promise<void> {
     const { hub, wire, turns, mayPush, isOverdue } = this.#parts;
     for (;;) {
+      if (this.#sent >= this.#lostUpTo) this.#answersDue ??= this.#unanswered.size;
+      wire.wake();
       await wire.until(() => this.#hasRoom && this.#sent < hub.newest && mayPush());
       this.#isReading = true;
       const { deltas, records, refused } = await turns.inBackground(this.#next());
       this.#isReading = false;
-      wire.wake();
       if (deltas.length === 0) continue;
       this.#unanswered.add(wire.send({ kind: 'push', deltas, records, refused, isOverdue: isOverdue() }));
     }

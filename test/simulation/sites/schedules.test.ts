@@ -3,10 +3,15 @@ import { expect, it } from 'vitest';
 import { seed as firstSeed, scaled } from '../../seed.ts';
 import { kindOf, runSchedule } from './schedule.ts';
 
-const schedules = Array.from({ length: scaled(3) }, (_, index) => 1_000 * firstSeed + index).map((seed) => ({
-  seed,
-  kind: kindOf(seed),
-}));
+/** A refresh from a restored hub is ready before that hub has refused a write again. */
+const pinned = [11_105];
+
+const schedules = [...pinned, ...Array.from({ length: scaled(3) }, (_, index) => 1_000 * firstSeed + index)].map(
+  (seed) => ({
+    seed,
+    kind: kindOf(seed),
+  }),
+);
 
 it.for(schedules)(
   'S5, S17, S23: linked sites converge, count exactly, and keep to their scopes: $kind, seed $seed',
