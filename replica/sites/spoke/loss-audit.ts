@@ -7,7 +7,7 @@ import { limits } from '../../../common/limits.ts';
 import type { DocumentName, DotName, Numbers } from '../../crdt/delta.ts';
 import { documentExists, stampsInNode } from '../../crdt/document.ts';
 import type { DocumentNode, DocumentState } from '../../crdt/document-node.ts';
-import { isLive, shownType } from '../../crdt/node.ts';
+import { shownType } from '../../crdt/node.ts';
 import type { Origin } from '../../crdt/version.ts';
 import type { Steps } from '../../environment/turns.ts';
 import { compileFilter, type Filter } from '../../query/filters/filter.ts';
@@ -21,6 +21,7 @@ import type { Message } from '../messages.ts';
 import { withValuesAt } from '../records.ts';
 import { keyOf } from '../unsettled.ts';
 import { storedPage } from './refreshes.ts';
+import { revives } from './revival.ts';
 
 export class LossAudit {
   /** By origin, a number up to which the hub had all writes at the spoke's cursor. */
@@ -88,24 +89,14 @@ export class LossAudit {
   #isRevived(name: DocumentName, theirs: DocumentState, own: DocumentState | undefined): boolean {
     const { hub, unsettled } = this.#prefix;
     // A replay only takes known entries away, and a busy counter has a record for each write of the backlog.
-    if (!this.#lacksKnownEntry(own?.root, theirs.root)) return false;
+    if (!revives(theirs.root, own?.root, this.#isKnown)) return false;
     let merged: DocumentState | undefined = theirs;
     for (const [count, index] of unsettled.touches(name)) {
       const record = count > hub.settled ? hub.record(count) : undefined;
       if (record) merged = replayed(merged, record, index);
     }
-    if (merged === undefined || !this.#lacksKnownEntry(own?.root, merged.root)) return false;
+    if (merged === undefined || !revives(merged.root, own?.root, this.#isKnown)) return false;
     return (own !== undefined && stampsInNode(own.root).some(this.#isKnown)) || this.#wasInScope(name, theirs);
-  }
-
-  #lacksKnownEntry(own: DocumentNode | undefined, { registers, map, counter }: DocumentNode): boolean {
-    const stamps = () => [
-      ...registers.map(({ stamp }) => stamp),
-      ...(map?.presence ?? []),
-      ...(counter?.presence ?? []),
-    ];
-    if (!isLive(own) && stamps().some(this.#isKnown)) return true;
-    return [...(map ?? [])].some(([key, child]) => this.#lacksKnownEntry(own?.map?.get(key), child));
   }
 
   /** False for a document that a write after the cursor may have brought into the scope. */

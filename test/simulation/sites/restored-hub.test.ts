@@ -145,6 +145,31 @@ describe('a spoke of a restored hub', () => {
     for (const site of [hub, east, west]) expect(at(site, 'stock')).toEqual({ tea: { n: 111 } });
   });
 
+  it.for([
+    { kind: 'counter', put: (n: number) => incrementing('stock', 'tea', n) },
+    { kind: 'value', put: (n: number) => upserting('stock', { _id: 'tea', n }) },
+  ])('S37: pauses for the lost removal of a $kind, which its own concurrent write has outlived', async ({ put }) => {
+    const all = await shops(69);
+    const { hub, east, west, write, settle } = all;
+    await write(hub, upserting('stock', { _id: 'tea' }));
+    await settle();
+    for (const { line } of [east, west]) line.cut();
+    await write(east, put(1));
+    await write(hub, put(10));
+    const saved = hub.server.save();
+    await write(hub, unsetting('stock', 'tea', 'n'));
+    east.line.isUp = true;
+    await settle();
+
+    hub.restore(saved);
+    await pauseOf(all);
+
+    expect([at(east, 'stock'), east.line.bridge?.problem]).toEqual([
+      { tea: { n: 1 } },
+      expect.stringContaining('"tea"'),
+    ]);
+  });
+
   it('S38: returns its own writes that are older than its backlog', async () => {
     using _ = lowered({ confirmedMilliseconds: 1_000 });
     const all = await shops(65);
