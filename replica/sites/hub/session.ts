@@ -22,7 +22,7 @@ import { Probes } from './probes.ts';
 import { Recall } from './recall.ts';
 import { Refusals } from './refusals.ts';
 import { Scope } from './scope.ts';
-import { pastBefore } from './shared-past.ts';
+import type { LogVisits } from './shared-past.ts';
 
 /** The requests that an honest spoke may have sent ahead. */
 const requestsAtOnce = 10_000;
@@ -36,8 +36,7 @@ export interface SessionParts {
   readonly spoke: Spoke;
   readonly socket: SiteSocket;
   readonly pace: Pace;
-  /** The head when the replica last connected to its log. */
-  readonly attachedAt: Head;
+  readonly visits: LogVisits;
   /** Makes `pages` learn the changes of the scope from this turn on. */
   readonly watch: () => void;
 }
@@ -55,7 +54,7 @@ export class Session implements SiteConnection {
   readonly #wants: Lane;
   readonly #pushes: Lane;
   readonly #pace: Pace;
-  readonly #attachedAt: Head;
+  readonly #visits: LogVisits;
   readonly #refusals: Refusals;
   readonly #probes: Probes;
   readonly #answering: Answering;
@@ -68,7 +67,7 @@ export class Session implements SiteConnection {
   #since: Position | undefined;
   #recall: Recall | undefined;
 
-  constructor({ site, spoke, socket, pace, attachedAt, watch }: SessionParts) {
+  constructor({ site, spoke, socket, pace, visits, watch }: SessionParts) {
     this.name = spoke.name;
     this.scope = new Scope(spoke);
     this.#site = site;
@@ -78,7 +77,7 @@ export class Session implements SiteConnection {
     this.#wants = new Lane(this.#wire);
     this.#pushes = new Lane(this.#wire);
     this.#pace = pace;
-    this.#attachedAt = attachedAt;
+    this.#visits = visits;
     this.#refusals = new Refusals(this.#prefix, spoke.name);
     this.#probes = new Probes(this.#wire, site.timers);
     this.#watch = watch;
@@ -198,7 +197,7 @@ export class Session implements SiteConnection {
     const own = Array.from(seen.keys(), (origin) => [origin, this.#prefix.origins.get(origin) ?? 0] as const);
     const lower = new Map(own.filter(([origin, number]) => number < (seen.get(origin) ?? 0)));
     const hasCursor = cursor !== undefined && this.#has(cursor);
-    if (cursor && !hasCursor) this.pages.sharedPast = pastBefore(cursor, this.#prefix.closedLogs, this.#attachedAt);
+    if (cursor && !hasCursor) this.pages.sharedPast = this.#visits.pastBefore(cursor, this.#prefix.closedLogs);
     this.#recall ??= Recall.of({ ...this.#writing, site: this.#site });
     this.#wire.send({ kind: 'checked', hasCursor, lower, isRecalled: this.#recall !== undefined });
   }

@@ -12,21 +12,32 @@ import type { ListedDocument } from '../messages.ts';
 /** By log, its last position in that part. */
 export type SharedPast = ReadonlyMap<LogId, Position>;
 
-/**
- * A restored log may keep its id, and nothing marks where it branched off. That was at `attachedAt` or earlier, so the
- * result may reach too far, and pause a link in vain.
- * @param attachedAt the head when this replica last connected to its log
- */
-export function pastBefore(cursor: Head, closedLogs: readonly ClosedLog[], attachedAt: Head): SharedPast | undefined {
-  const closed = closedLogs.find(({ log }) => log === cursor.log);
-  // Healing has closed that log, and brings its writes back.
-  if (closed && (!isAncestor(closed) || closed.position >= cursor.position)) return undefined;
-  const past = new Map<LogId, Position>();
-  for (const { log, position } of [...closedLogs.filter(isAncestor), attachedAt]) {
-    if (log === cursor.log) return past.set(log, Math.min(position, cursor.position));
-    past.set(log, position);
+/** Nothing marks where a restored log has branched off. The positions at which a replica has connected to it bound that. */
+export class LogVisits {
+  readonly #firstPositions = new Map<LogId, Position>();
+  #last: Head | undefined;
+
+  connected(head: Head): void {
+    this.#last = head;
+    if (!this.#firstPositions.has(head.log)) this.#firstPositions.set(head.log, head.position);
   }
-  return past;
+
+  /** After a restart the result may reach too far, and pause a link in vain. */
+  pastBefore(cursor: Head, closedLogs: readonly ClosedLog[]): SharedPast | undefined {
+    const last = this.#last;
+    const closed = closedLogs.find(({ log }) => log === cursor.log);
+    // Healing has closed that log, and brings its writes back.
+    if (!last || (closed && (!isAncestor(closed) || closed.position >= cursor.position))) return undefined;
+    // A healer that took transactions along has merged two branches, and the ancestor may not be the spoke's.
+    const isMerged = closed !== undefined && this.#firstPositions.get(last.log) !== 0;
+    const beforeFork = isMerged ? this.#firstPositions.get(cursor.log) : undefined;
+    const past = new Map<LogId, Position>();
+    for (const { log, position } of [...closedLogs.filter(isAncestor), last]) {
+      if (log === cursor.log) return past.set(log, Math.min(beforeFork ?? position, cursor.position));
+      past.set(log, position);
+    }
+    return past;
+  }
 }
 
 /** By origin, the highest number of that past in the documents. */

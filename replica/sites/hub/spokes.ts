@@ -3,7 +3,6 @@
 import { BadUserInputError } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
 import type { DocumentName } from '../../crdt/delta.ts';
-import type { Head } from '../../crdt/version.ts';
 import { QueryIndex } from '../../query/live/query-index.ts';
 import { storedDocument } from '../../query/stored-document.ts';
 import type { HubCollections, SiteConnection, SiteSocket, Spoke, SpokeStatus, Spokes } from '../../sites.ts';
@@ -17,6 +16,7 @@ import { SpokeAttachments } from './attachments.ts';
 import { Pace } from './pace.ts';
 import { Scope } from './scope.ts';
 import { Session } from './session.ts';
+import { LogVisits } from './shared-past.ts';
 
 /** The index takes each query once, so a session has one for each collection. */
 interface Watch {
@@ -31,9 +31,9 @@ export class ConnectedSpokes implements Spokes, StateWatcher, LinkWatcher {
   /** By spoke. One outlasts its connections, or a new connection would begin without its debt. */
   readonly #paces = new Map<string, Pace>();
   readonly #index = new QueryIndex<Watch>();
+  readonly #visits = new LogVisits();
   #prefix: Prefix;
-  /** S37. Undefined while the replica is not connected to its log. */
-  #attachedAt: Head | undefined;
+  #isAttached = false;
   #timer: Disposable | undefined;
 
   constructor(site: HubSite) {
@@ -77,8 +77,7 @@ export class ConnectedSpokes implements Spokes, StateWatcher, LinkWatcher {
     };
     const pace = this.#paces.get(name) ?? new Pace(this.#site.timers);
     this.#paces.set(name, pace);
-    const attachedAt = this.#attachedAt ?? this.#site.state.prefix.head;
-    const session: Session = new Session({ site: this.#site, spoke, socket, pace, attachedAt, watch });
+    const session: Session = new Session({ site: this.#site, spoke, socket, pace, visits: this.#visits, watch });
     const sessions = [...(this.#byName.get(name) ?? []), session];
     this.#byName.set(name, sessions);
     for (const oldest of sessions.slice(0, -limits.sites.connections))
@@ -116,14 +115,15 @@ export class ConnectedSpokes implements Spokes, StateWatcher, LinkWatcher {
   changed(): void {
     if (this.#prefix === this.#site.state.prefix) return;
     this.#prefix = this.#site.state.prefix;
-    this.#attachedAt &&= this.#prefix.head;
+    if (this.#isAttached) this.#visits.connected(this.#prefix.head);
     this.#endAll('the replica of the hub has loaded its state anew');
   }
 
   linkChanged(): void {
     const { link, state } = this.#site;
-    this.#attachedAt = link.kind === 'attached' ? (this.#attachedAt ?? state.prefix.head) : undefined;
-    if (link.kind === 'attached') return;
+    if (link.kind === 'attached' && !this.#isAttached) this.#visits.connected(state.prefix.head);
+    this.#isAttached = link.kind === 'attached';
+    if (this.#isAttached) return;
     this.#endAll(link.isClosed ? undefined : 'the replica of the hub is cut off from its site');
     this.#timer?.[Symbol.dispose]();
     this.#timer = undefined;
