@@ -94,12 +94,28 @@ class Judge {
     if (counted !== undefined && !isVoid) return yield* refused(keyIsTaken);
     const files = yield* attachments.additionsTo(delta, this.#records);
     if (typeof files === 'string') return yield* refused(files);
-    const written = yield* this.#merged(delta, writer);
+    const taken = yield* this.#withEdits(delta);
+    const written = yield* this.#merged(taken, writer);
     if (typeof written === 'string') return yield* refused(written);
-    if (isVoid) return extended(delta, files);
+    if (isVoid) return extended(taken, files);
     if (idempotency) this.#fingerprints.set(idempotency.key, idempotency.fingerprint);
     for (const document of written) this.#drafts.keep(document, document);
-    return extended(delta, [...files, ...(yield* this.#notesOf(written, writer))]);
+    return extended(taken, [...files, ...(yield* this.#notesOf(written, writer))]);
+  }
+
+  /** @see WriteRights.asEdit */
+  *#withEdits(delta: Delta): Steps<Delta> {
+    const { prefix, spoke, collections } = this.#intake;
+    const hasSeenLost = [...(delta.observed ?? [])].some(
+      ([origin, number]) => spokeOf(origin) !== spoke && number > (prefix.origins.get(origin) ?? 0),
+    );
+    const operations: DocumentOperations[] = [];
+    for (const touched of delta.operations) {
+      yield;
+      const edit = this.#rights.asEdit(touched, collections?.testedPaths.get(touched.collection) ?? [], hasSeenLost);
+      if (edit === touched || edit.operations.length > 0) operations.push(edit);
+    }
+    return { ...delta, operations };
   }
 
   /** @returns the documents as the write leaves them, or the reason to refuse it */

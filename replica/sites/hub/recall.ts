@@ -5,7 +5,7 @@ import { millisecondsOf } from '../../crdt/clock.ts';
 import type { Delta, DocumentName, Numbers, WireOperation } from '../../crdt/delta.ts';
 import { documentExists, updatedAt } from '../../crdt/document.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
-import { compareDots } from '../../crdt/observed.ts';
+import { compareDots, naming } from '../../crdt/observed.ts';
 import { isRemnant } from '../../crdt/unsettled.ts';
 import type { Origin, Time } from '../../crdt/version.ts';
 import type { Steps } from '../../environment/turns.ts';
@@ -13,6 +13,7 @@ import { sha1 } from '../../log/sealed.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import { isMissedIfLost, recallsCollection } from '../../values/collections.ts';
 import { appendDirectly, type HubSite } from '../connection/site.ts';
+import { notesOn } from '../departures.ts';
 import type { ListedDocument, Message } from '../messages.ts';
 import { contextAfter, spokeOf } from '../names.ts';
 import type { SpokeAttachments } from './attachments.ts';
@@ -99,7 +100,19 @@ export class Recall {
       return scope.has(document, held) ? [...lostPart(undefined, held?.root, histories)] : [];
     const isWanted =
       !documentExists(held) || scope.has(document, held) || isRemnant(held) || haveOneCreator(held, listed);
-    return isWanted && scope.has(document, listed) ? [...lostPart(listed.root, held?.root, histories)] : [];
+    if (!isWanted || !scope.has(document, listed)) return [];
+    const lost = [...lostPart(listed.root, held?.root, histories)];
+    const isWhole = documentExists(held) && !isRemnant(held);
+    return lost.length === 0 || isWhole ? lost : [...this.#withheldCreation(document, listed, histories), ...lost];
+  }
+
+  /** S33. The presence that intake has left out of an upsert. A removal would have left a note. */
+  #withheldCreation(document: DocumentName, copy: DocumentState, histories: Histories): readonly LostOperation[] {
+    const { site, prefix } = this.#parts;
+    const isNoted = site.hubCollections()?.testedPaths.get(document.collection)?.length;
+    const upsert = copy.root.map?.presence.find((dot) => spokeOf(dot.origin) && histories.fateOf(dot) === 'logged');
+    if (!upsert || !isNoted || notesOn(prefix, document).length > 0) return [];
+    return [{ operation: naming([], { kind: 'makeMap', path: [], isDefault: false }), time: upsert.time }];
   }
 
   /** The spoke has sent its backlog, so what the hub still lacks of its writes is lost. */

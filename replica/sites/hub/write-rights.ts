@@ -6,6 +6,7 @@ import type { Stamp } from '../../crdt/stamp.ts';
 import { isRemnant } from '../../crdt/unsettled.ts';
 import type { LogId } from '../../crdt/version.ts';
 import { DraftWriter } from '../../crdt/writers.ts';
+import { overlaps, type Path } from '../../values/keypath.ts';
 import { formerFieldsIn, isBarOf, notesOn, type Transition } from '../departures.ts';
 import { spokeOf } from '../names.ts';
 import type { StateReader } from '../records.ts';
@@ -45,6 +46,21 @@ export class WriteRights {
   isCreation(touched: DocumentOperations): boolean {
     if (!beginsLikeCreation(touched) || this.#scope.get(touched.collection)?.filter === undefined) return false;
     return this.#scope.has(touched, applyOperations(undefined, touched.operations, anyWriter));
+  }
+
+  /**
+   * S33. An upsert of nothing but the `_id` would make a lost document anew, outside every scope. Without its first
+   * operation, it leaves a remnant like any other edit.
+   * @param hasSeenLost whether the transaction drops a dot that the hub lacks
+   */
+  asEdit(touched: DocumentOperations, tested: readonly Path[], hasSeenLost: boolean): DocumentOperations {
+    if (tested.length === 0 || !beginsLikeCreation(touched)) return touched;
+    const former = this.#states.state(touched.collection, touched.id);
+    if (!(documentExists(former) ? this.#isOwnRemnant(former) : hasSeenLost)) return touched;
+    if (this.#scope.has(touched, applyOperations(former, touched.operations, anyWriter))) return touched;
+    const operations = touched.operations.slice(1);
+    const namesScope = operations.some(({ path }) => tested.some((one) => overlaps(one, path)));
+    return namesScope || this.#pastOf(touched) !== 'unknown' ? touched : { ...touched, operations };
   }
 
   #allows(touched: DocumentOperations, { former, state }: Transition): boolean {

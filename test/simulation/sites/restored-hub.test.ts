@@ -170,6 +170,23 @@ describe('a spoke of a restored hub', () => {
     ]);
   });
 
+  it('S7, S33: keeps its sales on a lost order, although they upsert nothing but its id', async () => {
+    const all = await losing(70, upserting('orders', { _id: 'lost', store: 'east' }));
+    const { hub, east, write, settle } = all;
+    const touch = upserting('orders', { _id: 'lost' });
+    await write(east, touch, incrementing('orders', 'lost', 1));
+    await write(east, touch, upserting('stock', { _id: 'sold' }));
+    await write(east, incrementing('orders', 'lost', 10));
+
+    await recall(all, 'east');
+    east.line.isUp = true;
+    await settle();
+
+    expect([at(hub, '__refusedWrites'), at(hub, 'orders').lost]).toEqual([{}, { store: 'east', n: 11 }]);
+    expect(hub.server.oracle.prefix?.state('orders', 'lost')).not.toSatisfy(isRemnant);
+    expect(everything(east)).toEqual(everything(hub));
+  });
+
   it('S38: returns its own writes that are older than its backlog', async () => {
     using _ = lowered({ confirmedMilliseconds: 1_000 });
     const all = await shops(65);
@@ -257,6 +274,28 @@ describe('a spoke that was away while something came and went', () => {
     await all.network.pass(10_000);
 
     expect([all.east.line.bridge?.state, everything(all.east)]).toEqual(['PAUSED', all.before]);
+  });
+
+  it('S37: pauses if the only survivor of the hub was cut off before the removal', async () => {
+    const all = await shops(71);
+    const { network, hub, east, west, write, settle } = all;
+    const [lost, survivor] = hub.nodes;
+    for (const { line } of [east, west]) line.cut();
+    await write(hub, seat);
+    await settle();
+    survivor.link.isUp = false;
+    await write(hub, dismissal);
+    Object.assign(east.line, { isUp: true, to: lost });
+    await network.pass(5_000);
+    east.line.cut();
+
+    lost.link.isUp = false;
+    hub.rollBack(emptyServer);
+    survivor.link.isUp = true;
+    Object.assign(east.line, { isUp: true, to: survivor });
+    await pauseOf(all);
+
+    expect(at(east, 'orders')).toEqual({});
   });
 
   it('S37: follows a restored hub that brings nothing back into its scope', async () => {
