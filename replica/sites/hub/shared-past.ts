@@ -12,7 +12,7 @@ import type { ListedDocument } from '../messages.ts';
 /** By log, its last position in that part. */
 export type SharedPast = ReadonlyMap<LogId, Position>;
 
-/** Nothing marks where a restored log has branched off. The positions at which a replica has connected to it bound that. */
+/** Nothing marks where a restored log branched off. The positions at which a replica connected to it give bounds. */
 export class LogVisits {
   readonly #firstPositions = new Map<LogId, Position>();
   #last: Head | undefined;
