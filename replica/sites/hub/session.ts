@@ -197,7 +197,7 @@ export class Session implements SiteConnection {
     const own = Array.from(seen.keys(), (origin) => [origin, this.#prefix.origins.get(origin) ?? 0] as const);
     const lower = new Map(own.filter(([origin, number]) => number < (seen.get(origin) ?? 0)));
     const hasCursor = cursor !== undefined && this.#has(cursor);
-    if (cursor && !hasCursor) this.pages.sharedPast = this.#visits.pastBefore(cursor, this.#prefix.closedLogs);
+    if (cursor && !hasCursor) this.pages.sharedPast = this.#visits.pastBefore(cursor, this.#prefix);
     this.#recall ??= Recall.of({ ...this.#writing, site: this.#site });
     this.#wire.send({ kind: 'checked', hasCursor, lower, isRecalled: this.#recall !== undefined });
   }

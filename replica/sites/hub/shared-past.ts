@@ -6,33 +6,31 @@ import type { Numbers } from '../../crdt/delta.ts';
 import { stampsInNode } from '../../crdt/document.ts';
 import type { Head, LogId, Origin, Position } from '../../crdt/version.ts';
 import { isAncestor } from '../../history/closed-logs.ts';
-import type { ClosedLog } from '../../log/snapshots.ts';
+import type { Prefix } from '../../state/prefix/prefix.ts';
 import type { ListedDocument } from '../messages.ts';
 
 /** By log, its last position in that part. */
 export type SharedPast = ReadonlyMap<LogId, Position>;
 
-/** Nothing marks where a restored log branched off. The positions at which a replica connected to it give bounds. */
+/** Nothing marks where a restored log branched off. The position at which a replica first met it is a bound. */
 export class LogVisits {
   readonly #firstPositions = new Map<LogId, Position>();
-  #last: Head | undefined;
 
   connected(head: Head): void {
-    this.#last = head;
     if (!this.#firstPositions.has(head.log)) this.#firstPositions.set(head.log, head.position);
   }
 
   /** After a restart the result may reach too far, and pause a link in vain. */
-  pastBefore(cursor: Head, closedLogs: readonly ClosedLog[]): SharedPast | undefined {
-    const last = this.#last;
+  pastBefore(cursor: Head, { head, closedLogs }: Pick<Prefix, 'head' | 'closedLogs'>): SharedPast | undefined {
+    const met = { log: head.log, position: this.#firstPositions.get(head.log) ?? head.position };
     const closed = closedLogs.find(({ log }) => log === cursor.log);
     // Healing has closed that log, and brings its writes back.
-    if (!last || (closed && (!isAncestor(closed) || closed.position >= cursor.position))) return undefined;
+    if (closed && (!isAncestor(closed) || closed.position >= cursor.position)) return undefined;
     // A healer that took transactions along has merged two branches, and the ancestor may not be the spoke's.
-    const isMerged = closed !== undefined && this.#firstPositions.get(last.log) !== 0;
+    const isMerged = closed !== undefined && met.position > 0;
     const beforeFork = isMerged ? this.#firstPositions.get(cursor.log) : undefined;
     const past = new Map<LogId, Position>();
-    for (const { log, position } of [...closedLogs.filter(isAncestor), last]) {
+    for (const { log, position } of [...closedLogs.filter(isAncestor), met]) {
       if (log === cursor.log) return past.set(log, Math.min(beforeFork ?? position, cursor.position));
       past.set(log, position);
     }

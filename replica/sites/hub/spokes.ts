@@ -33,7 +33,6 @@ export class ConnectedSpokes implements Spokes, StateWatcher, LinkWatcher {
   readonly #index = new QueryIndex<Watch>();
   readonly #visits = new LogVisits();
   #prefix: Prefix;
-  #isAttached = false;
   #timer: Disposable | undefined;
 
   constructor(site: HubSite) {
@@ -115,15 +114,16 @@ export class ConnectedSpokes implements Spokes, StateWatcher, LinkWatcher {
   changed(): void {
     if (this.#prefix === this.#site.state.prefix) return;
     this.#prefix = this.#site.state.prefix;
-    if (this.#isAttached) this.#visits.connected(this.#prefix.head);
+    if (this.#site.link.kind === 'attached') this.#visits.connected(this.#prefix.head);
     this.#endAll('the replica of the hub has loaded its state anew');
   }
 
   linkChanged(): void {
     const { link, state } = this.#site;
-    if (link.kind === 'attached' && !this.#isAttached) this.#visits.connected(state.prefix.head);
-    this.#isAttached = link.kind === 'attached';
-    if (this.#isAttached) return;
+    if (link.kind === 'attached') {
+      this.#visits.connected(state.prefix.head);
+      return;
+    }
     this.#endAll(link.isClosed ? undefined : 'the replica of the hub is cut off from its site');
     this.#timer?.[Symbol.dispose]();
     this.#timer = undefined;
