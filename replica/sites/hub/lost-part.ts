@@ -65,6 +65,10 @@ export function* lostPart(
   }
   if (counterIsLive(copy.counter)) yield* lostIncrements(copy.counter, held.counter, histories, path);
   if (!mapIsLive(copy.map)) return;
+  // R1. A map without presence has only what outlived its removal.
+  const creations = copy.map.hasPresence ? [] : droppedOf(held.map?.presence ?? []);
+  if (creations.length > 0)
+    yield { operation: naming(creations, { kind: 'remove', path, floors: [] }), time: undefined };
   for (const key of new Set([...copy.map, ...(held.map ?? [])].map(([name]) => name)))
     yield* lostPart(copy.map.get(key), held.map?.get(key), histories, [...path, key]);
 }

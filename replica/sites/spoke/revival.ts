@@ -3,6 +3,7 @@ import { type Cell, type Counter, compareCells } from '../../crdt/counter.ts';
 import type { DotName } from '../../crdt/delta.ts';
 import type { DocumentNode } from '../../crdt/document-node.ts';
 import { counterIsLive, isLive } from '../../crdt/node.ts';
+import { compareDots } from '../../crdt/observed.ts';
 import type { Entry } from '../../crdt/stamp.ts';
 
 /** Whether the hub had this write at the spoke's cursor. */
@@ -13,6 +14,7 @@ export function revives(theirs: DocumentNode, own: DocumentNode | undefined, isK
   const stamps = () => [...registers.map(({ stamp }) => stamp), ...(map?.presence ?? []), ...(counter?.presence ?? [])];
   if (!isLive(own) && stamps().some(isKnown)) return true;
   // A concurrent write may have outlived the removal, and keeps the spoke's node alive.
+  if (own?.map?.hasPresence === false && map?.presence.some(isKnown)) return true;
   if (showsDropped(registers, own?.registers ?? [], isKnown)) return true;
   if (counterIsLive(counter) && countsReset(counter, own?.counter, isKnown)) return true;
   return [...(map ?? [])].some(([key, child]) => revives(child, own?.map?.get(key), isKnown));
@@ -20,16 +22,18 @@ export function revives(theirs: DocumentNode, own: DocumentNode | undefined, isK
 
 function showsDropped([shown]: readonly Entry<unknown>[], own: readonly Entry<unknown>[], isKnown: IsKnown): boolean {
   if (shown === undefined || !isKnown(shown.stamp)) return false;
-  return !own.some(({ stamp }) => stamp.origin === shown.stamp.origin && stamp.number === shown.stamp.number);
+  return !own.some(({ stamp }) => compareDots(stamp, shown.stamp) === 0);
 }
 
 function countsReset({ bases, cells, presence }: Counter, own: Counter | undefined, isKnown: IsKnown): boolean {
+  const isOld = (dot: DotName) => isKnown(dot) || own?.presence.some((other) => compareDots(dot, other) === 0);
+  const hasNewIncrement = !presence.every(isOld);
   const wasReset = (cell: Cell) => {
     const { origin, birth, up, down, upFloor, downFloor } = cell;
     const same = own?.cells.find((other) => compareCells(other, cell) === 0);
     if (same) return Math.min(same.upFloor, up) > upFloor || Math.min(same.downFloor, down) > downFloor;
     // M8. A new increment brings a dropped cell back under its old birth, but with floors.
-    if (upFloor + downFloor === 0 && isKnown({ origin, number: birth })) return true;
+    if ((upFloor + downFloor === 0 || !hasNewIncrement) && isKnown({ origin, number: birth })) return true;
     return presence.some((stamp) => stamp.origin === origin && isKnown(stamp));
   };
   return showsDropped(bases, own?.bases ?? [], isKnown) || cells.some(wasReset);

@@ -187,6 +187,27 @@ describe('a spoke of a restored hub', () => {
     expect(everything(east)).toEqual(everything(hub));
   });
 
+  it('S37, S38: pauses for the lost removal of what is now a remnant, and returns that removal', async () => {
+    const all = await shops(72);
+    const { hub, east, west, write, settle } = all;
+    await write(hub, upserting('stock', { _id: 'tea' }));
+    await settle();
+    for (const { line } of [east, west]) line.cut();
+    const saved = hub.server.save();
+    await write(hub, removing('stock', 'tea'));
+    await write(east, incrementing('stock', 'tea', 1));
+    east.line.isUp = true;
+    await settle();
+
+    hub.restore(saved);
+    await pauseOf(all);
+    await recall(all, 'east');
+    await settle();
+
+    expect(at(hub, 'stock')).toEqual({ tea: { n: 1 } });
+    expect(hub.server.oracle.prefix?.state('stock', 'tea')).toSatisfy(isRemnant);
+  });
+
   it('S38: returns its own writes that are older than its backlog', async () => {
     using _ = lowered({ confirmedMilliseconds: 1_000 });
     const all = await shops(65);
@@ -331,8 +352,10 @@ function randomWrite(random: Random, store: string, collections: readonly string
 
 /** Two writes with one time, and an increment that is concurrent with a reset at either site. */
 const pinned = [2_011, 2_056, 2_190];
+/** Lost resets of a counter that lives on. Unlike those above, these runs use idempotency keys. */
+const pinnedWithKeys = [11_131, 40_385];
 
-it.for([...pinned, ...Array.from({ length: scaled(3) }, (_, index) => 1_000 * firstSeed + index)])(
+it.for([...pinned, ...pinnedWithKeys, ...Array.from({ length: scaled(3) }, (_, index) => 1_000 * firstSeed + index)])(
   'S37, S38: spokes lose nothing to a restored hub, which gets each write back from them once: seed %i',
   async (seed) => {
     const all = await shops(seed);
