@@ -78,7 +78,7 @@ class Judge {
     this.#records = new Map(records.map((record) => [record.id, record]));
     this.#drafts = new IntakeDrafts(prefix);
     const logs = [...prefix.closedLogs, prefix.head].map(({ log }) => log);
-    this.#rights = new WriteRights(spoke, scope, this.#drafts, logs);
+    this.#rights = new WriteRights(spoke, scope, this.#drafts, logs, intake.collections);
   }
 
   /** @returns the transaction that the log gets under the write's number */
@@ -105,14 +105,14 @@ class Judge {
 
   /** @see WriteRights.asEdit */
   *#withEdits(delta: Delta): Steps<Delta> {
-    const { prefix, spoke, collections } = this.#intake;
+    const { prefix, spoke } = this.#intake;
     const hasSeenLost = [...(delta.observed ?? [])].some(
       ([origin, number]) => spokeOf(origin) !== spoke && number > (prefix.origins.get(origin) ?? 0),
     );
     const operations: DocumentOperations[] = [];
     for (const touched of delta.operations) {
       yield;
-      const edit = this.#rights.asEdit(touched, collections?.testedPaths.get(touched.collection) ?? [], hasSeenLost);
+      const edit = this.#rights.asEdit(touched, hasSeenLost);
       if (edit === touched || edit.operations.length > 0) operations.push(edit);
     }
     return { ...delta, operations };

@@ -1,12 +1,13 @@
 /** S7, S33, S34. Decides whether a spoke had the right to write to a document when it did. */
 import type { DocumentName, DocumentOperations } from '../../crdt/delta.ts';
-import { applyOperations, documentExists, stampsInNode } from '../../crdt/document.ts';
+import { applyOperations, documentExists, stampsInNode, valueAt } from '../../crdt/document.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import type { Stamp } from '../../crdt/stamp.ts';
 import { isRemnant } from '../../crdt/unsettled.ts';
 import type { LogId } from '../../crdt/version.ts';
 import { DraftWriter } from '../../crdt/writers.ts';
-import { overlaps, type Path } from '../../values/keypath.ts';
+import type { HubCollections } from '../../sites.ts';
+import { overlaps } from '../../values/keypath.ts';
 import { formerFieldsIn, isBarOf, notesOn, type Transition } from '../departures.ts';
 import { spokeOf } from '../names.ts';
 import type { StateReader } from '../records.ts';
@@ -23,13 +24,21 @@ export class WriteRights {
   readonly #scope: Scope;
   readonly #states: StateReader;
   readonly #logs: readonly LogId[];
+  readonly #testedPaths: HubCollections['testedPaths'] | undefined;
 
   /** @param logs the hub's, oldest first */
-  constructor(spoke: string, scope: Scope, states: StateReader, logs: readonly LogId[]) {
+  constructor(
+    spoke: string,
+    scope: Scope,
+    states: StateReader,
+    logs: readonly LogId[],
+    collections: HubCollections | undefined,
+  ) {
     this.#spoke = spoke;
     this.#scope = scope;
     this.#states = states;
     this.#logs = logs;
+    this.#testedPaths = collections?.testedPaths;
   }
 
   /** @returns undefined if the spoke had the right */
@@ -53,10 +62,14 @@ export class WriteRights {
    * operation, it leaves a remnant like any other edit.
    * @param hasSeenLost whether the transaction drops a dot that the hub lacks
    */
-  asEdit(touched: DocumentOperations, tested: readonly Path[], hasSeenLost: boolean): DocumentOperations {
+  asEdit(touched: DocumentOperations, hasSeenLost: boolean): DocumentOperations {
+    const tested = this.#testedPaths?.get(touched.collection) ?? [];
     if (tested.length === 0 || !beginsLikeCreation(touched)) return touched;
     const former = this.#states.state(touched.collection, touched.id);
-    if (!(documentExists(former) ? this.#isOwnRemnant(former) : hasSeenLost)) return touched;
+    const isLost = documentExists(former)
+      ? this.#isOwnRemnant(former) || this.#isOwnerless(touched, former)
+      : hasSeenLost;
+    if (!isLost) return touched;
     if (this.#scope.has(touched, applyOperations(former, touched.operations, anyWriter))) return touched;
     const operations = touched.operations.slice(1);
     const namesScope = operations.some(({ path }) => tested.some((one) => overlaps(one, path)));
@@ -71,8 +84,20 @@ export class WriteRights {
     if (isThere && !isRemnant(former) && this.isCreation(touched)) return false;
     const past = this.#pastOf(touched);
     if (past !== 'unknown') return past === 'held';
+    if (!isThere) return !beginsLikeCreation(touched);
     // A remnant of the spoke's own fields takes nothing from anybody.
-    return isThere ? this.#isOwnRemnant(former) : !beginsLikeCreation(touched);
+    if (this.#isOwnRemnant(former)) return true;
+    // Several spokes may have held a document that the hub has lost. None may bring the others' edits into a scope.
+    return [former, state].filter(documentExists).every((one) => this.#isOwnerless(touched, one));
+  }
+
+  /** Whether spokes alone have written this remnant, and neither it nor a note has a field that a filter tests. */
+  #isOwnerless(document: DocumentName, state: DocumentState): boolean {
+    const tested = this.#testedPaths?.get(document.collection) ?? [];
+    if (tested.length === 0 || !isRemnant(state) || tested.some(([key]) => key === '_id')) return false;
+    if (stampsInNode(state.root).some(({ origin }) => spokeOf(origin) === undefined)) return false;
+    const states = [state, ...notesOn(this.#states, document).flatMap((note) => formerFieldsIn(note) ?? [])];
+    return states.every((one) => tested.every((path) => valueAt(one, path) === undefined));
   }
 
   /** The last note in the log that concerns the spoke decides. */
