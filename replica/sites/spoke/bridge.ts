@@ -145,6 +145,7 @@ export class SpokeBridge implements Bridge {
     const offered = await this.#ask({ kind: 'hello', format: linkFormat }, 'welcome');
     this.#checkName(offered.name);
     const doubt = await this.#awaitLostWrites(offered.confirmed);
+    await this.#dropLostPages(refreshes);
     this.#obstacles = await this.#obstaclesTo(offered);
     // A new spoke serves nobody yet, and can still run as a site of its own.
     if (this.problem !== undefined && !hub.cursor) wire.fail(this.problem);
@@ -268,6 +269,15 @@ export class SpokeBridge implements Bridge {
       if (waited >= contextMilliseconds) this.#push(confirmed);
       await pause(timers, heartbeatMilliseconds);
     }
+  }
+
+  /** S13. Pages of a history that the hub lacks would raise `seen` above the state that the refresh leads to. */
+  async #dropLostPages(refreshes: Refreshes): Promise<void> {
+    const stored = await this.#site.turns.inBackground(refreshes.storedNumbers());
+    const lower = await lowerNumbers(stored, (seen) =>
+      this.#ask({ kind: 'check', cursor: undefined, seen }, 'checked'),
+    );
+    if (lower.size > 0) await refreshes.dropStored();
   }
 
   /** S1, S16. From here on, writes to the scope's collections go to the backlog. */

@@ -4,6 +4,7 @@ import type { Delta, Numbers, WireOperation } from '../../crdt/delta.ts';
 import { stampsInNode } from '../../crdt/document.ts';
 import type { Origin } from '../../crdt/version.ts';
 import { noOthers } from '../../crdt/version.ts';
+import type { Steps } from '../../environment/turns.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import { isMissedIfLost } from '../../values/collections.ts';
 import { appendDirectly, type OwnSite } from '../connection/site.ts';
@@ -36,6 +37,16 @@ export function storedPage({ documents }: Prefix, number: number): Message<'page
   const page = typeof text === 'string' ? decodeMessage(Buffer.from(text, 'base64')) : undefined;
   if (page?.kind !== 'page') throw new MalformedBytesError(`the page ${number} of a refresh is damaged`);
   return page;
+}
+
+/** Raises the numbers to the highest dots of the documents, and returns them. */
+function raisedBy(documents: readonly ListedDocument[], highest: Map<Origin, number>): Numbers {
+  for (const { collection, listed } of documents) {
+    if (typeof listed === 'string' || !isMissedIfLost(collection)) continue;
+    for (const { origin, number } of stampsInNode(listed.root))
+      if (number > (highest.get(origin) ?? 0)) highest.set(origin, number);
+  }
+  return highest;
 }
 
 export class Refreshes {
@@ -88,6 +99,22 @@ export class Refreshes {
     return this.append({ documents: [{ ...incomingKey(stored), listed }], settings: { stored: stored + 1 } });
   }
 
+  /** S13. By origin, the highest number in the stored pages. */
+  *storedNumbers(): Steps<Numbers> {
+    const highest = new Map<Origin, number>();
+    for (let page = 0; page < this.#prefix.hub.settings.stored; page += 1) {
+      raisedBy(storedPage(this.#prefix, page).documents, highest);
+      yield;
+    }
+    return highest;
+  }
+
+  /** S13. The last page goes first, so the rest stays valid if the connection ends. */
+  async dropStored(): Promise<void> {
+    for (let stored = this.#prefix.hub.settings.stored - 1; stored >= 0; stored -= 1)
+      await this.append({ documents: [{ ...incomingKey(stored), listed: 'REMOVED' }], settings: { stored } });
+  }
+
   /** S13. Puts the pages of a large refresh in place, if there is one. */
   async place(): Promise<void> {
     const { hub } = this.#prefix;
@@ -104,14 +131,8 @@ export class Refreshes {
 
   #seenIn(documents: readonly ListedDocument[], lowered: Numbers): Numbers {
     const { hub } = this.#prefix;
-    const highest = new Map<Origin, number>();
-    for (const { collection, listed } of documents) {
-      if (typeof listed === 'string' || !isMissedIfLost(collection)) continue;
-      for (const { origin, number } of stampsInNode(listed.root))
-        if (number > (highest.get(origin) ?? 0)) highest.set(origin, number);
-    }
     const seen = new Map(lowered);
-    for (const [origin, number] of highest)
+    for (const [origin, number] of raisedBy(documents, new Map()))
       if (number > (lowered.get(origin) ?? hub.number('seen', origin))) seen.set(origin, number);
     // `confirmed` has the spoke's own.
     for (const origin of seen.keys()) if (spokeOf(origin) === hub.settings.name) seen.delete(origin);
