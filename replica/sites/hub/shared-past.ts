@@ -22,19 +22,26 @@ export class LogVisits {
 
   /** After a restart the result may reach too far, and pause a link in vain. */
   pastBefore(cursor: Head, { head, closedLogs }: Pick<Prefix, 'head' | 'closedLogs'>): SharedPast | undefined {
-    const met = { log: head.log, position: this.#firstPositions.get(head.log) ?? head.position };
+    const met = { log: head.log, position: this.#startIn(head.log) ?? head.position };
     const closed = closedLogs.find(({ log }) => log === cursor.log);
     // Healing has closed that log, and brings its writes back.
     if (closed && (!isAncestor(closed) || closed.position >= cursor.position)) return undefined;
     // A healer that took transactions along has merged two branches, and the ancestor may not be the spoke's.
-    const isMerged = closed !== undefined && met.position > 0;
-    const beforeFork = isMerged ? this.#firstPositions.get(cursor.log) : undefined;
+    const isMerged = closed !== undefined && this.#firstPositions.get(head.log) !== 0;
+    const beforeFork = isMerged ? this.#startIn(cursor.log) : undefined;
     const past = new Map<LogId, Position>();
     for (const { log, position } of [...closedLogs.filter(isAncestor), met]) {
-      if (log === cursor.log) return past.set(log, Math.min(beforeFork ?? position, cursor.position));
+      if (log === cursor.log) return past.set(log, Math.min(beforeFork ?? position, position, cursor.position));
       past.set(log, position);
     }
     return past;
+  }
+
+  /** A restore starts the replica anew. A log that it has joined since may have forked before it came. */
+  #startIn(log: LogId): Position | undefined {
+    const [first] = this.#firstPositions.keys();
+    const position = this.#firstPositions.get(log);
+    return position === undefined || log === first ? position : 0;
   }
 }
 
