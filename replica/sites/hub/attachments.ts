@@ -103,11 +103,10 @@ export class SpokeAttachments {
   /** S51. The spoke's rights to the attachments of a write that the hub refuses. */
   *rightsIn(delta: Delta, records: ReadonlyMap<string, PushedRecord>): Steps<ReadonlyMap<string, AttachmentRight>> {
     const rights = new Map<string, AttachmentRight>();
-    for (const id of new Set(delta.operations.flatMap(attachmentsPutIn))) {
+    for (const id of [...new Set(delta.operations.flatMap(attachmentsPutIn))].slice(0, limits.sites.messageItems)) {
       yield;
       const right = yield* this.#rightTo(id, records.get(id)?.receipt);
       if (right !== undefined) rights.set(id, right);
-      if (rights.size === limits.sites.messageItems) break;
     }
     return rights;
   }

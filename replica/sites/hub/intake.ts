@@ -92,6 +92,7 @@ class Judge {
     const refused = (reason: string) => this.#refusal(delta, reason, writer, isVoid);
     if (wasRefused) return yield* refused(refusedBefore);
     if (counted !== undefined && !isVoid) return yield* refused(keyIsTaken);
+    if (delta.operations.length > limits.transactionDocuments) return yield* refused('it writes to too many documents');
     const files = yield* attachments.additionsTo(delta, this.#records);
     if (typeof files === 'string') return yield* refused(files);
     const taken = yield* this.#withEdits(delta);
@@ -120,7 +121,6 @@ class Judge {
 
   /** @returns the documents as the write leaves them, or the reason to refuse it */
   *#merged({ operations }: Delta, writer: Writer): Steps<readonly Written[] | string> {
-    if (operations.length > limits.transactionDocuments) return 'it writes to too many documents';
     const sizes = new SizeCheck();
     const written: Written[] = [];
     for (const touched of operations) {

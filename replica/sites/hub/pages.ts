@@ -139,7 +139,8 @@ export class Pages {
     const answers = Array.from(this.#answers, ([question, isReached]) => ({ question, isReached }));
     const end = isLast ? { cursor: this.#prefix.head, confirmed: this.#confirmed, answers } : undefined;
     if (end) this.#answers.clear();
-    const beforeCursor = this.sharedPast && numbersOfPast(this.sharedPast, documents);
+    // The pages up to the first end have every document that differs.
+    const beforeCursor = this.sharedPast && !this.#toldUpTo ? numbersOfPast(this.sharedPast, documents) : undefined;
     this.noteSent(this.#wire.send({ kind: 'page', documents, untouched, end, beforeCursor }));
     if (end) [this.#confirmed, this.#isEndDue, this.#toldUpTo] = [new Map(), false, end.cursor];
   }

@@ -1,9 +1,9 @@
 /** S37. Whether a hub's node has an entry or an amount that was gone at the spoke's cursor. */
-import { type Cell, type Counter, compareCells } from '../../crdt/counter.ts';
+import type { Cell, Counter } from '../../crdt/counter.ts';
 import type { DotName } from '../../crdt/delta.ts';
 import type { DocumentNode } from '../../crdt/document-node.ts';
 import { counterIsLive, isLive } from '../../crdt/node.ts';
-import { compareDots } from '../../crdt/observed.ts';
+import { compareDots, distinctDots, isAmong } from '../../crdt/observed.ts';
 import type { Entry } from '../../crdt/stamp.ts';
 
 /** Whether the hub had this write at the spoke's cursor. */
@@ -25,16 +25,20 @@ function showsDropped([shown]: readonly Entry<unknown>[], own: readonly Entry<un
   return !own.some(({ stamp }) => compareDots(stamp, shown.stamp) === 0);
 }
 
+const nameOfCell = ({ origin, birth }: Cell): string => `${origin} ${birth}`;
+
 function countsReset({ bases, cells, presence }: Counter, own: Counter | undefined, isKnown: IsKnown): boolean {
-  const isOld = (dot: DotName) => isKnown(dot) || own?.presence.some((other) => compareDots(dot, other) === 0);
-  const hasNewIncrement = !presence.every(isOld);
+  const ownDots = distinctDots(own?.presence ?? []);
+  const ownCells = new Map(own?.cells.map((cell) => [nameOfCell(cell), cell]));
+  const hasNewIncrement = presence.some((dot) => !isKnown(dot) && !isAmong(ownDots, dot));
+  const knownOrigins = new Set(presence.filter(isKnown).map(({ origin }) => origin));
   const wasReset = (cell: Cell) => {
     const { origin, birth, up, down, upFloor, downFloor } = cell;
-    const same = own?.cells.find((other) => compareCells(other, cell) === 0);
+    const same = ownCells.get(nameOfCell(cell));
     if (same) return Math.min(same.upFloor, up) > upFloor || Math.min(same.downFloor, down) > downFloor;
     // M8. A new increment brings a dropped cell back under its old birth, but with floors.
     if ((upFloor + downFloor === 0 || !hasNewIncrement) && isKnown({ origin, number: birth })) return true;
-    return presence.some((stamp) => stamp.origin === origin && isKnown(stamp));
+    return knownOrigins.has(origin);
   };
   return showsDropped(bases, own?.bases ?? [], isKnown) || cells.some(wasReset);
 }
