@@ -37,7 +37,14 @@ const refusedWrites = operation<{ replica: { refusedWrites: Page } }, { after: s
   }`,
 );
 
-export function RefusedWrites({ count, isHub }: { readonly count: number; readonly isHub: boolean }) {
+interface ListProps {
+  readonly count: number;
+  /** The count alone stays the same if as many writes come as go. */
+  readonly newestId: string | undefined;
+  readonly isHub: boolean;
+}
+
+export function RefusedWrites({ count, newestId, isHub }: ListProps) {
   const { apply, dismiss } = useRefusedCommands(isHub);
   const list = useRef<HTMLDivElement>(null);
   const [cursors, setCursors] = useState<readonly string[]>([]);
@@ -47,11 +54,12 @@ export function RefusedWrites({ count, isHub }: { readonly count: number; readon
     { skip: count === 0 },
   );
   const { nodes = [], pageInfo } = data?.replica.refusedWrites ?? {};
-  const loadedCount = useRef(count);
+  const version = `${count} ${newestId}`;
+  const loadedVersion = useRef(version);
   useEffect(() => {
-    if (loadedCount.current !== count) reload();
-    loadedCount.current = count;
-  }, [count, reload]);
+    if (loadedVersion.current !== version) reload();
+    loadedVersion.current = version;
+  }, [version, reload]);
   if (cursors.length > 0 && !isLoading && !error && nodes.length === 0) setCursors(cursors.slice(0, -1));
 
   /** The button that was used goes away. */

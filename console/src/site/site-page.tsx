@@ -19,7 +19,7 @@ interface Replica {
   readonly storage: 'EMBEDDED' | 'REDIS';
   readonly hub: Link | null;
   readonly spokes: readonly Link[];
-  readonly refusedWrites: { readonly totalCount: number };
+  readonly refusedWrites: { readonly totalCount: number; readonly nodes: readonly { readonly id: string }[] };
   readonly inspection: Site & { readonly sinks: readonly Sink[]; readonly schedules: readonly Schedule[] };
 }
 
@@ -28,7 +28,7 @@ const site = operation<{ replica: Replica }>(`subscription ConsoleSite {
     id connected storage
     hub { name state since backlog lagSeconds problem problemAt address }
     spokes { name state since backlog lagSeconds problem problemAt kind waitingDocuments }
-    refusedWrites(first: 0) { totalCount }
+    refusedWrites(first: 1) { totalCount nodes { id } }
     inspection {
       place siteFormat problem
       replicas { id state lastSeenAt position behindBy unsent release oldestFormat newestFormat }
@@ -55,7 +55,7 @@ export default function SitePage() {
       {hub && <Hub link={hub} />}
       {spokes.length > 0 && <Spokes links={spokes} />}
       {(hub || spokes.length > 0 || refusedWrites.totalCount > 0) && (
-        <RefusedWrites count={refusedWrites.totalCount} isHub={hub === null} />
+        <RefusedWrites count={refusedWrites.totalCount} newestId={refusedWrites.nodes[0]?.id} isHub={hub === null} />
       )}
       <Activity key={id} />
       <Transactions />

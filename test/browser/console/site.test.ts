@@ -156,6 +156,15 @@ describe('the page Site', () => {
     await soon(() => run(spoke, '{ orders { totalCount } }')).toEqual({ orders: { totalCount: 5 } });
     for (const id of ['p', 'q']) await writeInVain(hub, spoke, id, '7');
     await expect.poll(() => refused.getByRole('listitem').count()).toBe(2);
+    await run(hub, 'mutation { dismissRefusedWrites(until: "9999-01-01T00:00:00Z") }');
+    for (const id of ['r', 's']) await writeInVain(hub, spoke, id, '7');
+    await soon(() => run(hub, '{ replica { refusedWrites { totalCount } } }')).toEqual({
+      replica: { refusedWrites: { totalCount: 2 } },
+    });
+    // The list follows, although its count is the same again.
+    for (const { id } of Object(await run(hub, '{ replica { refusedWrites { nodes { id } } } }')).replica.refusedWrites
+      .nodes)
+      await refused.getByRole('button', { name: `Dismiss: ${id}` }).waitFor();
     await press(atHub, 'Dismiss all');
     await agree(atHub, 'Dismiss');
     await section(atSpoke, 'Refused writes').getByText('None.').waitFor();
