@@ -162,13 +162,13 @@ const kinds = {
   /**
    * With `end`, the pages so far lead to one state of the hub. `confirmed` has the numbers that changed.
    * `untouched` names those of its documents that no write has touched since the cursor of `open`.
-   * S37. A hub that lacks the cursor adds `beforeCursor`: the numbers up to which dots of the documents are older.
+   * S37. `atCursor` goes with `end`: see `CursorNumbers`.
    */
   page: record({
     documents,
     untouched: names,
     end: optional(record({ cursor: head, confirmed: numbers, answers: list(answer) })),
-    beforeCursor: optionalField(1, numbers),
+    atCursor: optionalField(1, record({ isWhole: flag, numbers })),
   }),
   took: record({ messages: count }),
   /** For operators. `clockAhead` is in seconds, the other times are in milliseconds. */

@@ -84,7 +84,7 @@ const suites: readonly Suite[] = [
       'random schedules. The table names the first test that did.',
     ],
     stages: () => [
-      ['sites', 'refreshes', 'comparison', 'going-back', 'nonsense', 'merging', 'restored-hub'].map(
+      ['sites', 'refreshes', 'comparison', 'going-back', 'nonsense', 'merging', 'restored-hub', 'unseen-removals'].map(
         (name) => `test/simulation/sites/${name}.test.ts`,
       ),
     ],

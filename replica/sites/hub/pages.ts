@@ -12,9 +12,10 @@ import type { ListedDocument } from '../messages.ts';
 import { keyOf } from '../unsettled.ts';
 import type { SpokeAttachments } from './attachments.ts';
 import type { Scope } from './scope.ts';
-import { numbersOfPast, type SharedPast } from './shared-past.ts';
+import { ScopeWriters } from './scope-writers.ts';
 
 export class Pages {
+  readonly writers: ScopeWriters;
   readonly #prefix: Prefix;
   readonly #scope: Scope;
   readonly #attachments: SpokeAttachments;
@@ -33,10 +34,9 @@ export class Pages {
   isFollowed = false;
   /** The position of the cursor at which the connection has continued. */
   continuedAt: Position | undefined;
-  /** S37. Set if the hub lacks the cursor. */
-  sharedPast: SharedPast | undefined;
 
   constructor(prefix: Prefix, scope: Scope, attachments: SpokeAttachments, wire: Wire, turns: Turns) {
+    this.writers = new ScopeWriters(scope.spoke);
     this.#prefix = prefix;
     this.#scope = scope;
     this.#attachments = attachments;
@@ -139,9 +139,9 @@ export class Pages {
     const answers = Array.from(this.#answers, ([question, isReached]) => ({ question, isReached }));
     const end = isLast ? { cursor: this.#prefix.head, confirmed: this.#confirmed, answers } : undefined;
     if (end) this.#answers.clear();
-    // The pages up to the first end have every document that differs.
-    const beforeCursor = this.sharedPast && !this.#toldUpTo ? numbersOfPast(this.sharedPast, documents) : undefined;
-    this.noteSent(this.#wire.send({ kind: 'page', documents, untouched, end, beforeCursor }));
+    const knowsWriters = this.continuedAt !== undefined || this.#toldUpTo !== undefined;
+    const atCursor = end && this.writers.take(knowsWriters ? undefined : this.#prefix.origins);
+    this.noteSent(this.#wire.send({ kind: 'page', documents, untouched, end, atCursor }));
     if (end) [this.#confirmed, this.#isEndDue, this.#toldUpTo] = [new Map(), false, end.cursor];
   }
 

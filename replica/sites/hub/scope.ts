@@ -12,6 +12,7 @@ import { filtersText } from '../filters.ts';
 import { withFields } from '../records.ts';
 
 export class Scope {
+  readonly spoke: string;
   readonly collections: readonly SharedCollection[];
   /** Of what the spoke reads. */
   readonly hash: string;
@@ -21,6 +22,7 @@ export class Scope {
   constructor({ name, scope }: Spoke) {
     const filter = { kind: 'eq', path: ['spoke'], value: name } as const;
     const own = [refusedCollection, owedCollection].map((collection) => ({ collection, filter, mayWrite: false }));
+    this.spoke = name;
     this.collections = [...scope, ...own].sort((a, b) => compareStrings(a.collection, b.collection));
     this.filters = filtersText(this.collections);
     this.hash = sha1(this.filters);

@@ -22,7 +22,6 @@ import { Probes } from './probes.ts';
 import { Recall } from './recall.ts';
 import { Refusals } from './refusals.ts';
 import { Scope } from './scope.ts';
-import type { LogVisits } from './shared-past.ts';
 
 /** The requests that an honest spoke may have sent ahead. */
 const requestsAtOnce = 10_000;
@@ -36,7 +35,6 @@ export interface SessionParts {
   readonly spoke: Spoke;
   readonly socket: SiteSocket;
   readonly pace: Pace;
-  readonly visits: LogVisits;
   /** Makes `pages` learn the changes of the scope from this turn on. */
   readonly watch: () => void;
 }
@@ -54,7 +52,6 @@ export class Session implements SiteConnection {
   readonly #wants: Lane;
   readonly #pushes: Lane;
   readonly #pace: Pace;
-  readonly #visits: LogVisits;
   readonly #refusals: Refusals;
   readonly #probes: Probes;
   readonly #answering: Answering;
@@ -67,7 +64,7 @@ export class Session implements SiteConnection {
   #since: Position | undefined;
   #recall: Recall | undefined;
 
-  constructor({ site, spoke, socket, pace, visits, watch }: SessionParts) {
+  constructor({ site, spoke, socket, pace, watch }: SessionParts) {
     this.name = spoke.name;
     this.scope = new Scope(spoke);
     this.#site = site;
@@ -77,7 +74,6 @@ export class Session implements SiteConnection {
     this.#wants = new Lane(this.#wire);
     this.#pushes = new Lane(this.#wire);
     this.#pace = pace;
-    this.#visits = visits;
     this.#refusals = new Refusals(this.#prefix, spoke.name);
     this.#probes = new Probes(this.#wire, site.timers);
     this.#watch = watch;
@@ -197,7 +193,6 @@ export class Session implements SiteConnection {
     const own = Array.from(seen.keys(), (origin) => [origin, this.#prefix.origins.get(origin) ?? 0] as const);
     const lower = new Map(own.filter(([origin, number]) => number < (seen.get(origin) ?? 0)));
     const hasCursor = cursor !== undefined && this.#has(cursor);
-    if (cursor && !hasCursor) this.pages.sharedPast = this.#visits.pastBefore(cursor, this.#prefix);
     this.#recall ??= Recall.of({ ...this.#writing, site: this.#site });
     this.#wire.send({ kind: 'checked', hasCursor, lower, isRecalled: this.#recall !== undefined });
   }
@@ -232,11 +227,18 @@ export class Session implements SiteConnection {
   *#continue(changed: ReadonlyMap<string, Formers>): Steps<void> {
     const { documents } = this.#prefix;
     for (const [collection, formers] of changed)
-      for (const [id, [{ state }]] of formers) {
+      for (const [id, [first, ...later]] of formers) {
         const name = { collection, id };
-        const present = () => documents.peek(this.scope.sourceOf(collection), id);
-        if (this.scope.has(name, state) || this.scope.has(name, present())) this.pages.add(name);
-        yield;
+        const present = documents.peek(this.scope.sourceOf(collection), id);
+        const isHeld = this.scope.has(name, first.state);
+        let wasIn = isHeld;
+        for (const state of [...later.map((former) => former.state), present]) {
+          const isIn = this.scope.has(name, state);
+          if (state && isIn) this.pages.writers.note(collection, state, !wasIn);
+          wasIn = isIn;
+          yield;
+        }
+        if (isHeld || wasIn) this.pages.add(name);
       }
   }
 

@@ -16,7 +16,6 @@ import { SpokeAttachments } from './attachments.ts';
 import { Pace } from './pace.ts';
 import { Scope } from './scope.ts';
 import { Session } from './session.ts';
-import { LogVisits } from './shared-past.ts';
 
 /** The index takes each query once, so a session has one for each collection. */
 interface Watch {
@@ -31,7 +30,6 @@ export class ConnectedSpokes implements Spokes, StateWatcher, LinkWatcher {
   /** By spoke. One outlasts its connections, or a new connection would begin without its debt. */
   readonly #paces = new Map<string, Pace>();
   readonly #index = new QueryIndex<Watch>();
-  readonly #visits = new LogVisits();
   #prefix: Prefix;
   #timer: Disposable | undefined;
 
@@ -76,7 +74,7 @@ export class ConnectedSpokes implements Spokes, StateWatcher, LinkWatcher {
     };
     const pace = this.#paces.get(name) ?? new Pace(this.#site.timers);
     this.#paces.set(name, pace);
-    const session: Session = new Session({ site: this.#site, spoke, socket, pace, visits: this.#visits, watch });
+    const session: Session = new Session({ site: this.#site, spoke, socket, pace, watch });
     const sessions = [...(this.#byName.get(name) ?? []), session];
     this.#byName.set(name, sessions);
     for (const oldest of sessions.slice(0, -limits.sites.connections))
@@ -106,7 +104,9 @@ export class ConnectedSpokes implements Spokes, StateWatcher, LinkWatcher {
     for (const [{ session, collection }, concerning] of this.#index.concerned(changes))
       for (const { id, before, after } of concerning) {
         const name = { collection, id };
-        if (session.scope.has(name, before?.state) || session.scope.has(name, after?.state)) session.pages.add(name);
+        const [wasIn, isIn] = [session.scope.has(name, before?.state), session.scope.has(name, after?.state)];
+        if (after && isIn) session.pages.writers.note(collection, after.state, !wasIn);
+        if (wasIn || isIn) session.pages.add(name);
       }
   }
 
@@ -114,16 +114,12 @@ export class ConnectedSpokes implements Spokes, StateWatcher, LinkWatcher {
   changed(): void {
     if (this.#prefix === this.#site.state.prefix) return;
     this.#prefix = this.#site.state.prefix;
-    if (this.#site.link.kind === 'attached') this.#visits.connected(this.#prefix.head);
     this.#endAll('the replica of the hub has loaded its state anew');
   }
 
   linkChanged(): void {
-    const { link, state } = this.#site;
-    if (link.kind === 'attached') {
-      this.#visits.connected(state.prefix.head);
-      return;
-    }
+    const { link } = this.#site;
+    if (link.kind === 'attached') return;
     this.#endAll(link.isClosed ? undefined : 'the replica of the hub is cut off from its site');
     this.#timer?.[Symbol.dispose]();
     this.#timer = undefined;

@@ -48,6 +48,8 @@ export class Incoming {
   readonly #owed: Owed;
   /** The hub's numbers of the spoke's origins that differ from those in the log. */
   #confirmed: Map<Origin, number>;
+  /** S37. Those of all pages since the last refresh. Only the first of a connection can be whole. */
+  #atCursor = { isWhole: false, numbers: new Map<string, number>() };
   /** S19. By question. */
   readonly #answers = new Map<string, boolean>();
   /** Undefined unless the last page had an end. */
@@ -71,10 +73,10 @@ export class Incoming {
     return this.#owed.isMissing;
   }
 
-  async add({ untouched, end, ...page }: Message<'page'>): Promise<void> {
+  async add({ untouched, end, atCursor, ...page }: Message<'page'>): Promise<void> {
     const { site, heldBack } = this.#parts;
     const documents = page.documents.filter(({ collection }) => !heldBack.has(collection));
-    if (this.audit) await site.turns.inBackground(this.audit.inspect({ ...page, documents }));
+    if (this.audit) await site.turns.inBackground(this.audit.inspect(documents));
     const sizes = documents.map(bytesOf);
     const pageBytes = sizes.reduce((sum, bytes) => sum + bytes, 0);
     // Two refreshes are better than a large one, for which requests would wait.
@@ -92,6 +94,10 @@ export class Incoming {
     if (end) this.ends += 1;
     for (const [origin, number] of end?.confirmed ?? []) this.#confirmed.set(origin, number);
     for (const { question, isReached } of end?.answers ?? []) this.#answers.set(question, isReached);
+    const { numbers } = this.#atCursor;
+    if (atCursor?.isWhole) this.#atCursor.isWhole = true;
+    for (const [alias, number] of atCursor?.numbers ?? [])
+      numbers.set(alias, Math.max(number, numbers.get(alias) ?? 0));
   }
 
   /** Appends a refresh, if the pages so far make one. */
@@ -116,11 +122,12 @@ export class Incoming {
     await refreshes.append({
       documents: [...this.#documents.values(), ...drops.documents],
       settings: { ...compared, ...drops.settings, ...answered, cursor, ...(placing && { placing, stored: 0 }) },
-      ...{ confirmed, checked, lowered: this.compared?.lowered ?? noOthers },
+      ...{ confirmed, checked, lowered: this.compared?.lowered ?? noOthers, atCursor: this.#atCursor },
     });
     await refreshes.place();
     [this.#documents, this.#bytes, this.#confirmed] = [new Map(), 0, new Map()];
     [this.#cursor, this.compared] = [undefined, undefined];
+    this.#atCursor = { isWhole: false, numbers: new Map() };
     this.#answers.clear();
     this.#storedKeys.clear();
     this.#owed.everMissing.clear();
@@ -180,6 +187,6 @@ export class Incoming {
     const isWritten = await this.#unsettledWrites();
     for (const document of documents)
       if (isWritten(document) || everMissing.has(keyOf(document))) this.#storedKeys.add(keyOf(document));
-    await refreshes.store(documents, this.audit?.beforeCursor);
+    await refreshes.store(documents);
   }
 }

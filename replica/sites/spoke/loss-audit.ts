@@ -17,17 +17,18 @@ import type { Path } from '../../values/keypath.ts';
 import type { Value } from '../../values/value.ts';
 import { replayed } from '../effects.ts';
 import { filtersIn } from '../filters.ts';
-import type { Message } from '../messages.ts';
+import type { ListedDocument } from '../messages.ts';
 import { withValuesAt } from '../records.ts';
 import { keyOf } from '../unsettled.ts';
 import { storedPage } from './refreshes.ts';
 import { revives } from './revival.ts';
+import { storedNumberOf } from './stored-numbers.ts';
 
 export class LossAudit {
   /** By origin, a number up to which the hub had all writes at the spoke's cursor. */
   readonly known: Numbers;
-  /** More such numbers, by the hub's word. They pause the link, but have the hub remove nothing. */
-  readonly beforeCursor = new Map<Origin, number>();
+  /** The hub's word on further writes, as far as looked up. It pauses the link, but has the hub remove nothing. */
+  readonly #told = new Map<Origin, number>();
   /** S38. The documents of which the spoke may know more than the hub; undefined unless the hub asks for them. */
   readonly copies: Map<string, DocumentName> | undefined;
   readonly #prefix: Prefix;
@@ -51,20 +52,17 @@ export class LossAudit {
     for (const { collection, id } of this.#revived.values())
       if (names.push(`${collection} ${JSON.stringify(id)}`) === limits.linkStatus.namedDocuments) break;
     const more = size > names.length ? ` and ${size - names.length} more` : '';
-    const doubt = this.beforeCursor.size > 0 ? ' Look at each first: the hub may have got some since its restore.' : '';
-    return `the hub has documents or values again that were removed or moved away: repeat that at the hub, or send acceptLoss to this spoke.${doubt} They are in ${names.join(', ')}${more}`;
+    return `the hub has documents or values again that were removed or moved away: repeat that at the hub, or send acceptLoss to this spoke. They are in ${names.join(', ')}${more}`;
   }
 
   /** S13. The pages that earlier connections have stored do not come again. */
   *inspectStored(): Steps<void> {
     for (let page = 0; page < this.#prefix.hub.settings.stored; page += 1)
-      yield* this.inspect(storedPage(this.#prefix, page));
+      yield* this.inspect(storedPage(this.#prefix, page).documents);
   }
 
   /** A later state of a document replaces the verdict on its earlier one. */
-  *inspect({ documents, beforeCursor }: Pick<Message<'page'>, 'documents' | 'beforeCursor'>): Steps<void> {
-    for (const [origin, number] of beforeCursor ?? [])
-      if (!this.#isKnown({ origin, number })) this.beforeCursor.set(origin, number);
+  *inspect(documents: readonly ListedDocument[]): Steps<void> {
     const { hub, unsettled } = this.#prefix;
     for (const { listed, ...name } of documents) {
       if (!isMissedIfLost(name.collection)) continue;
@@ -83,8 +81,12 @@ export class LossAudit {
     return this.#filters.get(collection) === null;
   }
 
-  readonly #isKnown = ({ origin, number }: DotName): boolean =>
-    number <= (this.beforeCursor.get(origin) ?? this.known.get(origin) ?? 0);
+  readonly #isKnown = ({ origin, number }: DotName): boolean => {
+    if (number <= (this.known.get(origin) ?? 0)) return true;
+    const told = this.#told.get(origin) ?? storedNumberOf(this.#prefix, origin);
+    this.#told.set(origin, told);
+    return number <= told;
+  };
 
   #isRevived(name: DocumentName, theirs: DocumentState, own: DocumentState | undefined): boolean {
     const { hub, unsettled } = this.#prefix;

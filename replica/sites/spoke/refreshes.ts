@@ -8,9 +8,11 @@ import type { Steps } from '../../environment/turns.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import { isMissedIfLost } from '../../values/collections.ts';
 import { appendDirectly, type OwnSite } from '../connection/site.ts';
+import type { CursorNumbers } from '../cursor-numbers.ts';
 import { decodeMessage, encodeMessage, type ListedDocument, type Message } from '../messages.ts';
 import { contextAfter, spokeOf } from '../names.ts';
 import { incomingKey, recordDocument, recordIn, type Settings } from '../records.ts';
+import { changedShards } from './stored-numbers.ts';
 
 /** Refreshes have an origin of their own, whose numbers are never used twice. */
 export interface Numbering {
@@ -25,6 +27,7 @@ export interface Change {
   readonly checked?: Numbers;
   /** S15. The hub's numbers of the origins whose later writes no longer count as seen. */
   readonly lowered?: Numbers;
+  readonly atCursor?: CursorNumbers;
 }
 
 /** For the readers of the log, who tell a removal by its operation. */
@@ -64,17 +67,20 @@ export class Refreshes {
 
   /** @throws {TransactionConflictError} it is void @throws as `appendDirectly` does */
   async append({
-    documents = [],
+    documents: given = [],
     settings = {},
     confirmed = noOthers,
     checked = noOthers,
     lowered = noOthers,
+    atCursor,
   }: Change) {
     const prefix = this.#prefix;
+    const seen = this.#seenIn(given, lowered);
+    const shards = atCursor ? await this.#site.turns.inBackground(changedShards(prefix, atCursor, seen)) : [];
+    const documents = [...given, ...shards];
     const { origin } = this.#numbering;
     const number = ++this.#numbering.last;
     const revision = `${origin} ${number}`;
-    const seen = this.#seenIn(documents, lowered);
     const listed = documents.map((document) => document.listed);
     const delta: Delta = {
       ...{ origin, number, context: contextAfter(prefix.origins.get(origin) ?? 0), time: this.#site.clock.tick() },
@@ -92,9 +98,9 @@ export class Refreshes {
   }
 
   /** S13. Keeps documents as the next page in `__incoming`. */
-  store(documents: readonly ListedDocument[], beforeCursor: Numbers | undefined): Promise<void> {
+  store(documents: readonly ListedDocument[]): Promise<void> {
     const { stored } = this.#prefix.hub.settings;
-    const page = encodeMessage({ kind: 'page', documents, untouched: [], end: undefined, beforeCursor });
+    const page = encodeMessage({ kind: 'page', documents, untouched: [], end: undefined, atCursor: undefined });
     const listed = recordDocument(Buffer.from(page).toString('base64'));
     return this.append({ documents: [{ ...incomingKey(stored), listed }], settings: { stored: stored + 1 } });
   }

@@ -63,7 +63,7 @@ export const linkMessages: { readonly [Kind in Message['kind']]: Omit<Message<Ki
       { ...vw, listed: 'LEFT' },
     ],
     untouched: [bmw],
-    beforeCursor: undefined,
+    atCursor: undefined,
     end: { cursor, confirmed, answers: [{ question: 'q', isReached: true }] },
   },
   took: { kind: 'took', messages: 32 },
@@ -73,7 +73,7 @@ export const linkMessages: { readonly [Kind in Message['kind']]: Omit<Message<Ki
 };
 
 export const pageWithDocument: Message<'page'> = {
-  ...{ kind: 'page', untouched: [], end: undefined, beforeCursor: undefined },
+  ...{ kind: 'page', untouched: [], end: undefined, atCursor: undefined },
   documents: [{ ...vw, listed: state }],
 };
 

@@ -52,7 +52,7 @@ describe('a hub', () => {
     [
       'a page',
       'out of its turn',
-      [{ kind: 'page', documents: [], untouched: [], end: undefined, beforeCursor: undefined }],
+      [{ kind: 'page', documents: [], untouched: [], end: undefined, atCursor: undefined }],
     ],
     ['a second beginning', 'out of its turn', [open, open]],
     ['credit for nothing', 'never sent', [{ kind: 'took', messages: 2 ** 40 }]],

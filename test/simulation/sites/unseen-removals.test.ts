@@ -75,31 +75,76 @@ describe('a spoke that was away while something came and went', () => {
     expect([all.east.line.bridge?.state, everything(all.east)]).toEqual(['PAUSED', all.before]);
   });
 
-  it('S37: pauses if the only survivor of the hub was cut off before the removal', async () => {
-    const all = await shops(71);
-    const { network, hub, east, west, write, settle } = all;
-    const [lost, survivor] = hub.nodes;
-    for (const { line } of [east, west]) line.cut();
-    await write(hub, seat);
-    await settle();
-    survivor.link.isUp = false;
-    await write(hub, dismissal);
-    Object.assign(east.line, { isUp: true, to: lost });
-    await network.pass(5_000);
-    east.line.cut();
+  it.for(['empty', 'rolled back'])(
+    'S37: pauses if the only survivor missed the removal: Redis is %s',
+    async (redis) => {
+      const all = await shops(71);
+      const { network, hub, east, west, write, settle } = all;
+      const [lost, survivor] = hub.nodes;
+      for (const { line } of [east, west]) line.cut();
+      await write(hub, seat);
+      await settle();
+      const saved = redis === 'empty' ? emptyServer : hub.server.save();
+      survivor.link.isUp = false;
+      await write(hub, dismissal);
+      Object.assign(east.line, { isUp: true, to: lost });
+      await network.pass(5_000);
+      east.line.cut();
 
-    lost.link.isUp = false;
-    hub.rollBack(emptyServer);
-    survivor.link.isUp = true;
-    Object.assign(east.line, { isUp: true, to: survivor });
+      lost.link.isUp = false;
+      hub.rollBack(saved);
+      survivor.link.isUp = true;
+      Object.assign(east.line, { isUp: true, to: survivor });
+      await pauseOf(all);
+
+      expect(at(east, 'orders')).toEqual({});
+    },
+  );
+
+  it('S37: pauses for a document of another spoke that passed through its scope', async () => {
+    const all = await shops(72);
+    const { network, hub, east, west, write, settle } = all;
+    await write(west, upserting('orders', { _id: 'seat', store: 'west', by: 'ann' }));
+    await settle();
+    await write(hub, upserting('menu', { _id: 'tea' }));
+    await settle();
+    east.line.cut();
+    await write(hub, seat);
+    const saved = hub.server.save();
+    await write(hub, dismissal);
+    east.line.isUp = true;
+    await settle();
+
+    hub.restore(saved);
+    await network.until('the hub', () => hub.isReady);
     await pauseOf(all);
 
     expect(at(east, 'orders')).toEqual({});
   });
 
-  it('S37: follows a restored hub that brings nothing back into its scope', async () => {
+  it('S37: stores numbers without the names of other sites, and only those of entries that it missed', async () => {
+    const { hub, east, west, write, settle } = await shops(73);
+    const before = at(east, '__cursorNumbers');
+    await write(hub, upserting('menu', { _id: 'tea' }));
+    await write(west, upserting('orders', { _id: 'other', store: 'west' }));
+    await settle();
+    expect(at(east, '__cursorNumbers')).toEqual(before);
+
+    east.line.cut();
+    await write(west, upserting('stock', { _id: 'rum' }));
+    await write(west, removing('stock', 'rum'));
+    await settle();
+    east.line.isUp = true;
+    await settle();
+
+    expect(at(east, '__cursorNumbers')).not.toEqual(before);
+    expect(JSON.stringify(at(east, '__cursorNumbers'))).not.toContain('west');
+  });
+
+  it.for(['does nothing else', 'restarts'])('S37: follows a restored hub that revives nothing and %s', async (what) => {
     const all = await restoredBetween(upserting('orders', { _id: 'seat', store: 'west' }), dismissal);
     await all.write(all.hub, upserting('orders', { _id: 'new', store: 'east' }));
+    await later[what]?.(all);
 
     all.east.line.isUp = true;
     await all.settle();
