@@ -1,5 +1,6 @@
 /** IndexedDB with promises. */
 import { forgetNotes } from './backlogs.ts';
+import { forgetParked } from './parked-writes.ts';
 
 export function resultOf<Result>(request: IDBRequest<Result>): Promise<Result> {
   return new Promise((resolve, reject) => {
@@ -24,11 +25,14 @@ export function committed(transaction: IDBTransaction): Promise<void> {
 export async function clearStored(offline: string): Promise<void> {
   // A place is the name of a collection, a space, and the app's name.
   const isNamed = (place: string) => place.slice(place.indexOf(' ') + 1) === offline;
+  const isOwn = (name: string) => name.startsWith('tideline ') && isNamed(placeOf(name.slice('tideline '.length)));
   forgetNotes(isNamed);
+  forgetParked(isOwn);
   if (typeof indexedDB === 'undefined') return;
   const names = (await indexedDB.databases()).map(({ name = '' }) => name);
-  const own = names.filter((name) => name.startsWith('tideline ') && isNamed(placeOf(name.slice('tideline '.length))));
-  await Promise.all(own.map((name) => resultOf(indexedDB.deleteDatabase(name))));
+  await Promise.all(names.filter(isOwn).map((name) => resultOf(indexedDB.deleteDatabase(name))));
+  // A tab may have been left meanwhile.
+  forgetParked(isOwn);
 }
 
 /** A second user of one name has a database whose name is JSON: the place, then the user. */

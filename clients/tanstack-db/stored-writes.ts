@@ -7,6 +7,7 @@ import { committed, resultOf } from '../connection/indexed-db.ts';
 import type { Tokens } from '../connection/reader.ts';
 import type { Refusal } from '../connection/refused-writes.ts';
 import type { User } from '../connection/users.ts';
+import { WriteRescue } from '../connection/write-rescue.ts';
 import { upgraded } from './released-writes.ts';
 import type { Identified, Write } from './write.ts';
 
@@ -45,9 +46,11 @@ const allRefusals = () => IDBKeyRange.bound(['refused'], ['refused', []]);
 export class StoredWrites<Row extends Identified> {
   readonly #database: IDBDatabase;
   readonly #sender = newKey();
+  readonly #rescue: WriteRescue;
 
   constructor(database: IDBDatabase) {
     this.#database = database;
+    this.#rescue = new WriteRescue(database);
   }
 
   /** Tells when another tab has changed the writes or the refusals, until the signal ends. */
@@ -62,6 +65,8 @@ export class StoredWrites<Row extends Identified> {
 
   /** Brings writes of a former release into the present form. @param heir gets the writes that have no user */
   async read(heir?: User): Promise<Stock<Row>> {
+    // In a transaction of its own, so that a full disk does not fail the read.
+    this.#rescue.takeOver(() => this.#open()).catch(() => undefined);
     const { writes, state } = this.#open();
     const [found, refusals, clients = [], tokens] = await Promise.all([
       resultOf<StoredWrite<Row>[]>(writes.getAll()),
@@ -77,8 +82,8 @@ export class StoredWrites<Row extends Identified> {
   }
 
   async add(write: Write<Row>): Promise<StoredWrite<Row>> {
-    const { writes } = this.#open();
-    const [id] = await Promise.all([resultOf(writes.add(write)), this.#commit(writes)]);
+    const id = await this.#rescue.add(this.#open(), write);
+    this.#tellOtherTabs();
     return { ...write, id: Number(id) };
   }
 
@@ -158,11 +163,17 @@ export class StoredWrites<Row extends Identified> {
 
   #open() {
     const transaction = this.#database.transaction(['writes', 'state'], 'readwrite');
-    return { writes: transaction.objectStore('writes'), state: transaction.objectStore('state') };
+    const state = transaction.objectStore('state');
+    this.#rescue.sweep(state);
+    return { writes: transaction.objectStore('writes'), state };
   }
 
   async #commit({ transaction }: IDBObjectStore): Promise<void> {
     await committed(transaction);
+    this.#tellOtherTabs();
+  }
+
+  #tellOtherTabs(): void {
     const channel = new BroadcastChannel(this.#database.name);
     channel.postMessage(this.#sender);
     channel.close();

@@ -1,0 +1,146 @@
+/** Writes whose page is left before IndexedDB has them, in a real browser. */
+import type { Page } from 'playwright-core';
+import { afterAll, afterEach, expect, it } from 'vitest';
+import { openBrowser } from '../../browser/browser.ts';
+import { servePage } from '../../browser/bundled-page.ts';
+import { openServer } from '../../servers/tideline.ts';
+import type { App } from './leaving-page.ts';
+
+declare const app: App;
+
+const served = await servePage('test/clients/adapters/leaving-page.ts');
+const server = await openServer({ CORS_ORIGINS: served.url });
+const browser = await openBrowser();
+
+afterEach(async () => {
+  await using page = await openTab();
+  await page.evaluate(() => app.clearStored('app').then(() => localStorage.clear()));
+});
+afterAll(async () => {
+  for (const opened of [browser, server, served]) await opened[Symbol.asyncDispose]();
+});
+
+async function openTab() {
+  const page = await browser.context.newPage();
+  await page.goto(`${served.url}/?server=${new URL('/graphql', server.url)}`);
+  return page;
+}
+
+async function addWhileBusy(page: Page, ...keys: readonly string[]) {
+  await page.evaluate(() => app.hold());
+  await page.evaluate((keys) => app.add(keys), keys);
+}
+
+const stored = (page: Page) => page.evaluate(() => app.stored());
+const hide = (page: Page) => page.evaluate(() => dispatchEvent(new Event('pagehide')));
+const items = (page: Page) => page.evaluate(() => Object.entries(localStorage));
+const putBack = (page: Page, items: readonly [string, string][]) =>
+  page.evaluate((items) => {
+    for (const [name, value] of items) localStorage.setItem(name, value);
+  }, items);
+
+it('sends inserts that waited for the database when the page was reloaded', async () => {
+  await using page = await openTab();
+  await page.evaluate(() => app.shown());
+  await page.evaluate(() => app.hold());
+
+  await page.evaluate(() => app.insert(['x', 'y', 'z']));
+  await page.reload();
+
+  await expect.poll(() => page.evaluate(() => app.shown())).toEqual(['x', 'y', 'z']);
+  await expect
+    .poll(async () => (await server.ask('{ documents(collection: "notes") { nodes { _id } } }')).data)
+    .toEqual({ documents: { nodes: [{ _id: 'x' }, { _id: 'y' }, { _id: 'z' }] } });
+});
+
+it('takes writes over once, in their order and with their user, although two tabs read', async () => {
+  await using page = await openTab();
+  await using other = await openTab();
+  await addWhileBusy(page, 'c', 'a', 'b');
+
+  await page.reload();
+  await Promise.all([stored(page), stored(other)]);
+
+  expect(await stored(page)).toEqual(['c by ann', 'a by ann', 'b by ann']);
+  await expect.poll(() => items(page)).toEqual([]);
+});
+
+it('keeps a write that the app makes in its own pagehide listener', async () => {
+  await using page = await openTab();
+  await addWhileBusy(page);
+  await page.evaluate(() => addEventListener('pagehide', () => app.add(['a'])));
+
+  await page.reload();
+
+  expect(await stored(page)).toEqual(['a by ann']);
+});
+
+it.each([
+  ['was committed after all', (page: Page) => page.evaluate(() => app.release())],
+  ['was taken over', (page: Page) => page.reload()],
+])('does not bring back an answered write that %s', async (_, goOn) => {
+  await using page = await openTab();
+  await addWhileBusy(page, 'a');
+  await hide(page);
+  const notes = await items(page);
+  await goOn(page);
+  await page.evaluate(() => app.answer());
+
+  await putBack(page, notes);
+  await page.reload();
+
+  expect(notes).toHaveLength(1);
+  expect(await stored(page)).toEqual([]);
+});
+
+it('keeps nothing of an answered write whose page stayed', async () => {
+  await using page = await openTab();
+
+  await addWhileBusy(page, 'a');
+  await page.evaluate(() => app.release().then(app.answer));
+
+  expect(await page.evaluate(() => app.stateKeys())).toBe(0);
+});
+
+it('clearStored deletes the writes that a page has left, under its name only', async () => {
+  await using page = await openTab();
+  await addWhileBusy(page, 'a');
+  await page.reload();
+
+  await page.evaluate(() => app.clearStored('another'));
+  expect(await items(page)).toHaveLength(1);
+  await page.evaluate(() => app.clearStored('app'));
+  expect(await items(page)).toEqual([]);
+});
+
+it('stores writes without localStorage', async () => {
+  await using page = await openTab();
+  await page.evaluate(() => Reflect.deleteProperty(globalThis, 'localStorage'));
+
+  await addWhileBusy(page, 'a');
+  await hide(page);
+  await page.evaluate(() => app.add(['b']).then(app.release));
+
+  expect(await stored(page)).toEqual(['a by ann', 'b by ann']);
+});
+
+it('keeps the writes before the first that does not fit into localStorage', async () => {
+  await using page = await openTab();
+  await addWhileBusy(page, 'a');
+  await page.evaluate(() => app.add(['b'.repeat(3_000_000), 'c']));
+
+  await page.reload();
+
+  expect(await stored(page)).toEqual(['a by ann']);
+});
+
+it('stores a write once if its page is shown again', async () => {
+  await using page = await openTab();
+  await addWhileBusy(page, 'a');
+
+  await hide(page);
+  await page.evaluate(() => dispatchEvent(new Event('pageshow')) && app.release());
+
+  expect(await items(page)).toEqual([]);
+  expect(await stored(page)).toEqual(['a by ann']);
+});
