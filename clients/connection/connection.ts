@@ -61,6 +61,7 @@ export class Connection {
   readonly #endpoint: Endpoint;
   readonly #users: Users;
   readonly #subscriptions: Subscriptions;
+  #lifetime = new AbortController();
 
   constructor(options: ConnectionOptions) {
     this.#options = options;
@@ -80,6 +81,16 @@ export class Connection {
       reachability: this.#reachability,
       webSocketImpl: options.webSocketImpl,
     });
+  }
+
+  /** The endpoint of the last request, or of the first. */
+  get lastAddress(): string | undefined {
+    return this.#endpoint.lastAddress;
+  }
+
+  /** Ends at the next `dispose`. */
+  get lifetime(): AbortSignal {
+    return this.#lifetime.signal;
   }
 
   /** Whether the app has users who sign in. */
@@ -217,6 +228,8 @@ export class Connection {
 
   /** Closes the WebSocket, and stops looking at the token. */
   async dispose(): Promise<void> {
+    this.#lifetime.abort();
+    this.#lifetime = new AbortController();
     this.#users.dispose();
     await this.#subscriptions.closeSocket();
     this.#reachability.dispose();

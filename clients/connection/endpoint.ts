@@ -16,6 +16,7 @@ export class Endpoint {
   readonly #reachability: Reachability;
   /** Requests and live queries use the same replica, until it fails. */
   #address: URL | undefined;
+  #lastAddress: string | undefined;
   #probe: Promise<unknown> | undefined;
 
   constructor(
@@ -31,7 +32,17 @@ export class Endpoint {
   get address(): URL {
     const url = this.#url;
     this.#address ??= new URL(typeof url === 'function' ? url() : url, globalThis.location?.href);
+    this.#lastAddress = this.#address.href;
     return this.#address;
+  }
+
+  get lastAddress(): string | undefined {
+    try {
+      return this.#lastAddress ?? this.address.href;
+    } catch {
+      // Requests report a wrong `url`.
+      return undefined;
+    }
   }
 
   /** The server at this address failed: the next attempt may find another one. */

@@ -2,56 +2,58 @@
 import { type GraphQLAnswerError, RequestError } from './request-error.ts';
 import type { RefusedRow, RefusedWrite, Status } from './status.ts';
 
-/** A refused write as plain data. An adapter stores it in the step in which it takes the write out of its outbox. */
-export interface Refusal<Row> {
-  readonly id: string;
-  readonly rows: readonly RefusedRow<Row>[];
+/** A refused write as plain data. */
+export interface Refusal<Row> extends Pick<RefusedWrite<Row>, 'id' | 'collection' | 'rows'> {
   readonly errors: readonly GraphQLAnswerError[];
 }
 
-export interface RefusedWritesOptions<Row> {
-  /** The name of the collection on the server. */
-  readonly collection: string;
-  /** Gets them as its `refused`. */
-  readonly status: Status<Row>;
-  /** Removes one from the storage. */
-  forget(id: string): Promise<unknown>;
+interface PushedState {
+  readonly _id: string;
+  readonly _deleted?: boolean;
+}
+
+export function refusedRowsOf<Row>(
+  rows: readonly {
+    readonly assumedMasterState?: PushedState | null | undefined;
+    readonly newDocumentState: PushedState;
+  }[],
+): readonly RefusedRow<Row>[] {
+  // These are the fields of a document of the collection whose type is Row.
+  const rowOf = ({ _deleted, ...row }: PushedState) => (_deleted ? undefined : (row as Row));
+  return rows.map(({ assumedMasterState: before, newDocumentState: after }) => ({
+    _id: after._id,
+    before: before ? rowOf(before) : undefined,
+    after: rowOf(after),
+  }));
 }
 
 export class RefusedWrites<Row> {
-  readonly #options: RefusedWritesOptions<Row>;
-  readonly #shown = new Map<string, { readonly write: RefusedWrite<Row>; readonly isStored: boolean }>();
+  readonly #status: Status<Row>;
+  readonly #forget: (id: string) => Promise<unknown>;
+  #shown = new Map<string, RefusedWrite<Row>>();
 
-  constructor(options: RefusedWritesOptions<Row>) {
-    this.#options = options;
+  /** @param forget removes a refusal from the storage */
+  constructor(status: Status<Row>, forget: (id: string) => Promise<unknown>) {
+    this.#status = status;
+    this.#forget = forget;
   }
 
-  /** @param isStored if not, it stays whatever the storage has */
-  add(refusal: Refusal<Row>, isStored: boolean): void {
-    this.#put(refusal, isStored);
+  /** An entry that stays is the same object. */
+  replace(refusals: readonly Refusal<Row>[]): void {
+    this.#shown = new Map(refusals.map((one) => [one.id, this.#shown.get(one.id) ?? this.#entryOf(one)]));
     this.#publish();
   }
 
-  /** Shows what the storage has now: other tabs add and dismiss, too. */
-  replace(stored: readonly Refusal<Row>[]): void {
-    const ids = new Set(stored.map(({ id }) => id));
-    for (const [id, { isStored }] of this.#shown) if (isStored && !ids.has(id)) this.#shown.delete(id);
-    for (const refusal of stored) this.#put(refusal, true);
-    this.#publish();
-  }
-
-  #put({ id, rows, errors }: Refusal<Row>, isStored: boolean): void {
-    if (this.#shown.has(id)) return;
-    const { collection, forget } = this.#options;
+  #entryOf({ id, collection, rows, errors }: Refusal<Row>): RefusedWrite<Row> {
     const dismiss = async () => {
-      if (isStored) await forget(id);
+      await this.#forget(id);
       this.#shown.delete(id);
       this.#publish();
     };
-    this.#shown.set(id, { write: { id, collection, rows, error: new RequestError(errors), dismiss }, isStored });
+    return { id, collection, rows, error: new RequestError(errors), dismiss };
   }
 
   #publish(): void {
-    this.#options.status.set({ refused: Array.from(this.#shown.values(), ({ write }) => write) });
+    this.#status.set({ refused: [...this.#shown.values()] });
   }
 }

@@ -35,17 +35,6 @@ export class BlockedError extends RequestError {
   readonly isBlocked = true;
 }
 
-/** The server has refused a write that has passed an older one. It may take it once it has that. */
-export class OvertakingError extends RequestError {
-  readonly hasOvertaken = true;
-
-  /** @param collection has the older write */
-  constructor({ errors }: RequestError, collection: string) {
-    const remedy = `the write stays until an older write to ${collection} is sent, for which that collection must be open`;
-    super(errors.map((error) => ({ ...error, message: `${error.message}; ${remedy}` })));
-  }
-}
-
 /** The errors of a request that the client itself ends. */
 export const finalErrors = (code: string, message: string): readonly GraphQLAnswerError[] => [
   { message, extensions: { code, retry: 'never' } },
@@ -65,16 +54,6 @@ export const notReached = (url: URL, problem: string): BlockedError =>
 
 /** Whether the server failed at this request. A custom resolver that throws does so each time. */
 export const isServerFault = ({ code }: RequestError): boolean => code === 'INTERNAL_SERVER_ERROR';
-
-/** Whether the server failed at the rows of a push. Nothing was written. */
-export const isFaultOfRows = (error: RequestError): boolean =>
-  isServerFault(error) && error.errors.every(({ extensions }) => extensions?.argument !== undefined);
-
-/** Whether a push is neither taken nor refused for good, and lets other writes pass. */
-export const isUndecided = (error: RequestError): boolean => error instanceof OvertakingError || isFaultOfRows(error);
-
-/** Whether the rules may have refused a write only because of who sent it. */
-export const isDenial = ({ code }: RequestError): boolean => code === 'FORBIDDEN' || code === 'DOCUMENT_NOT_FOUND';
 
 export const notSignedIn = (): BlockedError =>
   new BlockedError(

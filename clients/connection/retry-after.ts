@@ -87,7 +87,8 @@ export class Refusals {
   }
 }
 
-async function sleep(until: number, ...given: readonly (AbortSignal | undefined)[]): Promise<void> {
+/** @param until in the milliseconds of `performance.now` */
+export async function sleep(until: number, ...given: readonly (AbortSignal | undefined)[]): Promise<void> {
   const signals = given.filter((signal) => signal !== undefined);
   while (until > performance.now() && !signals.some(({ aborted }) => aborted)) {
     await new Promise<void>((resolve) => {

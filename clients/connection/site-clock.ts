@@ -79,11 +79,3 @@ function offsetOf(date: number, sentAt: number, answeredAt: number): number {
   const isRight = date > sentAt - precision && date < answeredAt + precision;
   return isRight ? 0 : date + 500 - (sentAt + answeredAt) / 2;
 }
-
-const clocks = new WeakMap<Connection, SiteClock>();
-
-export function clockOf(connection: Connection): SiteClock {
-  const clock = clocks.get(connection) ?? new SiteClock(connection);
-  clocks.set(connection, clock);
-  return clock;
-}

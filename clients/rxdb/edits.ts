@@ -7,9 +7,9 @@
  */
 import { deepEqual } from 'rxdb';
 import { keysOf } from '../connection/keypath.ts';
-import { nothingSeen } from '../connection/pushes.ts';
 import type { RequestError } from '../connection/request-error.ts';
 import type { Conflict } from '../connection/status.ts';
+import { nothingSeen } from '../outbox/outbox-write.ts';
 import { type Fields, type IsCounter, merged, type State } from './merge.ts';
 import { changedIn, differing, distinct, type Path, touching } from './paths.ts';
 

@@ -16,9 +16,9 @@ import {
 import { filter, map, type Observable } from 'rxjs';
 import { documentJson } from '../connection/json.ts';
 import { withValueAt } from '../connection/keypath.ts';
-import type { Made } from '../connection/lane.ts';
 import type { Renamed } from '../connection/renamed.ts';
 import { finalErrors, RequestError } from '../connection/request-error.ts';
+import type { Made } from '../outbox/outbox-write.ts';
 import { isEdited, type Known, type Local, withEdit, withSettlement } from './edits.ts';
 import type { Fields } from './merge.ts';
 import { differing } from './paths.ts';

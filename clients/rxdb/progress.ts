@@ -26,7 +26,7 @@ export interface Progress {
   readonly client: string;
   /** The push that is not done yet. */
   readonly push: Push | null;
-  /** Pushes that wait for a replica which is connected to its site. */
+  /** Pushes that may have counted, and have let others pass. */
   readonly postponed: readonly Push[];
   /** Documents that may differ from the server's, though no change of them arrives. */
   readonly unread: readonly string[];

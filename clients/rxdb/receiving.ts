@@ -87,6 +87,11 @@ export class Receiving {
     return await request;
   }
 
+  /** Whether the reader waits for the user of the copy. */
+  get lacksUser(): boolean {
+    return this.#reading?.inbox.problem?.hasEnded === false;
+  }
+
   /** @throws why no change can arrive */
   check(): void {
     const { problem } = this.#reading?.inbox ?? {};

@@ -1,12 +1,12 @@
 /** W15. The refused edits of a collection, in RxDB's storage until the app dismisses them. Every tab shows them. */
 import type { RxCollection } from 'rxdb';
-import { type Refusal, RefusedWrites } from '../connection/refused-writes.ts';
+import { type Refusal, RefusedWrites, refusedRowsOf } from '../connection/refused-writes.ts';
 import type { RequestError } from '../connection/request-error.ts';
 import type { Status } from '../connection/status.ts';
 import type { User } from '../connection/users.ts';
 import { type Owner, ownerKeyOf } from './owner.ts';
 import { Records } from './records.ts';
-import type { DocumentState, PushedRow } from './remote.ts';
+import type { PushedRow } from './remote.ts';
 
 export interface RefusalsOptions<Row> {
   readonly collection: RxCollection;
@@ -19,7 +19,7 @@ export interface RefusalsOptions<Row> {
 }
 
 /** Whoever takes the collection over is not shown the values of its former user. */
-type Stored<Row> = Refusal<Row> & { readonly user: User | null };
+type Stored<Row> = Omit<Refusal<Row>, 'collection'> & { readonly user: User | null };
 
 export class Refusals<Row> {
   readonly #options: RefusalsOptions<Row>;
@@ -30,12 +30,12 @@ export class Refusals<Row> {
   #turn: Promise<void> = Promise.resolve();
 
   constructor(options: RefusalsOptions<Row>) {
-    const { collection, name, status, closed } = options;
+    const { collection, status, closed } = options;
     this.#options = options;
     this.#records = new Records(collection.database);
     this.#prefix = `tideline refused ${collection.name} `;
     const forget = (key: string) => this.#records.write(key, () => undefined);
-    this.#shown = new RefusedWrites({ collection: name, status, forget: (id) => forget(this.#prefix + id) });
+    this.#shown = new RefusedWrites(status, (id) => forget(this.#prefix + id));
     const writes = this.#records.written.subscribe((keys) => {
       if (keys.some((key) => this.#isOwn(key) || key === ownerKeyOf(collection))) this.#refresh(async () => keys);
     });
@@ -47,10 +47,8 @@ export class Refusals<Row> {
   }
 
   /** @param id is the same if a crash repeats this */
-  async add(id: string, { assumedMasterState, newDocumentState }: PushedRow, { errors }: RequestError): Promise<void> {
-    const rows = [
-      { _id: newDocumentState._id, before: rowOf<Row>(assumedMasterState), after: rowOf<Row>(newDocumentState) },
-    ];
+  async add(id: string, row: PushedRow, { errors }: RequestError): Promise<void> {
+    const rows = refusedRowsOf<Row>([row]);
     await this.#records.write(this.#prefix + id, () => ({ id, rows, errors, user: this.#options.owner.user ?? null }));
     // It is shown before its document stops waiting.
     this.#refresh(async () => [this.#prefix + id]);
@@ -63,7 +61,7 @@ export class Refusals<Row> {
 
   /** Reads records again: the events of several tabs come in any order. */
   #refresh(keys: () => Promise<readonly string[]>): void {
-    const { owner, closed, failed } = this.#options;
+    const { name, owner, closed, failed } = this.#options;
     const refresh = async () => {
       for (const key of await keys()) {
         const stored = this.#isOwn(key) ? await this.#records.read(key) : undefined;
@@ -71,15 +69,9 @@ export class Refusals<Row> {
         else this.#stored.set(key, stored);
       }
       await owner.load();
-      this.#shown.replace([...this.#stored.values()].filter(({ user }) => user === null || user === owner.user));
+      const own = [...this.#stored.values()].filter(({ user }) => user === null || user === owner.user);
+      this.#shown.replace(own.map((refusal) => ({ ...refusal, collection: name })));
     };
     this.#turn = this.#turn.then(() => (closed.aborted ? undefined : refresh())).catch(failed);
   }
-}
-
-function rowOf<Row>(state: DocumentState | null): Row | undefined {
-  if (state === null || state._deleted) return undefined;
-  const { _deleted, ...row } = state;
-  // These are the fields of a document of the collection whose type is Row.
-  return row as Row;
 }

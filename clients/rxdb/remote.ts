@@ -2,10 +2,8 @@
 import type { RequestOptions } from '../connection/connection.ts';
 import { collectionDocuments } from '../connection/documents.ts';
 import type { Waiting } from '../connection/endpoint.ts';
-import type { Lane } from '../connection/lane.ts';
-import type { Causality, Stamping } from '../connection/pushes.ts';
 import type { Source } from '../connection/reader.ts';
-import { BlockedError, isFaultOfRows, type RequestError } from '../connection/request-error.ts';
+import { BlockedError, type RequestError } from '../connection/request-error.ts';
 import { changeOfPage, type Keyed, type Page, type RowChange } from '../connection/row-change.ts';
 import type { User } from '../connection/users.ts';
 import type { Fields } from './merge.ts';
@@ -17,9 +15,6 @@ export interface Surroundings {
   user(): User | undefined;
   /** Is told why a request has to wait. */
   readonly waiting: Waiting;
-  readonly lane: Lane;
-  /** Keypaths, such as `stats.visits`. */
-  readonly counters: readonly string[];
 }
 
 export type Document = Fields & Keyed;
@@ -30,14 +25,6 @@ export interface PushedRow {
   readonly assumedMasterState: DocumentState | null;
   readonly newDocumentState: DocumentState;
   readonly settles?: readonly string[];
-}
-
-interface Pushing {
-  readonly idempotencyKey: string;
-  readonly causality: Causality;
-  readonly stamping: Stamping;
-  /** The causality token of the push before. */
-  readonly token: string | undefined;
 }
 
 /** It ends a step of the replication, so that another user can take the collection over. */
@@ -52,18 +39,6 @@ export class Remote {
   constructor(source: Source, around: Surroundings) {
     this.#source = source;
     this.#around = around;
-  }
-
-  /** Whether requests go without a token, though the app has users. */
-  get isSignedOut(): boolean {
-    return this.#source.connection.hasUsers && this.#around.user() === undefined;
-  }
-
-  /** Counts once for each key. @returns the causality token of the write @throws also a fault of its rows */
-  push(rows: readonly PushedRow[], pushing: Pushing): Promise<string | undefined> {
-    const { lane, counters } = this.#around;
-    const options = { ...this.#requestOptions, ...pushing, mayPostpone: true };
-    return lane.push(rows[0]?.newDocumentState._id ?? '', { rows, counters }, options);
   }
 
   /** Those of the copy's documents that match a filter. @param token the answer shows at least what it names */
@@ -86,7 +61,7 @@ export class Remote {
   get #requestOptions(): RequestOptions {
     const { closed: signal, user } = this.#around;
     const waiting: Waiting = (error, attempt) => {
-      if (isFaultOfRows(error) || lacksUser(error)) throw error;
+      if (lacksUser(error)) throw error;
       this.#around.waiting(error, attempt);
     };
     return { waiting, user: user(), signal };

@@ -4,23 +4,24 @@ import { getLastCheckpointDoc, hasEncryption, type RxCollection, type RxSchema, 
 import { type RxReplicationState, replicateRxCollection } from 'rxdb/plugins/replication';
 import { Subject } from 'rxjs';
 import type { Connection } from '../connection/connection.ts';
-import { announce, Lane } from '../connection/lane.ts';
 import type { Renamed } from '../connection/renamed.ts';
 import { RequestError } from '../connection/request-error.ts';
 import { type Synced, statusOf } from '../connection/status.ts';
+import { storageErrorOf } from '../storage/storage.ts';
+import { exclusively } from '../storage/tabs.ts';
 import { countersIn } from './counters.ts';
-import { exclusively } from './exclusively.ts';
 import { LocalCopy } from './local-copy.ts';
 import { Owner } from './owner.ts';
+import { Placeholders } from './placeholders.ts';
 import { Ledger, type LedgerOptions, type Stored } from './progress.ts';
 import { Receiving } from './receiving.ts';
 import { Refusals } from './refusals.ts';
 import { type PushedRow, Remote } from './remote.ts';
 import { report } from './report.ts';
 import { Sending } from './sending.ts';
+import { shareStatus } from './shared-status.ts';
 import { Survey } from './survey.ts';
 import { synchronize } from './synchronization.ts';
-import { shareStatus } from './tabs.ts';
 
 export { Connection, type ConnectionOptions } from '../connection/connection.ts';
 export { RequestError } from '../connection/request-error.ts';
@@ -75,8 +76,6 @@ export function replicateTideline<Collection extends RxCollection>(
   const owner = new Owner({ collection, connection, copy, closed, betweenSteps });
   const user = () => owner.user;
   const place = `rxdb ${database.name} ${collection.name}`;
-  const lane = new Lane({ connection, collection: name, place, user, isRunning: () => !closed.aborted });
-  collection.onRemove.push(() => lane.clear());
 
   const status = statusOf(connection).part<RowIn<Collection>>();
   const failed = (error: unknown) => {
@@ -102,7 +101,7 @@ export function replicateTideline<Collection extends RxCollection>(
     schemaVersion: collection.schema.version,
     ...checkpoint(() => replication, closed),
   });
-  const remote = new Remote(source, { closed, user, waiting, lane, counters });
+  const remote = new Remote(source, { closed, user, waiting });
   const receiving = new Receiving({
     source,
     copy,
@@ -115,22 +114,21 @@ export function replicateTideline<Collection extends RxCollection>(
     changed,
     waiting: failed,
   });
-  const taken = () => status.set({ error: sending.obstacle });
-  const sending: Sending = new Sending({ copy, ledger, remote, receiving, lane, refused, taken });
-  const isPaused = () => replication.isPaused();
-
-  let isFollowing = false;
-  const follow = async () => {
-    isFollowing = true;
-    const edits = copy.edits.subscribe((documents) => {
-      for (const [id, made] of documents) lane.add(id, made);
+  const placeholders = new Placeholders({
+    ...{ connection, collection: name, name: place, store: `rxdb ${database.name}`, owner, closed, failed },
+    status: status.part(),
+    changed() {
       receiving.wake();
       changed();
-    });
-    closed.addEventListener('abort', () => edits.unsubscribe());
-    // Otherwise the first page would be read twice: for nobody, and for the user.
-    await connection.user();
-  };
+    },
+  });
+  const edits = copy.edits.subscribe((documents) => placeholders.add([...documents]));
+  closed.addEventListener('abort', () => edits.unsubscribe());
+  collection.onRemove.push(() => placeholders.clear());
+  const sending = new Sending({ copy, ledger, receiving, placeholders, counters, user, refused });
+  const isPaused = () => replication.isPaused();
+
+  let isFirst = true;
   let isAsked = false;
   const step = async () => {
     await owner.load();
@@ -139,7 +137,7 @@ export function replicateTideline<Collection extends RxCollection>(
       await ledger.load(owner.takeovers);
       if (isAsked) receiving.restart();
       isAsked = false;
-      await synchronize({ sending, receiving, lane, retryTime, isPaused, waiting });
+      await synchronize({ sending, receiving, placeholders, isPaused });
     });
   };
   const replicationIdentifier = `tideline ${name} ${JSON.stringify(where ?? {})}`;
@@ -152,10 +150,13 @@ export function replicateTideline<Collection extends RxCollection>(
     pull: {
       stream$: steps,
       async handler() {
-        // Only the leader among the tabs comes here.
-        if (!isFollowing) await follow();
+        // Only the leader among the tabs comes here. Without its user, it would read the first page twice.
+        if (isFirst) await connection.user();
+        isFirst = false;
         await betweenSteps(step).catch((error: unknown) => {
-          if (error instanceof RequestError) status.set({ error });
+          placeholders.foundEdits();
+          // Requests wait for the network, so all other failures are those of the storage.
+          status.set({ error: error instanceof RequestError ? error : storageErrorOf(error) });
           throw error;
         });
         status.set({ error: undefined });
@@ -165,17 +166,9 @@ export function replicateTideline<Collection extends RxCollection>(
     },
   });
   shareStatus({ database, connection, name: `tideline ${place}`, status, closed });
-  // Other collections wait until the tab that replicates knows how old its edits are.
-  void database.waitForLeadership().then(async () => {
-    if (closed.aborted) return;
-    const found = announce(connection, name);
-    closed.addEventListener('abort', found);
-    await sending.hasFoundEdits;
-    found();
-  });
+  void database.waitForLeadership().then(() => placeholders.awaitEdits());
   replication.onCancel.push(() => {
     ending.abort();
-    lane.publish();
     status.close();
   });
   const nextStep = replication.reSync.bind(replication);

@@ -1,5 +1,5 @@
 /**
- * Sends the edits of the app.
+ * Makes pushes of the app's edits when the outbox gives a document its turn.
  *
  * Why each edit counts once: a push is stored with its idempotency key before it is sent, and repeated as it is until
  * there is an answer. Only then do the pushed states become the known ones, and later edits are differences from them.
@@ -8,142 +8,118 @@
  * then handed them.
  */
 import { newKey } from '../connection/connection.ts';
-import type { Lane, Made } from '../connection/lane.ts';
-import { PostponedError } from '../connection/pushes.ts';
-import { BlockedError, isDenial, isUndecided, notSignedIn, RequestError } from '../connection/request-error.ts';
+import { type RequestError, raise } from '../connection/request-error.ts';
+import type { User } from '../connection/users.ts';
+import { type OutboxWrite, pushRequest } from '../outbox/outbox-write.ts';
+import { mayHaveCounted, type Verdict } from '../outbox/transitions.ts';
+import type { Turn } from '../outbox/write-source.ts';
 import { allEdits, atOnce, firstEdits, isEdited, type Local, type Part, withAnswer } from './edits.ts';
 import type { LocalCopy } from './local-copy.ts';
 import type { State } from './merge.ts';
+import type { Placeholders } from './placeholders.ts';
 import { idsOf, type Ledger, type Push } from './progress.ts';
 import type { Receiving } from './receiving.ts';
-import type { DocumentState, PushedRow, Remote } from './remote.ts';
+import { type DocumentState, lacksUser, type PushedRow } from './remote.ts';
 
 export interface SendingOptions {
   readonly copy: LocalCopy;
   readonly ledger: Ledger;
-  readonly remote: Remote;
   readonly receiving: Receiving;
-  /** Has the ids of the documents that the app has written. */
-  readonly lane: Lane;
+  readonly placeholders: Placeholders;
+  /** Keypaths, such as `stats.visits`. */
+  readonly counters: readonly string[];
+  user(): User | undefined;
   /** The edits of a document were refused, and are undone once this has resolved. */
   refused(id: string, row: PushedRow, error: RequestError): Promise<void>;
-  /** The server has taken a push. */
-  taken(): void;
 }
-
-type Due = readonly (readonly [string, Made])[];
 
 const rowsAtOnce = 100;
 
 export class Sending {
   readonly #options: SendingOptions;
-  #foundEdits = () => {};
-  /** Resolves once the lane has the edits of former sessions. */
-  readonly hasFoundEdits = new Promise<void>((resolve) => {
-    this.#foundEdits = resolve;
-  });
   /** Undefined until the edits of former sessions are found. */
   #scannedUpTo: { readonly place: unknown } | undefined;
-  /** The documents that have stepped aside since they were last tried. */
-  readonly #deferred = new Map<string, RequestError>();
   /** Documents whose first edits were refused. The later ones may mend that, so all are sent as one. */
   readonly #joined = new Set<string>();
+  /** How many documents the next push may have. */
+  #size = rowsAtOnce;
 
   constructor(options: SendingOptions) {
     this.#options = options;
   }
 
-  /** Why a document stands aside, if one does. */
-  get obstacle(): RequestError | undefined {
-    const [error] = this.#deferred.values();
-    return error;
-  }
-
-  /** Sends all that is due. @param isRetry also the documents that stand aside @throws if an answer is missing */
-  async run(isRetry: boolean): Promise<void> {
-    const { ledger, lane } = this.#options;
-    this.#scannedUpTo ??= { place: await this.#findEdits() };
-    lane.publish();
-    if (isRetry) this.#deferred.clear();
-    const postponed = isRetry ? ledger.progress.postponed : [];
-    if (ledger.progress.push !== null) await this.#finish(ledger.progress.push);
-    for (const push of postponed) {
-      await ledger.save({ push, postponed: ledger.progress.postponed.filter(({ key }) => key !== push.key) });
-      await this.#finish(push);
-    }
-    // Each alone, as the server is likely to refuse it again.
-    for (const [id, made] of lane.aside) {
-      if (this.#deferred.has(id)) continue;
-      this.#joined.add(id);
-      await this.#sendFirst([[id, made]]);
-    }
-    for (let size = rowsAtOnce, due = lane.due(size); due.length > 0; due = lane.due(size))
-      size = await this.#sendFirst(due);
-    const { sentUpTo, hasKnownOwner } = ledger.progress;
-    const { place } = this.#scannedUpTo;
-    if (lane.aside.length > 0 || (JSON.stringify(sentUpTo) === JSON.stringify(place) && hasKnownOwner)) return;
-    await ledger.save({ sentUpTo: place ?? null, hasKnownOwner: true });
-  }
-
-  /** @returns the place in the storage up to which it has looked */
-  async #findEdits(): Promise<unknown> {
-    const { copy, ledger, lane } = this.#options;
-    const { sentUpTo, push, postponed } = ledger.progress;
-    // It is not certain yet what the server has of these, and so whether they differ from that.
-    const unsettled = new Set([...(push ? idsOf(push) : []), ...postponed.flatMap(idsOf)]);
-    const place = await copy.scan(sentUpTo, async (documents) => {
-      for (const [id, found] of documents) if (isEdited(found) || unsettled.has(id)) lane.add(id, found.made);
+  /** Gives the edits of former sessions their places in the outbox. */
+  async findEdits(): Promise<void> {
+    if (this.#scannedUpTo !== undefined) return;
+    const { copy, ledger, placeholders } = this.#options;
+    const place = await copy.scan(ledger.progress.sentUpTo, async (documents) => {
+      placeholders.add([...documents].flatMap(([id, found]) => (isEdited(found) ? [[id, found.made] as const] : [])));
     });
-    lane.takeOver();
-    this.#foundEdits();
-    return place;
+    // It is not certain yet what the server has of these, and so whether they differ from that.
+    for (const push of this.#pushes)
+      placeholders.add(idsOf(push).map((id) => [id, { first: push.writtenAt, last: push.writtenAt }]));
+    this.#scannedUpTo = { place };
   }
 
-  /**
-   * Sends the oldest edits of the first document, and those of others that were made at once and on the same basis.
-   * @returns how many documents the next push may have
-   */
-  async #sendFirst(waiting: Due): Promise<number> {
-    const { ledger, lane } = this.#options;
-    const time = waiting[0]?.[1].last ?? 0;
-    const end = waiting.findIndex(([, { last }]) => Math.abs(last - time) > atOnce);
-    const due = end < 0 ? waiting : waiting.slice(0, end);
-    const edits = await this.#editsOf(due);
-    const [first] = edits;
-    const chosen = edits.filter(({ part }) => first && isAlike(part, first.part));
-    const left = new Set(edits.flatMap((edit) => (edit.part.isAll && chosen.includes(edit) ? [] : [edit.id])));
-    if (first !== undefined) {
-      const { basedOn, at: writtenAt } = first.part;
-      const [rows, isAll] = [chosen.map(({ row }) => row), chosen.every(({ part }) => part.isAll)];
-      const push = { key: newKey(), rows, basedOn, writtenAt, isAll, since: null, isAnswered: false };
-      await ledger.save({ push });
-      if (!(await this.#finish(push))) return Math.ceil(rows.length / 2);
-    }
-    // A further edit has put its document into the lane again.
-    const done = due.filter(([id, made]) => lane.get(id) === made && !left.has(id) && !this.#deferred.has(id));
-    lane.remove(done.map(([id]) => id));
-    return rowsAtOnce;
+  /** Call it when no edit waits, so that the next session need not look at all documents. */
+  async noteAllSent(): Promise<void> {
+    const { ledger } = this.#options;
+    const [{ sentUpTo, hasKnownOwner }, place] = [ledger.progress, this.#scannedUpTo?.place ?? null];
+    if (JSON.stringify(sentUpTo) !== JSON.stringify(place) || !hasKnownOwner)
+      await ledger.save({ sentUpTo: place, hasKnownOwner: true });
   }
 
-  async #editsOf(due: Due) {
-    const { copy, ledger, lane } = this.#options;
-    const documents = await copy.read(due.map(([id]) => id));
-    const postponed = new Set(ledger.progress.postponed.flatMap(idsOf));
-    const edits: { readonly id: string; readonly part: Part; readonly row: PushedRow }[] = [];
-    for (const [id] of due) {
-      const [found, obstacle] = [documents.get(id), this.#deferred.get(id)];
-      if (obstacle !== undefined && postponed.has(id)) {
-        lane.setAside(id, obstacle);
-        continue;
-      }
-      this.#deferred.delete(id);
+  /** @see WriteSource.send */
+  async send(turn: Turn): Promise<Verdict | undefined> {
+    const { ledger, placeholders } = this.#options;
+    const [id = ''] = turn.write.ids;
+    const push = this.#pushes.find((one) => idsOf(one).includes(id)) ?? (await this.#newPush(turn.due(this.#size)));
+    if (push === undefined) return undefined;
+    await ledger.save({ push, postponed: this.#pushes.filter(({ key }) => key !== push.key) });
+    const verdict = push.isAnswered ? ({ kind: 'accepted', token: undefined } as const) : await this.#post(push, turn);
+    if (verdict === undefined) return undefined;
+    const ids = idsOf(push);
+    // The server may take the documents in smaller groups, or with more edits.
+    const isRetried = !mayHaveCounted(verdict) && (ids.length > 1 || !push.isAll);
+    this.#size = isRetried ? Math.ceil(ids.length / 2) : rowsAtOnce;
+    if (!mayHaveCounted(verdict) && (isRetried || verdict.kind === 'deferred')) {
+      if (ids.length === 1) this.#joined.add(id);
+      await ledger.save({ push: null });
+    } else if (verdict.kind === 'deferred') placeholders.defer(ids, verdict);
+    else await this.#finish(push, verdict.kind === 'refused' ? verdict.error : undefined);
+    return isRetried ? undefined : verdict;
+  }
+
+  get #pushes(): readonly Push[] {
+    const { push, postponed } = this.#options.ledger.progress;
+    return push === null ? postponed : [...postponed, push];
+  }
+
+  /** The oldest edits of the first document, and those of others that were made at once and on the same basis. */
+  async #newPush(waiting: readonly OutboxWrite[]): Promise<Push | undefined> {
+    const { copy, ledger, placeholders } = this.#options;
+    const [time = 0, pushed] = [waiting[0]?.made.last, new Set(this.#pushes.flatMap(idsOf))];
+    const due = waiting.filter(({ made, ids: [id = ''] }) => made.last - time <= atOnce && !pushed.has(id));
+    const documents = await copy.read(due.flatMap(({ ids }) => ids));
+    const edits: { readonly part: Part; readonly row: PushedRow }[] = [];
+    const done: OutboxWrite[] = [];
+    for (const placeholder of due) {
+      const [id = ''] = placeholder.ids;
+      const found = documents.get(id);
       if (found?.fault !== undefined) await this.#discard(id, found, found.fault);
-      else if (found !== undefined && isEdited(found)) {
+      if (found === undefined || found.fault !== undefined || !isEdited(found)) done.push(placeholder);
+      else {
         const part = (this.#joined.has(id) ? allEdits : firstEdits)(found, ledger.standing, found.made.last);
-        edits.push({ id, part, row: rowOf(id, found, part) });
+        edits.push({ part, row: rowOf(id, found, part) });
       }
     }
-    return edits;
+    placeholders.remove(done);
+    const [first] = edits;
+    if (first === undefined || done.length > 0) return undefined;
+    const chosen = edits.filter(({ part }) => isAlike(part, first.part));
+    const { basedOn, at: writtenAt } = first.part;
+    const [rows, isAll] = [chosen.map(({ row }) => row), chosen.every(({ part }) => part.isAll)];
+    return { key: newKey(), rows, basedOn, writtenAt, isAll, since: null, isAnswered: false };
   }
 
   /** Takes back the edits of a document that JSON cannot hold, which were made while no replication ran. */
@@ -156,27 +132,9 @@ export class Sending {
     );
   }
 
-  /** @returns false if the server refused the push, but may take its documents in smaller groups, or with more edits */
-  async #finish(push: Push): Promise<boolean> {
-    const { copy, ledger, lane, refused } = this.#options;
+  async #finish(push: Push, refusal: RequestError | undefined): Promise<void> {
+    const { copy, ledger, refused } = this.#options;
     const ids = idsOf(push);
-    const refusal = push.isAnswered ? undefined : await this.#send(push);
-    // Under another key, the edits might count twice.
-    const mayHaveCounted = refusal instanceof PostponedError || refusal?.code === 'IDEMPOTENCY_EXPIRED';
-    if (refusal !== undefined && !mayHaveCounted && (ids.length > 1 || !push.isAll)) {
-      if (ids.length === 1) for (const id of ids) this.#joined.add(id);
-      await ledger.save({ push: null });
-      return false;
-    }
-    if (refusal !== undefined && (refusal instanceof PostponedError || isUndecided(refusal))) {
-      for (const id of ids) {
-        this.#deferred.set(id, refusal);
-        lane.setAside(id, refusal);
-      }
-      const { postponed, push: stamped } = ledger.progress;
-      await ledger.save({ push: null, postponed: mayHaveCounted && stamped ? [...postponed, stamped] : postponed });
-      return true;
-    }
     if (refusal !== undefined)
       for (const [at, row] of push.rows.entries()) await refused(`${push.key} ${at}`, row, refusal);
     // A refused state counts as known, too, until the one of the server replaces it: so each edit is undone once.
@@ -187,33 +145,29 @@ export class Sending {
     });
     for (const id of ids) this.#joined.delete(id);
     await ledger.save({ push: null, unread: [...new Set([...ledger.progress.unread, ...ids])] });
-    return true;
   }
 
-  /** @returns why the server has not taken the documents @throws if it is not known whether they count */
-  async #send(push: Push): Promise<RequestError | undefined> {
-    const { ledger, remote, receiving, taken } = this.#options;
+  async #post(push: Push, { write, post }: Turn): Promise<Verdict | undefined> {
+    const { ledger, receiving, counters, user } = this.#options;
     const { hasKnownOwner, client, written: token } = ledger.progress;
-    const isInDoubt = remote.isSignedOut && !hasKnownOwner;
-    const store = async (since: string) => {
-      await ledger.save({ push: { ...push, since } });
-      return since;
-    };
     const causality = { basedOn: push.basedOn ?? undefined, writtenAt: Math.floor(push.writtenAt), client };
-    const stamping = { since: push.since ?? undefined, store };
-    let written: string | undefined;
-    try {
-      written = await receiving.during(
-        remote.push(push.rows, { idempotencyKey: push.key, causality, stamping, token }),
-      );
-    } catch (error) {
-      if (!(error instanceof RequestError) || error instanceof BlockedError) throw error;
-      if (isInDoubt && isDenial(error)) throw notSignedIn();
-      return error;
-    }
-    await ledger.save({ push: { ...push, isAnswered: true }, written: written ?? token });
-    taken();
-    return undefined;
+    const verdict = await receiving.during(
+      post({
+        ...{
+          key: push.key,
+          user: user() ?? null,
+          isOwnerUnknown: !hasKnownOwner,
+          since: push.since ?? undefined,
+          token,
+        },
+        request: pushRequest(write.collection, { rows: push.rows, counters }, causality),
+        waiting: (error) => lacksUser(error) && raise(error),
+        storeStamp: (since) => ledger.save({ push: { ...push, since } }),
+      }),
+    );
+    if (verdict?.kind === 'accepted')
+      await ledger.save({ push: { ...push, isAnswered: true }, written: verdict.token ?? token });
+    return verdict;
   }
 }
 

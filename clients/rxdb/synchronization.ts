@@ -1,47 +1,48 @@
 /** One step of the replication: sends the edits of the app, and stores what the server has, until nothing is left. */
-import type { Lane } from '../connection/lane.ts';
-import type { RequestError } from '../connection/request-error.ts';
+import type { Placeholders } from './placeholders.ts';
 import type { Receiving } from './receiving.ts';
 import type { Sending } from './sending.ts';
 
 export interface Step {
   readonly sending: Sending;
   readonly receiving: Receiving;
-  readonly lane: Lane;
-  /** Milliseconds after which documents that stand aside are tried again. */
-  readonly retryTime: number;
+  readonly placeholders: Placeholders;
   isPaused(): boolean;
-  waiting(error: RequestError): void;
 }
 
 /** @throws if something is left to do: call it again later */
-export async function synchronize({ sending, receiving, lane, retryTime, isPaused, waiting }: Step): Promise<void> {
-  let isRetry = true;
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  const retry = () => {
-    [isRetry, timer] = [true, undefined];
-    receiving.wake();
+export async function synchronize({ sending, receiving, placeholders, isPaused }: Step): Promise<void> {
+  await sending.findEdits();
+  placeholders.foundEdits();
+  placeholders.setReady(true);
+  const isBusy = () => {
+    placeholders.serveOwner();
+    return placeholders.hasTurn || placeholders.isBusy;
   };
-  const hasWork = () => isRetry || lane.due(1).length > 0;
   try {
     while (!isPaused()) {
-      const wasRetry = isRetry;
-      isRetry = false;
-      await sending.run(wasRetry);
-      const { obstacle } = sending;
-      if (obstacle !== undefined && timer === undefined) {
-        waiting(obstacle);
-        timer = setTimeout(retry, retryTime);
+      const offer = placeholders.takeTurn();
+      if (offer !== undefined) {
+        const sent = sending.send(offer.turn);
+        sent.then(offer.end, () => offer.end(undefined));
+        await sent;
+      } else if (isBusy()) {
+        await receiving.until(() => {
+          if (receiving.lacksUser && !placeholders.hasTurn) receiving.check();
+          return placeholders.hasTurn || !isBusy();
+        });
+      } else {
+        if (placeholders.isEmpty) await sending.noteAllSent();
+        if (!(await receiving.catchUp(isBusy))) continue;
+        if (placeholders.isEmpty) return;
+        // The server's changes do not wait for a deferred document.
+        await receiving.until(() => {
+          receiving.check();
+          return isBusy() || placeholders.isEmpty;
+        });
       }
-      if (!(await receiving.catchUp(hasWork))) continue;
-      if (obstacle === undefined) return;
-      // Other edits, and the server's changes, do not wait for a document that stands aside.
-      await receiving.until(() => {
-        receiving.check();
-        return hasWork();
-      });
     }
   } finally {
-    clearTimeout(timer);
+    placeholders.setReady(false);
   }
 }

@@ -1,7 +1,7 @@
 /** What a write changes in a row, and how that looks on a newer state of the row. */
 import { type Collection, deepEquals } from '@tanstack/db';
 import { isMap } from '../connection/keypath.ts';
-import type { Identified, Write } from './write.ts';
+import { type Identified, type Write, withoutVirtualFields } from './write.ts';
 
 /** Keys from the root of a row. */
 export type Path = readonly string[];
@@ -70,15 +70,9 @@ export function repeat<Row extends Identified>(
   });
 }
 
-const virtualFields = ['$collectionId', '$hasPendingWrites', '$key', '$origin', '$synced'];
-
-/** Without the fields that TanStack DB adds. */
 export function rowOf<Row extends Identified>(collection: Collection<Row, string>, id: string): Row | undefined {
   const shown = collection.get(id);
-  if (shown === undefined) return undefined;
-  const row: Row = { ...shown };
-  for (const name of virtualFields) Reflect.deleteProperty(row, name);
-  return row;
+  return shown && withoutVirtualFields<Row>(shown);
 }
 
 function counted(change: Change, row: object, counters: readonly string[]): Change {

@@ -3,7 +3,7 @@
 import type { Collection, Transaction } from '@tanstack/db';
 import { type Renamed, renamedRow } from '../connection/renamed.ts';
 import { repeat, rowOf } from './changes.ts';
-import type { Unsent } from './queue.ts';
+import type { Unsent } from './collection-writes.ts';
 import type { Seen } from './seen.ts';
 import type { Identified, Write } from './write.ts';
 
@@ -77,10 +77,10 @@ export class Overlay<Row extends Identified> {
     return { ...write, rows };
   }
 
-  /** TanStack DB holds back the server's changes during a transaction. Writes that stand aside let them through. */
+  /** TanStack DB holds back the server's changes during a transaction. Deferred writes let them through. */
   letThrough(collection: Collection<Row, string>): void {
     const shown = [...this.#open.values()];
-    if (!shown.every(({ unsent }) => unsent.isAside())) return;
+    if (!shown.every(({ unsent }) => unsent.isDeferred())) return;
     this.clear();
     this.show(collection, [...new Set(shown.map(({ unsent }) => unsent))]);
   }

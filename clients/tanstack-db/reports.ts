@@ -18,6 +18,7 @@ export interface Listeners<Row> {
 export class Reports<Row extends Identified> {
   /** That of the collection. It counts in the connection's while the collection runs. */
   readonly status = new Status<Row>();
+  readonly #storageErrors = new Map<object, RequestError>();
   readonly #collection: string;
   readonly #listeners: Listeners<Row>;
 
@@ -30,12 +31,23 @@ export class Reports<Row extends Identified> {
   waiting(): Waiting {
     let last: { readonly message: string; readonly attempt: number } | undefined;
     return (error, attempt) => {
-      const isKnown = last?.message === error.message && (attempt > last.attempt || isServerFault(error));
+      const isKnown =
+        last?.message === error.message &&
+        (attempt > last.attempt || attempt === Number.POSITIVE_INFINITY || isServerFault(error));
       last = { message: error.message, attempt };
       if (isKnown) return;
       if (this.#listeners.onError) guarded(() => this.#listeners.onError?.(error));
       else console.error(`the collection ${this.#collection} waits:`, error);
     };
+  }
+
+  /** @param error undefined once that storage works again */
+  storage(storage: object, error: RequestError | undefined): void {
+    if (error !== undefined && this.#storageErrors.size === 0) this.waiting()(error, 0);
+    if (error === undefined) this.#storageErrors.delete(storage);
+    else this.#storageErrors.set(storage, this.#storageErrors.get(storage) ?? error);
+    const [first] = this.#storageErrors.values();
+    this.status.set({ error: first });
   }
 
   refused(rows: readonly RefusedRow<Row>[], error: RequestError): void {

@@ -3,17 +3,15 @@
 import type { Collection, SyncConfigRes, Transaction } from '@tanstack/db';
 import type { Connection } from '../connection/connection.ts';
 import { withValueAt } from '../connection/keypath.ts';
-import { announce, backlogsOf } from '../connection/lane.ts';
 import type { Renamed } from '../connection/renamed.ts';
 import { finalErrors, RequestError } from '../connection/request-error.ts';
 import { type Status, statusOf } from '../connection/status.ts';
 import { isSomebody, nobody, type User } from '../connection/users.ts';
 import { rowOf } from './changes.ts';
+import type { CollectionWrites, Unsent } from './collection-writes.ts';
 import type { Copies } from './copies.ts';
 import type { Batch, Sink } from './live-rows.ts';
-import type { Outbox } from './outbox.ts';
 import { Overlay } from './overlay.ts';
-import type { Unsent } from './queue.ts';
 import type { Seen } from './seen.ts';
 import type { Sync } from './sync.ts';
 import { type Basis, type ChangedRow, changedRow, type Identified, pinned, sendableRow } from './write.ts';
@@ -22,7 +20,7 @@ export interface SessionsOptions<Row extends Identified> {
   readonly connection: Connection;
   readonly collection: string;
   readonly copies: Copies<Row>;
-  readonly outbox: Outbox<Row>;
+  readonly writes: CollectionWrites<Row>;
   readonly seen: Seen;
   readonly status: Status<Row>;
   readonly renamed: Renamed | undefined;
@@ -47,11 +45,6 @@ export class Sessions<Row extends Identified> {
   readonly #options: SessionsOptions<Row>;
   readonly #overlay: Overlay<Row>;
   #run: Run<Row> | undefined;
-  /** Each resolves once a new write is stored. */
-  readonly #storing = new Set<Promise<unknown>>();
-  /** When the writes were made that are not in the outbox yet. Other collections are told of the oldest. */
-  readonly #adding = new Set<number>();
-  #withdraw: (() => void) | undefined;
 
   constructor(options: SessionsOptions<Row>) {
     this.#options = options;
@@ -59,7 +52,7 @@ export class Sessions<Row extends Identified> {
   }
 
   start(sink: Omit<Sink<Row>, 'saw'>): SyncConfigRes {
-    const { connection, collection, copies, outbox, seen, status } = this.#options;
+    const { connection, copies, writes, seen, status } = this.#options;
     statusOf(connection).add(status);
     const letThrough = () => this.#overlay.letThrough(sink.collection);
     let batch: Batch | undefined;
@@ -78,36 +71,33 @@ export class Sessions<Row extends Identified> {
     let closed: AbortController | undefined;
     let present: User | undefined;
 
-    const open = (user: User | undefined, isSignedIn: boolean) => {
+    const open = (user: User | undefined) => {
       if (ended.signal.aborted) return;
-      if (user !== undefined && isSignedIn && present === undefined) outbox.adopt(user);
       if (closed !== undefined) {
         run.sessions += 1;
         this.#overlay.clear();
       }
       seen.clear();
-      outbox.present(user, isSignedIn);
+      writes.present(user);
       closed?.abort();
       closed = new AbortController();
       const { signal } = closed;
       present = user;
       run.user = Promise.resolve(user);
-      const resumed = announce(connection, collection);
-      signal.addEventListener('abort', resumed);
       run.showWrites = async () => {
-        const writes = await outbox.resume(user).finally(resumed);
-        if (!signal.aborted) this.#overlay.show(sink.collection, writes);
+        await writes.loaded;
+        if (!signal.aborted) this.show(writes.toShow());
       };
       begin({ user: user ?? nobody, signal, showWrites: run.showWrites });
     };
     const meet = (met: User) => {
       const user = this.#userAfter(present, met);
-      if (user !== present) open(user, isSomebody(met));
+      if (user !== present) open(user);
     };
     const first = async () => {
-      const [met, resident] = await Promise.all([connection.user(), copies.resident().catch(() => undefined)]);
+      const [met, resident] = await Promise.all([connection.user(), copies.resident()]);
       const user = isSomebody(met) ? met : resident;
-      open(user, isSomebody(met));
+      open(user);
       connection.onUser(meet, ended.signal);
       // The user may have changed while the storage was read.
       void connection.user();
@@ -116,26 +106,20 @@ export class Sessions<Row extends Identified> {
     const run: Run<Row> = {
       collection: sink.collection,
       sessions: 0,
-      user: first().finally(announce(connection, collection)),
+      user: first(),
       showWrites: async () => undefined,
       letThrough,
     };
     this.#run = run;
-    outbox.run(ended.signal);
-    const { reminded } = backlogsOf(connection);
-    const remind = (awaited: string) => {
-      if (awaited === collection) run.showWrites().catch(() => undefined);
-    };
-    reminded.add(remind);
+    writes.run(ended.signal);
     const cleanup = () => {
-      reminded.delete(remind);
       ended.abort();
       closed?.abort();
       this.#overlay.clear();
       seen.clear();
       status.close();
       // An app may leave the page after a cleanup. A collection cannot restart during one, so it waits only if needed.
-      return this.#storing.size > 0 ? Promise.all(this.#storing).then(() => undefined) : undefined;
+      return writes.storing();
     };
     return { ...loading, cleanup };
   }
@@ -166,43 +150,29 @@ export class Sessions<Row extends Identified> {
     const settled = { assumedMasterState: row, newDocumentState: withValueAt(row, path, value), settles: [path] };
     const unsent = this.#add([sendableRow(settled)], this.#options.seen.basisOfListed(id));
     this.#overlay.show(collection, [unsent]);
-    await unsent.stored;
+    await this.#options.writes.storing();
   }
 
   #add(rows: readonly ChangedRow<Row>[], basis: Basis): Unsent<Row> {
-    const { connection, outbox } = this.#options;
+    const { connection, writes } = this.#options;
     const run = this.#run;
-    const [sessions, time] = [run?.sessions, backlogsOf(connection).now()];
-    const announced = this.#announce(time);
-    const user = Promise.all([run?.user, connection.user()]).then(
-      async ([shown, seen]) => this.#userAfter(shown, seen) ?? (await run?.user),
-    );
-    const unsent = outbox.add({ rows, basis, time }, user, () => {
-      announced();
-      // The collection has changed its user since the write was made, perhaps to the one who made it.
-      if (run?.sessions !== sessions) run?.showWrites().catch(() => undefined);
-    });
-    const storing: Promise<unknown> = unsent.stored.catch(() => undefined).then(() => this.#storing.delete(storing));
-    this.#storing.add(storing);
+    const [sessions, shown] = [run?.sessions, run?.user];
+    const maker = connection
+      .user()
+      .then(async (seen) => (isSomebody(seen) ? seen : (this.#userAfter(await shown, seen) ?? (await run?.user))));
+    const unsent = writes.add(rows, basis, maker);
+    // The collection has changed its user since the write was made, perhaps to the one who made it.
+    void maker.then(() => (run?.sessions === sessions ? undefined : run?.showWrites()));
     return unsent;
   }
 
-  /** Shows the changes of the server that wait only for writes which stand aside. */
-  letThrough(): void {
-    this.#run?.letThrough();
+  show(writes: readonly Unsent<Row>[]): void {
+    if (this.#run !== undefined) this.#overlay.show(this.#run.collection, writes);
   }
 
-  /** @returns a function to call once the write of this time is in the outbox */
-  #announce(time: number): () => void {
-    const { connection, collection } = this.#options;
-    this.#adding.add(time);
-    this.#withdraw ??= announce(connection, collection, time);
-    return () => {
-      this.#adding.delete(time);
-      const [[next], withdraw] = [this.#adding, this.#withdraw];
-      this.#withdraw = next === undefined ? undefined : announce(connection, collection, next);
-      withdraw?.();
-    };
+  /** Shows the changes of the server that wait only for deferred writes. */
+  letThrough(): void {
+    this.#run?.letThrough();
   }
 
   /** @param seen undefined if it is not known who is signed in */

@@ -1,13 +1,13 @@
 /**
- * What an app keeps in IndexedDB to start without a network: the rows of a collection, how far they are, and the writes
- * that the server has not answered. The tabs of an app share it. One of them stores the rows, which are those of one
- * user. Each write names its own user.
+ * What an app keeps in IndexedDB to start without a network: the rows of a collection, and how far they are. The tabs
+ * of an app share it. One of them stores the rows, which are those of one user.
  */
-import { resultOf } from '../connection/indexed-db.ts';
+import { unwrap } from 'idb';
 import type { Tokens } from '../connection/reader.ts';
 import type { Conflict } from '../connection/status.ts';
 import type { User } from '../connection/users.ts';
-import { StoredWrites } from './stored-writes.ts';
+import { CacheDatabase, type StorageReport } from '../storage/cache-database.ts';
+import { exclusively } from '../storage/tabs.ts';
 import type { Identified } from './write.ts';
 
 export interface Kept<Row> {
@@ -35,96 +35,77 @@ export interface Owner {
   readonly isShared: boolean;
 }
 
+/** Only released adapters add to `writes`. */
+const layout = { rows: { keyPath: '_id' }, state: {}, writes: { keyPath: 'id', autoIncrement: true } };
+
 export class StoredCopy<Row extends Identified> {
-  readonly #database: IDBDatabase;
-  readonly writes: StoredWrites<Row>;
-  /** Settles once this tab is the one that stores the rows. */
+  readonly database: CacheDatabase;
+  /** Settles once this tab is the one that stores the rows. Without locks, tabs take turns. */
   readonly isKeeper: Promise<void>;
   #keeps = false;
 
-  private constructor(database: IDBDatabase) {
-    this.#database = database;
-    this.writes = new StoredWrites(database);
-    const keep = () => {
-      this.#keeps = true;
-    };
-    // The app deletes the database, in this tab or another.
-    const deleted = new Promise<void>((resolve) => {
-      database.onversionchange = () => resolve(database.close());
-    });
-    // Browsers have locks only on pages that came over HTTPS. Without them, tabs take turns.
-    if (typeof navigator === 'undefined' || !navigator.locks) this.isKeeper = Promise.resolve().then(keep);
-    else {
-      this.isKeeper = new Promise((resolve) => {
-        void navigator.locks.request(database.name, () => {
-          keep();
-          resolve();
-          // Or until the tab is closed.
-          return deleted;
-        });
-      });
-    }
-  }
-
-  /** @returns undefined outside browsers, and where a browser refuses to store anything */
-  static async open<Row extends Identified>(name: string): Promise<StoredCopy<Row> | undefined> {
-    try {
-      const request = indexedDB.open(`tideline ${name}`, 1);
-      request.onupgradeneeded = () => {
-        request.result.createObjectStore('rows', { keyPath: '_id' });
-        request.result.createObjectStore('state');
-        request.result.createObjectStore('writes', { keyPath: 'id', autoIncrement: true });
+  constructor(name: string, report: StorageReport) {
+    this.database = new CacheDatabase(name, layout, report);
+    this.isKeeper = new Promise((resolve) => {
+      const keep = () => {
+        this.#keeps = true;
+        resolve();
+        // Or until the tab is closed.
+        return this.database.deleted;
       };
-      return new StoredCopy<Row>(await resultOf(request));
-    } catch {
-      return undefined;
-    }
+      // A browser that refuses storage refuses locks too.
+      exclusively(this.database.name, keep).catch(keep);
+    });
   }
 
   /** Undefined until somebody has claimed the rows. */
   owner(): Promise<Owner | undefined> {
-    return resultOf(this.#database.transaction('state').objectStore('state').get('owner'));
+    return this.database.transact('readonly', (transaction) => transaction.objectStore('state').get('owner'));
   }
 
-  /** Gives the rows to a user, unless they are another's. @returns whether they are this user's */
-  async claim(user: User): Promise<boolean> {
-    const state = this.#database.transaction('state', 'readwrite').objectStore('state');
-    const owner = await resultOf<Owner | undefined>(state.get('owner'));
-    if (owner?.user === user) return true;
-    await resultOf(state.put({ user: owner?.user ?? user, isShared: owner !== undefined } satisfies Owner, 'owner'));
-    return owner === undefined;
+  /** Gives the rows to a user, unless they are another's. @returns whether they are known to be this user's */
+  async claim(user: User): Promise<boolean | undefined> {
+    if ((await this.owner())?.user === user) return true;
+    return await this.database.transact('readwrite', async (transaction) => {
+      const state = transaction.objectStore('state');
+      const owner: Owner | undefined = await state.get('owner');
+      if (owner?.user === user) return true;
+      await state.put({ user: owner?.user ?? user, isShared: owner !== undefined } satisfies Owner, 'owner');
+      return owner === undefined;
+    });
   }
 
-  async read(): Promise<Kept<Row> | undefined> {
-    const transaction = this.#database.transaction(['rows', 'state']);
-    const state = transaction.objectStore('state');
-    const [rows, conflicts, tokens] = await Promise.all([
-      resultOf<Row[]>(transaction.objectStore('rows').getAll()),
-      resultOf<[string, readonly Conflict[]][]>(state.getAll(allConflicts())),
-      resultOf<Tokens | undefined>(state.get('tokens')),
-    ]);
-    return tokens && { tokens, rows: new Map(rows.map((row) => [row._id, row])), conflicts: new Map(conflicts) };
+  read(): Promise<Kept<Row> | undefined> {
+    return this.database.transact('readonly', async (transaction) => {
+      const state = transaction.objectStore('state');
+      const [rows, conflicts, tokens]: [Row[], [string, readonly Conflict[]][], Tokens | undefined] = await Promise.all(
+        [transaction.objectStore('rows').getAll(), state.getAll(allConflicts()), state.get('tokens')],
+      );
+      return tokens && { tokens, rows: new Map(rows.map((row) => [row._id, row])), conflicts: new Map(conflicts) };
+    });
   }
 
   /** Stores a state of the rows, if that is up to this tab. */
   async save({ before, tokens, rows, conflicts, changed }: State<Row>): Promise<void> {
     if (!this.#keeps) return;
-    const transaction = this.#database.transaction(['rows', 'state'], 'readwrite');
-    const [stored, state] = [transaction.objectStore('rows'), transaction.objectStore('state')];
-    // Another tab stored rows before this one, and may have been behind or ahead.
-    const known = await resultOf<Tokens | undefined>(state.get('tokens'));
-    const isOther = known?.newest !== before;
-    if (isOther) {
-      stored.clear();
-      state.delete(allConflicts());
-    }
-    for (const id of isOther ? rows.keys() : changed) {
-      const row = rows.get(id);
-      if (row === undefined) stored.delete(id);
-      else stored.put(row);
-      if (conflicts.has(id)) state.put([id, conflicts.get(id)], conflictsKey(id));
-      else if (!isOther) state.delete(conflictsKey(id));
-    }
-    await resultOf(state.put(tokens, 'tokens'));
+    const ids = [...changed];
+    await this.database.transact('readwrite', async (transaction) => {
+      // Another tab stored rows before this one, and may have been behind or ahead.
+      const known: Tokens | undefined = await transaction.objectStore('state').get('tokens');
+      const [stored, state] = [unwrap(transaction.objectStore('rows')), unwrap(transaction.objectStore('state'))];
+      const isOther = known?.newest !== before;
+      if (isOther) {
+        stored.clear();
+        state.delete(allConflicts());
+      }
+      for (const id of isOther ? rows.keys() : ids) {
+        const row = rows.get(id);
+        if (row === undefined) stored.delete(id);
+        else stored.put(row);
+        if (conflicts.has(id)) state.put([id, conflicts.get(id)], conflictsKey(id));
+        else if (!isOther) state.delete(conflictsKey(id));
+      }
+      state.put(tokens, 'tokens');
+    });
   }
 }

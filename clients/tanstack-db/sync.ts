@@ -19,7 +19,7 @@ import type { Identified } from './write.ts';
 export interface Session {
   readonly user: User;
   readonly signal: AbortSignal;
-  /** Shows the user's unsent writes, also those that an earlier page or another tab has left, and sends them. */
+  /** Shows the user's unsent writes, also those that an earlier page or another tab has left. */
   showWrites(): Promise<void>;
 }
 
@@ -44,7 +44,7 @@ export function syncAll<Row extends Identified>(
     let copy: StoredCopy<Row> | undefined;
     const save = (before: string | undefined, changed: Iterable<string>) => {
       // What a full disk does not take is in the next state, or is loaded again when the page is opened.
-      if (tokens && !signal.aborted) copy?.save({ before, tokens, rows, conflicts, changed }).catch(() => undefined);
+      if (tokens && !signal.aborted) void copy?.save({ before, tokens, rows, conflicts, changed });
     };
     const show = (change: RowChange<Row>) => {
       if (change.isWhole) conflicts.clear();

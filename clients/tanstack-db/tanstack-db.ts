@@ -6,11 +6,11 @@
 import { BasicIndex, type CollectionConfig, type Transaction } from '@tanstack/db';
 import type { Connection } from '../connection/connection.ts';
 import type { Filter } from '../connection/filter.ts';
-import { backlogsOf } from '../connection/lane.ts';
 import type { Renamed } from '../connection/renamed.ts';
 import type { Synced } from '../connection/status.ts';
+import { Outbox } from '../outbox/outbox.ts';
+import { CollectionWrites } from './collection-writes.ts';
 import { Copies } from './copies.ts';
-import { Outbox } from './outbox.ts';
 import { type Listeners, Reports } from './reports.ts';
 import { Seen } from './seen.ts';
 import { Sessions } from './sessions.ts';
@@ -19,11 +19,11 @@ import { type Identified, noBasis } from './write.ts';
 
 export { Connection, type ConnectionOptions } from '../connection/connection.ts';
 export type { Filter } from '../connection/filter.ts';
-export { clearStored } from '../connection/indexed-db.ts';
 export { RequestError } from '../connection/request-error.ts';
 export { membersOf, type StoredSet, withMembers, withoutMembers } from '../connection/sets.ts';
 export type { Conflict, RefusedRow, RefusedWrite, Synced, SyncStatus, Variant } from '../connection/status.ts';
 export type { Store } from '../connection/store.ts';
+export { clearStored } from '../outbox/clear-stored.ts';
 
 export interface TidelineCollection<Row = Identified> extends Listeners<Row> {
   readonly connection: Connection;
@@ -67,9 +67,9 @@ export function tidelineCollectionOptions<Row extends Identified>(
 ): TidelineConfig<Row> {
   const { connection, collection, offline, syncMode = 'eager', counters } = source;
   const place = offline === undefined ? undefined : `${collection} ${offline}`;
-  const copies = new Copies<Row>(place);
   const reports = new Reports<Row>(collection, source);
-  const seen = new Seen(() => backlogsOf(connection).now());
+  const copies: Copies<Row> = new Copies<Row>(place, (error) => reports.storage(copies, error));
+  const seen = new Seen(() => Outbox.of(connection).now());
   const sessions: Sessions<Row> = new Sessions<Row>({
     connection,
     collection,
@@ -78,14 +78,12 @@ export function tidelineCollectionOptions<Row extends Identified>(
     status: reports.status,
     counters,
     renamed: source.renamed,
-    outbox: new Outbox({
-      connection,
-      collection,
-      counters,
-      place,
-      storage: copies.first.then((copy) => copy?.writes),
+    writes: new CollectionWrites<Row>({
+      ...source,
+      database: copies.first?.database,
       reports,
-      steppedAside: () => sessions.letThrough(),
+      arrived: (writes) => sessions.show(writes),
+      rested: () => sessions.letThrough(),
     }),
     keepsUser: offline !== undefined,
     sync: (sink) => (syncMode === 'eager' ? syncAll : syncOnDemand)(source, copies, reports, sink),

@@ -1,10 +1,7 @@
 /** Writes as the replication endpoint takes them: two states of each document, whose difference the server merges. */
 import { deepEquals, type PendingMutation } from '@tanstack/db';
 import { documentJson } from '../connection/json.ts';
-import type { Made } from '../connection/lane.ts';
-import { nothingSeen } from '../connection/pushes.ts';
-import type { RefusedRow } from '../connection/status.ts';
-import type { User } from '../connection/users.ts';
+import { nothingSeen } from '../outbox/outbox-write.ts';
 
 export interface Identified {
   readonly _id: string;
@@ -44,18 +41,16 @@ export interface Write<Row> {
   /** The `Idempotency-Key` with which it is sent, however often. */
   readonly key: string;
   readonly rows: readonly ChangedRow<Row>[];
-  /** Who made it. Null if the collection had no user yet. Missing in the first format of stored writes. */
-  readonly user?: User | null;
-  /** Missing in the first format, too. */
-  readonly made?: Made;
-  /** W8. Missing in writes of the second format, whose time says what they replace. */
-  readonly basis?: Basis;
-  /** The key of the last write that its page had made or found. Missing in both former formats. */
-  readonly follows?: string | null;
-  /** It gets one at its first turn. */
-  readonly client?: string;
-  /** Its idempotency stamp. It gets one just before it is first sent. */
-  readonly since?: string;
+  readonly basis?: Basis | undefined;
+}
+
+const virtualFields = ['$collectionId', '$hasPendingWrites', '$key', '$origin', '$synced'];
+
+/** TanStack DB adds these to each row that it shows, so the copy of a row has them too. */
+export function withoutVirtualFields<Row extends object>(shown: Row): Row {
+  const row = { ...shown };
+  for (const name of virtualFields) Reflect.deleteProperty(row, name);
+  return row;
 }
 
 export function changedRow<Row extends Identified>({
@@ -63,9 +58,10 @@ export function changedRow<Row extends Identified>({
   original,
   modified,
 }: PendingMutation<Row>): ChangedRow<Row> {
-  if (!('_id' in original)) return { newDocumentState: modified };
-  const newDocumentState = type === 'delete' ? { _id: original._id, _deleted: true as const } : modified;
-  return { assumedMasterState: original, newDocumentState };
+  if (!('_id' in original)) return { newDocumentState: withoutVirtualFields(modified) };
+  const removed = { _id: original._id, _deleted: true as const };
+  const newDocumentState = type === 'delete' ? removed : withoutVirtualFields(modified);
+  return { assumedMasterState: withoutVirtualFields(original), newDocumentState };
 }
 
 /** The row as the server will get it. @throws {RequestError} JSON cannot hold one of its new values */
@@ -90,32 +86,3 @@ export function sendableRow<Row extends Identified>(row: ChangedRow<Row>): Chang
     JSON.stringify({ ...row, assumedMasterState: before && stateOf(before), newDocumentState: stateOf(after) }),
   );
 }
-
-/**
- * A write that contains earlier ones. The server does not remove and write a document in one transaction. None of them
- * may replace more than its user had seen.
- */
-export function joined<Row extends Identified>(formers: readonly Write<Row>[], write: Write<Row>): Write<Row> {
-  const writes = [...formers, write];
-  const byId = new Map<string, readonly ChangedRow<Row>[]>();
-  for (const row of writes.flatMap(({ rows }) => rows)) {
-    const { newDocumentState } = row;
-    const former = byId.get(newDocumentState._id) ?? [];
-    const [first] = former;
-    const isAnew = first !== undefined && ('_deleted' in newDocumentState || '_deleted' in first.newDocumentState);
-    const anew = { assumedMasterState: first?.assumedMasterState, newDocumentState };
-    byId.set(newDocumentState._id, isAnew ? [anew] : [...former, row]);
-  }
-  const basis = oldestOf(writes.map((each) => each.basis ?? noBasis));
-  return { ...write, rows: [...byId.values()].flat(), basis };
-}
-
-export const idsOf = ({ rows }: Write<Identified>): readonly string[] =>
-  rows.map(({ newDocumentState }) => newDocumentState._id);
-
-export const refusedRows = <Row extends Identified>(rows: readonly ChangedRow<Row>[]): readonly RefusedRow<Row>[] =>
-  rows.map(({ assumedMasterState: before, newDocumentState: after }) => ({
-    _id: after._id,
-    before,
-    after: '_deleted' in after ? undefined : after,
-  }));

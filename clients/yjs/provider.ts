@@ -14,10 +14,9 @@ import { isSomebody, type User } from '../connection/users.ts';
 import { joinRoom, type Room } from '../presence/room.ts';
 import { SharedAwareness } from './awareness.ts';
 import { Compactor } from './compaction.ts';
-import { isRefused, isWaiting } from './sender.ts';
-import type { Edit } from './stored-texts.ts';
 import { type TextChange, TextCopy } from './text-copy.ts';
-import { type RefusedUpdate, TextOutbox, type Texts } from './text-outbox.ts';
+import { type RefusedUpdate, type Texts, TextWrites } from './text-writes.ts';
+import { type Edit, isRefused, isWaiting } from './unsent-edits.ts';
 import { beyond, initialUpdate, isEmpty, onlyTidiesFormats } from './updates.ts';
 
 export interface ProviderOptions extends Texts {
@@ -57,7 +56,7 @@ export class TidelineProvider {
 
   readonly #options: ProviderOptions;
   readonly #fields: Edit['fields'];
-  readonly #outbox: TextOutbox;
+  readonly #writes: TextWrites;
   readonly #status = new Status<RefusedUpdate>();
   /** Its part of `connection.status`. The outbox has one of its own. */
   readonly #reading: Status;
@@ -87,7 +86,7 @@ export class TidelineProvider {
     this.#fields = jsonFieldsOf(options.fields ?? {}, ['fields']);
     this.doc = doc;
     this.#options = options;
-    this.#outbox = TextOutbox.of(options);
+    this.#writes = TextWrites.of(options);
     this.#isPrefilled = !isEmpty(doc);
     this.#mayHaveMore = this.#isPrefilled;
     this.status = { get: this.#status.get, subscribe: this.#status.subscribe };
@@ -106,8 +105,9 @@ export class TidelineProvider {
     doc.on('afterTransaction', this.#judge);
     doc.on('update', this.#updated);
     doc.on('destroy', this.destroy);
-    this.#outbox.listeners.add(this.#editsChanged);
-    this.#opened = this.#outbox.user().then((user) => {
+    this.#writes.listeners.add(this.#editsChanged);
+    this.#destroyed.signal.addEventListener('abort', this.#writes.watchStorage(this.#report));
+    this.#opened = this.#writes.user().then((user) => {
       this.#open(user);
       connection.onUser((seen) => this.#meet(seen), this.#destroyed.signal);
     });
@@ -127,14 +127,14 @@ export class TidelineProvider {
       this.doc.off('afterTransaction', this.#judge);
       this.doc.off('update', this.#updated);
       this.doc.off('destroy', this.destroy);
-      this.#outbox.listeners.delete(this.#editsChanged);
+      this.#writes.listeners.delete(this.#editsChanged);
       this.#shared?.destroy();
       this.awareness.destroy();
       this.#reading.set({ loading: undefined });
       this.#reading.close();
     }
     await this.#opened;
-    await this.#outbox.edits.stored;
+    await this.#writes.saved();
   };
 
   #open(user: User): void {
@@ -142,7 +142,7 @@ export class TidelineProvider {
     this.#reader.abort();
     this.#reader = new AbortController();
     const signal = AbortSignal.any([this.#destroyed.signal, this.#reader.signal]);
-    const copy = new TextCopy({ ...this.#options, user, stored: this.#outbox.stored, status: this.#reading, signal });
+    const copy = new TextCopy({ ...this.#options, user, stored: this.#writes.stored, status: this.#reading, signal });
     const [fields, documents, gc] = [{ ...this.#fields, text }, copy.updates, this.doc.gc];
     const compactor = new Compactor({ ...this.#options, user, fields, documents, gc, after: compactAfter, signal });
     const session = { user, copy, compactor, isOpen: false };
@@ -160,8 +160,8 @@ export class TidelineProvider {
     const { user, copy } = session;
     const { text, initial } = this.#options;
     // In this order: an edit that is sent meanwhile moves from the outbox to the copy.
-    const unsent = Array.from(this.#outbox.edits.of(user, text), ({ update }) => update);
-    const hadRefusals = this.#outbox.edits.refused(user, text).length > 0;
+    const unsent = Array.from(this.#writes.edits.of(user, text), ({ update }) => update);
+    const hadRefusals = this.#writes.edits.refused(user, text).length > 0;
     const stored = await copy.open();
     if (signal.aborted) return;
     this.#take(session, stored, unsent);
@@ -191,7 +191,7 @@ export class TidelineProvider {
     }
     this.#loaded?.resolve();
     session.compactor.changed(
-      [...added].flatMap(([id, update]) => (id.startsWith(this.#outbox.writer) ? [update] : [])),
+      [...added].flatMap(([id, update]) => (id.startsWith(this.#writes.writer) ? [update] : [])),
     );
   }
 
@@ -226,7 +226,7 @@ export class TidelineProvider {
 
   /** Refused edits are made anew from the document, so a paste that was too large and is deleted no longer counts. */
   #sendMore(session: Session): void {
-    const edits = [...this.#outbox.edits.of(session.user, this.#options.text)];
+    const edits = this.#writes.edits.of(session.user, this.#options.text);
     const known = [...session.copy.updates.values(), ...edits.filter(isWaiting).map(({ update }) => update)];
     const update = beyond(this.doc, known);
     this.#mayHaveMore = false;
@@ -235,15 +235,14 @@ export class TidelineProvider {
   }
 
   #replace({ user }: Session, removed: readonly Edit[], update: Uint8Array): void {
-    const added = [this.#outbox.edit(user, this.#options.text, update, this.#fields)];
     this.#isAdding = true;
-    this.#outbox.edits.replace(removed, added);
+    this.#writes.add({ user, text: this.#options.text, update, fields: this.#fields }, removed);
     this.#isAdding = false;
   }
 
   /** A refusal may be dismissed, while the document keeps the edit. */
   #noteRefusals({ user }: Session): void {
-    this.#mayHaveMore ||= this.#outbox.edits.refused(user, this.#options.text).length > 0;
+    this.#mayHaveMore ||= this.#writes.edits.refused(user, this.#options.text).length > 0;
   }
 
   readonly #editsChanged = (user: User, text: string, added: readonly Edit[]): void => {
@@ -274,7 +273,7 @@ export class TidelineProvider {
 
   readonly #report = (): void => {
     const { isConnected, loading, error } = this.#reading.get();
-    const writes = this.#session && this.#outbox.stateOf(this.#session.user, this.#options.text);
+    const writes = this.#session && this.#writes.stateOf(this.#session.user, this.#options.text);
     this.#status.set({ ...writes, loading, error: this.#failure ?? writes?.error ?? error ?? this.#room?.error.get() });
     this.#status.setConnected(isConnected && !this.#destroyed.signal.aborted);
   };

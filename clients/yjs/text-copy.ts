@@ -4,7 +4,7 @@ import type { RowChange } from '../connection/row-change.ts';
 import type { Status } from '../connection/status.ts';
 import type { User } from '../connection/users.ts';
 import type { StoredTexts } from './stored-texts.ts';
-import type { Texts } from './text-outbox.ts';
+import type { Texts } from './text-writes.ts';
 import { updateIn } from './updates.ts';
 
 interface Row {
@@ -55,7 +55,7 @@ export class TextCopy {
   async open(): Promise<TextChange> {
     const { stored, user, text } = this.#options;
     this.#stored = await stored;
-    const copy = await this.#stored?.read<Tokens>(user, text).catch(() => undefined);
+    const copy = await this.#stored?.read<Tokens>(user, text);
     this.#tokens = copy?.position;
     this.#sent = new Set(copy?.sent.keys());
     const change = this.#take(Array.from(copy?.documents ?? [], ([_id, update]) => [_id, { _id, update }]));
@@ -73,7 +73,7 @@ export class TextCopy {
       this.#tokens = tokens;
       const [state, delivered] = [{ position: tokens, documents: new Map(this.#documents) }, this.#sent];
       // What a full disk does not take is in the next state, or is loaded again.
-      stored?.save(user, text, state, new Set(rows.keys()), this.isComplete ? delivered : new Set()).catch(() => {});
+      void stored?.save(user, text, state, new Set(rows.keys()), this.isComplete ? delivered : new Set());
       changed({ ...change, mayLack: change.mayLack || isWhole, isCaughtUp: this.isComplete });
     };
     const source = { connection, collection, where: { path: 'text', eq: text } };

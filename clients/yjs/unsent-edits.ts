@@ -1,38 +1,55 @@
-/** The edits that the server does not have, of all users and texts: in memory, in IndexedDB, and in the other tabs. */
-import type { User } from '../connection/users.ts';
-import type { Edit, Replacement, StoredTexts } from './stored-texts.ts';
+/** The outbox's writes to the texts of a collection, as Yjs updates by user and text. */
+import { isSomebody, nobody, type User } from '../connection/users.ts';
+import { type OutboxWrite, pushRequest } from '../outbox/outbox-write.ts';
+import type { WriteChanges } from '../outbox/write-store.ts';
+import { fromBase64, toBase64 } from './updates.ts';
 
-/** @param isOwn whether this page has made the change */
-export type EditsListener = (user: User, text: string, added: readonly Edit[], isOwn: boolean) => void;
+export interface EditContent {
+  readonly user: User;
+  readonly text: string;
+  readonly update: Uint8Array;
+  /** The other fields of its document, as JSON. */
+  readonly fields: Readonly<Record<string, unknown>>;
+}
+
+/** An update that the server does not have. */
+export interface Edit extends EditContent {
+  readonly write: OutboxWrite;
+}
+
+/** @param added new edits of the text, if any */
+export type EditsListener = (user: User, text: string, added: readonly Edit[]) => void;
+
+export const isRefused = ({ write }: Edit): boolean => write.state === 'refused';
+
+export const isWaiting = (edit: Edit): boolean => !isRefused(edit);
+
+/** Edits without a user become those of the first who signs in. */
+export const ownerOf = (user: User): User | null => (isSomebody(user) ? user : null);
+
+export function writeOf(
+  { user, text, update, fields }: EditContent,
+  time: number,
+  write: Omit<OutboxWrite, 'ids' | 'user' | 'made'>,
+): OutboxWrite {
+  const rows = [{ newDocumentState: { ...fields, _id: write.key, text, update: toBase64(update) } }];
+  const request = pushRequest(write.collection, { rows });
+  return { ...write, request, ids: [text], user: ownerOf(user), made: { first: time, last: time }, needsSource: true };
+}
+
+export function editOf(write: OutboxWrite): Edit {
+  const { _id, text, update, ...fields } = Object(write.request?.body).rows[0].newDocumentState;
+  return { write, user: write.user ?? nobody, text, update: fromBase64(update), fields };
+}
 
 export class UnsentEdits {
   readonly #byKey = new Map<string, Edit>();
-  readonly #byUser = new Map<User, Map<string, Set<Edit>>>();
+  readonly #byUser = new Map<User, Map<string, Map<string, Edit>>>();
   readonly #refused = new Set<Edit>();
   readonly #changed: EditsListener;
-  #stored: StoredTexts | undefined;
-  #tabs: BroadcastChannel | undefined;
-  #storing: Promise<unknown> = Promise.resolve();
 
   constructor(changed: EditsListener) {
     this.#changed = changed;
-  }
-
-  /** Takes what earlier pages have left, and from then on stores each change and tells the other tabs. */
-  async keepIn(stored: StoredTexts, name: string): Promise<void> {
-    this.#stored = stored;
-    if (typeof BroadcastChannel !== 'undefined') {
-      this.#tabs = new BroadcastChannel(name);
-      this.#tabs.onmessage = ({ data }: MessageEvent<Replacement>) => this.#apply(data, false);
-      // Node may end meanwhile.
-      if ('unref' in this.#tabs && typeof this.#tabs.unref === 'function') this.#tabs.unref();
-    }
-    this.#apply({ removed: [], added: await stored.edits() }, true);
-  }
-
-  stopKeeping(): void {
-    this.#tabs?.close();
-    [this.#stored, this.#tabs] = [undefined, undefined];
   }
 
   texts(user: User): readonly string[] {
@@ -40,53 +57,48 @@ export class UnsentEdits {
   }
 
   /** In the order in which they came. */
-  of(user: User, text: string): ReadonlySet<Edit> {
-    return this.#byUser.get(user)?.get(text) ?? new Set();
+  of(user: User, text: string): readonly Edit[] {
+    return [...(this.#byUser.get(user)?.get(text)?.values() ?? [])];
+  }
+
+  firstWaiting(user: User, text: string): Edit | undefined {
+    for (const edit of this.#byUser.get(user)?.get(text)?.values() ?? []) if (isWaiting(edit)) return edit;
+    return undefined;
   }
 
   refused(user: User, text: string): readonly Edit[] {
     return [...this.#refused].filter((edit) => edit.user === user && edit.text === text);
   }
 
-  replace(removed: Iterable<Edit>, added: readonly Edit[], sent?: Edit): void {
-    const replacement = { removed: Array.from(removed, ({ key }) => key), added, sent };
-    // If the disk is full, the edit is sent all the same.
-    const storing = this.#stored?.replace(replacement).catch(() => undefined);
-    this.#storing = Promise.all([this.#storing, storing]).then(() => undefined);
-    this.#tabs?.postMessage({ ...replacement, sent: undefined });
-    this.#apply(replacement, true);
-  }
-
-  /** Resolves once the browser has stored all changes so far, or cannot. */
-  get stored(): Promise<unknown> {
-    return this.#storing;
-  }
-
-  #apply({ removed, added }: Replacement, isOwn: boolean): void {
-    const touched = new Map<Set<Edit>, { readonly user: User; readonly text: string; readonly added: Edit[] }>();
+  update(changes: WriteChanges, source: string): void {
+    const touched = new Map<
+      Map<string, Edit>,
+      { readonly user: User; readonly text: string; readonly added: Edit[] }
+    >();
     const touch = ({ user, text }: Edit) => {
-      const texts = this.#byUser.get(user) ?? new Map<string, Set<Edit>>();
-      const edits = texts.get(text) ?? new Set();
+      const texts = this.#byUser.get(user) ?? new Map<string, Map<string, Edit>>();
+      const edits = texts.get(text) ?? new Map<string, Edit>();
       const change = touched.get(edits) ?? { user, text, added: [] };
       this.#byUser.set(user, texts.set(text, edits));
       touched.set(edits, change);
       return { edits, change };
     };
-    for (const key of [...removed, ...added.map((edit) => edit.key)]) {
-      const edit = this.#byKey.get(key);
+    const timeOf = (write: OutboxWrite | undefined) => write?.made.last ?? 0;
+    for (const [key, write] of [...changes].sort(([, one], [, other]) => timeOf(one) - timeOf(other))) {
+      const [former, edit] = [this.#byKey.get(key), write?.source === source ? editOf(write) : undefined];
+      if (former !== undefined) {
+        if (former.user !== edit?.user) touch(former).edits.delete(key);
+        this.#refused.delete(former);
+        this.#byKey.delete(key);
+      }
       if (edit === undefined) continue;
-      touch(edit).edits.delete(edit);
-      this.#refused.delete(edit);
-      this.#byKey.delete(key);
-    }
-    for (const edit of added) {
       const { edits, change } = touch(edit);
-      edits.add(edit);
-      change.added.push(edit);
-      this.#byKey.set(edit.key, edit);
-      if (edit.errors !== undefined) this.#refused.add(edit);
+      if (!edits.has(key)) change.added.push(edit);
+      edits.set(key, edit);
+      this.#byKey.set(key, edit);
+      if (isRefused(edit)) this.#refused.add(edit);
     }
     for (const [edits, { user, text }] of touched) if (edits.size === 0) this.#byUser.get(user)?.delete(text);
-    for (const change of touched.values()) this.#changed(change.user, change.text, change.added, isOwn);
+    for (const { user, text, added } of touched.values()) this.#changed(user, text, added);
   }
 }

@@ -8,6 +8,13 @@ export function toBase64(bytes: Uint8Array): string {
   return btoa(binary);
 }
 
+export function fromBase64(text: string): Uint8Array {
+  const binary = atob(text);
+  const bytes = new Uint8Array(binary.length);
+  for (let at = 0; at < binary.length; at += 1) bytes[at] = binary.charCodeAt(at);
+  return bytes;
+}
+
 /**
  * Y5. Yjs integrates an update while it reads it, and one that fails halfway leaves the document broken. So nothing is
  * applied that has not been read to its last byte.
@@ -16,9 +23,7 @@ export function toBase64(bytes: Uint8Array): string {
 export function updateIn(value: unknown): Uint8Array | undefined {
   if (typeof value !== 'string') return undefined;
   try {
-    const binary = atob(value);
-    const update = new Uint8Array(binary.length);
-    for (let at = 0; at < binary.length; at += 1) update[at] = binary.charCodeAt(at);
+    const update = fromBase64(value);
     return isWellFormed(update) ? update : undefined;
   } catch {
     return undefined;

@@ -23,6 +23,7 @@ export const folders: readonly Folder[] = [
     packages: [
       'graphql',
       'graphql-ws',
+      'idb',
       '@tanstack/db',
       '@tanstack/react-query',
       'rxdb',

@@ -116,7 +116,7 @@ describe('TanStack DB', () => {
     await page.close();
   });
 
-  it('stops its outbox at the cleanup, and sends it when it is used again', async () => {
+  it('has stored its writes at the cleanup, and the connection still sends them', async () => {
     const page = new Page(device, { ...quiet, offline: ann.name }, account);
     await page.collection.preload();
     device.goOffline();
@@ -124,9 +124,6 @@ describe('TanStack DB', () => {
     await page.collection.cleanup();
     expect(await page.unsent()).toBe(1);
     device.goOnline(0);
-    await page.connection.request('{ __typename }');
-    expect(await page.unsent()).toBe(1);
-    await page.collection.preload();
     await written.isPersisted.promise;
     await stored(ann).toEqual(['of ann', 'unsent']);
     await page.close();

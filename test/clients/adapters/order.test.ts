@@ -3,7 +3,6 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } 
 import { WebSocket } from 'ws';
 import { z } from 'zod';
 import { Connection } from '../../../clients/connection/connection.ts';
-import { backlogsOf } from '../../../clients/connection/lane.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
 import { addMember, asAdmin, closedSite, upsert } from './members.ts';
 import { announceOnline } from './network.ts';
@@ -14,8 +13,7 @@ let server: EmbeddedServer;
 const cut = new Set<string>();
 const all = ['projects', 'notes', 'comments'] as const;
 type Name = (typeof all)[number];
-/** How many requests have asked whether the server answers: only a write that waits for its turn does. */
-let probes = 0;
+let lostPushes = 0;
 
 beforeAll(async () => {
   server = await openServer(closedSite);
@@ -25,17 +23,11 @@ beforeEach(() => {
   const { fetch } = globalThis;
   vi.stubGlobal('fetch', async (url: URL, init: RequestInit) => {
     const [, collection = ''] = /replication\/(\w+)\/push/.exec(String(url)) ?? [];
-    const isProbe = String(init.body).includes('{ __typename }');
+    const isProbe = /__typename }|idempotencyStamp/.test(String(init.body));
+    lostPushes += Number(cut.has(collection));
     if (cut.has(collection) || (isProbe && cut.size === all.length)) throw new TypeError('the network is away');
-    probes += Number(isProbe);
     return await fetch(url, init);
   });
-  const items: Record<string, string> = Object.create({
-    getItem: (key: string) => items[key] ?? null,
-    setItem: (key: string, value: string) => Reflect.set(items, key, value),
-    removeItem: (key: string) => Reflect.deleteProperty(items, key),
-  });
-  vi.stubGlobal('localStorage', items);
 });
 afterEach(() => {
   vi.unstubAllGlobals();
@@ -88,14 +80,15 @@ describe.each(openers)('%s', (adapter, openCollection) => {
       await of('notes').insert({ _id: id, project: id });
       await of('comments').insert({ _id: id, note: id });
     };
-    return { own: name, id, of, open, close, create, refused, waits, [Symbol.asyncDispose]: close };
+    const waiting = () => connection.status.get().waiting;
+    return { own: name, id, waiting, of, open, close, create, refused, waits, [Symbol.asyncDispose]: close };
   }
 
-  /** The network returns for these collections first, until a write has noticed that it waits. */
+  /** The network returns for these collections first, until an older write has been tried in vain. */
   async function returnFor(...collections: readonly Name[]) {
-    const before = probes;
+    const before = lostPushes;
     for (const collection of collections) cut.delete(collection);
-    await soon(() => probes).toBeGreaterThan(before);
+    await soon(() => lostPushes).toBeGreaterThan(before + 1);
     cut.clear();
   }
 
@@ -164,15 +157,17 @@ describe.each(openers)('%s', (adapter, openCollection) => {
     cut.clear();
     await app.open('comments', 'notes');
     await soon(() => stored('notes', app.own)).toMatchObject({ text: 'passes' });
-    await soon(() => app.waits).toContainEqual(expect.stringMatching(/may not create.*older write to projects/));
-    await app.open('projects');
+    // Only RxDB can read the edits that it stores.
+    if (adapter === 'RxDB') {
+      await soon(() => app.waits).toContainEqual(expect.stringMatching(/may not create.*older write to projects/));
+      await app.open('projects');
+    }
     await soon(() => stored('comments', app.id)).toBeDefined();
     expect(app.refused).toEqual([]);
-    await soon(() => Object.keys(localStorage)).toEqual([]);
+    await soon(app.waiting).toBe(0);
   });
 
-  it('keeps the order of collections that open without a network, where there is no localStorage', async () => {
-    vi.stubGlobal('localStorage', undefined);
+  it('keeps the order of collections that open without a network', async () => {
     await using app = await begin();
     await app.create();
     await app.close();
@@ -230,10 +225,7 @@ describe.each(openers)('%s', (adapter, openCollection) => {
     cut.add('notes');
     vi.unstubAllEnvs();
     await soon(() => stored('projects', app.id)).toBeDefined();
-    const reported = app.waits.length;
-    // RxDB reports each attempt.
-    if (adapter === 'RxDB') await soon(() => app.waits.length).toBeGreaterThan(reported + 2);
-    cut.clear();
+    await returnFor();
     await soon(() => stored('comments', app.own)).toMatchObject({ note: app.id });
     expect(app.refused).toEqual([]);
   });
@@ -247,7 +239,7 @@ describe.each(openers)('%s', (adapter, openCollection) => {
     await soon(() => app.of('notes').has(app.own)).toBe(true);
     await app.of('notes').change(app.own, { text: 'passes' });
     cut.clear();
-    await soon(() => Object.keys(localStorage)).toEqual([]);
+    await soon(app.waiting).toBe(0);
     expect(app.refused.length).toBeGreaterThanOrEqual(all.length);
     expect(new Set(app.refused)).toEqual(new Set([app.id]));
     await soon(() => stored('notes', app.own)).toMatchObject({ text: 'passes' });
@@ -264,16 +256,11 @@ it('sends the project that a closed tab of TanStack DB has left, once a note of 
     const [projects, notes] = [await open('projects'), await open('notes')];
     await soon(() => projects.has(name)).toBe(true);
     const close = () => Promise.all([projects.close(), notes.close(), connection.dispose()]);
-    const readStorage = () => {
-      for (const remind of backlogsOf(connection).reminded) remind('projects');
-    };
-    return { projects, notes, close, readStorage };
+    return { projects, notes, close };
   };
   const [left, right] = [await openTab(), await openTab()];
   const id = `${name} new`;
   cut.add('projects');
-  // This read, as at each new connection, ends after the write is made, but does not find it.
-  right.readStorage();
   await left.projects.insert({ _id: id, members: { [name]: true } });
   await left.close();
   cut.clear();

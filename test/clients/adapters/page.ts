@@ -2,6 +2,7 @@
 import 'fake-indexeddb/auto';
 import { type Collection, createCollection } from '@tanstack/db';
 import { WebSocket } from 'ws';
+import { indexedDbStorage } from '../../../clients/storage/indexed-db-storage.ts';
 import {
   Connection,
   type TidelineCollection,
@@ -118,7 +119,8 @@ export class Page {
 
   /** How many writes are stored that the server has not answered: those of a member, or all. */
   async unsent(member?: Member): Promise<number> {
-    const writes = await this.#stored('writes');
+    const stored = await indexedDbStorage(`__outbox ${this.#options.offline}`).read('outbox write ');
+    const writes = Array.from(stored.values(), Object).filter(({ state }) => state !== 'refused');
     return writes.filter(({ user }) => member === undefined || user === `subject ${member.name}`).length;
   }
 

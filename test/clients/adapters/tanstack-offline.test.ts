@@ -137,7 +137,7 @@ it('W9: keeps a value that an unsent edit hides, and merges the members of a set
   await until('Bob has her labels', () => membersOf(bob.cards.get(second)?.labels).join() === 'a,b');
 });
 
-it('W10, W14: counts the writes of another tab, and keeps the edits of both', async () => {
+it('W10, W14: shows and counts the writes of another tab, and edits them without a conflict', async () => {
   const { device, ann, id, titles, open } = await openBoard();
   await ann.set(id, { title: 'earlier' }).isPersisted.promise;
   const tab = await open();
@@ -146,12 +146,13 @@ it('W10, W14: counts the writes of another tab, and keeps the edits of both', as
 
   ann.set(id, { title: 'first tab' });
   await until('the second tab counts it', () => tab.connection.status.get().waiting === 1);
+  expect(tab.cards.get(id)?.title).toBe('first tab');
   tab.set(id, { title: 'second tab' });
   await until('the first tab counts both', () => ann.status().waiting === 2);
   device.goOnline(0);
 
   await Promise.all([ann.sent(), tab.sent()]);
-  expect(await titles()).toEqual(['second tab', 'first tab']);
+  expect(await titles()).toEqual(['second tab']);
 });
 
 it('W11: lets a write that a former release stored replace only what is older', async () => {

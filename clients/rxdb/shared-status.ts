@@ -3,6 +3,7 @@ import type { RxCollection } from 'rxdb';
 import type { Connection } from '../connection/connection.ts';
 import { type GraphQLAnswerError, RequestError } from '../connection/request-error.ts';
 import { type Status, type SyncStatus, statusOf } from '../connection/status.ts';
+import { joinTabs } from '../storage/tabs.ts';
 
 interface Report extends Pick<SyncStatus, 'isConnected' | 'loading'> {
   readonly errors: readonly GraphQLAnswerError[] | undefined;
@@ -18,8 +19,7 @@ export interface TabsOptions {
 }
 
 export function shareStatus({ database, connection, name, status, closed }: TabsOptions): void {
-  if (!database.multiInstance || typeof BroadcastChannel === 'undefined') return;
-  const channel = new BroadcastChannel(name);
+  if (!database.multiInstance) return;
   const told = status.part();
   let isLeader = false;
   let last = '';
@@ -28,21 +28,21 @@ export function shareStatus({ database, connection, name, status, closed }: Tabs
     const { isConnected, loading, error } = status.get();
     const report: Report = { isConnected, loading, errors: error?.errors };
     const text = JSON.stringify(report);
-    if (isAsked || text !== last) channel.postMessage(report);
+    if (isAsked || text !== last) post(report);
     last = text;
   };
-  channel.onmessage = ({ data }: MessageEvent<Report | 'ask'>) => {
-    if (data === 'ask') return tell(true);
-    if (isLeader) return;
+  const hear = (data: Report | 'ask'): void => {
+    if (data === 'ask') tell(true);
+    if (data === 'ask' || isLeader) return;
     told.set({ loading: data.loading, error: data.errors && new RequestError(data.errors) });
     statusOf(connection).setConnected(data.isConnected);
   };
-  channel.postMessage('ask');
+  const post = joinTabs(name, hear, closed);
+  post('ask');
   status.subscribe(tell);
   void database.waitForLeadership().then(() => {
     isLeader = true;
     told.close();
     tell();
   });
-  closed.addEventListener('abort', () => channel.close());
 }

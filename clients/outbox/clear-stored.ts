@@ -1,0 +1,20 @@
+import { deleteDB } from 'idb';
+import { databaseNames, fullNameOf } from '../storage/database.ts';
+import { parkedWrites, unpark } from './parked-writes.ts';
+import { forgetNotes } from './released-notes.ts';
+
+/**
+ * Deletes all that this browser stores under an `offline` name: rows, texts, refused writes, and unsent writes, too.
+ * Collections of other tabs go on, and store only their new writes.
+ */
+export async function clearStored(offline: string): Promise<void> {
+  // A place is the name of a collection, a space, and the app's name.
+  const isNamed = (place: string) => place.slice(place.indexOf(' ') + 1) === offline;
+  forgetNotes(isNamed);
+  unpark(parkedWrites(offline));
+  const own = (await databaseNames()).filter((name) => isNamed(placeOf(name)));
+  await Promise.all(own.map((name) => deleteDB(fullNameOf(name))));
+}
+
+/** A second user of one name has a database whose name is JSON: the place, then the user. */
+const placeOf = (name: string): string => (name.startsWith('["') ? String(JSON.parse(name)[0]) : name);

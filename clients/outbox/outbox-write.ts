@@ -1,0 +1,89 @@
+/** A write as the outbox stores it: plain data, from which any tab can send it. */
+import type { GraphQLAnswerError } from '../connection/request-error.ts';
+import type { User } from '../connection/users.ts';
+
+/** When a write was made, in milliseconds. A write that contains several edits has the first and the last time. */
+export interface Made {
+  readonly first: number;
+  readonly last: number;
+}
+
+/** As `basedOn`: the user had seen no value of the rows, so the write replaces only those of its own client. */
+export const nothingSeen = '';
+
+/** W8, W19. With these, an edit replaces only what its user had seen. */
+export interface Causality {
+  /** A token of what the user had seen. Undefined if that is not known: the write then replaces all that is older. */
+  readonly basedOn: string | undefined;
+  /** By the device's clock, in milliseconds. */
+  readonly writtenAt: number;
+  /** W10. Names a writer who has seen all that it wrote before. By default, all writes of a store share a name. */
+  readonly client?: string | undefined;
+}
+
+export interface WriteRequest<Body extends object = object> {
+  /** Relative to the GraphQL endpoint. */
+  readonly path: string;
+  /** A member that Tideline's answer has. */
+  readonly member: string;
+  readonly body: Body;
+  readonly causality?: Causality | undefined;
+}
+
+/**
+ * Why a write lets others pass.
+ * - `fault`: the server failed at its rows, and wrote nothing.
+ * - `unavailable`: the replica cannot take it now. It may have counted.
+ * - `unanswered`: it gets no answer, although other requests do. It may have counted.
+ * - `overtook`: it was refused, but may need an older write that the server lacks.
+ * - `anonymous`: it was denied without a token, but may belong to a user.
+ */
+export type Deferral = 'fault' | 'unavailable' | 'unanswered' | 'overtook' | 'anonymous';
+
+export interface Lease {
+  readonly tab: string;
+  readonly until: number;
+}
+
+export interface OutboxWrite {
+  /** Unique, and the `Idempotency-Key` of its request. */
+  readonly key: string;
+  /** The name of the `WriteSource` that made it. */
+  readonly source: string;
+  /** The name of the collection on the server. */
+  readonly collection: string;
+  /** The documents that it writes. Writes to the same document never pass each other. */
+  readonly ids: readonly string[];
+  /** Null until somebody signs in. */
+  readonly user: User | null;
+  /** The first release stored no user. */
+  readonly isOwnerUnknown?: boolean;
+  readonly made: Made;
+  /** The endpoint for which it was made. Other pages send it only there, unless they have its source. */
+  readonly address?: string | undefined;
+  /** Missing in a placeholder, which keeps the turn for edits that its source stores itself. */
+  readonly request?: WriteRequest;
+  /** Whether only its source can send it. */
+  readonly needsSource?: boolean;
+  /** `sent`: an attempt has begun, and its outcome is not known. A write that the server takes is deleted. */
+  readonly state: 'queued' | 'sent' | 'deferred' | 'refused';
+  /** Keeps other tabs from sending it. Two that do so anyway use the same key. */
+  readonly lease?: Lease | undefined;
+  /** W18. The idempotency stamp from before its first attempt. */
+  readonly since?: string | undefined;
+  /** Of the last time that it was deferred. */
+  readonly deferral?: Deferral | undefined;
+  readonly errors?: readonly GraphQLAnswerError[] | undefined;
+}
+
+/** A request to the replication endpoint. */
+export const pushRequest = <Body extends object>(
+  collection: string,
+  body: Body,
+  causality?: Causality,
+): WriteRequest<Body> => ({
+  path: `api/v1/replication/${encodeURIComponent(collection)}/push`,
+  member: 'conflicts',
+  body,
+  causality,
+});

@@ -1,0 +1,248 @@
+/**
+ * The unsent writes of a connection, from all adapters, tabs and earlier pages. docs/internals/clients.md.
+ *
+ *   source ──put──▶ WriteStore ──change──▶ Outbox ──▶ Sender of the user ──▶ server
+ *      ▲               │  ▲                                   │
+ *      └────change─────┘  └──────────claim, verdict───────────┘
+ */
+import { type Connection, newKey } from '../connection/connection.ts';
+import { SiteClock } from '../connection/site-clock.ts';
+import { statusOf } from '../connection/status.ts';
+import { isSomebody, type User } from '../connection/users.ts';
+import type { Claim } from './delivery.ts';
+import type { OutboxWrite } from './outbox-write.ts';
+import { forgetNotes, isNote, notedWrites } from './released-notes.ts';
+import { Sender, type SenderHost } from './sender.ts';
+import { claimed, judged, type Verdict } from './transitions.ts';
+import type { WriteSource } from './write-source.ts';
+import { WriteStatus } from './write-status.ts';
+import { keptMilliseconds, type LastAnswer, type WriteChanges, type WriteStore } from './write-store.ts';
+import { type OpenedStore, WriteStores } from './write-stores.ts';
+
+/** For so many milliseconds, other tabs leave a new write to its own tab, which knows all writes before it. */
+const headStart = 250;
+
+const outboxes = new WeakMap<Connection, Outbox>();
+
+export class Outbox implements SenderHost {
+  readonly connection: Connection;
+  readonly clock: SiteClock;
+  readonly tab = newKey();
+  readonly sources = new Set<WriteSource>();
+  readonly #stores = new WriteStores((opened) => this.#watch(opened));
+  /** Those that sources of this page have asked for. */
+  readonly #ownStores = new Set([this.#stores.memory]);
+  readonly #storeByKey = new Map<string, WriteStore>();
+  readonly #senders = new Map<User | null, Sender>();
+  readonly #holds = new Set<{ readonly time: number }>();
+  /** The endpoints that the connection has used. An app may talk to several sites. */
+  readonly #addresses = new Set<string | undefined>();
+  /** Has the writes whose source is not open. */
+  readonly #status: WriteStatus<unknown>;
+  #user: User | undefined;
+  #answer: LastAnswer | undefined;
+  #time = 0;
+  /** Ends when the connection is disposed of. */
+  #lifetime = AbortSignal.abort();
+
+  static of(connection: Connection): Outbox {
+    const outbox = outboxes.get(connection) ?? new Outbox(connection);
+    outboxes.set(connection, outbox);
+    return outbox;
+  }
+
+  private constructor(connection: Connection) {
+    this.connection = connection;
+    this.clock = new SiteClock(connection);
+    this.#status = new WriteStatus(statusOf(connection).part(), (key) => this.dismiss(key));
+    this.#watch(this.#stores.open(undefined));
+    connection.status.subscribe(() => this.#noteAddress());
+  }
+
+  /** Is later at each call, and later than all known writes, even if the device's clock was set back. */
+  now(): number {
+    this.#time = Math.max(Date.now(), this.#time + 0.001);
+    return this.#time;
+  }
+
+  /** @param name under which the browser stores the writes; undefined if it does not */
+  open(name: string | undefined): OpenedStore {
+    const opened = this.#stores.open(name);
+    this.#ownStores.add(opened.store);
+    return opened;
+  }
+
+  attach(source: WriteSource, ended: AbortSignal): void {
+    this.#start();
+    this.sources.add(source);
+    ended.addEventListener('abort', () => {
+      this.sources.delete(source);
+      this.#routeAll();
+    });
+    this.#routeAll();
+  }
+
+  /** Holds all writes back until a source has put its stored edits into the outbox. */
+  async awaitStored({ name }: WriteSource, found: Promise<unknown>): Promise<void> {
+    const release = this.hold();
+    await found;
+    forgetNotes((source) => source === name);
+    this.#readNotes();
+    release();
+  }
+
+  /** The members that a new write starts with. */
+  queued(): Pick<OutboxWrite, 'state' | 'address' | 'lease'> {
+    if (this.sources.size > 0) this.#start();
+    const lease = { tab: this.tab, until: Date.now() + headStart };
+    return { state: 'queued', address: this.connection.lastAddress, lease };
+  }
+
+  /** Holds back the writes from this time on, until the result is called. By default, it holds back all. */
+  hold(time = Number.NEGATIVE_INFINITY): () => void {
+    const hold = { time };
+    this.#holds.add(hold);
+    return () => void (this.#holds.delete(hold) && this.wake());
+  }
+
+  /** Sends the writes of a user from now on, whenever that user is signed in. */
+  serve(user: User | null): void {
+    if (this.#senders.has(user)) return;
+    this.#senders.set(user, new Sender(user, this));
+    this.#routeAll();
+  }
+
+  wake(): void {
+    for (const sender of this.#senders.values()) sender.wake();
+  }
+
+  /** @see WriteSource.rested */
+  isResting(user: User | null): boolean {
+    return this.#senders.get(user)?.isResting ?? false;
+  }
+
+  /** The causality token of the last write that the site took from this browser. */
+  get token(): string | undefined {
+    let last = this.#answer;
+    for (const { answer } of this.#stores.all)
+      if (answer && answer.at > (last?.at ?? 0) && (this.#isOpen(answer) || this.#addresses.has(answer.address)))
+        last = answer;
+    return last?.token;
+  }
+
+  async dismiss(key: string): Promise<void> {
+    const store = this.#storeByKey.get(key);
+    store?.put([], [key]);
+    await store?.saved();
+  }
+
+  isHeld(write: OutboxWrite): boolean {
+    // A connection that was disposed of waits for nobody.
+    if (this.#lifetime.aborted && this.sources.size === 0 && !this.canSend(write)) return true;
+    for (const { time } of this.#holds) if (time <= write.made.last) return true;
+    return false;
+  }
+
+  canSend({ key, source, address, needsSource }: OutboxWrite): boolean {
+    for (const open of this.sources) if (open.name === source && (open.isReady?.() ?? true)) return true;
+    if (needsSource) return false;
+    return this.#stores.memory.writes.has(key) || (this.#addresses.has(address) && !this.#lifetime.aborted);
+  }
+
+  async claim({ key, user, made }: OutboxWrite, stamp: string | undefined): Promise<Claim | undefined> {
+    const store = this.#storeByKey.get(key);
+    const changes = await store?.update([key], ([write]) => {
+      // Another tab may have given the write to its user, or joined it with others.
+      const isSame =
+        write !== undefined && (write.user ?? user) === user && (!write.request || write.made.first === made.first);
+      const next = isSame ? claimed({ ...write, user }, this.tab, Date.now(), stamp) : undefined;
+      return new Map(next && [[key, next]]);
+    });
+    const [write, { token }] = [changes?.get(key), this];
+    const isOwnToken = token !== undefined && token === this.#answer?.token;
+    return store && write && { since: write.since, client: store.client, token, isOwnToken };
+  }
+
+  accepted({ source }: OutboxWrite, token: string | undefined): void {
+    if (token !== undefined) this.#answer = { source, token, address: this.connection.lastAddress, at: this.now() };
+  }
+
+  async record({ key }: OutboxWrite, verdict: Verdict): Promise<void> {
+    const judge = (writes: readonly OutboxWrite[]) => new Map(writes.map((write) => [key, judged(write, verdict)]));
+    await this.#storeByKey
+      .get(key)
+      ?.update([key], judge, { answer: verdict.kind === 'accepted' ? this.#answer : undefined });
+  }
+
+  #start(): void {
+    if (!this.#lifetime.aborted) return;
+    const { connection } = this;
+    this.#lifetime = connection.lifetime;
+    this.#lifetime.addEventListener('abort', () => this.wake());
+    void this.#stores.follow(this.#lifetime).finally(this.hold());
+    globalThis.addEventListener?.('storage', () => this.#readNotes(), { signal: this.#lifetime });
+    connection.onUser((user) => {
+      this.#user = user;
+      this.#routeAll();
+    });
+    this.#readNotes();
+    this.#noteAddress();
+  }
+
+  #readNotes(): void {
+    const { memory } = this.#stores;
+    const noted = new Map(notedWrites().map((write) => [write.key, write]));
+    const gone = [...memory.writes.values()].filter((write) => isNote(write) && !noted.delete(write.key));
+    memory.put(
+      [...noted.values()],
+      gone.map(({ key }) => key),
+    );
+  }
+
+  #noteAddress(): void {
+    const address = this.connection.lastAddress;
+    if (address === undefined || this.#addresses.has(address)) return;
+    this.#addresses.add(address);
+    this.#routeAll();
+  }
+
+  #isOpen({ source }: Pick<OutboxWrite, 'source'>): boolean {
+    return [...this.sources].some(({ name }) => name === source);
+  }
+
+  #watch({ store, loaded }: OpenedStore): void {
+    void loaded.finally(this.hold());
+    store.subscribe((changes) => this.#route(store, changes));
+  }
+
+  #routeAll(): void {
+    for (const store of this.#stores.all) if (store.writes.size > 0) this.#route(store, store.writes);
+  }
+
+  /** Passes the writes that concern this connection to the senders of their users. */
+  #route(store: WriteStore, changes: WriteChanges): void {
+    const isForSite = ({ address }: OutboxWrite) => this.#addresses.has(address);
+    const isAbandoned = (write: OutboxWrite) =>
+      !write.request && Date.now() - write.made.last > keptMilliseconds && !this.#isOpen(write);
+    const unowned: string[] = [];
+    for (const [key, write] of changes) {
+      if (write === undefined) this.#storeByKey.delete(key);
+      else this.#storeByKey.set(key, store);
+      const waits = write !== undefined && write.state !== 'refused' && !isAbandoned(write);
+      const own = waits && (this.#ownStores.has(store) || isForSite(write)) ? write : undefined;
+      for (const [user, sender] of this.#senders) sender.set(key, own?.user === user ? own : undefined);
+      this.#time = Math.max(this.#time, own?.made.last ?? 0, store.answer?.at ?? 0);
+      if (own?.user === null && this.#ownStores.has(store)) unowned.push(key);
+    }
+    const user = isSomebody(this.#user) ? this.#user : null;
+    // The first user who signs in gets the writes that were made before.
+    if (user !== null && unowned.length > 0) {
+      const give = (writes: readonly OutboxWrite[]) =>
+        new Map(writes.map((write) => [write.key, { ...write, user: write.user ?? user }]));
+      void store.update(unowned, give).finally(this.hold());
+    }
+    const isUnattended = (write: OutboxWrite) => !write.needsSource && isForSite(write) && !this.#isOpen(write);
+    this.#status.update(changes, (write) => write.user === user && isUnattended(write));
+    this.wake();
+  }
+}

@@ -1,0 +1,95 @@
+/**
+ * The state machine of a write. Pure, and the only part of the outbox that reads error codes.
+ *
+ *   queued ──claimed──▶ sent ──accepted──▶ (deleted)
+ *                       ▲  ├───refused───▶ refused ──dismissed──▶ (deleted)
+ *               claimed │  ▼ deferred
+ *                     deferred
+ *
+ * W5. Only the server's final verdict on a write, given to its user, takes it out unsent.
+ * W7. A refusal is not final if the write has passed an older write.
+ * W17. A write that this replica cannot take now lets others pass, and keeps its key.
+ */
+import { isServerFault, notSignedIn, RequestError } from '../connection/request-error.ts';
+import type { Deferral, OutboxWrite } from './outbox-write.ts';
+
+export type Verdict =
+  | { readonly kind: 'accepted'; readonly token: string | undefined }
+  | { readonly kind: 'deferred'; readonly deferral: Deferral; readonly error: RequestError | undefined }
+  | { readonly kind: 'refused'; readonly error: RequestError };
+
+/** Longer than most answers take, and short enough to wait for after a tab was killed. */
+const leaseMilliseconds = 2_000;
+
+/** After so many failures, which may be at several replicas, a write stops holding up the others. */
+const failuresInFront = { fault: 3, unavailable: 3, unanswered: 10 };
+
+/** Refusals that no other write can have caused. */
+const ownFaults: ReadonlySet<string> = new Set(['BAD_USER_INPUT', 'IDEMPOTENCY_EXPIRED', 'PAYLOAD_TOO_LARGE']);
+
+/** For how many more milliseconds another tab has the write. A lease from before the clock was set back is over. */
+export function leasedFor({ lease }: OutboxWrite, tab: string, now: number): number {
+  const left = lease === undefined || lease.tab === tab ? 0 : lease.until - now;
+  return left > leaseMilliseconds ? 0 : Math.max(0, left);
+}
+
+/** @returns undefined if this tab may not send the write now */
+export function claimed(write: OutboxWrite, tab: string, now: number, stamp?: string): OutboxWrite | undefined {
+  if (write.state === 'refused' || leasedFor(write, tab, now) > 0) return undefined;
+  return { ...write, state: 'sent', lease: { tab, until: now + leaseMilliseconds }, since: write.since ?? stamp };
+}
+
+/** @returns undefined if the write is done */
+export function judged(write: OutboxWrite, verdict: Verdict): OutboxWrite | undefined {
+  // The source of a placeholder knows whether further edits wait, and keeps refusals itself.
+  if (write.request === undefined && verdict.kind !== 'deferred')
+    return { ...write, state: 'queued', deferral: undefined, errors: undefined };
+  if (verdict.kind === 'accepted') return undefined;
+  if (write.state === 'refused') return write;
+  const deferral = verdict.kind === 'deferred' ? verdict.deferral : undefined;
+  return { ...write, state: verdict.kind, lease: undefined, deferral, errors: verdict.error?.errors };
+}
+
+/** @returns undefined if the failure would meet every other write too */
+export function deferralOf(error: unknown): keyof typeof failuresInFront | undefined {
+  if (!(error instanceof RequestError)) return 'unanswered';
+  if (error.code === 'STORE_UNAVAILABLE' || error.code === 'OUTCOME_UNKNOWN') return 'unavailable';
+  if (!isServerFault(error)) return undefined;
+  return error.errors.every(({ extensions }) => extensions?.argument !== undefined) ? 'fault' : 'unanswered';
+}
+
+/** @param failures of this kind so far @returns undefined if the write is tried again before all others */
+export function verdictOnFailure(error: unknown, failures: number): Verdict | undefined {
+  const deferral = deferralOf(error);
+  if (deferral === undefined || failures < failuresInFront[deferral]) return undefined;
+  return { kind: 'deferred', deferral, error: error instanceof RequestError ? error : undefined };
+}
+
+/**
+ * @param overtaken an older write that the server lacked
+ * @param lacksOwner whether the write went without a token, although it may be a user's
+ */
+export function verdictOnRefusal(
+  error: RequestError,
+  overtaken: OutboxWrite | undefined,
+  lacksOwner: boolean,
+): Verdict {
+  // Nothing else has this key, so the write counted. A newer app or server only puts it in other words.
+  if (error.code === 'IDEMPOTENCY_MISMATCH') return { kind: 'accepted', token: undefined };
+  if (lacksOwner && (error.code === 'FORBIDDEN' || error.code === 'DOCUMENT_NOT_FOUND'))
+    return { kind: 'deferred', deferral: 'anonymous', error: notSignedIn() };
+  if (overtaken === undefined || ownFaults.has(error.code)) return { kind: 'refused', error };
+  const remedy = overtaken.state === 'deferred' ? '' : ', for which that collection must be open';
+  const reason = `the write stays until an older write to ${overtaken.collection} is sent${remedy}`;
+  const errors = error.errors.map((each) => ({ ...each, message: `${each.message}; ${reason}` }));
+  return { kind: 'deferred', deferral: 'overtook', error: new RequestError(errors) };
+}
+
+/** Whether the edits of a write could count twice if they were sent under another key. */
+export const mayHaveCounted = (verdict: Verdict): boolean =>
+  verdict.kind === 'deferred'
+    ? verdict.deferral === 'unavailable' || verdict.deferral === 'unanswered'
+    : verdict.kind === 'accepted' || verdict.error.code === 'IDEMPOTENCY_EXPIRED';
+
+export const isReplicaBehind = (error: unknown): boolean =>
+  error instanceof RequestError && error.code === 'REPLICA_BEHIND';

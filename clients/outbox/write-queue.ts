@@ -1,0 +1,100 @@
+/**
+ * The unsent writes of one user, in the order in which they were made. Pure.
+ *
+ * W6. A write waits for all older writes, in any collection: a rule, a reference or a resolver may need them. It passes
+ * only deferred writes, and those that no tab sends.
+ */
+import type { OutboxWrite } from './outbox-write.ts';
+
+export const inOrder = (one: OutboxWrite, other: OutboxWrite): number =>
+  one.made.last - other.made.last || (one.key < other.key ? -1 : Number(one.key > other.key));
+
+const documentsOf = ({ collection, ids }: OutboxWrite): string[] => ids.map((id) => `${collection} ${id}`);
+
+export function shareDocuments(one: OutboxWrite, other: OutboxWrite): boolean {
+  const ids = new Set(one.collection === other.collection ? one.ids : []);
+  return other.ids.some((id) => ids.has(id));
+}
+
+export class WriteQueue {
+  readonly #writes: OutboxWrite[] = [];
+  readonly #byKey = new Map<string, OutboxWrite>();
+  /** Deferred writes that the server would refuse again: no write that they may need has ended since. */
+  readonly #stillRefused = new Set<OutboxWrite>();
+
+  get all(): readonly OutboxWrite[] {
+    return this.#writes;
+  }
+
+  get(key: string): OutboxWrite | undefined {
+    return this.#byKey.get(key);
+  }
+
+  /** @param write undefined if it has ended */
+  set(key: string, write: OutboxWrite | undefined): void {
+    const former = this.#byKey.get(key);
+    if (former !== undefined) {
+      this.#writes.splice(this.#placeOf(former), 1);
+      this.#byKey.delete(key);
+      this.#stillRefused.delete(former);
+      if (write === undefined) this.progressed(former);
+    }
+    if (write === undefined) return;
+    this.#writes.splice(this.#placeOf(write), 0, write);
+    this.#byKey.set(key, write);
+    const isRefusal = write.deferral === 'overtook' || write.deferral === 'anonymous';
+    if (former !== undefined && write.state === 'deferred' && isRefusal) this.#stillRefused.add(write);
+  }
+
+  /** The server has judged the write, or a part of it. */
+  progressed({ made }: OutboxWrite): void {
+    for (const refused of this.#stillRefused) if (made.first < refused.made.last) this.#stillRefused.delete(refused);
+  }
+
+  /**
+   * The writes whose turn it is, one after the other.
+   * @param isPaused whether a deferred write waits for its next attempt
+   * @param isPassed whether no tab sends a write
+   */
+  *due(isPaused: (write: OutboxWrite) => boolean, isPassed: (write: OutboxWrite) => boolean): Generator<OutboxWrite> {
+    const blocked = new Set<string>();
+    // One write finds out for its collection whether the replica is back.
+    const probed = new Set<string>();
+    const rests = (write: OutboxWrite) =>
+      this.#stillRefused.has(write)
+        ? write.deferral === 'anonymous' || this.overtakenBy(write) !== undefined
+        : isPaused(write) || (write.deferral === 'unavailable' && probed.has(write.collection));
+    for (const write of this.#writes) {
+      if (isPassed(write)) continue;
+      const documents = documentsOf(write);
+      if ((write.state === 'deferred' && rests(write)) || documents.some((document) => blocked.has(document))) {
+        for (const document of documents) blocked.add(document);
+        if (write.deferral === 'unavailable') probed.add(write.collection);
+      } else yield write;
+    }
+  }
+
+  /**
+   * W7. An unsent write that this write may need. Two that contain several edits may need each other. If the other is
+   * refused too, only their first edits count, so that they do not wait for ever.
+   */
+  overtakenBy({ key, made }: OutboxWrite): OutboxWrite | undefined {
+    const stuck = new Set<string>();
+    return this.#writes.find((other) => {
+      const documents = documentsOf(other);
+      const isStuck = other.key === key || this.#stillRefused.has(other) || documents.some((one) => stuck.has(one));
+      if (isStuck) for (const document of documents) stuck.add(document);
+      return other.key !== key && other.made.first < (isStuck ? made.first : made.last);
+    });
+  }
+
+  #placeOf(write: OutboxWrite): number {
+    let [low, high] = [0, this.#writes.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (inOrder(this.#writes[middle] ?? write, write) < 0) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}

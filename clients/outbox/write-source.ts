@@ -1,0 +1,41 @@
+import type { Waiting } from '../connection/endpoint.ts';
+import type { RequestError } from '../connection/request-error.ts';
+import type { User } from '../connection/users.ts';
+import type { OutboxWrite, WriteRequest } from './outbox-write.ts';
+import type { Verdict } from './transitions.ts';
+
+/** What an adapter gives the outbox. It puts its writes into a `WriteStore`, and watches them there. */
+export interface WriteSource {
+  /** The same in all tabs. */
+  readonly name: string;
+  /** Whether this tab can send for the source now; by default, always. Call `Outbox.wake` when that changes. */
+  isReady?(): boolean;
+  /**
+   * For a source that joins writes, or makes their requests late. By default, the write's own request is posted.
+   * @returns undefined if the source has changed its writes instead, or the turn is over
+   */
+  send?(turn: Turn): Promise<Verdict | undefined>;
+  /** @param error why the writes of a user cannot be sent; undefined once they can, or if it is the network */
+  waiting(user: User | null, error: RequestError | undefined, attempt: number): void;
+  /** All writes of a user that are left are deferred, or wait for those. */
+  rested?(): void;
+}
+
+export interface Turn {
+  readonly write: OutboxWrite;
+  /** The write, and the writes of its source that directly follow it. */
+  due(most: number): readonly OutboxWrite[];
+  /** Sends until there is a verdict. @returns undefined if the turn is over, and the outcome not known */
+  post(late?: LateRequest): Promise<Verdict | undefined>;
+}
+
+/** The request for a placeholder. */
+export interface LateRequest extends Pick<OutboxWrite, 'key' | 'user' | 'isOwnerUnknown' | 'since'> {
+  readonly request: WriteRequest;
+  /** Of the source's last write, in case the outbox has no storage. */
+  readonly token: string | undefined;
+  /** May throw to end the turn. */
+  readonly waiting: Waiting;
+  /** W18. Is awaited before the first attempt. */
+  storeStamp(since: string): Promise<void>;
+}

@@ -1,0 +1,84 @@
+/** The stores that a page knows: one in memory, and one for each name under which the browser has stored writes. */
+import { databaseNames, hasIndexedDb, noIndexedDb } from '../storage/database.ts';
+import { indexedDbStorage } from '../storage/indexed-db-storage.ts';
+import { memoryStorage } from '../storage/memory-storage.ts';
+import { joinTabs, onLeaving } from '../storage/tabs.ts';
+import type { OutboxWrite } from './outbox-write.ts';
+import { park, parkedWrites, unpark } from './parked-writes.ts';
+import { WriteStore } from './write-store.ts';
+
+/** No collection of an app can have this name. */
+const databasePrefix = '__outbox ';
+
+interface TabMessage {
+  readonly name: string;
+  readonly keys: readonly string[];
+}
+
+export interface OpenedStore {
+  readonly store: WriteStore;
+  /** Resolves once the stored writes are read, or cannot be. */
+  readonly loaded: Promise<void>;
+}
+
+export class WriteStores {
+  readonly memory = new WriteStore(memoryStorage(), () => undefined);
+  readonly #byName = new Map<string, OpenedStore>();
+  readonly #opened: (opened: OpenedStore) => void;
+  #tell: (message: TabMessage) => void = () => {};
+  /** Undefined unless the page is being left. */
+  #parked: Set<OutboxWrite> | undefined;
+
+  constructor(opened: (opened: OpenedStore) => void) {
+    this.#opened = opened;
+    onLeaving((isLeaving) => {
+      // Back from the back/forward cache, the page sends its writes itself.
+      if (!isLeaving) unpark(this.#parked ?? []);
+      this.#parked = isLeaving ? new Set() : undefined;
+      for (const [name, { store }] of this.#byName) {
+        store.keepsReceipts = isLeaving;
+        this.#park(name, store);
+      }
+    });
+  }
+
+  get all(): readonly WriteStore[] {
+    return [this.memory, ...Array.from(this.#byName.values(), ({ store }) => store)];
+  }
+
+  /** Reads all stores of the browser, and follows the other tabs until the signal ends. */
+  async follow(signal: AbortSignal): Promise<void> {
+    if (!hasIndexedDb()) return;
+    const hear = ({ name, keys }: TabMessage) => void this.open(name).store.refresh(keys);
+    this.#tell = joinTabs('tideline outbox', hear, signal);
+    const reloads = Array.from(this.#byName.values(), ({ store }) => store.load());
+    for (const name of await databaseNames().catch(() => []))
+      if (name.startsWith(databasePrefix)) this.open(name.slice(databasePrefix.length));
+    await Promise.all(reloads);
+  }
+
+  /** @param name undefined for writes that need not outlive the page */
+  open(name: string | undefined): OpenedStore {
+    if (name === undefined) return { store: this.memory, loaded: Promise.resolve() };
+    const known = this.#byName.get(name);
+    if (known !== undefined) return known;
+    const storage = hasIndexedDb() ? indexedDbStorage(databasePrefix + name) : memoryStorage();
+    const tell = (keys: readonly string[]) => this.#tell({ name, keys });
+    const store = new WriteStore(storage, tell, hasIndexedDb() ? undefined : noIndexedDb());
+    const parked = hasIndexedDb() ? parkedWrites(name) : [];
+    const opened = { store, loaded: store.load().then(() => store.adopt(parked, () => unpark(parked))) };
+    this.#byName.set(name, opened);
+    // The app may write in a `pagehide` listener that runs after ours.
+    store.subscribe(() => this.#park(name, store));
+    this.#opened(opened);
+    return opened;
+  }
+
+  #park(name: string, store: WriteStore): void {
+    const parked = this.#parked;
+    if (parked === undefined) return;
+    const writes = store.unsaved.filter((write) => write.request && write.state !== 'refused' && !parked.has(write));
+    for (const write of writes) parked.add(write);
+    park(name, writes);
+  }
+}

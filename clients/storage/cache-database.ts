@@ -1,0 +1,39 @@
+/** A database of copies of the server's data. An adapter goes on without it, so its failures are only reported. */
+import { Database, type Layout, type Work } from './database.ts';
+import { type StorageError, storageErrorOf } from './storage.ts';
+
+/** @param error undefined once the storage takes changes again */
+export type StorageReport = (error: StorageError | undefined) => void;
+
+export class CacheDatabase {
+  readonly name: string;
+  /** Resolves if the app deletes the database, as it may when its user signs out. Nothing is stored afterwards. */
+  readonly deleted: Promise<void>;
+  readonly #database: Database;
+  readonly #report: StorageReport;
+  #isDeleted = false;
+
+  constructor(name: string, layout: Layout, report: StorageReport) {
+    this.#database = new Database(name, layout);
+    this.name = this.#database.name;
+    this.#report = report;
+    this.deleted = new Promise((resolve) => {
+      this.#database.onEnd((end) => {
+        this.#isDeleted ||= end === 'deleted';
+        if (this.#isDeleted) resolve();
+      });
+    });
+  }
+
+  /** @returns undefined if it fails */
+  async transact<Mode extends IDBTransactionMode, Result>(mode: Mode, work: Work<Mode, Result>) {
+    if (this.#isDeleted) return undefined;
+    try {
+      const result = await this.#database.transact(mode, work);
+      if (mode === 'readwrite') this.#report(undefined);
+      return result;
+    } catch (error) {
+      return void this.#report(storageErrorOf(error));
+    }
+  }
+}

@@ -1,0 +1,20 @@
+/** JSON in `localStorage`. Workers and Node have none, and a browser may refuse it. */
+
+export function localItems<Item>(prefix: string): (readonly [name: string, item: Item])[] {
+  const names = orNone(() => Object.keys(localStorage).filter((name) => name.startsWith(prefix)));
+  return names.flatMap((name) => orNone(() => [[name, Object(JSON.parse(localStorage.getItem(name) ?? ''))] as const]));
+}
+
+/** @param item undefined removes it @returns false if `localStorage` is missing or full */
+export function setLocalItem(name: string, item: object | undefined): boolean {
+  const set = () => (item ? localStorage.setItem(name, JSON.stringify(item)) : localStorage.removeItem(name));
+  return orNone(() => [set()]).length > 0;
+}
+
+function orNone<Item>(read: () => Item[]): Item[] {
+  try {
+    return read();
+  } catch {
+    return [];
+  }
+}

@@ -1,0 +1,36 @@
+import { RequestError, temporaryErrors } from '../connection/request-error.ts';
+
+/** Values by key. In a change, `undefined` deletes the key. */
+export type Entries = ReadonlyMap<string, unknown>;
+
+/** `deleted`: the app has deleted the data. `lost`: the device has, and the storage goes on empty. */
+export type StorageEnd = 'deleted' | 'lost';
+
+/**
+ * Where a device keeps data. Calls take effect in their order, also among tabs. Nobody changes a value in place.
+ * Defined by test/clients/outbox/storage-contract.ts.
+ */
+export interface DeviceStorage {
+  /** The entries whose keys start with the prefix, in the order of their keys. @throws {StorageError} */
+  read(prefix: string): Promise<Entries>;
+  /**
+   * Reads the keys and makes a change, atomically. Resolves once a killed page cannot lose the change.
+   * @param change gets the entries that exist. It may be called again, and then its last result counts.
+   * @throws {StorageError} nothing has changed
+   */
+  update(keys: readonly string[], change: (found: Entries) => Entries): Promise<void>;
+  onEnd(listener: (end: StorageEnd) => void): void;
+}
+
+export class StorageError extends RequestError {
+  constructor(cause: unknown) {
+    const { name, message } = Object(cause);
+    const problem = name === 'QuotaExceededError' ? 'its storage is full: free some space' : (message ?? cause);
+    const risk = 'New changes are only in memory, so keep the app open until they are sent';
+    super(temporaryErrors('STORAGE_FAILED', `the device cannot store data (${problem}). ${risk}`));
+    this.cause = cause;
+  }
+}
+
+export const storageErrorOf = (error: unknown): StorageError =>
+  error instanceof StorageError ? error : new StorageError(error);

@@ -1,0 +1,256 @@
+/**
+ * The outbox's source for all texts of a collection. It lasts as long as its connection, so an edit is sent although its
+ * text was closed.
+ *
+ * Y1. An edit is stored at once, belongs to its user, and stays until the server has it or its refusal is dismissed.
+ * Y3. Others cannot see an update without those that it builds on. So a refused edit stays, and goes along with the
+ * next edit of its text.
+ */
+import { type Connection, newKey } from '../connection/connection.ts';
+import { RequestError } from '../connection/request-error.ts';
+import { sleep } from '../connection/retry-after.ts';
+import { type RefusedWrite, type Status, type SyncStatus, statusOf } from '../connection/status.ts';
+import { isSomebody, nobody, type User } from '../connection/users.ts';
+import { Outbox } from '../outbox/outbox.ts';
+import type { OutboxWrite } from '../outbox/outbox-write.ts';
+import { leasedFor, type Verdict } from '../outbox/transitions.ts';
+import type { Turn, WriteSource } from '../outbox/write-source.ts';
+import type { WriteStore } from '../outbox/write-store.ts';
+import { adoptReleasedEdits } from './released-edits.ts';
+import { StoredTexts } from './stored-texts.ts';
+import {
+  type Edit,
+  type EditContent,
+  type EditsListener,
+  editOf,
+  ownerOf,
+  UnsentEdits,
+  writeOf,
+} from './unsent-edits.ts';
+import { merged, toBase64, typedIn } from './updates.ts';
+
+export interface Texts {
+  readonly connection: Connection;
+  /** The name of the collection of updates on the server. */
+  readonly collection: string;
+  /**
+   * Stores texts and unsent edits in IndexedDB under this name, for pages that start or end without a network. Give
+   * each user a name of their own: a page without a token shows the texts of the name's user.
+   */
+  readonly offline?: string | undefined;
+}
+
+/** The edits to a text that the server has refused. */
+export interface RefusedUpdate {
+  readonly _id: string;
+  readonly text: string;
+  /** A Yjs update in base64. */
+  readonly update: string;
+  /** The characters that it inserts, to show to the user. It is not sent. */
+  readonly typed: string;
+}
+
+type TextState = Pick<SyncStatus<RefusedUpdate>, 'waiting' | 'error' | 'refused'>;
+
+/** Milliseconds between two documents of one text. Keystrokes in between travel together. */
+const spacing = 150;
+
+/** After so many milliseconds, the server may have forgotten a key. Updates may repeat, so they get a new key. */
+const longestKey = 3_600_000;
+
+const sources = new WeakMap<Connection, Map<string, TextWrites>>();
+
+export class TextWrites implements WriteSource {
+  readonly name: string;
+  readonly edits = new UnsentEdits((...change) => this.#tell(...change));
+  readonly listeners = new Set<EditsListener>();
+  /** The ids of the documents that it makes begin with it. */
+  readonly writer = newKey().slice(0, 12);
+  readonly #texts: Texts;
+  readonly #outbox: Outbox;
+  readonly #store: WriteStore;
+  readonly #started: Promise<void>;
+  /** By user. */
+  readonly #errors = new Map<User, RequestError | undefined>();
+  readonly #refusals = new WeakMap<Edit, RefusedWrite<RefusedUpdate>>();
+  /** The parts of `connection.status`: by text, and for the storage. */
+  readonly #statuses = new Map<string, Status>();
+  readonly #storageStatus: Status;
+  #stored: StoredTexts | undefined;
+  #user: User = nobody;
+  #mergedKey: string | undefined;
+  #lastSent = { text: '', at: 0 };
+
+  static of(texts: Texts): TextWrites {
+    const byName = sources.get(texts.connection) ?? new Map<string, TextWrites>();
+    const name = JSON.stringify([texts.collection, texts.offline]);
+    const source = byName.get(name) ?? new TextWrites(texts);
+    sources.set(texts.connection, byName.set(name, source));
+    return source;
+  }
+
+  private constructor({ connection, collection, offline }: Texts) {
+    this.name = offline === undefined ? newKey() : `texts:${encodeURIComponent(collection)} ${offline}`;
+    this.#texts = { connection, collection, offline };
+    this.#outbox = Outbox.of(connection);
+    const { store, loaded } = this.#outbox.open(offline);
+    this.#store = store;
+    this.#storageStatus = statusOf(connection).part();
+    const ofWrites = this.#storageStatus.part();
+    ofWrites.set({ error: store.error.get() });
+    store.error.subscribe(() => ofWrites.set({ error: store.error.get() }));
+    store.subscribe((changes) => this.edits.update(changes, this.name));
+    this.#started = this.#start(loaded);
+    this.#outbox.attach(this, new AbortController().signal);
+    void this.#outbox.awaitStored(this, this.#started);
+  }
+
+  /** Resolves once the stored edits are read. After `clearStored`, the texts that are opened are stored anew. */
+  get stored(): Promise<StoredTexts | undefined> {
+    return this.#started.then(() => this.#openStored());
+  }
+
+  /** To whom new edits belong. With stored texts, that is the last user while there is no token. */
+  async user(): Promise<User> {
+    await Promise.all([this.#started, this.#texts.connection.user()]);
+    return this.#user;
+  }
+
+  add(content: EditContent, replaced: readonly Edit[]): void {
+    const removed = replaced.map(({ write }) => write.key);
+    this.#store.put([this.#writeOf(content, this.#outbox.now())], removed);
+  }
+
+  /** Resolves once the browser has stored all edits so far, or cannot. */
+  saved(): Promise<void> {
+    return this.#store.saved();
+  }
+
+  /** Tells when the storage fails or recovers. @returns a function that ends it */
+  watchStorage(listener: () => void): () => void {
+    return this.#storageStatus.subscribe(listener);
+  }
+
+  /** A text counts as one write, however many keystrokes wait. */
+  stateOf(user: User, text: string): TextState {
+    const first = this.edits.firstWaiting(user, text)?.write;
+    const reason = first?.errors ? new RequestError(first.errors) : first && this.#errors.get(user);
+    return {
+      waiting: first === undefined ? 0 : 1,
+      error: this.#storageStatus.get().error ?? reason,
+      refused: this.edits.refused(user, text).map((edit) => this.#refusalOf(edit)),
+    };
+  }
+
+  waiting(owner: User | null, error: RequestError | undefined): void {
+    const user = owner ?? nobody;
+    if (error?.message === this.#errors.get(user)?.message) return;
+    this.#errors.set(user, error);
+    for (const text of this.edits.texts(user)) this.#tell(user, text, []);
+  }
+
+  /** All that waits of a text travels as one document. */
+  async send({ write, post }: Turn): Promise<Verdict | undefined> {
+    const { user, text, update } = editOf(write);
+    // Keystrokes that come during a merge must not cause the next merge.
+    if (write.key !== this.#mergedKey) {
+      if (text === this.#lastSent.text) await sleep(this.#lastSent.at + spacing);
+      const keys = this.edits.of(user, text).map((edit) => edit.write.key);
+      const isOld = write.state !== 'queued' && Date.now() - write.made.last > longestKey;
+      if (keys.length > 1 || isOld) return void (await this.#merge(write, keys));
+    }
+    [this.#lastSent, this.#mergedKey] = [{ text, at: performance.now() }, undefined];
+    const verdict = await post();
+    if (verdict?.kind === 'accepted') await this.#stored?.keepSent(user, text, write.key, update);
+    return verdict;
+  }
+
+  /** A text goes at the time of its first edit: a later write may have a plain copy of it, or take the right away. */
+  async #merge(first: OutboxWrite, keys: readonly string[]): Promise<void> {
+    await this.#store.update(keys, (writes) => {
+      const changes = new Map<string, OutboxWrite | undefined>();
+      const [parts, present] = [writes.map(editOf), writes.find(({ key }) => key === first.key)];
+      const last = parts.at(-1);
+      const isFree = present && present.state !== 'refused' && leasedFor(present, this.#outbox.tab, Date.now()) === 0;
+      if (!isFree || last === undefined) return changes;
+      const whole = this.#writeOf({ ...last, update: merged(parts.map(({ update }) => update)) }, first.made.last);
+      this.#mergedKey = whole.key;
+      for (const { key } of writes) changes.set(key, undefined);
+      return changes.set(whole.key, { ...whole, deferral: first.deferral, errors: first.errors });
+    });
+  }
+
+  #writeOf(content: EditContent, time: number): OutboxWrite {
+    const [key, { collection }] = [this.writer + newKey().slice(this.writer.length), this.#texts];
+    return writeOf(content, time, { ...this.#outbox.queued(), key, source: this.name, collection });
+  }
+
+  #openStored(): StoredTexts | undefined {
+    if (this.#stored !== undefined || this.#texts.offline === undefined) return this.#stored;
+    this.#stored = new StoredTexts(this.name, (error) => this.#storageStatus.set({ error }));
+    void this.#stored.database.deleted.then(() => {
+      this.#stored = undefined;
+    });
+    if (isSomebody(this.#user)) void this.#stored.claim(this.#user);
+    return this.#stored;
+  }
+
+  async #start(loaded: Promise<void>): Promise<void> {
+    const { connection, collection } = this.#texts;
+    const stored = this.#openStored();
+    const common = { source: this.name, collection, address: connection.lastAddress };
+    const adopted = stored && adoptReleasedEdits(stored.database, this.#store, common);
+    const [resident] = await Promise.all([stored?.resident(), adopted, loaded]);
+    this.#meet(resident ?? nobody);
+    connection.onUser((seen) => {
+      if (isSomebody(seen)) void this.#stored?.claim(seen);
+      if (isSomebody(seen) || stored === undefined) this.#meet(seen);
+    });
+    await connection.user();
+  }
+
+  #meet(user: User): void {
+    this.#user = user;
+    this.#outbox.serve(ownerOf(user));
+    for (const text of new Set([...this.#statuses.keys(), ...this.edits.texts(user)])) this.#count(text);
+  }
+
+  #tell(user: User, text: string, added: readonly Edit[]): void {
+    for (const listener of [...this.listeners]) listener(user, text, added);
+    if (user === this.#user) this.#count(text);
+  }
+
+  #count(text: string): void {
+    const state = this.stateOf(this.#user, text);
+    const status = this.#statuses.get(text) ?? statusOf(this.#texts.connection).part();
+    this.#statuses.set(text, status);
+    // The storage has a part of its own.
+    status.set({ ...state, error: state.error?.code === 'STORAGE_FAILED' ? undefined : state.error });
+    if (state.waiting + state.refused.length > 0) return;
+    status.close();
+    this.#statuses.delete(text);
+  }
+
+  #refusalOf(edit: Edit): RefusedWrite<RefusedUpdate> {
+    const [{ text, update, fields }, { key: _id, errors = [] }] = [edit, edit.write];
+    const refusal = this.#refusals.get(edit) ?? {
+      id: _id,
+      collection: this.#texts.collection,
+      rows: [
+        { _id, before: undefined, after: { ...fields, _id, text, update: toBase64(update), typed: typedIn(update) } },
+      ],
+      error: new RequestError(errors),
+      dismiss: () => this.#outbox.dismiss(_id),
+    };
+    this.#refusals.set(edit, refusal);
+    return refusal;
+  }
+}
+
+/**
+ * Sends the edits that earlier pages have stored, and counts them in `connection.status`. A provider does so, too: this
+ * is for the start of an app, which may open no text. Resolves once they are read.
+ */
+export async function sendStoredTexts(texts: Texts & { readonly offline: string }): Promise<void> {
+  await TextWrites.of(texts).stored;
+}
