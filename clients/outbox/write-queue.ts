@@ -33,17 +33,17 @@ export class WriteQueue {
   /** @param write undefined if it has ended */
   set(key: string, write: OutboxWrite | undefined): void {
     const former = this.#byKey.get(key);
+    const isJudged = former !== undefined && (this.#stillRefused.delete(former) || former.state !== 'deferred');
     if (former !== undefined) {
       this.#writes.splice(this.#placeOf(former), 1);
       this.#byKey.delete(key);
-      this.#stillRefused.delete(former);
       if (write === undefined) this.progressed(former);
     }
     if (write === undefined) return;
     this.#writes.splice(this.#placeOf(write), 0, write);
     this.#byKey.set(key, write);
-    const isRefusal = write.deferral === 'overtook' || write.deferral === 'anonymous';
-    if (former !== undefined && write.state === 'deferred' && isRefusal) this.#stillRefused.add(write);
+    const isRefusal = write.deferral === 'overtook' || (write.deferral === 'anonymous' && write.user === null);
+    if (isJudged && write.state === 'deferred' && isRefusal) this.#stillRefused.add(write);
   }
 
   /** The server has judged the write, or a part of it. */
