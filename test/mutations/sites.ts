@@ -68,7 +68,7 @@ export const ofSites: readonly Mutation[] = [
     {
       rule: 'S10',
       what: 'a spoke that comes back is not told what has left its scope',
-      find: 'this.scope.has(name, state) || ',
+      find: 'isHeld || ',
       replacement: '',
     },
   ]),
@@ -76,7 +76,7 @@ export const ofSites: readonly Mutation[] = [
     {
       rule: 'S10',
       what: 'a connected spoke is not told what leaves its scope',
-      find: 'session.scope.has(name, before?.state) || ',
+      find: 'wasIn || ',
       replacement: '',
     },
   ]),
