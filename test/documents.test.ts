@@ -1,6 +1,6 @@
 /** The documentation lists exactly the pages, commands, metrics, folders and other things that exist. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { expect, it } from 'vitest';
 import { folderOf, folders } from './tidy/folders.ts';
 import { isCode, isTest, projectFiles, root } from './tidy/source-files.ts';
@@ -9,12 +9,12 @@ const read = (file: string) => readFileSync(join(root, file), 'utf8');
 const allMatches = (text: string, pattern: RegExp) =>
   [...new Set([...text.matchAll(pattern)].map((match) => match[1] ?? ''))].sort();
 
-it('README.md links to every page of docs/, and leaves the decision records to their index', () => {
+it('docs/README.md links to every page of docs/, and leaves the decision records to their index', () => {
   const pages = projectFiles()
     .map(({ path }) => path)
-    .filter((path) => /^docs\/(?!decisions\/\d).*\.md$/.test(path));
+    .filter((path) => /^docs\/(?!README|decisions\/\d).*\.md$/.test(path));
   expect(pages).toContain('docs/glossary.md');
-  expect(pages.filter((page) => !read('README.md').includes(`](${page})`))).toEqual([]);
+  expect(pages.filter((page) => !read('docs/README.md').includes(`](${relative('docs', page)})`))).toEqual([]);
 });
 
 it('docs/guide/command-line.md lists exactly the commands of tideline', () => {

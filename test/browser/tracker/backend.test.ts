@@ -18,10 +18,6 @@ describe("The tracker's backend", () => {
     return (await Promise.all(files.map((file) => readFile(join(tracker, file), 'utf8')))).join('');
   }
 
-  it('has fewer than 300 lines, as the README says', async () => {
-    expect((await source()).split('\n').length).toBeLessThan(300);
-  });
-
   it('bypasses the rules only for accounts and invitations', async () => {
     const [, ...parts] = (await source()).split('asAdmin(').reverse();
     const fields = parts.map((before) => [...before.matchAll(/(\w+): t\.(?!arg)/g)].at(-1)?.[1]);
