@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { expect, it } from 'vitest';
+import { guidePages } from './guide/pages.ts';
 import { folderOf, folders } from './tidy/folders.ts';
 import { isCode, isTest, projectFiles, root } from './tidy/source-files.ts';
 
@@ -15,6 +16,16 @@ it('docs/README.md links to every page of docs/, and leaves the decision records
     .filter((path) => /^docs\/(?!README|decisions\/\d).*\.md$/.test(path));
   expect(pages).toContain('docs/glossary.md');
   expect(pages.filter((page) => !read('docs/README.md').includes(`](${relative('docs', page)})`))).toEqual([]);
+});
+
+it('the pages for users show no rule numbers', () => {
+  // Amazon S3 and the engine V8 only look like rules.
+  const faults = guidePages.flatMap((page) =>
+    allMatches(read(page), /(?<!U\+)\b(?!S3\b|V8\b)([A-Z]\d{1,3})\b/g).map(
+      (number) => `${page} shows ${number}: describe the behaviour, and keep the number in docs/internals`,
+    ),
+  );
+  expect(faults).toEqual([]);
 });
 
 it('docs/guide/command-line.md lists exactly the commands of tideline', () => {
