@@ -1,8 +1,13 @@
 /** The documentation lists exactly the pages, commands, metrics, folders and other things that exist. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
+import { Registry } from 'prom-client';
 import { expect, it } from 'vitest';
+import { openStore } from '../replica/store/store.ts';
+import { addSnapshotMetrics } from '../server/telemetry/snapshot-metrics.ts';
+import { startNode } from './cli/start-script.ts';
 import { guidePages } from './guide/pages.ts';
+import { openServer } from './servers/tideline.ts';
 import { folderOf, folders } from './tidy/folders.ts';
 import { isCode, isTest, projectFiles, root } from './tidy/source-files.ts';
 
@@ -28,23 +33,31 @@ it('the pages for users show no rule numbers', () => {
   expect(faults).toEqual([]);
 });
 
-it('docs/guide/command-line.md lists exactly the commands of tideline', () => {
-  const commands = allMatches(read('cli/main.ts'), /^ {2}'?([a-z-]+)'?: \['/gm);
+it('docs/guide/command-line.md lists exactly the commands that tideline --help offers', async () => {
+  const { stdout } = await startNode('--import', 'tsx', join(root, 'cli/main.ts'), '--help').ended;
+  const table = stdout.split('\n\n').find((section) => section.startsWith('Commands:')) ?? '';
+  const commands = allMatches(table, /^ {2}([a-z-]+)/gm).filter((name) => name !== 'help');
+
   expect(commands).toContain('serve');
   expect(allMatches(read('docs/guide/command-line.md'), /^\| `tideline ([a-z-]+)`/gm)).toEqual(commands);
 });
 
-it('docs/guide/monitoring.md lists exactly the metrics of the server', () => {
-  const measured = allMatches(
-    ['sink', 'job', 'presence', 'conflict', 'delivery', 'snapshot', 'link']
-      .map((subject) => `${subject}-metrics`)
-      .concat('metrics', 'deliveries')
-      .map((name) => read(`server/telemetry/${name}.ts`))
-      .join(''),
-    /'(tideline_\w+)'/g,
-  );
-  expect(measured).toContain('tideline_ready');
-  expect(allMatches(read('docs/guide/monitoring.md'), /`(tideline_\w+)`/g)).toEqual(measured);
+it('docs/guide/monitoring.md lists exactly the metrics that a server registers', async () => {
+  await using server = await openServer();
+  const served = await (await fetch(`${server.url}/metrics`)).text();
+  // Only a store in Redis has a memory limit, and with it the metrics of snapshots. This suite has no Redis.
+  const withRedis = new Registry();
+  const store = await openStore({ folder: join(server.dataFolder, 'other-store') });
+  try {
+    await store.replica.ready;
+    addSnapshotMetrics([withRedis], { ...store, memoryLimit: { read: () => 0 } });
+    const registered = allMatches(served + (await withRedis.metrics()), /^# TYPE (tideline_\w+)/gm);
+
+    expect(registered).toContain('tideline_ready');
+    expect(allMatches(read('docs/guide/monitoring.md'), /`(tideline_\w+)`/g)).toEqual(registered);
+  } finally {
+    await store.close();
+  }
 });
 
 it('docs/internals/architecture.md lists every folder in order, with a file to read first', () => {

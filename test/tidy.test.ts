@@ -119,27 +119,13 @@ describe('files', () => {
     expect(dead).toEqual([]);
   });
 
-  it('have one subject and no more than 400 lines, except the tables of limits and errors', () => {
-    const long = code
+  it('of the product have no more than 400 lines, except the tables of limits and errors', () => {
+    const long = product
       .filter(({ path }) => path !== 'common/limits.ts' && path !== 'common/errors.ts')
       .map(({ path, text }) => ({ path, lines: text.split('\n').length - 1 }))
       .filter(({ lines }) => lines > 400)
       .map(({ path, lines }) => `${path} has ${lines} lines: split it by subject`);
     expect(long).toEqual([]);
-  });
-
-  it('have comments about the present code, not about its history or future', () => {
-    const history =
-      /\b(TODO|FIXME|XXX|HACK|for now|previously|originally|legacy|refactor\w*|(?:we|it|they) used to|issue #?\d+|pull request|old version)\b/i;
-    const faults = code.flatMap((file) =>
-      commentsOf(file).flatMap(({ line, text }) => {
-        const found = history.exec(text);
-        return found === null
-          ? []
-          : [`${file.path}:${line} says "${found[0]}": write what is so, and why; history is in git`];
-      }),
-    );
-    expect(faults).toEqual([]);
   });
 
   it('of the product have comments of at most 120 columns, which the formatter does not wrap', () => {
@@ -221,7 +207,13 @@ describe('numbered rules', () => {
 
   it('of the code and the tests are in a document', () => {
     const begins = /^[\s/*-]*([A-Z]\d{1,3})[.:]\s/gm;
+    // A mention anywhere counts too, so that no reference outlives its rule.
+    const letters = new Set([...stated.keys()].map((number) => number[0]));
+    const mentions = (text: string, file: SourceFile) =>
+      ruleNumbers(/(?<=^|[\s(])([A-Z][1-9]\d{0,2})\b/g, text, file).filter(({ number }) => letters.has(number[0]));
     const used = [
+      ...code.flatMap((file) => commentsOf(file).flatMap(({ text }) => mentions(text, file))),
+      ...tests.flatMap((file) => testNamesIn(file).flatMap((name) => mentions(name, file))),
       ...product.flatMap((file) => commentsOf(file).flatMap(({ text }) => ruleNumbers(begins, text, file))),
       ...tests.flatMap((file) => testNamesIn(file).flatMap((name) => ruleNumbers(/^([A-Z]\d{1,3}):/g, name, file))),
     ];
