@@ -1,10 +1,11 @@
 /**
  * What a release left behind, as files in test/releases/<commit>. make.ts writes them; nobody changes them afterwards.
  */
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
+import type { BrowserContext } from 'playwright-core';
 import type { RedisDump } from './redis-dump.ts';
 
 /** The files of a folder in base64, by their paths in it. */
@@ -35,6 +36,15 @@ export interface StoredSite {
   readonly resume?: { readonly after: string; readonly id: string };
 }
 
+/** What the adapters of a release stored in a browser, and their server at that moment. */
+export interface StoredProfile {
+  readonly site: StoredSite;
+  /** `localStorage`, and all databases of IndexedDB. */
+  readonly stores: Awaited<ReturnType<BrowserContext['storageState']>>['origins'][number];
+  readonly hasTexts: boolean;
+  readonly keepsRefusals: boolean;
+}
+
 /** Definitions that a release served, and its schema for them. */
 export interface ServedSchema {
   readonly definitions: string;
@@ -62,6 +72,10 @@ export const readSite = (release: string, name: string): StoredSite => JSON.pars
 /** The first is that of the release's own collections.ts. */
 export const readSchemas = (release: string): readonly [ServedSchema, ...ServedSchema[]] =>
   JSON.parse(unpacked(release, 'schemas'));
+
+export const hasProfile = (release: string): boolean => existsSync(pathOf(release, 'browser.json.br'));
+
+export const readProfile = (release: string): StoredProfile => JSON.parse(unpacked(release, 'browser'));
 
 /** The paths of members.ts. */
 export const readMembers = (release: string): readonly string[] => JSON.parse(unpacked(release, 'members'));

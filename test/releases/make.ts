@@ -1,6 +1,6 @@
 /**
  * `npm run fixtures -- <commit>`: installs a release in a temporary folder, runs it, and stores what it leaves behind
- * in test/releases/<commit>.
+ * in test/releases/<commit>. If that folder exists, it only adds a browser profile that is missing.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -13,7 +13,8 @@ import { startProxy } from '../servers/proxy.ts';
 import { type RedisServer, startRedis } from '../servers/redis.ts';
 import { clientOf, type Environment, urlOf } from '../servers/tideline.ts';
 import { eventually } from '../servers/wait.ts';
-import { pathOf, readFiles, type ServedSchema, type StoredSite, writePacked } from './fixtures.ts';
+import { makeProfile } from './browser-scenario.ts';
+import { hasProfile, pathOf, readFiles, type ServedSchema, type StoredSite, writePacked } from './fixtures.ts';
 import { ExportedTypes } from './members.ts';
 import { dumpRedis } from './redis-dump.ts';
 import * as scenario from './scenario.ts';
@@ -22,7 +23,8 @@ import { packageIn, surfaceOfCommand, surfaceOfFiles, surfaceOfServer } from './
 
 const [release = ''] = process.argv.slice(2);
 if (!/^[0-9a-f]{7,40}$/.test(release)) throw new Error('name a commit: npm run fixtures -- 2786244');
-if (existsSync(pathOf(release))) throw new Error(`${pathOf(release)} exists: fixtures are never made again`);
+const isNew = !existsSync(pathOf(release));
+if (hasProfile(release)) throw new Error(`${pathOf(release)} exists: fixtures are never made again`);
 const root = await mkdtemp(join(tmpdir(), 'tideline-release-'));
 
 const run = (command: string, args: readonly string[], environment: Environment = {}): string =>
@@ -221,11 +223,7 @@ function commands(): readonly string[] {
   );
 }
 
-try {
-  execFileSync('git', ['archive', '--output', join(root, 'release.tar'), release]);
-  run('tar', ['-xf', 'release.tar']);
-  run('npm', ['ci', '--ignore-scripts', '--prefer-offline']);
-  run(process.execPath, ['scripts/build.js']);
+async function serverFixtures(): Promise<void> {
   await mkdir(pathOf(release));
   const sample = await readFile(join(root, 'collections.ts'), 'utf8');
   await writePacked(release, 'schemas', [...(await schemasOf(sample)), ...(await schemasOf(scenario.takenNames))]);
@@ -241,8 +239,18 @@ try {
     await linkedShops();
     await shopsOnRedis();
   }
+}
+
+try {
+  execFileSync('git', ['archive', '--output', join(root, 'release.tar'), release]);
+  run('tar', ['-xf', 'release.tar']);
+  run('npm', ['ci', '--ignore-scripts', '--prefer-offline']);
+  run(process.execPath, ['scripts/build.js']);
+  if (isNew) await serverFixtures();
+  if (existsSync(join(root, 'clients/tanstack-db')))
+    await writePacked(release, 'browser', await makeProfile(root, (settings) => start('browser', settings)));
 } catch (error) {
-  await rm(pathOf(release), { recursive: true, force: true });
+  if (isNew) await rm(pathOf(release), { recursive: true, force: true });
   throw error;
 } finally {
   await rm(root, { recursive: true });

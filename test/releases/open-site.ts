@@ -7,24 +7,25 @@ import { restore } from '../../cli/site/restore.ts';
 import { readConfiguration } from '../../server/config/configuration.ts';
 import { openSystem } from '../../server/system.ts';
 import type { RedisServer } from '../servers/redis.ts';
+import { there } from '../servers/there.ts';
 import { type Environment, openServer, type TestServer } from '../servers/tideline.ts';
 import { readSchemas, type StoredSite, writeFiles } from './fixtures.ts';
 import { loadRedis } from './redis-dump.ts';
 
-export async function openSite(release: string, site: StoredSite, redis: RedisServer) {
+export async function openSite(release: string, site: StoredSite, redis?: RedisServer) {
   const folder = await mkdtemp(join(tmpdir(), 'tideline-release-'));
   const settings = {
     ...site.settings,
     DATA_DIR: join(folder, 'data'),
     COLLECTIONS: join(folder, 'collections.ts'),
-    ...(site.redis && { REDIS_URL: redis.url }),
+    ...(site.redis && { REDIS_URL: there(redis).url }),
   };
   const system = openSystem('silent');
   const since = Date.now() - site.madeAt;
   const timers = { ...system.timers, now: () => Date.now() - since };
   await writeFile(settings.COLLECTIONS, site.definitions ?? readSchemas(release)[0].definitions);
   if (site.folder) await writeFiles(settings.DATA_DIR, site.folder);
-  if (site.redis) await loadRedis(redis.client, site.redis);
+  if (site.redis) await loadRedis(there(redis).client, site.redis);
   if (site.backup) {
     await writeFiles(join(folder, 'backup'), site.backup);
     const options = { ...system, allowsIncomplete: false, signal: new AbortController().signal };
