@@ -255,7 +255,7 @@ function readRule(rights: Rights, collection: string, token: string | undefined)
   return {
     key: textOf(rules),
     fields: fieldsReadBy(collection, conditionsOf(rules)),
-    unlogged: token && unloggedIn(rights, token),
+    unlogged: token && unloggedIn(token),
     over: (past) => converted(RuleTimeline.over(past, rules), (timeline) => timeline.upTo(past.head)),
     restrict: (reader, filter) => new GuardedReader(reader, rights, undefined).visibleFilter(collection, filter),
   };

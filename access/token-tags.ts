@@ -8,6 +8,12 @@ import { createHash } from 'node:crypto';
 import { memoized } from '../common/memoized.ts';
 import { tagOf, withTag } from '../replica/token.ts';
 import type { Rights } from './rights.ts';
+import { shortHash, textOf } from './text.ts';
+
+/** The hashes of the rights, of what is unlogged, and of the query. Released replicas take at most 32 characters. */
+const tagParts = /^.{8}(?<unlogged>.{16})?(?<query>.{8})?$/;
+
+const partsOf = (token: string) => tagParts.exec(tagOf(token) ?? '')?.groups;
 
 const tagFor = memoized(({ key }: Rights) => createHash('sha256').update(key).digest('base64url').slice(0, 8));
 
@@ -22,5 +28,34 @@ export const tokenFor = (rights: Rights, token: string, siteFormat: number): str
 export const isTokenOf = (rights: Rights, token: string): boolean => tagOf(token)?.startsWith(tagFor(rights)) ?? false;
 
 /** @see taggedFor */
-export const unloggedIn = (rights: Rights, token: string): string | undefined =>
-  tagOf(token)?.slice(tagFor(rights).length) || undefined;
+export const unloggedIn = (token: string): string | undefined => partsOf(token)?.unlogged;
+
+/** What decides which rows a client holds. `changes` and a live list without order or limit have the same. */
+export interface TaggedQuery {
+  readonly collection: string;
+  readonly filter: unknown;
+  readonly order?: readonly unknown[];
+  readonly first?: number | undefined;
+  readonly grouping?: unknown;
+}
+
+/** Binds tokens to a query: the changes since a token are right only for the rows that came with that token. */
+export class QueryTag {
+  readonly #hash: string;
+
+  constructor({ collection, filter, order = [], first, grouping }: TaggedQuery) {
+    this.#hash = shortHash(textOf([collection, filter, order, first, grouping])).slice(0, 8);
+  }
+
+  /** A token without a tag stays so: see `tokenFor`. */
+  addTo(token: string): string {
+    return token.includes('.') ? token + this.#hash : token;
+  }
+
+  /** The token as it was before `addTo`; undefined if it is of another query. One that names no query fits all. */
+  takeFrom(token: string | undefined): string | undefined {
+    const query = token && partsOf(token)?.query;
+    if (!query) return token;
+    return query === this.#hash ? token.slice(0, -query.length) : undefined;
+  }
+}

@@ -1,4 +1,5 @@
 /** Resolver of `changes`: the documents that changed since a token, for clients that keep a copy. */
+import { QueryTag } from '../access/token-tags.ts';
 import { limits } from '../common/limits.ts';
 import type { ChangesPage } from '../replica/changes-page.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
@@ -27,9 +28,10 @@ export async function since(_: unknown, args: ChangesArguments, context: Context
   const filter = checkFilter(args.where, 'where', scopeOf(collection, context));
   const first = checkPageSize(args.first, 'first') ?? limits.pageSize;
   context.warnings?.query({ collection, filter });
+  const tag = new QueryTag({ collection, filter });
   const page = await context.turns.runAfter(
     waitForAfter(context.replica, args.after),
-    context.replica.changes({ collection, filter, first, after: args.after ?? undefined }),
+    context.replica.changes({ collection, filter, first, after: tag.takeFrom(args.after ?? undefined) }),
   );
-  return { ...page, removed: page.removed.map((id) => ({ collection, id })) };
+  return { ...page, token: tag.addTo(page.token), removed: page.removed.map((id) => ({ collection, id })) };
 }

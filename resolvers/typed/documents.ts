@@ -96,7 +96,8 @@ export function typedReads(definition: CollectionDefinition) {
         sources,
         open,
       } = await context.turns.run(liveBy(definition, args, context, asksForTotal(info)));
-      return openLiveBy(openingList(open, context, present, info), context, present, args.after, sources);
+      const asked = [args.where, args.search];
+      return openLiveBy(openingList(open, context, present, info), context, present, args.after, sources, asked);
     },
 
     liveOne(
