@@ -17,7 +17,7 @@ import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { checkDocumentCount, type DocumentWriter } from '../replica/transaction.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import { keyOfMember } from '../replica/values/sets.ts';
-import { removeDependent } from './remnants.ts';
+import { givenLeaves, removeDependent, type Sight } from './remnants.ts';
 import { nobody, ServerValues } from './server-values.ts';
 
 /**
@@ -37,14 +37,7 @@ export function* followRemoval(
     const { id: value } = key;
     for (const dependents of definitions.get(key.collection)?.dependents ?? []) {
       const { collection, path, onRemove } = dependents;
-      // Writes change what is found, so all are found first.
-      const found: StoredDocument[] = [];
-      for (const documents of matching(writer, collection, refersTo(path, value))) {
-        found.push(...documents);
-        checkDocumentCount(found.length);
-        yield;
-      }
-      for (const document of found) {
+      for (const document of yield* referring(writer, collection, path, value)) {
         const { id } = document;
         // A remnant may keep its reference.
         if (writer.isRemoved(collection, id)) continue;
@@ -55,6 +48,46 @@ export function* followRemoval(
       }
     }
   }
+}
+
+/**
+ * A24. Whether a removal would take a write to a dependent that its user had not seen. Only what the user may read
+ * counts: a refusal would tell of the rest. Call it before the removal, which ends the right to read most dependents.
+ * @throws {PayloadTooLargeError}
+ */
+export function* hasUnseenDependents(
+  writer: DocumentWriter,
+  definitions: Definitions,
+  removed: DocumentKey,
+  sight: Sight,
+): Steps<boolean> {
+  const reached = new Map([[`${removed.collection} ${removed.id}`, removed]]);
+  for (const key of reached.values()) {
+    for (const { collection, path, onRemove } of definitions.get(key.collection)?.dependents ?? []) {
+      if (onRemove === 'clear') continue;
+      for (const document of yield* referring(writer, collection, path, key.id)) {
+        const { id } = document;
+        if (reached.has(`${collection} ${id}`) || writer.isRemoved(collection, id)) continue;
+        reached.set(`${collection} ${id}`, document);
+        checkDocumentCount(reached.size);
+        const shown = writer.hasUnseen(collection, id, [[]]) && sight(document);
+        if (shown && writer.hasUnseen(collection, id, givenLeaves(definitions, shown))) return true;
+        yield;
+      }
+    }
+  }
+  return false;
+}
+
+/** Writes change what is found, so all are found first. */
+function* referring(writer: DocumentWriter, collection: string, path: Path, id: string): Steps<StoredDocument[]> {
+  const found: StoredDocument[] = [];
+  for (const documents of matching(writer, collection, refersTo(path, id))) {
+    found.push(...documents);
+    checkDocumentCount(found.length);
+    yield;
+  }
+  return found;
 }
 
 /** Removes one dependent, or clears its reference. Its own dependents stay. */

@@ -23,7 +23,7 @@ import { attachmentsIn, type Value, type ValueObject } from '../replica/values/v
 import { checkUploader, uploadId, uploadsCollection } from './attachments.ts';
 import { awaitInCopy } from './awaited-copies.ts';
 import { type Completed, updateCompleted, upsertCompleted } from './completed-writes.ts';
-import { followRemoval } from './dependents.ts';
+import { followRemoval, hasUnseenDependents } from './dependents.ts';
 import { GuardedReader } from './guarded-reader.ts';
 import { withLeaves } from './judged-fields.ts';
 import { isNamedByHidden } from './named-ids.ts';
@@ -221,7 +221,7 @@ export class GuardedWriter extends GuardedReader {
   /**
    * False if the principal does not see the document, or if it stays for writes that its client had not seen (A23).
    * @param definitions say what happens to the documents that refer to it
-   * @param mayHide whether such writes may stay as a remnant that the principal does not see
+   * @param mayHide whether such writes may stay as a remnant that the principal does not see, or go with a dependent
    * @throws {ForbiddenError} @throws {TransactionConflictError} this transaction has upserted it
    * @throws {PayloadTooLargeError} too many documents refer to it
    */
@@ -232,6 +232,8 @@ export class GuardedWriter extends GuardedReader {
     this.#noting(() => this.rights.checkRemove(before, this.referred));
     // Verdicts from before the removal do not hold for what it leaves.
     const sight = (one: StoredDocument) => seen(this.rights, one, this.#writer);
+    const mustKnowAll = !mayHide && this.#writer.isEarlier;
+    if (mustKnowAll && (yield* hasUnseenDependents(this.#writer, definitions, before, sight))) return false;
     if (!removeNamed(this.#writer, definitions, before, sight, mayHide)) return false;
     yield* followRemoval(this.#writer, definitions, { collection, id }, (written) => {
       this.#touched?.add(written.collection, written.id);

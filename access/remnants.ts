@@ -18,7 +18,7 @@ import { equalValues, isValueObject } from '../replica/values/value.ts';
 import { leavesOf } from './writes.ts';
 
 /** A document as the remover sees it; undefined if it is hidden. */
-type Sight = (document: StoredDocument) => StoredDocument | undefined;
+export type Sight = (document: StoredDocument) => StoredDocument | undefined;
 
 /** Takes back a removal, by way of `atomically`. */
 const keep = new Error('the document stays');
@@ -71,7 +71,7 @@ export function removeDependent(writer: DocumentWriter, definitions: Definitions
 }
 
 /** The keypaths of a document's values, without those that the server sets. */
-function givenLeaves(definitions: Definitions, { collection, state }: StoredDocument): readonly Path[] {
+export function givenLeaves(definitions: Definitions, { collection, state }: StoredDocument): readonly Path[] {
   const definition = definitions.get(collection);
   const serverFields = definition ? serverFieldsOf(definition) : [];
   return leavesOf(documentValue(state)).filter((leaf) => !serverFields.some(({ path }) => overlaps(leaf, path)));

@@ -433,6 +433,8 @@ export const limits = {
   tokenWaitMilliseconds: 5_000,
   /** `causality.client`, the name of a writer: room for a UUID and a prefix. Only its hash is stored. */
   clientNameCharacters: 128,
+  /** A24. How far `writtenAt` may be behind: adapters correct their clocks by the `Date` header, in whole seconds. */
+  clientClockMilliseconds: 3_000,
   /** A read view that is open longer is ended with an error, as it keeps former states in memory. */
   viewMilliseconds: 60_000,
   /** The newest entries, kept in memory to append again if the log is rolled back: a few minutes of a busy site. */

@@ -22,6 +22,8 @@ export type CounterPaths = (path: Path) => boolean;
 export interface EarlierWrite {
   /** What the client had seen. Undefined: all that was written up to `writtenAt`. */
   readonly basedOn: Token | undefined;
+  /** A24. What the client had seen of other collections. Undefined: all that was written up to `writtenAt`. */
+  readonly seen?: Token | undefined;
   /** Whole milliseconds since 1970. Undefined, or in the future: now. */
   readonly writtenAt: number | undefined;
   /** 16 hex digits: a hash of the client and of its principal. Undefined: the write has no predecessors. */
@@ -59,6 +61,8 @@ export interface DocumentWriter extends DocumentReader {
    * `get` returns, or if nothing would be left.
    */
   asIfWon(collection: string, id: string): StoredDocument | undefined;
+  /** A24. Whether a dependent of a removed document has a write at these paths that the client had not seen. */
+  hasUnseen(collection: string, id: string, paths: readonly Path[]): boolean;
   /** Takes back the upserts, updates and removals that `write` has made if it throws. Its conditions stay. */
   atomically<Result>(write: () => Result): Result;
   /** Calls `check` after the last request, if this run is the one that is committed. Whatever it throws refuses it. */

@@ -288,6 +288,9 @@ export const evict = (_: unknown, args: DocumentArguments, context: Context): Ma
 export const evictMany = (_: unknown, args: ManyArguments, context: Context): MaybePromise<IdsPayload> =>
   takeAwayMany('evict', checkMany(args, context), 'document', context);
 
+const changedMeanwhile =
+  'was not removed, because it or something that belongs to it has changes that you had not seen';
+
 const nameIn = (args: DocumentArguments, context: Context): DocumentName =>
   checkName(context, openCollection(context, args.collection), args.id);
 
@@ -306,7 +309,7 @@ export function takeAway(
     const id = unchanged(writer, namedId(writer, name));
     return converted(takeOne(writer, id), (isTaken): readonly string[] => {
       if (!isTaken && context.mustRemove && writer.has(collection, id))
-        throw new PreconditionFailedError(collection, id, 'has writes that you had not seen, and was not removed');
+        throw new PreconditionFailedError(collection, id, changedMeanwhile);
       return isTaken ? [id] : [];
     });
   });

@@ -135,6 +135,10 @@ export class SampleDocuments implements DocumentWriter {
     return write();
   }
 
+  hasUnseen(): boolean {
+    return false;
+  }
+
   asIfWon(): undefined {}
 
   postpone(): void {}

@@ -156,7 +156,7 @@ const placeOf = ({ log, position }: Stamp): number => (log === undefined ? Numbe
 const byArrival = (a: Stamp, b: Stamp): number => placeOf(a) - placeOf(b) || a.number - b.number;
 
 /** Visits every stamp that an operation may be asked about: those of hidden bases and of void resets, too. */
-function forEachStamp(node: DocumentNode, visit: (stamp: Stamp) => void): void {
+export function forEachStamp(node: DocumentNode, visit: (stamp: Stamp) => void): void {
   if (node instanceof RegisterNode) {
     visit(node);
     return;

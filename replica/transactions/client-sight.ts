@@ -1,10 +1,12 @@
 /**
  * Tells what the client of an earlier write had seen. docs/internals/data-model.md, "Writes that were made earlier".
  */
+import { limits } from '../../common/limits.ts';
 import { millisecondsOf, timeAt } from '../crdt/clock.ts';
 import { touchPosition } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
-import type { Sight } from '../crdt/seen-part.ts';
+import { nodeAt } from '../crdt/node.ts';
+import { forEachStamp, type Sight } from '../crdt/seen-part.ts';
 import type { Stamp } from '../crdt/stamp.ts';
 import { type Context, covers, type Earlier, type Position, type Time } from '../crdt/version.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
@@ -12,6 +14,7 @@ import type { Formers } from '../state/prefix/recent-history.ts';
 import type { FormerState } from '../state/views.ts';
 import type { Token } from '../token.ts';
 import type { EarlierWrite } from '../transaction.ts';
+import type { Path } from '../values/keypath.ts';
 import { compareStrings } from '../values/value.ts';
 
 /** A token has no transaction of its own. */
@@ -28,11 +31,13 @@ export class ClientSight {
   readonly #prefix: Prefix;
   /** Undefined if there is none, or if the site cannot place it. */
   readonly #token: Token | undefined;
+  readonly #standing: TokenPlacer;
   #formers: Map<string, Formers | undefined> | undefined;
 
   constructor(write: EarlierWrite, prefix: Prefix, standing: TokenPlacer) {
     this.#write = write;
     this.#prefix = prefix;
+    this.#standing = standing;
     this.#token = write.basedOn && standing.places(write.basedOn) ? write.basedOn : undefined;
   }
 
@@ -59,6 +64,20 @@ export class ClientSight {
       has: (stamp) => covers(context, nobody, ancestry, stamp) || this.#isOwn(stamp),
       stateThen: () => this.#stateAt(context, collection, id),
     };
+  }
+
+  /** A24. `basedOn` alone cannot tell: it stays old while its collection is quiet, whatever else the user sees. */
+  hasUnseen(collection: string, id: string, former: FormerState, paths: readonly Path[]): boolean {
+    const { seen, writtenAt } = this.#write;
+    const later = { ...this.#write, basedOn: seen, writtenAt: writtenAt && writtenAt + limits.clientClockMilliseconds };
+    const ofOthers = new ClientSight(later, this.#prefix, this.#standing).of(collection, id, former);
+    const ofBase = this.#write.basedOn && this.of(collection, id, former);
+    let isUnseen = false;
+    const look = (stamp: Stamp) => {
+      isUnseen ||= !ofOthers.has(stamp) && !ofBase?.has(stamp);
+    };
+    for (const node of paths.flatMap((path) => nodeAt(former.state?.root, path) ?? [])) forEachStamp(node, look);
+    return isUnseen;
   }
 
   /** M30. Values that the server set for the client have the time of their arrival, which says nothing of its order. */

@@ -180,6 +180,10 @@ export class PrivateView implements DocumentWriter {
     return storedDocument(collection, id, this.#drafts.get(collection, id)?.draft.stateIfWon);
   }
 
+  hasUnseen(collection: string, id: string, paths: readonly Path[]): boolean {
+    return this.#sight?.hasUnseen(collection, id, this.#former(collection, id), paths) ?? false;
+  }
+
   atEnd(work: () => Steps<void>): void {
     this.#ends ??= [];
     this.#ends.push(work);

@@ -67,6 +67,7 @@ const constrainedWriter = (writer: DocumentWriter, constraints: Constraints): Do
   atomically: (write) => writer.atomically(write),
   asOfNow: (write) => writer.asOfNow(write),
   asIfWon: (collection, id) => writer.asIfWon(collection, id),
+  hasUnseen: (collection, id, paths) => writer.hasUnseen(collection, id, paths),
   atEnd: (work) => writer.atEnd(work),
   postpone: (errand) => writer.postpone(errand),
   atCommit: (check) => writer.atCommit(check),

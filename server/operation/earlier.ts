@@ -9,6 +9,7 @@ import type { EarlierWrite } from '../../replica/transaction.ts';
 
 export interface EarlierRequest {
   readonly basedOn: Token | undefined;
+  readonly seen?: Token | undefined;
   /** Milliseconds since 1970. */
   readonly writtenAt: number | undefined;
   readonly client: string | undefined;
@@ -31,17 +32,22 @@ export function earlierIn(causality: unknown, argument: string): EarlierRequest 
   if (typeof causality !== 'object' || causality === null) return undefined;
   const given: Readonly<Record<string, unknown>> = { ...causality };
   const basedOn = given.basedOn == null ? undefined : checkedBase(given.basedOn, `${argument}.basedOn`);
+  const seen = given.seen == null ? undefined : checkedBase(given.seen, `${argument}.seen`);
   const writtenAt = given.writtenAt == null ? undefined : checkedTime(given.writtenAt, `${argument}.writtenAt`);
   const client = given.client == null ? undefined : checkedClient(given.client, `${argument}.client`);
-  return basedOn === undefined && writtenAt === undefined ? undefined : { basedOn, writtenAt, client };
+  return basedOn === undefined && writtenAt === undefined ? undefined : { basedOn, seen, writtenAt, client };
 }
 
 /** Nobody can write as a client of another principal. Without a name, only a subject is a client. */
-export function earlierWriteOf({ basedOn, writtenAt, client }: EarlierRequest, principal: Principal): EarlierWrite {
+export function earlierWriteOf(
+  { basedOn, seen, writtenAt, client }: EarlierRequest,
+  principal: Principal,
+): EarlierWrite {
   const author = authorOf(principal);
   const ofSubject = principal.subject === undefined || principal.isAdmin ? undefined : author;
   return {
     basedOn,
+    seen,
     writtenAt,
     client: client === undefined ? ofSubject : hash('sha256', JSON.stringify([author, client])).slice(0, clientDigits),
     isDefaultClient: client === undefined,

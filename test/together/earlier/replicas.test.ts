@@ -1,9 +1,9 @@
 /** Writes that were made earlier, by members, at two replicas that share a Redis. */
-import { expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { startProxy } from '../../servers/proxy.ts';
 import { startRedisWithLog } from '../../servers/redis-with-log.ts';
 import { eventually } from '../../servers/wait.ts';
-import { edit, longAgo, openApp, openReplica, remove, upsert } from './site.ts';
+import { type Causality, edit, longAgo, openApp, openReplica, remove, upsert } from './site.ts';
 
 /** The second replica reaches Redis through a proxy. */
 async function openTwo() {
@@ -72,4 +72,54 @@ it('W4: a replica that is cut off takes a write whose token it lacks, and refuse
 
   expect(await a.bob.read('tasks', 't', token)).toMatchObject({ title: 'newer', state: 'begun' });
   expect(await b.ann.read('notes', 'n')).toEqual({ _id: 'n', text: 'b', conflicts: {} });
+});
+
+describe('A24: a pushed removal', () => {
+  const comment = (fields: string) => upsert('comments', fields);
+  async function open() {
+    const { a, b } = await openTwo();
+    const rows = [{ assumedMasterState: { _id: 't' }, newDocumentState: { _id: 't', _deleted: true } }];
+    async function push(token: string, more: Causality = {}) {
+      const body = { rows, causality: { ...a.offline, client: 'phone', ...more } };
+      return (await b.ann.post('api/v1/replication/tasks/push', body, { 'causality-token': token })).outcome;
+    }
+    return { ...a, push };
+  }
+
+  it('is refused for a later comment, and succeeds when it is made again on the same base', async () => {
+    const { bob, push } = await open();
+    const token = await bob.write(comment('_id: "c", task: "t", text: "wait"'));
+
+    expect(await push(token)).toBe('PRECONDITION_FAILED');
+    expect(await bob.read('comments', 'c')).toMatchObject({ text: 'wait' });
+    expect(await push(token, { writtenAt: Date.now() })).toBe('ok');
+  });
+
+  it('is refused for an earlier edit of an indirect dependent, until `seen` shows it', async () => {
+    const { bob, push } = await open();
+    await bob.write(upsert('tasks', '_id: "u", team: "red", title: "u"'));
+    await bob.write(comment('_id: "c", task: "t"'));
+    const seen = await bob.write(comment('_id: "d", task: "u", answers: "c"'));
+    const token = await bob.write(comment('_id: "d", text: "edited"'));
+
+    expect(await push(token, { seen, writtenAt: Date.now() })).toBe('PRECONDITION_FAILED');
+    expect(await push(token, { seen: 7 })).toBe('BAD_USER_INPUT');
+    expect(await push(token, { seen: token })).toBe('ok');
+  });
+
+  it('tells nothing of documents and fields that its user may not read', async () => {
+    const { bob, admin, push } = await open();
+    const seen = await bob.write(comment('_id: "c", task: "t", text: "bob"'));
+    await admin.write(comment('_id: "c", flag: "spam"'));
+    const token = await bob.write(upsert('reminders', 'task: "t", user: "bob"'));
+
+    expect(await push(token, { seen })).toBe('ok');
+  });
+
+  it.each(['phone', 'outbox of comments'])('takes its own unsent comment, which came from the %s', async (client) => {
+    const { ann, offline, basedOn, push } = await open();
+    const token = await ann.write(comment('task: "t", text: "mine"'), { ...offline, client });
+
+    expect(await push(token, client === 'phone' ? { seen: basedOn } : {})).toBe('ok');
+  });
 });

@@ -63,8 +63,14 @@ const collections = {
       task: reference('tasks', { onRemove: 'removeDependents' }),
       answers: reference('comments', { onRemove: 'removeDependents' }),
       text: string(),
+      flag: string({ read: signedIn({ text: me }) }),
     },
     { access: all(signedIn({ task: { is: inMyTeam } })) },
+  ),
+  reminders: collection(
+    'Reminder',
+    { task: reference('tasks', { onRemove: 'removeDependents' }), user: string() },
+    { access: all(signedIn({ user: me })) },
   ),
   notes: collection(
     'Note',
@@ -106,6 +112,7 @@ const definitionsWith = (events: SinkEvent[] | undefined) =>
 export interface Causality {
   readonly token?: string;
   readonly basedOn?: unknown;
+  readonly seen?: unknown;
   readonly writtenAt?: unknown;
   readonly client?: unknown;
 }

@@ -7,6 +7,8 @@ import { fieldNames, inWords } from '../common/fields.ts';
 const reasons: Readonly<Record<string, string>> = {
   FORBIDDEN: 'It was deleted meanwhile, or you no longer have the right to change it.',
   DOCUMENT_NOT_FOUND: 'It was deleted meanwhile, or you no longer have the right to change it.',
+  PRECONDITION_FAILED:
+    'It was not deleted, because somebody changed it or commented on it meanwhile. You can delete it again.',
 };
 
 /** Changes that the server did not take. Each stays, with what the user wrote, until they dismiss it. */
