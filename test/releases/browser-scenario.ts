@@ -82,7 +82,7 @@ export async function makeProfile(
   await stored();
   await ann.close();
 
-  const stores = there((await browser.context.storageState({ indexedDB: true })).origins[0]);
+  const stores = there((await browser.context.storageState({ indexedDB: true })).origins[0], 'the stores');
   const folder = await server.folderAfter('SIGTERM');
   return { hasTexts, keepsRefusals, stores, site: { madeAt: Date.now(), definitions, settings, folder, answers: [] } };
 }

@@ -18,14 +18,14 @@ export async function openSite(release: string, site: StoredSite, redis?: RedisS
     ...site.settings,
     DATA_DIR: join(folder, 'data'),
     COLLECTIONS: join(folder, 'collections.ts'),
-    ...(site.redis && { REDIS_URL: there(redis).url }),
+    ...(site.redis && { REDIS_URL: there(redis, 'Redis').url }),
   };
   const system = openSystem('silent');
   const since = Date.now() - site.madeAt;
   const timers = { ...system.timers, now: () => Date.now() - since };
   await writeFile(settings.COLLECTIONS, site.definitions ?? readSchemas(release)[0].definitions);
   if (site.folder) await writeFiles(settings.DATA_DIR, site.folder);
-  if (site.redis) await loadRedis(there(redis).client, site.redis);
+  if (site.redis) await loadRedis(there(redis, 'Redis').client, site.redis);
   if (site.backup) {
     await writeFiles(join(folder, 'backup'), site.backup);
     const options = { ...system, allowsIncomplete: false, signal: new AbortController().signal };

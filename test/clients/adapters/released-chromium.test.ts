@@ -37,7 +37,7 @@ const rowsIn = async (tab: Page) =>
 async function textAt(server: TestServer, note: string) {
   const updates = (await documentsAt(server, 'textUpdates')).filter(({ text }) => text === note);
   const doc = new Doc();
-  for (const { update } of updates) applyUpdate(doc, there(updateIn(update)));
+  for (const { update } of updates) applyUpdate(doc, there(updateIn(update), 'an update'));
   return doc.getText().toString();
 }
 
