@@ -50,7 +50,7 @@ console.log(`Your app is in ${shown}. Start its server and its page:
 Then open http://localhost:5173 in two windows. README.md there says what each file is for.`);
 
 function readArguments() {
-  const usage = `Name a new folder and the package of the server: create-tideline my-app ./tideline-0.1.0.tgz
+  const usage = `Name a new folder and the package of the server: create-tideline my-app ./tideline-0.2.0.tgz
 --template chooses the app: ${Object.keys(templates).join(' or ')}`;
   try {
     const options = { template: { type: 'string', default: 'notes' } };

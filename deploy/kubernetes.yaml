@@ -39,7 +39,7 @@ spec:
       containers:
         - name: tideline
           # The image that you have built and pushed.
-          image: registry.example.org/tideline:0.1.0
+          image: registry.example.org/tideline:0.2.0
           envFrom:
             - secretRef: { name: tideline }
           env:
