@@ -18,7 +18,7 @@ const isChanged = git('status', '--porcelain', '--', ':/', ':!/docs') !== '';
  * @param lines Markdown, whose headings begin at `##`
  */
 export function publish(title: string, lines: readonly string[]): void {
-  const command = ['npm run', `bench:${basename(dirname(script))}`, ...(options.length > 0 ? ['--', ...options] : [])];
+  const command = ['npm run bench --', basename(dirname(script)), ...options];
   const hardware = `${cpus().length} cores of ${cpus()[0]?.model.trim()}, ${Math.round(totalmem() / 2 ** 30)} GiB`;
   const source =
     `Measured by \`${command.join(' ')}\` at commit ${commit}${isChanged ? ' with uncommitted changes' : ''}, ` +

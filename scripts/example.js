@@ -2,13 +2,17 @@
  * `npm run example`: runs the example app for the browser, with a Tideline server that has its collections. Ctrl-C ends
  * both. PORT is the server's port, EXAMPLE_PORT the page's.
  */
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const root = resolve(dirname(fileURLToPath(import.meta.url)), '..');
 const example = join(root, 'examples/todo');
 const { PORT = '4000', EXAMPLE_PORT = '5173' } = process.env;
+
+const install = [join(root, 'scripts/require-packages.js'), 'examples/todo'];
+const { status } = spawnSync(process.execPath, install, { stdio: 'inherit' });
+if (status !== 0) process.exit(status ?? 1);
 
 const environment = {
   ...process.env,

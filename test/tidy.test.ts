@@ -256,13 +256,6 @@ describe('packages', () => {
     expect(faults).toEqual([]);
   });
 
-  it('of the benches are installed by each command that runs one', () => {
-    const faults = Object.entries(packageFile.scripts)
-      .filter(([name, command]) => name.startsWith('bench:') && !command.includes('require-packages.js bench'))
-      .map(([name]) => `npm run ${name} fails in a new clone: begin it with node scripts/require-packages.js bench`);
-    expect(faults).toEqual([]);
-  });
-
   it('have one version wherever they are listed, and graphql has one copy', () => {
     const ofRoot = listed.get('') ?? new Map<string, string>();
     const faults = [...listed]

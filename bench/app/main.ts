@@ -1,5 +1,5 @@
 /**
- * `npm run bench:app` measures an issue tracker in three parts, of which `--part NAME` chooses one.
+ * `npm run bench -- app` measures an issue tracker in three parts, of which `--part NAME` chooses one.
  *
  * `backend` measures unique values, sequences and sinks, and needs Redis. `--with COMMIT` and `--pairs P` choose the
  * comparison for a site that uses none of them.

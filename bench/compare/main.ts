@@ -1,5 +1,5 @@
 /**
- * `npm run bench:compare` prints the cost of a mutation, a page and a fan-out beside their cost at another commit.
+ * `npm run bench -- compare` prints the cost of a mutation, a page and a fan-out beside their cost at another commit.
  * Options: `--with COMMIT`, `--pairs P` (of servers), `--rounds R` (for each pair).
  */
 import { parseArgs } from 'node:util';

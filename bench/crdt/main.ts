@@ -1,5 +1,5 @@
 /**
- * `npm run bench:crdt` compares the merge core with other CRDT libraries at the same work.
+ * `npm run bench -- crdt` compares the merge core with other CRDT libraries at the same work.
  * Options: `--documents N`, `--seconds S` (the most that one kind of work of one subject may take), `--runs R`,
  * `--only NAME` (prints, and leaves the guide alone).
  */

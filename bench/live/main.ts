@@ -1,5 +1,5 @@
 /**
- * `npm run bench:live` compares live queries with other ways to notify many subscribers of one write.
+ * `npm run bench -- live` compares live queries with other ways to notify many subscribers of one write.
  * Options: `--rounds R`, `--documents N` (that lists are read from), `--only fan-out|filters|memory|lists|counts` (prints, and leaves the
  * guide alone).
  */

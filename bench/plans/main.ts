@@ -1,5 +1,5 @@
 /**
- * `npm run bench:plans` measures the processor time of a mutation with plans (server/operation/plans) and without.
+ * `npm run bench -- plans` measures the processor time of a mutation with plans (server/operation/plans) and without.
  * Options: `--seconds S` (of each measurement), `--turns T` (measurements of each server at each number of writers).
  */
 import { parseArgs } from 'node:util';

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:presence` measures a room whose members all move, at one replica and at two.
+ * `npm run bench -- presence` measures a room whose members all move, at one replica and at two.
  * Options: `--members N`, `--seconds S` (of a round), `--rounds R`, `--only 1|2` (replicas; prints, and leaves the guide alone).
  */
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:requests` measures for how long large requests keep a server from answering others.
+ * `npm run bench -- requests` measures for how long large requests keep a server from answering others.
  * Options: `--documents N` (at least 20,000), `--rounds N`.
  */
 import { cp, mkdtemp, rm } from 'node:fs/promises';

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:scale` measures how an embedded server bears many documents, beside SQLite.
+ * `npm run bench -- scale` measures how an embedded server bears many documents, beside SQLite.
  * Options: `--documents N,M` (such as 10000,1000000,10000000), `--only tideline|sqlite` (prints, and leaves the guide alone).
  */
 import { parseArgs } from 'node:util';

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:site -- --part NAME` runs one part of the benchmark of a site; `mutations` by default. Each part names its
+ * `npm run bench -- site --part NAME` runs one part of the benchmark of a site; `mutations` by default. Each part names its
  * other options in its file, and writes its own section of the guide.
  */
 import { parseArgs } from 'node:util';

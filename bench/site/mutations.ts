@@ -1,5 +1,5 @@
 /**
- * `npm run bench:site` measures a mutation's way through a site, and compares it with other servers, as far as they do the same.
+ * `npm run bench -- site` measures a mutation's way through a site, and compares it with other servers, as far as they do the same.
  * Options: `--seconds S` (of each measurement), `--rounds R`, `--documents N,M` (to start with), `--only rates|replicas|delays|start`
  * (prints, and leaves the guide alone).
  */

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:site -- --part namespaces` measures what a write costs each node of a Redis Cluster with a namespace on each.
+ * `npm run bench -- site --part namespaces` measures what a write costs each node of a Redis Cluster with a namespace on each.
  * Options: `--seconds S` (of each measurement), `--only print` (leaves the guide alone).
  */
 import { mkdtempSync, rmSync } from 'node:fs';

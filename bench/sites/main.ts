@@ -1,5 +1,5 @@
 /**
- * `npm run bench:sites` measures linked sites. `--part cut,delay` runs some parts; each writes its own section of the guide.
+ * `npm run bench -- sites` measures linked sites. `--part cut,delay` runs some parts; each writes its own section of the guide.
  * `--scale 0.1` makes all sizes a tenth, and only prints. `--with COMMIT` and `--pairs P` are for the part `unlinked`.
  */
 import { parseArgs } from 'node:util';

@@ -1,6 +1,6 @@
 /**
  * What a reader may not see is as if it were not there: two sites that differ only in that give the reader the same
- * bytes through every kind of query. `npm run test:access-soak` plays more histories; a failure prints the seed
+ * bytes through every kind of query. `npm run soak -- access` plays more histories; a failure prints the seed
  * that replays it.
  */
 import fc from 'fast-check';

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:site -- --part rolling` restarts three replicas behind nginx, and counts what their clients notice.
+ * `npm run bench -- site --part rolling` restarts three replicas behind nginx, and counts what their clients notice.
  * Options: `--subscribers N`, `--rate R` (writes per second), `--only restart|upgrade` (prints, and leaves the guide
  * alone). The upgrade needs nginx 1.27.4 or later on PATH.
  */

@@ -1,4 +1,4 @@
-/** `npm run test:sites-soak` runs many more. TEST_SEED=7 begins at the seed 7,000. */
+/** `npm run soak -- sites` runs many more. TEST_SEED=7 begins at the seed 7,000. */
 import { expect, it } from 'vitest';
 import { seed as firstSeed, scaled } from '../../seed.ts';
 import { kindOf, runSchedule } from './schedule.ts';

@@ -1,0 +1,34 @@
+/** `npm run bench -- NAME` installs what bench/NAME needs, and runs it with the further arguments. */
+import { chosenFrom, runNode } from '../test/suites/named-run.ts';
+
+interface Needs {
+  readonly programs?: readonly string[];
+  /** Folders with packages of their own, besides bench/. */
+  readonly folders?: readonly string[];
+  readonly build?: string;
+}
+
+const benches: Readonly<Record<string, Needs>> = {
+  access: {},
+  app: { folders: ['bench/app/postgraphile'] },
+  attachments: { programs: ['redis-server', 'nginx', 'weed'] },
+  compare: {},
+  console: { programs: ['chromium'], folders: ['console'], build: 'console' },
+  crdt: {},
+  live: {},
+  plans: {},
+  presence: {},
+  requests: {},
+  scale: {},
+  site: {},
+  sites: {},
+  tracing: {},
+};
+
+const tsx = 'node_modules/tsx/dist/cli.mjs';
+const { name, row, args } = chosenFrom('bench', benches);
+const { programs, folders = [], build } = row;
+if (programs !== undefined) runNode(tsx, 'test/suites/install.ts', ...programs);
+runNode('scripts/require-packages.js', 'bench', ...folders);
+if (build !== undefined) runNode('scripts/build.js', build);
+runNode(tsx, `bench/${name}/main.ts`, ...args);

@@ -1,0 +1,37 @@
+import { spawnSync } from 'node:child_process';
+import { existsSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import packageFile from '../../package.json' with { type: 'json' };
+import { root } from '../tidy/source-files.ts';
+
+const { bench, soak, ...others } = packageFile.scripts;
+
+const run = (script: string, ...args: readonly string[]) =>
+  spawnSync(process.execPath, ['--import', ...script.split(' '), ...args], { cwd: root, encoding: 'utf8' });
+
+it('no bench or soak gets a script of its own, besides the released aliases', () => {
+  const benches = 'access app attachments compare console crdt live plans presence requests scale site sites tracing';
+  const soaks = 'access attachments live query rxdb sites tanstack text';
+
+  const aliases = Object.entries(others).filter((entry) => /^bench|bench\/|soak|TEST_TIMES/.test(entry.join(' ')));
+
+  expect(Object.fromEntries(aliases), 'add a row to the table of `bench` or `soak` instead').toEqual({
+    ...Object.fromEntries(benches.split(' ').map((name) => [`bench:${name}`, `${bench} ${name}`])),
+    ...Object.fromEntries(soaks.split(' ').map((name) => [`test:${name}-soak`, `${soak} ${name}`])),
+    'test:soak': `${soak} crdt`,
+  });
+});
+
+it('a wrong name of a bench lists every bench', () => {
+  const names = readdirSync(join(root, 'bench')).filter((name) => existsSync(join(root, 'bench', name, 'main.ts')));
+
+  expect(run(bench, 'wrong')).toMatchObject({
+    status: 1,
+    stderr: expect.stringContaining(`: ${names.sort().join(', ')}\n`),
+  });
+});
+
+it('a soak passes further arguments to Vitest, and fails with it', () => {
+  expect(run(soak, 'crdt', '--wrong')).toMatchObject({ status: 1, stderr: expect.stringContaining('--wrong') });
+});
