@@ -11,7 +11,7 @@ import { createRequire } from 'node:module';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { bundleConsole, consoleSources } from './bundle-console.js';
-import { bundleSdk } from './bundle-sdk.js';
+import { bundleLibraries } from './bundle-libraries.js';
 
 const root = resolve(dirname(fileURLToPath(import.meta.url)), '..');
 const compiled = (configuration, target) => ({
@@ -19,15 +19,15 @@ const compiled = (configuration, target) => ({
   inputs: () => [configuration, ...sources(configuration)],
   make: (folder) => compile(configuration, folder),
 });
-const withSdk = ({ target, inputs, make }) => ({
+const withLibraries = ({ target, inputs, make }) => ({
   target,
-  inputs: () => [...inputs(), 'scripts/bundle-sdk.js'],
+  inputs: () => [...inputs(), 'scripts/bundle-libraries.js'],
   make(folder) {
     make(folder);
-    bundleSdk(folder);
+    bundleLibraries(folder);
   },
 });
-const server = withSdk(compiled('tsconfig.build.json', 'dist'));
+const server = withLibraries(compiled('tsconfig.build.json', 'dist'));
 const clients = compiled('tsconfig.clients.json', 'dist/clients');
 const adminConsole = { target: join(root, 'console/dist'), inputs: consoleSources, make: bundleConsole };
 const stampOf = (folder) => join(folder, '.stamp');

@@ -5,6 +5,7 @@
  */
 import { readFile } from 'node:fs/promises';
 import { limits } from '../../common/limits.ts';
+import { readAssets } from './assets.ts';
 import type { Example } from './examples.ts';
 
 const icon = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 40 40" width="40" height="40"><rect width="40" height="40" rx="9" fill="#0b6e8a"/><g fill="none" stroke="#fff" stroke-width="3" stroke-linecap="round"><path d="M7 15c4.3-4 8.7-4 13 0s8.7 4 13 0"/><path d="M7 22c4.3-4 8.7-4 13 0s8.7 4 13 0" opacity=".75"/><path d="M7 29c4.3-4 8.7-4 13 0s8.7 4 13 0" opacity=".45"/></g></svg>`;
@@ -148,9 +149,7 @@ export interface GraphiQLPage {
 
 /** @param tabs for a new visitor */
 export async function graphiqlPage(tabs: readonly Example[]): Promise<GraphiQLPage> {
-  const { css, js, editorWorkerService, graphqlWorker, jsonWorker } = await import(
-    '@graphql-yoga/render-graphiql/graphiql'
-  );
+  const { css, js, editorWorkerService, graphqlWorker, jsonWorker } = await readAssets();
   const webSocketClient = await readFile(
     new URL('../umd/graphql-ws.min.js', import.meta.resolve('graphql-ws')),
     'utf8',

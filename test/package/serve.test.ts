@@ -1,11 +1,12 @@
 /** The command of the installed package in an empty folder, on each version of Node that it supports. */
 import { existsSync } from 'node:fs';
-import { cp, readdir, realpath, symlink } from 'node:fs/promises';
+import { cp, readdir, readFile, realpath, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { createClient } from 'graphql-ws';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
+import { resumablePath } from '../../uploads/records/attachments.ts';
 import { type Child, startChild } from '../servers/child.ts';
 import { eventually } from '../servers/wait.ts';
 import { root } from '../tidy/source-files.ts';
@@ -57,6 +58,32 @@ it('The package serves its console, whose libraries it does not install', async 
   expect(await (await fetch(new URL(script, url))).text()).toContain('Sign in to Tideline');
   expect(await readdir(join(app.path, 'node_modules/tideline/console'))).toEqual(['dist']);
   expect(await readdir(join(app.path, 'node_modules'))).not.toContain('react');
+});
+
+it('The package serves GraphiQL and resumes an upload, with libraries that it contains and credits', async () => {
+  await using app = await createApp();
+  const options = { cwd: app.path, env: { PATH: process.env.PATH, PORT: '0' } };
+  await using server = startChild(process.execPath, ['node_modules/.bin/tideline'], options);
+  const url = await addressOf(server);
+  await eventually('the server is ready', async () => (await fetch(new URL('/health/ready', url))).ok);
+  const tus = { 'tus-resumable': '1.0.0', 'content-type': 'application/offset+octet-stream' };
+
+  const page = await (await fetch(url, { headers: { accept: 'text/html' } })).text();
+  const begun = await fetch(new URL(resumablePath, url), {
+    method: 'POST',
+    headers: { ...tus, 'upload-length': '8' },
+    body: 'tide',
+  });
+  const upload = new URL(begun.headers.get('location') ?? '', url);
+  await fetch(upload, { method: 'PATCH', headers: { ...tus, 'upload-offset': '4' }, body: 'line' });
+
+  expect(page.includes('graphiql-container')).toBe(true);
+  expect(await (await fetch(upload)).text()).toContain('"size":8');
+  const licences = await readFile(join(app.path, 'node_modules/tideline/dist/THIRD-PARTY-LICENSES.txt'), 'utf8');
+  for (const name of ['@tus/server', '@graphql-yoga/render-graphiql', '@opentelemetry/sdk-trace']) {
+    expect(licences).toContain(name);
+    expect(existsSync(join(app.path, 'node_modules', name))).toBe(false);
+  }
 });
 
 /** Commits the working tree as it is now to a new repository. */

@@ -18,19 +18,19 @@ beforeEach(async () => {
     'tsconfig.build.json',
     'scripts/build.js',
     'scripts/bundle-console.js',
-    'scripts/bundle-sdk.js',
+    'scripts/bundle-libraries.js',
   ]) {
     await cp(join(root, file), join(project, file));
   }
   await symlink(join(root, 'node_modules'), join(project, 'node_modules'));
-  for (const folder of ['server/telemetry/tracing', 'common']) await mkdir(join(project, folder), { recursive: true });
-  await write('server/telemetry/tracing/sdk.ts', 'export {};\n');
+  for (const file of ['server/telemetry/tracing/sdk.ts', 'server/graphiql/assets.ts', 'uploads/http/tus.ts']) {
+    await write(file, 'export {};\n');
+  }
   await write('server/main.ts', "import { limit } from '../common/limits.ts';\nconsole.log('limit', limit);\n");
   const { include }: { readonly include: readonly string[] } = JSON.parse(
     await readFile(join(root, 'tsconfig.build.json'), 'utf8'),
   );
   for (const file of include.filter((pattern) => !pattern.includes('*'))) {
-    await mkdir(dirname(join(project, file)), { recursive: true });
     await write(file, 'export {};\n');
   }
   await write('common/limits.ts', 'export const limit: number = 1;\n');
@@ -40,7 +40,10 @@ afterEach(async () => {
   await rm(project, { recursive: true });
 });
 
-const write = (file: string, text: string) => writeFile(join(project, file), text);
+async function write(file: string, text: string): Promise<void> {
+  await mkdir(dirname(join(project, file)), { recursive: true });
+  await writeFile(join(project, file), text);
+}
 
 async function run(...args: readonly string[]) {
   const child = spawn(process.execPath, args, { cwd: project, stdio: ['ignore', 'pipe', 'pipe'] });
@@ -72,7 +75,7 @@ it('builds what changed, and deletes the output of deleted files', async () => {
   await write('common/limits.ts', 'export const limit: number = 2;\n');
   await build();
   expect((await run('dist/server/main.js')).output).toBe('limit 2\n');
-  expect(await readdir(join(project, 'dist/server'))).toEqual(['main.d.ts', 'main.js', 'main.js.map', 'telemetry']);
+  expect(await readdir(join(project, 'dist/server'))).toEqual(['graphiql', 'main.d.ts', 'main.js', 'telemetry']);
 });
 
 it('keeps the last build and reports the errors if the sources have a syntax error', async () => {

@@ -5,7 +5,6 @@
 import { randomBytes } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Readable } from 'node:stream';
-import { DataStore, ERRORS, Server, Upload } from '@tus/server';
 import { checkUploader } from '../../access/attachments.ts';
 import { GuardedReader } from '../../access/guarded-reader.ts';
 import type { Principal } from '../../access/principal.ts';
@@ -20,6 +19,7 @@ import { contentTypeOf, filenameOf } from '../records/names.ts';
 import type { ResumableUpload, UploadPlan, UploadResult } from '../resumable-uploads.ts';
 import type { UploadSession } from '../upload-session.ts';
 import { type AttachmentsHandlerOptions, tokenHeader } from './handler-options.ts';
+import { DataStore, ERRORS, Server, Upload } from './tus.ts';
 import { normalise, refuseForeign, tusVersion } from './tus-dialects.ts';
 import { answerAttachment, metadataOf, recordUpload } from './upload.ts';
 import { UploadLocks } from './upload-locks.ts';

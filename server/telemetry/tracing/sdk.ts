@@ -1,6 +1,6 @@
 /**
  * OpenTelemetry's SDK, which sends spans to a collector. It is loaded only if tracing is on, and is not registered
- * globally: a process may have several servers. scripts/bundle-sdk.js puts its packages into the build of this file.
+ * globally: a process may have several servers. scripts/bundle-libraries.js puts its packages into this file's build.
  */
 import type { SpanContext, Tracer } from '@opentelemetry/api';
 import { OTLPTraceExporter as JsonExporter } from '@opentelemetry/exporter-trace-otlp-http';

@@ -1,0 +1,71 @@
+/** Puts into the build what the server uses of libraries that would be heavy to install, with their licences. */
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { dirname, join } from 'node:path';
+import { brotliCompressSync, constants } from 'node:zlib';
+
+// Nothing is imported: a server that is built already starts without the tools of the build.
+const require = createRequire(import.meta.url);
+
+/** @param folder has the compiled server */
+export function bundleLibraries(folder) {
+  const packageFolders = new Set([
+    // OpenTelemetry's SDK takes 17 MB, and its versions would have to suit those of an application that has its own.
+    ...bundle(join(folder, 'server/telemetry/tracing/sdk.js')),
+    // tus would install two more clients of Redis. Its CommonJS parts require modules of Node.
+    ...bundle(
+      join(folder, 'uploads/http/tus.js'),
+      "import { createRequire } from 'node:module';\nconst require = createRequire(import.meta.url);",
+    ),
+    compressGraphiql(join(folder, 'server/graphiql')),
+  ]);
+  writeFileSync(join(folder, 'THIRD-PARTY-LICENSES.txt'), [...packageFolders].sort().map(noticeOf).join('\n\n\n'));
+}
+
+/** Replaces a file's imports by their code. @returns the folders of the packages that it now contains */
+function bundle(file, preamble = '') {
+  const { metafile } = require('esbuild').buildSync({
+    entryPoints: [file],
+    outfile: file,
+    allowOverwrite: true,
+    bundle: true,
+    platform: 'node',
+    format: 'esm',
+    target: 'node20',
+    // Only modules can be cut down to what is used.
+    mainFields: ['module', 'main'],
+    conditions: ['module'],
+    external: ['@opentelemetry/api'],
+    banner: { js: `/*! Contains other packages: see THIRD-PARTY-LICENSES.txt in tideline/dist. */\n${preamble}` },
+    metafile: true,
+    logLevel: 'warning',
+  });
+  const [{ inputs }] = Object.values(metafile.outputs);
+  return Object.keys(inputs).flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? []);
+}
+
+const assetsReader = `import { readFile } from 'node:fs/promises';
+import { promisify } from 'node:util';
+import { brotliDecompress } from 'node:zlib';
+
+export async function readAssets() {
+  return JSON.parse(await promisify(brotliDecompress)(await readFile(new URL('assets.json.br', import.meta.url))));
+}
+`;
+
+/** GraphiQL's package holds 9 MB of text twice. @returns the folder of that package */
+function compressGraphiql(folder) {
+  const assets = JSON.stringify(require('@graphql-yoga/render-graphiql/graphiql'));
+  // Every build pays for a higher quality. The window spans all assets, which share much code.
+  const params = { [constants.BROTLI_PARAM_QUALITY]: 4, [constants.BROTLI_PARAM_LGWIN]: 24 };
+  writeFileSync(join(folder, 'assets.json.br'), brotliCompressSync(assets, { params }));
+  writeFileSync(join(folder, 'assets.js'), assetsReader);
+  return dirname(require.resolve('@graphql-yoga/render-graphiql/package.json'));
+}
+
+function noticeOf(packageFolder) {
+  const read = (file) => readFileSync(join(packageFolder, file), 'utf8').trim();
+  const { name, version, license } = JSON.parse(read('package.json'));
+  const files = readdirSync(packageFolder).filter((file) => /^(licen[cs]e|notice)(\.|$)/i.test(file));
+  return [`=== ${name} ${version} (${license}) ===`, ...files.map(read)].join('\n\n');
+}
