@@ -1,9 +1,9 @@
 /** Runs the built server of any checkout in this process. It needs only what every release has: `dist/server/main.js`. */
-import { Session } from 'node:inspector/promises';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { SignJWT } from 'jose';
 import { freePort } from '../test/servers/free-port.ts';
+import { heapBytes } from './heap.ts';
 import { answerQuestions, cpuMicroseconds } from './site/child.ts';
 
 const [checkout = ''] = process.argv.slice(2);
@@ -23,13 +23,5 @@ answerQuestions({
       .setProtectedHeader({ alg: 'HS256' })
       .setExpirationTime('1h')
       .sign(Buffer.from(secret)),
-  /** The bytes in use on and off the heap. The inspector collects the garbage, so that the server needs no flag. */
-  async heap() {
-    const session = new Session();
-    session.connect();
-    await session.post('HeapProfiler.collectGarbage');
-    setImmediate(() => session.disconnect());
-    const { heapUsed, external } = process.memoryUsage();
-    return heapUsed + external;
-  },
+  heap: heapBytes,
 });

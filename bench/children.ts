@@ -49,15 +49,10 @@ export class Compiled implements Disposable {
     return message;
   }
 
-  /** Starts a module, and does not wait for its end. @param flags options of Node @param environment further variables */
-  start(
-    module: string,
-    args: readonly string[],
-    flags: readonly string[] = [],
-    environment: NodeJS.ProcessEnv = {},
-  ): ChildProcess {
+  /** Starts a module without flags for Node, as `npx tideline` runs. @param environment further variables */
+  start(module: string, args: readonly string[], environment: NodeJS.ProcessEnv = {}): ChildProcess {
     return fork(join(this.#folder, `${module}.js`), args, {
-      execArgv: [...flags],
+      execArgv: [],
       env: { ...process.env, NODE_ENV: 'production', ...environment },
       stdio: 'inherit',
     });

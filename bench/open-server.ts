@@ -1,4 +1,4 @@
-/** Opens the server that a bench measures, as `npm start` does. */
+/** Opens the server that a bench measures, as `npx tideline` does. */
 import { existsSync, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -49,7 +49,7 @@ export class Tideline implements Server, AsyncDisposable {
       LOG_LEVEL: 'error',
       ...settings,
     };
-    const child = new Child(compiled.start('bench/built-server', [root], [], environment));
+    const child = new Child(compiled.start('bench/built-server', [root], environment));
     // The child takes questions only once its server is ready, and Node keeps them until then.
     const tideline = new Tideline(folder, child, await child.askNumber('port'), `${await child.ask('token', member)}`);
     await idle(tideline);

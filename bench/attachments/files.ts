@@ -136,9 +136,7 @@ export class Files implements AsyncDisposable {
   /** Sends files through a server to its bucket, and back. @returns the server's memory before the first file */
   async throughBucket(rounds: number, record: Record): Promise<IdleMemory> {
     await using bucket = await startBucket();
-    await using server = new Child(
-      this.#compiled.start('bench/attachments/servers/bucket', [], [], bucket.environment),
-    );
+    await using server = new Child(this.#compiled.start('bench/attachments/servers/bucket', [], bucket.environment));
     const port = await server.askNumber('port');
     const atStart = peakMegabytes([server.processId]);
     await sleep(settleMilliseconds);

@@ -33,7 +33,7 @@ async function measurePair(compiled: Compiled, folder: string, rounds: number, m
       CLIENT_COST_PER_MINUTE: '1000000000',
       LOG_LEVEL: 'warn',
     };
-    return new Side(compiled, new Child(compiled.start('bench/built-server', [checkout], [], environment)));
+    return new Side(compiled, new Child(compiled.start('bench/built-server', [checkout], environment)));
   };
   await using ours = open(root, 'ours');
   await using theirs = open(join(folder, 'checkout'), 'theirs');

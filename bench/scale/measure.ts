@@ -55,7 +55,7 @@ const definitions = join(import.meta.dirname, 'collections.ts');
 
 /** Starts the process of a store on a folder. */
 export const openStore = (compiled: Compiled, subject: Subject, folder: string): Child =>
-  new Child(compiled.start(`bench/scale/${subject}`, [folder, definitions], ['--expose-gc']));
+  new Child(compiled.start(`bench/scale/${subject}`, [folder, definitions]));
 
 export async function measureScale(compiled: Compiled, subject: Subject, documents: number): Promise<Scale> {
   const folder = await mkdtemp(join(tmpdir(), 'tideline-bench-'));

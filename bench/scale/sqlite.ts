@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import Database from 'better-sqlite3';
 import { limits } from '../../common/limits.ts';
-import { liveBytes } from '../measure.ts';
+import { heapBytes } from '../heap.ts';
 import { answerQuestions, cpuMicroseconds } from '../site/child.ts';
 import { listen } from '../site/servers/serve.ts';
 
@@ -42,7 +42,7 @@ answerQuestions({
   port: () => port,
   cpu: cpuMicroseconds,
   start: () => startSeconds,
-  heap: liveBytes,
+  heap: heapBytes,
   /** @returns the seconds in which documents are read one by one */
   read: (ids) => {
     if (!Array.isArray(ids)) return Number.NaN;

@@ -5,7 +5,7 @@ import { readConfiguration } from '../../server/config/configuration.ts';
 import { serve } from '../../server/process/server.ts';
 import { openSystem } from '../../server/system.ts';
 import { collection } from '../crdt/workload.ts';
-import { liveBytes } from '../measure.ts';
+import { heapBytes } from '../heap.ts';
 import { answerQuestions, cpuMicroseconds } from '../site/child.ts';
 
 const [folder = '', definitions = ''] = process.argv.slice(2);
@@ -31,7 +31,7 @@ answerQuestions({
   port: () => Number(new URL(tideline.url).port),
   cpu: cpuMicroseconds,
   start: () => startSeconds,
-  heap: liveBytes,
+  heap: heapBytes,
   /** @returns the seconds in which documents are read one by one */
   read: (ids) => {
     if (!Array.isArray(ids)) return Number.NaN;

@@ -44,7 +44,7 @@ async function atReplica<Result>(
   const site = { REDIS_URL: redis.url, SNAPSHOT_STORE, COLLECTIONS: definitions, LOG_LEVEL };
   const environment = { ...site, ...access, REPLICA_ID: name, DATA_DIR: join(folder, name) };
   const args = [JSON.stringify(environment), JSON.stringify(timing)];
-  await using replica = new Child(compiled.start('bench/site/servers/of-environment', args, [], access));
+  await using replica = new Child(compiled.start('bench/site/servers/of-environment', args, access));
   const result = await work(replica);
   await replica.ask('close');
   return result;

@@ -1,6 +1,6 @@
 /** A hub or a spoke, as its environment says. It answers once it is ready. */
 import { signToken } from '../../server/identity/sign-token.ts';
-import { liveBytes } from '../measure.ts';
+import { heapBytes } from '../heap.ts';
 import { openServer } from '../open-server.ts';
 import { answerQuestions, cpuMicroseconds } from '../site/child.ts';
 
@@ -11,7 +11,7 @@ answerQuestions({
   cpu: cpuMicroseconds,
   token: (subject) =>
     signToken({ subject: String(subject), roles: [], secret: String(process.env.JWT_SECRET) }, configuration.identity),
-  heap: liveBytes,
+  heap: heapBytes,
   resident: () => process.memoryUsage.rss(),
   close: () => tideline.close(),
 });

@@ -103,7 +103,7 @@ export class Site implements AsyncDisposable {
   }
 
   #launch(): Side {
-    const server = this.#compiled.start('bench/sites/server', [], ['--expose-gc'], this.#environment);
+    const server = this.#compiled.start('bench/sites/server', [], this.#environment);
     return new Side(this.#compiled, new Child(server));
   }
 

@@ -47,7 +47,7 @@ async function measure(compiled: Compiled, folder: string, collectorUrl: string)
     OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: share === undefined ? '' : collectorUrl,
     OTEL_TRACES_SAMPLER_ARG: `${share ?? ''}`,
   }));
-  const child = compiled.start('bench/tracing/servers', [root, JSON.stringify(environments)], [], {
+  const child = compiled.start('bench/tracing/servers', [root, JSON.stringify(environments)], {
     COLLECTIONS: join(root, 'bench/compare/collections.ts'),
     REDIS_URL: redis.url,
     PUBLIC_URL: 'https://api.example.org',

@@ -28,7 +28,7 @@ export class Replica extends Side {
       CRM_SECRET: `whsec_${Buffer.from('only for measurements, 32 bytes.').toString('base64')}`,
       ...withoutBudget,
     };
-    super(compiled, new Child(compiled.start('bench/built-server', [root], [], environment)));
+    super(compiled, new Child(compiled.start('bench/built-server', [root], environment)));
   }
 
   /** @returns a function that sends an operation, and resolves to the `data` of its answer */

@@ -1,4 +1,4 @@
-/** One replica, opened as by `npm start`, with timing from an argument in JSON. */
+/** One replica, opened as by `npx tideline`, with timing from an argument in JSON. */
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { openServer } from '../../open-server.ts';
 import { answerQuestions, cpuMicroseconds } from '../child.ts';
