@@ -12,18 +12,22 @@ export function bundleLibraries(folder) {
   const packageFolders = new Set([
     // OpenTelemetry's SDK takes 17 MB, and its versions would have to suit those of an application that has its own.
     ...bundle(join(folder, 'server/telemetry/tracing/sdk.js')),
-    // tus would install two more clients of Redis. Its CommonJS parts require modules of Node.
-    ...bundle(
-      join(folder, 'uploads/http/tus.js'),
-      "import { createRequire } from 'node:module';\nconst require = createRequire(import.meta.url);",
-    ),
+    // tus would install two more clients of Redis.
+    ...bundle(join(folder, 'uploads/http/tus.js')),
+    // AWS's SDK takes 11 MB.
+    ...bundle(join(folder, 'uploads/blobs/s3.js')),
     compressGraphiql(join(folder, 'server/graphiql')),
   ]);
   writeFileSync(join(folder, 'THIRD-PARTY-LICENSES.txt'), [...packageFolders].sort().map(noticeOf).join('\n\n\n'));
 }
 
+/** The CommonJS parts of a bundle need `require` for the modules of Node. */
+const banner = `/*! Contains other packages: see THIRD-PARTY-LICENSES.txt in tideline/dist. */
+import { createRequire as requireFrom } from 'node:module';
+const require = requireFrom(import.meta.url);`;
+
 /** Replaces a file's imports by their code. @returns the folders of the packages that it now contains */
-function bundle(file, preamble = '') {
+function bundle(file) {
   const { metafile } = require('esbuild').buildSync({
     entryPoints: [file],
     outfile: file,
@@ -36,7 +40,7 @@ function bundle(file, preamble = '') {
     mainFields: ['module', 'main'],
     conditions: ['module'],
     external: ['@opentelemetry/api'],
-    banner: { js: `/*! Contains other packages: see THIRD-PARTY-LICENSES.txt in tideline/dist. */\n${preamble}` },
+    banner: { js: banner },
     metafile: true,
     logLevel: 'warning',
   });

@@ -4,6 +4,7 @@ import { isBuiltin } from 'node:module';
 import { dirname, join, normalize } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import packageFile from '../package.json' with { type: 'json' };
+import buildFile from '../tsconfig.build.json' with { type: 'json' };
 import { circle, circlesIn, folderOf, isGivenTime, keptTo, timeChanceAndIo, whyNot } from './tidy/folders.ts';
 import {
   commentsOf,
@@ -254,6 +255,18 @@ describe('packages', () => {
         .map((name) => `${file.path} imports ${name}, which no package.json beside or above lists: add it to one`);
     });
     expect(faults).toEqual([]);
+  });
+
+  it('that users do not install are imported only by the files that the build bundles', () => {
+    const importers = product
+      .filter(({ path }) => buildFile.include.some((pattern) => path.startsWith(pattern.replace('**/*.ts', ''))))
+      .filter((file) => importsOf(file).packages.some((name) => name in packageFile.devDependencies));
+    expect(importers.map(({ path }) => path).sort(), 'import the package through one of these').toEqual([
+      'server/graphiql/assets.ts',
+      'server/telemetry/tracing/sdk.ts',
+      'uploads/blobs/s3.ts',
+      'uploads/http/tus.ts',
+    ]);
   });
 
   it('have one version wherever they are listed, and graphql has one copy', () => {

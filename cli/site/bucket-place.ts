@@ -7,7 +7,7 @@ import type { Place } from './place-port.ts';
 
 export async function openBucketPlace(address: BucketAddress): Promise<Place> {
   // The SDK takes a fifth of a second to load.
-  const { DeleteObjectCommand, GetObjectCommand, paginateListObjectsV2 } = await import('@aws-sdk/client-s3');
+  const { DeleteObjectCommand, GetObjectCommand, paginateListObjectsV2 } = await import('../../uploads/blobs/s3.ts');
   const { ifAbsent, listObjects, openBucketClient } = await import('../../uploads/blobs/bucket-client.ts');
   const { sendToBucket } = await import('../../uploads/blobs/send-parts.ts');
   const { name: Bucket, prefix } = address;

@@ -80,7 +80,12 @@ it('The package serves GraphiQL and resumes an upload, with libraries that it co
   expect(page.includes('graphiql-container')).toBe(true);
   expect(await (await fetch(upload)).text()).toContain('"size":8');
   const licences = await readFile(join(app.path, 'node_modules/tideline/dist/THIRD-PARTY-LICENSES.txt'), 'utf8');
-  for (const name of ['@tus/server', '@graphql-yoga/render-graphiql', '@opentelemetry/sdk-trace']) {
+  for (const name of [
+    '@tus/server',
+    '@aws-sdk/client-s3',
+    '@graphql-yoga/render-graphiql',
+    '@opentelemetry/sdk-trace',
+  ]) {
     expect(licences).toContain(name);
     expect(existsSync(join(app.path, 'node_modules', name))).toBe(false);
   }

@@ -23,7 +23,12 @@ beforeEach(async () => {
     await cp(join(root, file), join(project, file));
   }
   await symlink(join(root, 'node_modules'), join(project, 'node_modules'));
-  for (const file of ['server/telemetry/tracing/sdk.ts', 'server/graphiql/assets.ts', 'uploads/http/tus.ts']) {
+  for (const file of [
+    'server/telemetry/tracing/sdk.ts',
+    'server/graphiql/assets.ts',
+    'uploads/http/tus.ts',
+    'uploads/blobs/s3.ts',
+  ]) {
     await write(file, 'export {};\n');
   }
   await write('server/main.ts', "import { limit } from '../common/limits.ts';\nconsole.log('limit', limit);\n");

@@ -5,9 +5,15 @@ import { patterned, serve, upload } from './fixtures.ts';
 
 const report = `
   import { writeSync } from 'node:fs';
-  import { createRequire } from 'node:module';
-  const { cache } = createRequire(process.execPath);
-  const isLoaded = () => Object.keys(cache).some((path) => /@aws-sdk|@smithy/.test(path));
+  import { Session } from 'node:inspector';
+  function isLoaded() {
+    const urls = [];
+    const session = new Session().on('Debugger.scriptParsed', ({ params }) => urls.push(params.url));
+    session.connect();
+    session.post('Debugger.enable');
+    session.disconnect();
+    return urls.some((url) => url.includes('/blobs/s3.'));
+  }
   process.on('exit', () => writeSync(1, 'S3 client loaded: ' + isLoaded()));`;
 
 /** @returns what a server has printed that took an upload */

@@ -1,13 +1,9 @@
 /** The one way to an S3 client. Load it by `import()`: the SDK takes a fifth of a second, and memory. */
-import {
-  ListObjectsV2Command,
-  type ListObjectsV2CommandOutput,
-  S3Client,
-  S3ServiceException,
-} from '@aws-sdk/client-s3';
+
 import { slowHandshakes } from '../../common/http/handshakes.ts';
 import { limits } from '../../common/limits.ts';
 import type { BucketAddress } from './bucket-address.ts';
+import { ListObjectsV2Command, type ListObjectsV2CommandOutput, S3Client, S3ServiceException } from './s3.ts';
 
 export interface ListedObject {
   readonly key: string;

@@ -1,10 +1,11 @@
 /** The port replica/log/bucket.ts on an S3-compatible bucket: small objects, each read and written as a whole. */
-import { DeleteObjectCommand, GetObjectCommand, PutObjectCommand, type S3Client } from '@aws-sdk/client-s3';
+
 import { BucketUnavailableError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { Bucket, BucketObject } from '../../replica/log/bucket.ts';
 import { type BucketAddress, formatBucketAddress } from './bucket-address.ts';
 import { ifAbsent, listObjects, openBucketClient, statusOf } from './bucket-client.ts';
+import { DeleteObjectCommand, GetObjectCommand, PutObjectCommand, type S3Client } from './s3.ts';
 import { bodyOf } from './send-parts.ts';
 
 export class BucketObjects implements Bucket, Disposable {

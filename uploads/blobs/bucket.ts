@@ -5,14 +5,6 @@
  */
 import { rm } from 'node:fs/promises';
 import { Readable } from 'node:stream';
-import {
-  DeleteObjectCommand,
-  GetObjectCommand,
-  HeadBucketCommand,
-  HeadObjectCommand,
-  type S3Client,
-} from '@aws-sdk/client-s3';
-import { getSignedUrl } from '@aws-sdk/s3-request-presigner';
 import { StoreUnavailableError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { Logger } from '../../common/logger.ts';
@@ -29,6 +21,14 @@ import type { BucketAddress } from './bucket-address.ts';
 import { isAbsent, listObjects, openBucketClient, statusOf } from './bucket-client.ts';
 import { FaultLog } from './fault-log.ts';
 import { StoreWithPartials } from './partials.ts';
+import {
+  DeleteObjectCommand,
+  GetObjectCommand,
+  getSignedUrl,
+  HeadBucketCommand,
+  HeadObjectCommand,
+  type S3Client,
+} from './s3.ts';
 import { abortAbandoned, type ObjectName, sendToBucket } from './send-parts.ts';
 import { BucketUploadObjects } from './upload-objects.ts';
 

@@ -4,6 +4,9 @@
  */
 import { createHash } from 'node:crypto';
 import { type FileHandle, open } from 'node:fs/promises';
+import { limits } from '../../common/limits.ts';
+import type { BucketAddress } from './bucket-address.ts';
+import { fill } from './fill.ts';
 import {
   AbortMultipartUploadCommand,
   type CompletedPart,
@@ -14,10 +17,7 @@ import {
   PutObjectCommand,
   type S3Client,
   UploadPartCommand,
-} from '@aws-sdk/client-s3';
-import { limits } from '../../common/limits.ts';
-import type { BucketAddress } from './bucket-address.ts';
-import { fill } from './fill.ts';
+} from './s3.ts';
 
 export interface ObjectName {
   readonly Bucket: string;

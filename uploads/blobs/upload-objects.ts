@@ -1,9 +1,10 @@
 /** The objects of resumable uploads in a bucket: `uploads/ID/NAME`, beside the blobs. */
-import { DeleteObjectCommand, GetObjectCommand, PutObjectCommand, type S3Client } from '@aws-sdk/client-s3';
+
 import { limits } from '../../common/limits.ts';
 import { checkedSha256, isSha256, type UploadObjects } from './blobs.ts';
 import type { BucketAddress } from './bucket-address.ts';
 import { ifAbsent, isAbsent, isDirectoryBucket, type ListedObject, listObjects, statusOf } from './bucket-client.ts';
+import { DeleteObjectCommand, GetObjectCommand, PutObjectCommand, type S3Client } from './s3.ts';
 import { bodyOf } from './send-parts.ts';
 
 /** Logs a fault of the bucket. @returns the error for the client */

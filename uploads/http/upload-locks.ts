@@ -3,7 +3,7 @@
  * to stop: its client has probably lost the connection, and tries again.
  */
 import { once } from 'node:events';
-import { ERRORS, type Lock, type Locker, type RequestRelease } from '@tus/server';
+import { ERRORS, type Lock, type Locker, type RequestRelease } from './tus.ts';
 
 interface HeldLock {
   readonly stop: RequestRelease;
