@@ -1,4 +1,4 @@
-/** The only import of AWS's SDK, which users do not install: scripts/bundle-libraries.js puts it into this file's build. */
+/** The only import of AWS's SDK, which users do not install: scripts/bundle-libraries.js bundles it here. */
 export {
   AbortMultipartUploadCommand,
   type CompletedPart,
