@@ -1,5 +1,5 @@
 /**
- * `npm run bench:site -- --part bucket --documents N` measures a site whose snapshots are in a bucket. Each size is a row of its
+ * `npm run bench -- site --part bucket --documents N` measures a site whose snapshots are in a bucket. Each size is a row of its
  * table, and a run keeps the other rows. `--only print` leaves the guide alone.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -44,7 +44,7 @@ async function atReplica<Result>(
   const site = { REDIS_URL: redis.url, SNAPSHOT_STORE, COLLECTIONS: definitions, LOG_LEVEL };
   const environment = { ...site, ...access, REPLICA_ID: name, DATA_DIR: join(folder, name) };
   const args = [JSON.stringify(environment), JSON.stringify(timing)];
-  await using replica = new Child(compiled.start('bench/site/servers/of-environment', args, [], access));
+  await using replica = new Child(compiled.start('bench/site/servers/of-environment', args, access));
   const result = await work(replica);
   await replica.ask('close');
   return result;

@@ -1,4 +1,4 @@
-/** `npm run bench:tracing` measures what tracing costs a server. Options: `--seconds S` for each kind of request. */
+/** `npm run bench -- tracing` measures what tracing costs a server. Options: `--seconds S` for each kind of request. */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -47,7 +47,7 @@ async function measure(compiled: Compiled, folder: string, collectorUrl: string)
     OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: share === undefined ? '' : collectorUrl,
     OTEL_TRACES_SAMPLER_ARG: `${share ?? ''}`,
   }));
-  const child = compiled.start('bench/tracing/servers', [root, JSON.stringify(environments)], [], {
+  const child = compiled.start('bench/tracing/servers', [root, JSON.stringify(environments)], {
     COLLECTIONS: join(root, 'bench/compare/collections.ts'),
     REDIS_URL: redis.url,
     PUBLIC_URL: 'https://api.example.org',
@@ -101,5 +101,5 @@ publish('What tracing costs', [
   '',
   `Five servers run in one process, two of them without tracing: the last column shows the noise. They take turns for ${options.seconds}`,
   'seconds for each row, with up to 16 requests in flight. Times are means, so they include the export of spans and the',
-  'collection of garbage. `npm run bench:compare -- --with COMMIT` compares a server without tracing with any other commit.',
+  'collection of garbage. `npm run bench -- compare --with COMMIT` compares a server without tracing with any other commit.',
 ]);
