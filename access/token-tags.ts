@@ -30,21 +30,15 @@ export const isTokenOf = (rights: Rights, token: string): boolean => tagOf(token
 /** @see taggedFor */
 export const unloggedIn = (token: string): string | undefined => partsOf(token)?.unlogged;
 
-/** What decides which rows a client holds. `changes` and a live list without order or limit have the same. */
-export interface TaggedQuery {
-  readonly collection: string;
-  readonly filter: unknown;
-  readonly order?: readonly unknown[];
-  readonly first?: number | undefined;
-  readonly grouping?: unknown;
-}
-
-/** Binds tokens to a query: the changes since a token are right only for the rows that came with that token. */
+/**
+ * Binds the tokens of `changes` to their query: the changes since a token are right only for the rows that came with it.
+ * The token of an event names no query, because programs compare it with that of a mutation.
+ */
 export class QueryTag {
   readonly #hash: string;
 
-  constructor({ collection, filter, order = [], first, grouping }: TaggedQuery) {
-    this.#hash = shortHash(textOf([collection, filter, order, first, grouping])).slice(0, 8);
+  constructor({ collection, filter }: { readonly collection: string; readonly filter: unknown }) {
+    this.#hash = shortHash(textOf([collection, filter])).slice(0, 8);
   }
 
   /** A token without a tag stays so: see `tokenFor`. */

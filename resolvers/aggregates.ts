@@ -2,7 +2,6 @@
 
 import type { GuardedReader } from '../access/guarded-reader.ts';
 import { type Find, JoinedLiveQuery, type ReadFrom } from '../access/joined-live.ts';
-import { QueryTag } from '../access/token-tags.ts';
 import { BadUserInputError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
 import type { MaybePromise, Steps } from '../replica/environment/turns.ts';
@@ -46,8 +45,6 @@ export interface AggregateQuery {
   readonly filter: Filter | undefined;
   /** Reads the filter again, if it depends on other documents. */
   readonly readFilter?: ((find: Find) => Filter | undefined) | undefined;
-  /** With `readFilter`: the arguments that the filter is made from. */
-  readonly asked?: unknown;
   /** The documents that the filter was read from. */
   readonly sources?: readonly ReadFrom[];
   readonly definition: GroupingDefinition;
@@ -108,12 +105,11 @@ export async function openLiveAggregate(
   });
   const definition = definitionBy(query.filter);
   const prepared = await turns.run(preparedWith(replica, sources, replica.prepareLiveAggregate(definition)));
-  const tag = new QueryTag({ ...definition, filter: readFilter ? query.asked : query.filter, first: query.first });
   const shape = (event: LiveEvent<GroupsChange>, merged: number): LiveAggregateShape => ({ ...event, merged, query });
   return new Source(
     after,
     ({ next, ended }) =>
-      new OpenLiveSource(tag, shape, next, (notify) =>
+      new OpenLiveSource(shape, next, (notify) =>
         readFilter === undefined
           ? replica.liveAggregate(definition, notify, ended)
           : new JoinedLiveQuery({

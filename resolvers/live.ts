@@ -61,7 +61,6 @@ export const idInView = ({ view, collection, id }: InView & { readonly id: strin
  * the whole result.
  * @param definition the query that `open` opens, as of now
  * @param sources the documents that its filter was read from
- * @param asked the arguments that its filter was made from, which stay the same when the sources change
  * @throws {BadUserInputError} if `after` is not a token @throws {ReplicaBehindError}
  * @throws {PayloadTooLargeError} the query would keep too many documents in memory
  */
@@ -71,16 +70,14 @@ export async function openLiveBy(
   definition: LiveQueryDefinition,
   after: string | null | undefined,
   sources: readonly ReadFrom[] = [],
-  asked?: unknown,
 ): Promise<Source<LiveResult>> {
   await waitForAfter(replica, after);
   const prepared = await turns.run(preparedWith(replica, sources, replica.prepareLive(definition)));
   const { collection } = definition;
-  const tag = new QueryTag(sources.length === 0 ? definition : { ...definition, filter: asked });
   const shape = (event: LiveEvent, merged: number): LiveResult => ({ ...event, collection, merged });
   return new Source(
-    after,
-    ({ next, ended }) => new OpenLiveSource(tag, shape, next, (notify) => open(notify, ended)),
+    after && new QueryTag(definition).takeFrom(after),
+    ({ next, ended }) => new OpenLiveSource(shape, next, (notify) => open(notify, ended)),
     prepared,
   );
 }
@@ -142,19 +139,16 @@ export async function waitForAfter(replica: GuardedReplica, after: string | null
 
 /** An open live query, or live aggregate, as a source of events in the shape that the schema shows. */
 export class OpenLiveSource<Change, Event extends LiveEvent<Change>> implements OpenSource<Event>, Merging<Event> {
-  readonly #tag: QueryTag;
   readonly #live: OpenLiveQuery<Change>;
   readonly #shape: (event: LiveEvent<Change>, merged: number) => Event;
 
   constructor(
-    tag: QueryTag,
     shape: (event: LiveEvent<Change>, merged: number) => Event,
     notify: (event: Event) => void,
     open: (notify: (event: LiveEvent<Change>) => void) => OpenLiveQuery<Change>,
   ) {
-    this.#tag = tag;
-    this.#shape = (event, merged) => shape({ ...event, token: tag.addTo(event.token) }, merged);
-    this.#live = open((event) => notify(this.#shape(event, 1)));
+    this.#shape = shape;
+    this.#live = open((event) => notify(shape(event, 1)));
   }
 
   get merging(): Merging<Event> {
@@ -162,7 +156,7 @@ export class OpenLiveSource<Change, Event extends LiveEvent<Change>> implements 
   }
 
   first(after: string | undefined): Event {
-    return this.#shape(this.#live.first(this.#tag.takeFrom(after)), 1);
+    return this.#shape(this.#live.first(after), 1);
   }
 
   unchanged(): Event | undefined {

@@ -109,7 +109,6 @@ export function typedAggregates(definition: CollectionDefinition) {
         {
           ...query,
           ...addSearch(followed),
-          asked: [args.where, args.search],
           readFilter: readFilter && ((find) => addSearch({ filter: readFilter(find) }).filter),
         },
         args.after,

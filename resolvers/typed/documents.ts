@@ -96,8 +96,7 @@ export function typedReads(definition: CollectionDefinition) {
         sources,
         open,
       } = await context.turns.run(liveBy(definition, args, context, asksForTotal(info)));
-      const asked = [args.where, args.search];
-      return openLiveBy(openingList(open, context, present, info), context, present, args.after, sources, asked);
+      return openLiveBy(openingList(open, context, present, info), context, present, args.after, sources);
     },
 
     liveOne(

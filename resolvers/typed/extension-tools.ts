@@ -101,8 +101,7 @@ function transaction(
 async function live(context: Context, collection: string, query: TypedLiveArguments = {}): Promise<Source<LiveResult>> {
   const reading = liveBy(definitionOf(context, collection), query, context, false);
   const { definition, sources, open } = await context.turns.run(reading);
-  const asked = [query.where, query.search];
-  return openLiveBy(withSelection(context.replica, undefined, open), context, definition, query.after, sources, asked);
+  return openLiveBy(withSelection(context.replica, undefined, open), context, definition, query.after, sources);
 }
 
 export const resolverEvent = ({ initial, change, token }: LiveResult, context: Context): ResolverEvent => ({

@@ -42,7 +42,7 @@ describe('a client over server-sent events', () => {
 
     const events = client.iterate({ query: watch, variables: { collection: 'one' } });
     expect(await next(events)).toMatchObject({ data: { documents: { initial: true, nodes: [{ _id: 'a' }] } } });
-    const token = expect.stringMatching(`^${(await upsert('one', 'b')).token}`);
+    const { token } = await upsert('one', 'b');
     expect(await next(events)).toEqual({
       data: { documents: { initial: false, nodes: [{ _id: 'a' }, { _id: 'b' }], token } },
       extensions: { causality: { token } },

@@ -88,7 +88,7 @@ describe('a client over WebSocket', () => {
     socket.send('{"id":"1","type":"complete"}');
     socket.send(subscribe('taken'));
     await expect.poll(() => received.length).toBe(1);
-    const token = expect.stringMatching(`^${(await upsert('taken', 'a')).token}`);
+    const { token } = await upsert('taken', 'a');
     await expect.poll(() => received.length).toBe(2);
     expect(received).toMatchObject([
       { id: '1', type: 'next', payload: { data: { documents: { initial: true } } } },
@@ -125,7 +125,7 @@ describe('a client over WebSocket', () => {
 
     const events = client.iterate({ query: watch, variables: { collection: 'one' } });
     expect(await next(events)).toMatchObject({ data: { documents: { initial: true, nodes: [{ _id: 'a' }] } } });
-    const token = expect.stringMatching(`^${(await upsert('one', 'b')).token}`);
+    const { token } = await upsert('one', 'b');
     expect(await next(events)).toEqual({
       data: { documents: { initial: false, nodes: [{ _id: 'a' }, { _id: 'b' }], token } },
       extensions: { causality: { token } },
@@ -143,7 +143,7 @@ describe('a client over WebSocket', () => {
     const quiet = client.iterate({ query: watch, variables: { collection: 'asked' }, extensions });
     const other = client.iterate({ query: watch, variables: { collection: 'asked' } });
     await Promise.all([next(quiet), next(other)]);
-    const token = expect.stringMatching(`^${(await upsert('asked', 'b')).token}`);
+    const { token } = await upsert('asked', 'b');
     const data = { documents: { initial: false, nodes: [{ _id: 'a' }, { _id: 'b' }], token } };
     expect(await next(quiet)).toEqual({ data });
     expect(await next(other)).toEqual({ data, extensions: { causality: { token } } });

@@ -36,7 +36,7 @@ describe('two servers of one site', () => {
     expect((await events.next()).value).toMatchObject({ data: { document: { document: null } } });
     const { token } = await a.ask(upsert, { document: { _id: 'seen' } });
     expect((await events.next()).value).toMatchObject({
-      data: { document: { document: { _id: 'seen' }, token: expect.stringMatching(`^${token}`) } },
+      data: { document: { document: { _id: 'seen' }, token } },
     });
     await client.dispose();
   });
