@@ -133,10 +133,10 @@ class Copy implements Disposable {
   async with<Result>({ file, find, replacement }: Mutation, work: () => Promise<Result>): Promise<Result> {
     const path = join(this.path, file);
     const text = readFileSync(path, 'utf8');
-    const [before, after, ...more] = text.split(find);
-    if (before === undefined || after === undefined || more.length > 0)
-      throw new Error(`${file} has not once: ${find}`);
-    writeFileSync(path, `${before}${replacement}${after}`);
+    writeFileSync(
+      path,
+      text.replace(find, () => replacement),
+    );
     try {
       return await work();
     } finally {
@@ -172,6 +172,10 @@ async function run({ mutations, name, title, introduction, stages }: Suite): Pro
     ({ rule, what }) => options.only === undefined || `${rule} ${what}`.includes(options.only),
   );
   if (chosen.length === 0) return 0;
+  const timesIn = ({ file, find }: Mutation) => readFileSync(file, 'utf8').split(find).length - 1;
+  const stale = chosen.filter((mutation) => timesIn(mutation) !== 1).map(({ file, find }) => `${file}: ${find}`);
+  if (stale.length > 0)
+    throw new Error(`each of these texts must occur once, so update its mutation:\n${stale.join('\n')}`);
   const failures = new Map<Mutation, string | undefined>();
   const left = [...chosen];
 
