@@ -435,6 +435,8 @@ export const limits = {
   clientNameCharacters: 128,
   /** A24. How far `writtenAt` may be behind: adapters correct their clocks by the `Date` header, in whole seconds. */
   clientClockMilliseconds: 3_000,
+  /** A24. The tokens, and the clients, of `causality.seen`: about one for each collection of an app. */
+  seenItems: 32,
   /** A read view that is open longer is ended with an error, as it keeps former states in memory. */
   viewMilliseconds: 60_000,
   /** The newest entries, kept in memory to append again if the log is rolled back: a few minutes of a busy site. */

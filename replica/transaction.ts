@@ -22,8 +22,8 @@ export type CounterPaths = (path: Path) => boolean;
 export interface EarlierWrite {
   /** What the client had seen. Undefined: all that was written up to `writtenAt`. */
   readonly basedOn: Token | undefined;
-  /** A24. What the client had seen of other collections. Undefined: all that was written up to `writtenAt`. */
-  readonly seen?: Token | undefined;
+  /** A24. What its user had seen and written elsewhere. Undefined: all that was written up to `writtenAt`. */
+  readonly seen?: { readonly tokens: readonly Token[]; readonly clients: readonly string[] } | undefined;
   /** Whole milliseconds since 1970. Undefined, or in the future: now. */
   readonly writtenAt: number | undefined;
   /** 16 hex digits: a hash of the client and of its principal. Undefined: the write has no predecessors. */

@@ -24,6 +24,7 @@ import {
   type Page,
   type RowChange,
 } from './row-change.ts';
+import { noteShown } from './shown-tokens.ts';
 import type { Status } from './status.ts';
 import type { User } from './users.ts';
 
@@ -91,6 +92,7 @@ export class Reader<Row extends Keyed> {
     this.#source = source;
     this.#options = options;
     this.#tokens = options.tokens;
+    if (options.tokens) noteShown(source.connection, source.collection, options.tokens.newest);
     this.#status = options.status.part();
     if (options.signal.aborted) this.#status.close();
     options.signal.addEventListener('abort', () => this.#status.close());
@@ -234,6 +236,7 @@ export class Reader<Row extends Keyed> {
     const isDue = held !== undefined && tokens !== undefined && !this.#isReplacing && !this.#options.signal.aborted;
     if (!isDue || this.#handing !== undefined) return this.#handing;
     this.#held = undefined;
+    noteShown(this.#source.connection, this.#source.collection, tokens.newest);
     const taking = this.#options.next(held.upTo(tokens.newest), tokens);
     if (taking === undefined) return undefined;
     const free = () => {

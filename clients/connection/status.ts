@@ -116,7 +116,7 @@ export class Status<Row = unknown> implements Store<SyncStatus<Row>> {
       isConnected: this.#isConnected,
       waiting: all.reduce((sum, { waiting }) => sum + waiting, 0),
       loading: isAsFar ? former.loading : loading,
-      error: all.find(({ error }) => error !== undefined)?.error,
+      error: mostUrgent(all.flatMap(({ error }) => error ?? [])),
       refused: areSame ? former.refused : refused,
     };
     if (Object.entries(next).every(([name, value]) => value === Reflect.get(former, name))) return;
@@ -124,6 +124,12 @@ export class Status<Row = unknown> implements Store<SyncStatus<Row>> {
     if (this.#whole !== undefined) this.#whole.#update();
   }
 }
+
+/** Unstored writes are at risk. They need their user to be sent at all, so that comes first. */
+const urgentCodes = ['UNAUTHENTICATED', 'STORAGE_FAILED'];
+
+const mostUrgent = (errors: readonly RequestError[]): RequestError | undefined =>
+  urgentCodes.flatMap((urgent) => errors.filter(({ code }) => code === urgent))[0] ?? errors[0];
 
 /** The total is known if that of each load is. */
 function together(loads: readonly NonNullable<SyncStatus['loading']>[]): SyncStatus['loading'] {

@@ -4,7 +4,7 @@ import type { Waiting } from '../connection/endpoint.ts';
 import { BlockedError, RequestError } from '../connection/request-error.ts';
 import type { SiteClock } from '../connection/site-clock.ts';
 import { type Causality, nothingSeen, type OutboxWrite } from './outbox-write.ts';
-import { deferralOf, isReplicaBehind, type Verdict } from './transitions.ts';
+import { deferralOf, isReplicaBehind, isSeenUnknown, type Verdict } from './transitions.ts';
 import type { LateRequest } from './write-source.ts';
 
 export interface Claim {
@@ -20,6 +20,8 @@ export interface DeliveryOptions {
   readonly clock: SiteClock;
   readonly signal: AbortSignal;
   readonly waiting: Waiting;
+  /** A24. Notes the client of an attempt. @returns its `causality.seen` */
+  seen(client: string): object | undefined;
   /** Is called before each attempt. @returns undefined if the turn is over */
   claim(stamp: string | undefined): Promise<Claim | undefined>;
   /** @returns undefined to try again */
@@ -56,11 +58,11 @@ export async function deliver(
     signal.throwIfAborted();
     // W18. A write gets its stamp only once it can arrive, so a write that waits offline never expires.
     const fresh = await clock.read({ user, signal, waiting });
-    const stamp = causality && (since ?? fresh);
+    const stamp = request.mayRepeat ? undefined : (since ?? fresh);
     const claim = await options.claim(stamp);
     if (claim === undefined) return void ended.abort();
     if (since === undefined && stamp !== undefined) await late?.storeStamp(stamp);
-    [since, client] = [late ? stamp : claim.since, claim.client];
+    [since, client] = [late ? stamp : claim.since, causality?.client ?? claim.client];
     return claim.isOwnToken || timesBehind < attemptsWithOldToken ? (claim.token ?? late?.token) : undefined;
   };
   const failed = (error: unknown) => {
@@ -70,7 +72,10 @@ export async function deliver(
     if (verdict !== undefined) ended.abort();
     signal.throwIfAborted();
   };
-  const json = () => ({ ...body, causality: causality && causalityOf(causality, client, clock) });
+  const json = () => ({
+    ...body,
+    causality: causality && { ...basisOf(causality, clock), client, seen: options.seen(client) },
+  });
   try {
     const keyed = { idempotencyKey: key, idempotencySince: () => since };
     const { token } = await connection.post(path, json, { ...keyed, member, user, signal, waiting, ready, failed });
@@ -78,12 +83,13 @@ export async function deliver(
   } catch (error) {
     if (signal.aborted) return verdict;
     if (!(error instanceof RequestError) || error instanceof BlockedError || error.isTemporary) throw error;
+    if (isSeenUnknown(error) && options.seen(client) !== undefined)
+      return await deliver({ ...write, since }, late && { ...late, since }, { ...options, seen: () => undefined });
     return options.refused(error, isOwnerUnknown && owner === null && connection.hasUsers);
   }
 }
 
-function causalityOf(causality: Causality, shared: string, clock: SiteClock): object {
-  const { basedOn, writtenAt, client = shared } = causality;
+function basisOf({ basedOn, writtenAt }: Causality, clock: SiteClock): object {
   const time = clock.corrected(writtenAt);
-  return time >= earliestTime ? { basedOn, writtenAt: time, client } : { basedOn: basedOn ?? nothingSeen, client };
+  return time >= earliestTime ? { basedOn, writtenAt: time } : { basedOn: basedOn ?? nothingSeen };
 }

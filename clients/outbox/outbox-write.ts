@@ -28,6 +28,8 @@ export interface WriteRequest<Body extends object = object> {
   readonly member: string;
   readonly body: Body;
   readonly causality?: Causality | undefined;
+  /** Whether it does no harm to apply it twice. It then needs no stamp, and never expires. */
+  readonly mayRepeat?: boolean;
 }
 
 /**
@@ -63,6 +65,8 @@ export interface OutboxWrite {
   readonly address?: string | undefined;
   /** Missing in a placeholder, which keeps the turn for edits that its source stores itself. */
   readonly request?: WriteRequest;
+  /** A24. For a removal, the tokens of all collections as they were shown. */
+  readonly seen?: readonly string[] | undefined;
   /** Whether only its source can send it. */
   readonly needsSource?: boolean;
   /** `sent`: an attempt has begun, and its outcome is not known. A write that the server takes is deleted. */

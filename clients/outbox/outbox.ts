@@ -6,6 +6,7 @@
  *      └────change─────┘  └──────────claim, verdict───────────┘
  */
 import { type Connection, newKey } from '../connection/connection.ts';
+import { mostSeen } from '../connection/shown-tokens.ts';
 import { SiteClock } from '../connection/site-clock.ts';
 import { statusOf } from '../connection/status.ts';
 import { isSomebody, type User } from '../connection/users.ts';
@@ -37,11 +38,14 @@ export class Outbox implements SenderHost {
   readonly #holds = new Set<{ readonly time: number }>();
   /** The endpoints that the connection has used. An app may talk to several sites. */
   readonly #addresses = new Set<string | undefined>();
+  /** The names under which this page has sent writes. */
+  readonly #clients = new Set<string>();
   /** Has the writes whose source is not open. */
   readonly #status: WriteStatus<unknown>;
   #user: User | undefined;
   #answer: LastAnswer | undefined;
   #time = 0;
+  #connectedAt = Number.POSITIVE_INFINITY;
   /** Ends when the connection is disposed of. */
   #lifetime = AbortSignal.abort();
 
@@ -56,7 +60,11 @@ export class Outbox implements SenderHost {
     this.clock = new SiteClock(connection);
     this.#status = new WriteStatus(statusOf(connection).part(), (key) => this.dismiss(key));
     this.#watch(this.#stores.open(undefined));
-    connection.status.subscribe(() => this.#noteAddress());
+    connection.status.subscribe(() => {
+      const { isConnected } = connection.status.get();
+      this.#connectedAt = isConnected ? Math.min(this.#connectedAt, this.now()) : Number.POSITIVE_INFINITY;
+      this.#noteAddress();
+    });
   }
 
   /** Is later at each call, and later than all known writes, even if the device's clock was set back. */
@@ -161,6 +169,14 @@ export class Outbox implements SenderHost {
     const [write, { token }] = [changes?.get(key), this];
     const isOwnToken = token !== undefined && token === this.#answer?.token;
     return store && write && { since: write.since, client: store.client, token, isOwnToken };
+  }
+
+  /** A24. A removal that was made online names nothing: tokens stay old while their collections are quiet. */
+  seen({ seen: tokens, made }: OutboxWrite, client: string): object | undefined {
+    this.#clients.add(client);
+    return tokens && made.last < this.#connectedAt
+      ? { tokens, clients: [...this.#clients].slice(-mostSeen) }
+      : undefined;
   }
 
   accepted({ source }: OutboxWrite, token: string | undefined): void {

@@ -21,6 +21,7 @@ export interface SenderHost {
   isHeld(write: OutboxWrite): boolean;
   canSend(write: OutboxWrite): boolean;
   claim(write: OutboxWrite, stamp: string | undefined): Promise<Claim | undefined>;
+  seen(write: OutboxWrite, client: string): object | undefined;
   record(write: OutboxWrite, verdict: Verdict): Promise<void>;
   accepted(write: OutboxWrite, token: string | undefined): void;
 }
@@ -166,6 +167,7 @@ export class Sender {
     return {
       ...{ connection, clock, signal },
       waiting: (error, attempt) => this.#report(error, attempt, deferralOf(error) && write),
+      seen: (client) => this.#host.seen(write, client),
       claim: async (stamp) => {
         this.#endedTime = Number.POSITIVE_INFINITY;
         return this.#next?.key === write.key ? await this.#host.claim(write, stamp) : undefined;

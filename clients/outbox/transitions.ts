@@ -93,3 +93,7 @@ export const mayHaveCounted = (verdict: Verdict): boolean =>
 
 export const isReplicaBehind = (error: unknown): boolean =>
   error instanceof RequestError && error.code === 'REPLICA_BEHIND';
+
+/** Release 1d97a457 does not know `causality.seen`. */
+export const isSeenUnknown = ({ code, message }: RequestError): boolean =>
+  code === 'BAD_USER_INPUT' && message.endsWith('Unrecognized key: "seen"');

@@ -82,9 +82,10 @@ export class WriteQueue {
     const stuck = new Set<string>();
     return this.#writes.find((other) => {
       const documents = documentsOf(other);
-      const isStuck = other.key === key || this.#stillRefused.has(other) || documents.some((one) => stuck.has(one));
-      if (isStuck) for (const document of documents) stuck.add(document);
-      return other.key !== key && other.made.first < (isStuck ? made.first : made.last);
+      const isBehind = documents.some((document) => stuck.has(document));
+      const isRefused = other.key === key || this.#stillRefused.has(other);
+      if (isBehind || isRefused) for (const document of documents) stuck.add(document);
+      return other.key !== key && !isBehind && other.made.first < (isRefused ? made.first : made.last);
     });
   }
 

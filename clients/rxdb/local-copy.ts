@@ -29,6 +29,8 @@ export interface Found extends Local {
   readonly made: Made;
 }
 
+export type Edited = readonly [id: string, made: Made, isJustRemoved?: boolean];
+
 type Row = RxDocumentData<{ readonly _id: string }>;
 
 /** Marks the writes of the replication, which are no edits. */
@@ -46,12 +48,10 @@ export class LocalCopy {
   }
 
   /** The documents that the app writes, in any tab. */
-  get edits(): Observable<ReadonlyMap<string, Made>> {
+  get edits(): Observable<readonly Edited[]> {
     return this.#collection.storageInstance.changeStream().pipe(
       filter((bulk) => bulk.context !== context),
-      map(
-        ({ events }) => new Map(events.map(({ documentId, documentData }) => [documentId, madeOf(documentData._meta)])),
-      ),
+      map(({ events }) => events.map(({ documentData: row }): Edited => [row._id, madeOf(row._meta), row._deleted])),
     );
   }
 

@@ -4,13 +4,15 @@
  */
 import type { Connection } from '../connection/connection.ts';
 import { RequestError } from '../connection/request-error.ts';
+import { shownTokens } from '../connection/shown-tokens.ts';
 import type { Status } from '../connection/status.ts';
 import type { User } from '../connection/users.ts';
 import { Outbox } from '../outbox/outbox.ts';
-import type { Made, OutboxWrite } from '../outbox/outbox-write.ts';
+import type { OutboxWrite } from '../outbox/outbox-write.ts';
 import { judged, type Verdict } from '../outbox/transitions.ts';
 import type { Turn, WriteSource } from '../outbox/write-source.ts';
 import type { WriteChanges, WriteStore } from '../outbox/write-store.ts';
+import type { Edited } from './local-copy.ts';
 import type { Owner } from './owner.ts';
 
 export interface PlaceholdersOptions {
@@ -90,9 +92,10 @@ export class Placeholders implements WriteSource {
   }
 
   /** @param documents with the times of their unsent edits */
-  add(documents: readonly (readonly [id: string, made: Made])[]): void {
+  add(documents: readonly Edited[]): void {
     const common = { ...this.#outbox.queued(), source: this.name, collection: this.#options.collection };
-    const writes = documents.map(([id, made]) => ({
+    const writes = documents.map(([id, made, isJustRemoved]) => ({
+      seen: isJustRemoved ? shownTokens(this.#options.connection) : undefined,
       ...{ ...common, key: this.#keyOf(id), ids: [id], made },
       ...{ user: this.#user, needsSource: true, lease: undefined },
     }));

@@ -122,7 +122,7 @@ export function replicateTideline<Collection extends RxCollection>(
       changed();
     },
   });
-  const edits = copy.edits.subscribe((documents) => placeholders.add([...documents]));
+  const edits = copy.edits.subscribe((documents) => placeholders.add(documents));
   closed.addEventListener('abort', () => edits.unsubscribe());
   collection.onRemove.push(() => placeholders.clear());
   const sending = new Sending({ copy, ledger, receiving, placeholders, counters, user, refused });

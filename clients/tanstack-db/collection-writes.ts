@@ -4,6 +4,7 @@ import type { Waiting } from '../connection/endpoint.ts';
 import type { Source } from '../connection/reader.ts';
 import { refusedRowsOf } from '../connection/refused-writes.ts';
 import { finalErrors, RequestError } from '../connection/request-error.ts';
+import { shownTokens } from '../connection/shown-tokens.ts';
 import type { Status } from '../connection/status.ts';
 import type { User } from '../connection/users.ts';
 import { Outbox } from '../outbox/outbox.ts';
@@ -124,6 +125,7 @@ export class CollectionWrites<Row extends Identified> implements WriteSource {
     const write = rowWriteOf({
       ...{ ...outbox.queued(), key: newKey(), source: this.name, collection, user: null, where: this.#where },
       ...{ rows, counters, basis, client, made: { first: time, last: time }, writtenAt: Date.now() },
+      seen: rows.some((row) => '_deleted' in row.newDocumentState) ? shownTokens(outbox.connection) : undefined,
     });
     const unsent = this.#follow(write);
     this.#given.set(write.key, rows);

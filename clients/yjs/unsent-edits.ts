@@ -1,6 +1,6 @@
 /** The outbox's writes to the texts of a collection, as Yjs updates by user and text. */
 import { isSomebody, nobody, type User } from '../connection/users.ts';
-import { type OutboxWrite, pushRequest } from '../outbox/outbox-write.ts';
+import { nothingSeen, type OutboxWrite, pushRequest } from '../outbox/outbox-write.ts';
 import type { WriteChanges } from '../outbox/write-store.ts';
 import { fromBase64, toBase64 } from './updates.ts';
 
@@ -33,7 +33,11 @@ export function writeOf(
   write: Omit<OutboxWrite, 'ids' | 'user' | 'made'>,
 ): OutboxWrite {
   const rows = [{ newDocumentState: { ...fields, _id: write.key, text, update: toBase64(update) } }];
-  const request = pushRequest(write.collection, { rows });
+  // A24. With a causality, the server knows that a removal by this device had seen the edit.
+  const request = {
+    ...pushRequest(write.collection, { rows }, { basedOn: nothingSeen, writtenAt: time }),
+    mayRepeat: true,
+  };
   return { ...write, request, ids: [text], user: ownerOf(user), made: { first: time, last: time }, needsSource: true };
 }
 

@@ -32,6 +32,7 @@ export class ClientSight {
   /** Undefined if there is none, or if the site cannot place it. */
   readonly #token: Token | undefined;
   readonly #standing: TokenPlacer;
+  #ofDependents: readonly ClientSight[] | undefined;
   #formers: Map<string, Formers | undefined> | undefined;
 
   constructor(write: EarlierWrite, prefix: Prefix, standing: TokenPlacer) {
@@ -68,13 +69,15 @@ export class ClientSight {
 
   /** A24. `basedOn` alone cannot tell: it stays old while its collection is quiet, whatever else the user sees. */
   hasUnseen(collection: string, id: string, former: FormerState, paths: readonly Path[]): boolean {
-    const { seen, writtenAt } = this.#write;
-    const later = { ...this.#write, basedOn: seen, writtenAt: writtenAt && writtenAt + limits.clientClockMilliseconds };
-    const ofOthers = new ClientSight(later, this.#prefix, this.#standing).of(collection, id, former);
-    const ofBase = this.#write.basedOn && this.of(collection, id, former);
+    const { basedOn, seen, writtenAt } = this.#write;
+    const later = writtenAt && writtenAt + limits.clientClockMilliseconds;
+    this.#ofDependents ??= [...(basedOn ? [basedOn] : []), ...(seen?.tokens ?? [undefined])].map(
+      (token) => new ClientSight({ ...this.#write, basedOn: token, writtenAt: later }, this.#prefix, this.#standing),
+    );
+    const sights = this.#ofDependents.map((sight) => sight.of(collection, id, former));
     let isUnseen = false;
     const look = (stamp: Stamp) => {
-      isUnseen ||= !ofOthers.has(stamp) && !ofBase?.has(stamp);
+      isUnseen ||= !sights.some(({ has }) => has(stamp)) && !seen?.clients.includes(stamp.client ?? '');
     };
     for (const node of paths.flatMap((path) => nodeAt(former.state?.root, path) ?? [])) forEachStamp(node, look);
     return isUnseen;

@@ -234,10 +234,8 @@ export class Execution {
       this.#runner.metered(request, () =>
         isMutation ? this.#mutations.run(operation, request, write) : this.#query(operation, request),
       );
-    const { replica } = this.#options;
-    const { basedOn, seen } = earlier ?? {};
-    const informed = seen === undefined ? work : () => runAfterBase(replica, seen, work);
-    const based = basedOn === undefined ? informed : () => runAfterBase(replica, basedOn, informed);
+    const basedOn = earlier?.basedOn;
+    const based = basedOn === undefined ? work : () => runAfterBase(this.#options.replica, basedOn, work);
     const tokens = operation.isIntrospection ? [] : this.#awaitedBy(request);
     return tokens.length === 0 ? based() : this.#waitFor(tokens).then(based);
   }

@@ -9,7 +9,7 @@ import type { EarlierWrite } from '../../replica/transaction.ts';
 
 export interface EarlierRequest {
   readonly basedOn: Token | undefined;
-  readonly seen?: Token | undefined;
+  readonly seen?: EarlierWrite['seen'];
   /** Milliseconds since 1970. */
   readonly writtenAt: number | undefined;
   readonly client: string | undefined;
@@ -32,7 +32,7 @@ export function earlierIn(causality: unknown, argument: string): EarlierRequest 
   if (typeof causality !== 'object' || causality === null) return undefined;
   const given: Readonly<Record<string, unknown>> = { ...causality };
   const basedOn = given.basedOn == null ? undefined : checkedBase(given.basedOn, `${argument}.basedOn`);
-  const seen = given.seen == null ? undefined : checkedBase(given.seen, `${argument}.seen`);
+  const seen = given.seen == null ? undefined : checkedSeen(given.seen, `${argument}.seen`);
   const writtenAt = given.writtenAt == null ? undefined : checkedTime(given.writtenAt, `${argument}.writtenAt`);
   const client = given.client == null ? undefined : checkedClient(given.client, `${argument}.client`);
   return basedOn === undefined && writtenAt === undefined ? undefined : { basedOn, seen, writtenAt, client };
@@ -45,11 +45,12 @@ export function earlierWriteOf(
 ): EarlierWrite {
   const author = authorOf(principal);
   const ofSubject = principal.subject === undefined || principal.isAdmin ? undefined : author;
+  const hashOf = (name: string) => hash('sha256', JSON.stringify([author, name])).slice(0, clientDigits);
   return {
     basedOn,
-    seen,
+    seen: seen && { ...seen, clients: seen.clients.map(hashOf) },
     writtenAt,
-    client: client === undefined ? ofSubject : hash('sha256', JSON.stringify([author, client])).slice(0, clientDigits),
+    client: client === undefined ? ofSubject : hashOf(client),
     isDefaultClient: client === undefined,
   };
 }
@@ -70,4 +71,16 @@ function checkedTime(time: unknown, argument: string): number {
 function checkedClient(client: unknown, argument: string): string {
   if (typeof client === 'string' && client !== '' && client.length <= limits.clientNameCharacters) return client;
   throw new BadUserInputError(argument, `must be a string of 1 to ${limits.clientNameCharacters} characters`);
+}
+
+function checkedSeen(seen: unknown, argument: string): EarlierWrite['seen'] {
+  const { tokens, clients = [] }: Readonly<Record<string, unknown>> = Object(seen);
+  const listOf = (list: unknown, name: string): readonly unknown[] => {
+    if (Array.isArray(list) && list.length <= limits.seenItems) return list;
+    throw new BadUserInputError(`${argument}.${name}`, `must be a list of at most ${limits.seenItems} strings`);
+  };
+  return {
+    tokens: listOf(tokens, 'tokens').map((token, at) => checkedBase(token, `${argument}.tokens.${at}`)),
+    clients: listOf(clients, 'clients').map((client, at) => checkedClient(client, `${argument}.clients.${at}`)),
+  };
 }

@@ -71,7 +71,7 @@ const member = (type: string, description: string) => z.unknown().optional().met
 const causalitySchema = z
   .strictObject({
     basedOn: member('string', 'The token of what the user had seen. Values that it does not show are kept.'),
-    seen: member('string', 'For a pushed removal: the newest token that the user had seen of any collection.'),
+    seen: member('object', "For a pushed removal: `tokens` that the user had seen, and the device's other `clients`."),
     writtenAt: member('number', 'When the user made the write, in milliseconds since 1970. The later value is shown.'),
     client: member('string', 'A name of the device or outbox. A write replaces what the same client wrote before.'),
   })

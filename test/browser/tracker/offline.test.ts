@@ -1,6 +1,6 @@
 /** Ann loses her network, again and again, while Bob works on at another replica. The steps build on each other. */
 import { decodeJwt, SignJWT } from 'jose';
-import type { Locator, Page } from 'playwright-core';
+import type { CDPSession, Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { jwtSecret } from '../../server/identity/tokens.ts';
 import {
@@ -292,6 +292,87 @@ describe('A user of the tracker without a network', { timeout: 120_000 }, () => 
     await button(ann, 'Sign in').click();
 
     for (const page of [bob, ann]) await card(page, 'Rake the leaves').getByText('#5').waitFor();
+  });
+
+  it('sees her waiting changes in two tabs, and has no conflict with herself', async () => {
+    await cutAnnOff();
+    await using tab = await ann.context().newPage();
+    await tab.goto(ann.url());
+    await inIssue(tab, 'Rake the leaves', async () => {
+      await setTitle(tab, 'Rake some leaves');
+      await comment(tab, 'From the second tab.');
+    });
+    await card(ann, 'Rake some leaves').getByRole('img', { name: 'Comments: 1' }).waitFor();
+    await inIssue(ann, 'Rake some leaves', () => setTitle(ann, 'Rake all leaves'));
+    await stateOf(tab).toEqual(['Offline', '3 changes waiting']);
+
+    await bringAnnBack();
+
+    for (const page of [bob, tab])
+      await card(page, 'Rake all leaves').getByRole('img', { name: 'Comments: 1' }).waitFor();
+    expect(await bob.getByText('Conflict', { exact: true }).count()).toBe(0);
+  });
+
+  it('learns that an issue was not deleted, because somebody has commented on it meanwhile', async () => {
+    await cutAnnOff();
+    await card(ann, 'Rake all leaves').click();
+    await button(ann, 'Delete issue').click();
+    await button(ann, 'Delete').click();
+    await inIssue(bob, 'Rake all leaves', () => comment(bob, 'I will do it.'));
+    const asBob = { authorization: `Bearer ${await bob.evaluate(`localStorage.getItem('tracker.token')`)}` };
+    const comments = () =>
+      stage.site.replicas[0].ask('{ documents(collection: "comments") { nodes { value } } }', {}, asBob);
+    await expect.poll(async () => JSON.stringify((await comments()).data)).toContain('I will do it.');
+
+    await bringAnnBack();
+
+    await ann.getByText('It was not deleted').waitFor();
+    await card(ann, 'Rake all leaves').getByRole('img', { name: 'Comments: 2' }).waitFor();
+    await button(ann, 'Dismiss').click();
+  });
+
+  it('W35: is told in both tabs that her storage is full, and loses nothing', async () => {
+    await stage.ann.network.cut();
+    const { origin } = new URL(ann.url());
+    // Chromium remembers for half a minute that there is room, so the quota must be set before a page asks.
+    let tools: CDPSession | undefined;
+    ann = await stage.ann.restart(async (page) => {
+      tools = await page.context().newCDPSession(page);
+      await tools.send('Storage.overrideQuotaForOrigin', { origin, quotaSize: 1 });
+    });
+    await using tab = await ann.context().newPage();
+    await tab.goto(ann.url());
+    const warningIn = (page: Page) => page.getByText('This browser cannot store your changes');
+    await addIssue(ann, 'Oil the gate');
+    await inIssue(tab, 'Plant tulips', () => typeAtEnd(tab, ' Soon.'));
+    for (const page of [ann, tab]) await warningIn(page).waitFor();
+    await pictures(ann, 'tracker-full');
+
+    await bringAnnBack();
+    await card(bob, 'Oil the gate').waitFor();
+    await inIssue(bob, 'Plant tulips', () => descriptionIn(bob).toMatch(/No purple\. Soon\.$/));
+
+    await cutAnnOff();
+    await addIssue(ann, 'Sow beans');
+    await tools?.send('Storage.overrideQuotaForOrigin', { origin });
+    await card(tab, 'Sow beans').waitFor();
+    await warningIn(ann).waitFor({ state: 'hidden' });
+    await ann.reload();
+    await bringAnnBack();
+    await card(bob, 'Sow beans').waitFor();
+  });
+
+  it('keeps a waiting change when the browser closes and empties its databases', async () => {
+    await cutAnnOff();
+    await addIssue(ann, 'Fetch straw');
+    const tools = await ann.context().newCDPSession(ann);
+
+    await tools.send('Storage.clearDataForOrigin', { origin: new URL(ann.url()).origin, storageTypes: 'indexeddb' });
+    await addIssue(ann, 'Fetch hay');
+    await ann.reload();
+    await stage.ann.network.mend();
+
+    for (const page of [bob, ann]) for (const title of ['Fetch straw', 'Fetch hay']) await card(page, title).waitFor();
   });
 
   it('gets back what he wrote if he was removed meanwhile, also with no workspace left', async () => {

@@ -18,7 +18,7 @@ export interface Person {
   readonly page: Page;
   readonly network: Front;
   /** Closes the browser, and opens the tracker's start page in a new one. */
-  restart(): Promise<Page>;
+  restart(prepare?: (page: Page) => Promise<void>): Promise<Page>;
 }
 
 export interface Stage extends AsyncDisposable {
@@ -43,17 +43,18 @@ export async function openStage(): Promise<Stage> {
   async function personAt(replica: TestServer, colorScheme: 'light' | 'dark'): Promise<Person> {
     const [network, browser] = [await startFront(built, replica.url), await openBrowser()];
     opened.push(network, browser);
-    async function openPage(): Promise<Page> {
+    async function openPage(prepare?: (page: Page) => Promise<void>): Promise<Page> {
       const page = await browser.context.newPage();
       page.on('pageerror', ({ message }) => complaints.push(message));
       page.on('response', (answer) => {
         if (answer.status() >= 429) complaints.push(`${answer.status()} ${answer.url()}`);
       });
       await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' });
+      await prepare?.(page);
       await page.goto(network.url);
       return page;
     }
-    return { page: await openPage(), network, restart: () => browser.restart().then(openPage) };
+    return { page: await openPage(), network, restart: (prepare) => browser.restart().then(() => openPage(prepare)) };
   }
 
   return {

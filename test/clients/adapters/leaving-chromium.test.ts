@@ -105,7 +105,8 @@ it('keeps nothing of an answered write whose page stayed', async () => {
 it('clearStored deletes the writes that a page has left, under its name only', async () => {
   await using page = await openTab();
   await addWhileBusy(page, 'a');
-  await page.reload();
+  await hide(page);
+  await page.evaluate(() => app.release());
 
   await page.evaluate(() => app.clearStored('another'));
   expect(await items(page)).toHaveLength(1);
@@ -139,7 +140,8 @@ it('stores a write once if its page is shown again', async () => {
   await addWhileBusy(page, 'a');
 
   await hide(page);
-  await page.evaluate(() => dispatchEvent(new Event('pageshow')) && app.release());
+  await page.evaluate(() => dispatchEvent(new Event('pageshow')));
+  await page.evaluate(() => app.release());
 
   expect(await items(page)).toEqual([]);
   expect(await stored(page)).toEqual(['a by ann']);

@@ -1,14 +1,22 @@
 /** A page that stores writes while its database is busy. The test calls `app` in it. */
 import { createCollection } from '@tanstack/db';
-import { resultOf } from '../../../clients/connection/indexed-db.ts';
-import { StoredCopy } from '../../../clients/tanstack-db/stored-copy.ts';
+import { openDB, unwrap } from 'idb';
+import { Outbox } from '../../../clients/outbox/outbox.ts';
+import { pushRequest } from '../../../clients/outbox/outbox-write.ts';
+import { inOrder } from '../../../clients/outbox/write-queue.ts';
+import { indexedDbStorage } from '../../../clients/storage/indexed-db-storage.ts';
 import { Connection, clearStored, tidelineCollectionOptions } from '../../../clients/tanstack-db/tanstack-db.ts';
 
 const connection = new Connection({ url: new URLSearchParams(location.search).get('server') ?? '' });
 const rows = createCollection(tidelineCollectionOptions({ connection, collection: 'notes', offline: 'app' }));
-const storage = StoredCopy.open('notes app').then((copy) => copy?.writes ?? Promise.reject(new Error('no IndexedDB')));
-const adding: Promise<unknown>[] = [];
+const outbox = Outbox.of(connection);
+const { store, loaded } = outbox.open('app');
 let isHeld = false;
+
+async function read(prefix: string) {
+  await loaded;
+  return Array.from((await indexedDbStorage('__outbox app').read(prefix)).values(), Object);
+}
 
 const app = {
   shown: async () => (await rows.toArrayWhenReady()).map(({ _id }) => _id).sort(),
@@ -17,34 +25,33 @@ const app = {
   },
   /** Makes all later transactions wait. */
   async hold() {
-    const database = await resultOf(indexedDB.open('tideline notes app'));
-    const writes = database.transaction('writes', 'readwrite').objectStore('writes');
+    await loaded;
+    const database = await openDB('tideline __outbox app');
+    const entries = database.transaction('entries', 'readwrite').store;
     const spin = () => {
-      if (isHeld) writes.count().onsuccess = spin;
+      if (isHeld) unwrap(entries).count().onsuccess = spin;
     };
     isHeld = true;
     spin();
     database.close();
-    await resultOf(writes.count());
+    await entries.count();
   },
   async release() {
     isHeld = false;
-    await Promise.all(adding);
+    await store.saved();
   },
   async add(keys: readonly string[]) {
-    const writes = await storage;
-    for (const key of keys) adding.push(writes.add({ key, rows: [], user: 'ann', follows: null }));
+    const common = { source: 'test', collection: 'notes', ids: [], user: 'ann', request: pushRequest('notes', {}) };
+    store.put(keys.map((key) => ({ ...common, key, state: 'queued', made: { first: 0, last: outbox.now() } })));
   },
-  stored: async () => (await (await storage).read('bob')).writes.map(({ key, user }) => `${key} by ${user}`),
+  stored: async () => (await read('outbox write ')).sort(inOrder).map(({ key, user }) => `${key} by ${user}`),
   /** Takes the writes out, as the server's answers do. */
   async answer() {
-    const writes = await storage;
-    for (const write of (await writes.read()).writes) await writes.remove(write, undefined);
+    await loaded;
+    store.put([], [...store.writes.keys()]);
+    await store.saved();
   },
-  async stateKeys() {
-    const database = await resultOf(indexedDB.open('tideline notes app'));
-    return await resultOf(database.transaction('state').objectStore('state').count());
-  },
+  stateKeys: async () => (await read('')).length,
   clearStored,
 };
 

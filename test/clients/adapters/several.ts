@@ -15,6 +15,7 @@ export interface Opened {
   has(id: string): Promise<boolean>;
   insert(row: Row): Promise<unknown>;
   change(id: string, fields: object): Promise<unknown>;
+  remove(id: string): Promise<unknown>;
   close(): Promise<unknown>;
 }
 
@@ -42,6 +43,7 @@ export async function withTanStack({ connection, collection, name, waits, refuse
     has: async (id) => rows.has(id),
     insert: async (row) => void rows.insert(row),
     change: async (id, fields) => void rows.update(id, (draft) => void Object.assign(draft, fields)),
+    remove: async (id) => void rows.delete(id),
     close: () => rows.cleanup(),
   };
 }
@@ -61,6 +63,7 @@ async function withRxDb({ connection, collection, name, waits, refused }: Openin
     has: async (id) => (await rows.findOne(id).exec()) !== null,
     insert: (row) => rows.insert(row),
     change: async (id, fields) => (await rows.findOne(id).exec(true)).incrementalPatch(fields),
+    remove: async (id) => (await rows.findOne(id).exec(true)).incrementalRemove(),
     close: () => database.close(),
   };
 }

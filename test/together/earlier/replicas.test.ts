@@ -102,9 +102,9 @@ describe('A24: a pushed removal', () => {
     const seen = await bob.write(comment('_id: "d", task: "u", answers: "c"'));
     const token = await bob.write(comment('_id: "d", text: "edited"'));
 
-    expect(await push(token, { seen, writtenAt: Date.now() })).toBe('PRECONDITION_FAILED');
+    expect(await push(token, { seen: { tokens: [seen] }, writtenAt: Date.now() })).toBe('PRECONDITION_FAILED');
     expect(await push(token, { seen: 7 })).toBe('BAD_USER_INPUT');
-    expect(await push(token, { seen: token })).toBe('ok');
+    expect(await push(token, { seen: { tokens: [seen, token] } })).toBe('ok');
   });
 
   it('tells nothing of documents and fields that its user may not read', async () => {
@@ -113,13 +113,13 @@ describe('A24: a pushed removal', () => {
     await admin.write(comment('_id: "c", flag: "spam"'));
     const token = await bob.write(upsert('reminders', 'task: "t", user: "bob"'));
 
-    expect(await push(token, { seen })).toBe('ok');
+    expect(await push(token, { seen: { tokens: [seen] } })).toBe('ok');
   });
 
   it.each(['phone', 'outbox of comments'])('takes its own unsent comment, which came from the %s', async (client) => {
     const { ann, offline, basedOn, push } = await open();
     const token = await ann.write(comment('task: "t", text: "mine"'), { ...offline, client });
 
-    expect(await push(token, client === 'phone' ? { seen: basedOn } : {})).toBe('ok');
+    expect(await push(token, { seen: { tokens: [basedOn], clients: ['outbox of comments'] } })).toBe('ok');
   });
 });

@@ -5,6 +5,13 @@ import { useMe } from '../../api/account.ts';
 import { useStatus } from '../../api/client.ts';
 import { AccountForm } from '../account/AccountForm.tsx';
 
+const reasons: Readonly<Record<string, string>> = {
+  STORE_UNAVAILABLE:
+    'The server cannot save some of your changes right now. They stay in this browser, and are sent later.',
+  STORAGE_FAILED:
+    'This browser cannot store your changes, perhaps because it is full. Keep this tab open until they are sent.',
+};
+
 /** Says why the page waits, if the network is not the reason. People can go on working meanwhile. */
 export function SessionNotice() {
   const { error } = useStatus();
@@ -25,9 +32,7 @@ export function SessionNotice() {
       ) : (
         error && (
           <Alert {...look} icon={<CircleAlert />}>
-            {error.code === 'STORE_UNAVAILABLE'
-              ? 'The server cannot save some of your changes right now. They stay in this browser, and are sent later.'
-              : `The page cannot synchronize, and keeps trying: ${error.message}`}
+            {reasons[error.code] ?? `The page cannot synchronize, and keeps trying: ${error.message}`}
           </Alert>
         )
       )}

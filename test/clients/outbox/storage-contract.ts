@@ -1,0 +1,51 @@
+/** What every `DeviceStorage` promises. */
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import type { DeviceStorage } from '../../../clients/storage/storage.ts';
+import { scaled } from '../../seed.ts';
+
+export const set = (storage: DeviceStorage, values: object) =>
+  storage.update([], () => new Map(Object.entries(values)));
+export const all = async (storage: DeviceStorage) => Object.fromEntries(await storage.read(''));
+
+/** @param create makes an empty storage, and returns a function that opens it as a further tab would */
+export function describeStorage(name: string, create: () => () => DeviceStorage): void {
+  describe(name, () => {
+    it('reads by prefix, in order, what a map would have', async () => {
+      const key = fc.string({ unit: fc.constantFrom('a', 'b', ' ', '\uffff', '😀'), maxLength: 3 });
+      const change = fc.array(fc.tuple(key, fc.constantFrom(undefined, null, 0, '', { a: [1] })));
+      const property = fc.asyncProperty(fc.array(change, { maxLength: 4 }), key, async (changes, prefix) => {
+        const open = create();
+        const storage = open();
+        await Promise.all(changes.map((entries) => storage.update([], () => new Map(entries))));
+        const kept = [...new Map(changes.flat())].filter(
+          ([key, value]) => key.startsWith(prefix) && value !== undefined,
+        );
+        expect([...(await open().read(prefix))]).toEqual(kept.sort(([one], [other]) => (one < other ? -1 : 1)));
+      });
+      await fc.assert(property, { numRuns: scaled(50) });
+    });
+
+    it('gives a change the entries that it asks for, as far as they exist', async () => {
+      const storage = create()();
+      void set(storage, { a: 1, b: 2 });
+      await storage.update(['a', 'c'], (found) => new Map([['found', [...found]]]));
+      expect(await all(storage)).toEqual({ a: 1, b: 2, found: [['a', 1]] });
+    });
+
+    it('loses no update of tabs that race', async () => {
+      const open = create();
+      const count = (tab: DeviceStorage) =>
+        tab.update(['n'], (found) => new Map([['n', Number(found.get('n') ?? 0) + 1]]));
+      await Promise.all([open(), open()].flatMap((tab) => Array.from({ length: 20 }, () => count(tab))));
+      expect(await all(open())).toEqual({ n: 40 });
+    });
+
+    it('goes on after a change that throws', async () => {
+      const storage = create()();
+      await expect(storage.update([], () => expect.unreachable('wrong'))).rejects.toThrow('wrong');
+      await set(storage, { a: 1 });
+      expect(await all(storage)).toEqual({ a: 1 });
+    });
+  });
+}

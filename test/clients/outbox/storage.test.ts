@@ -1,0 +1,42 @@
+import 'fake-indexeddb/auto';
+import { deleteDB } from 'idb';
+import { afterEach, expect, it, vi } from 'vitest';
+import { indexedDbStorage } from '../../../clients/storage/indexed-db-storage.ts';
+import { memoryStorage } from '../../../clients/storage/memory-storage.ts';
+import { all, describeStorage, set } from './storage-contract.ts';
+
+let storages = 0;
+afterEach(() => void vi.restoreAllMocks());
+
+describeStorage('memory', () => {
+  const storage = memoryStorage();
+  return () => storage;
+});
+
+describeStorage('IndexedDB', () => {
+  const name = `contract ${++storages}`;
+  return () => indexedDbStorage(name);
+});
+
+it('IndexedDB stores no part of a change that fails', async () => {
+  const storage = indexedDbStorage('atomic');
+  await expect(set(storage, { a: 1, b: () => 2 })).rejects.toMatchObject({ code: 'STORAGE_FAILED' });
+  expect(await all(storage)).toEqual({});
+});
+
+it.for([
+  { isClosed: true, isDeleted: false, ends: [], kept: { a: 1 } },
+  { isClosed: true, isDeleted: true, ends: ['lost'], kept: {} },
+  { isClosed: false, isDeleted: true, ends: ['deleted'], kept: {} },
+])('IndexedDB opens again: closed $isClosed, deleted $isDeleted', async ({ isClosed, isDeleted, ends, kept }) => {
+  const [name, opening, told] = [`ending ${++storages}`, vi.spyOn(indexedDB, 'open'), vi.fn()];
+  const storage = indexedDbStorage(name);
+  storage.onEnd(told);
+  await set(storage, { a: 1 });
+
+  if (isClosed) opening.mock.results[0]?.value.result.close();
+  if (isDeleted) await deleteDB(`tideline ${name}`);
+  await set(storage, { b: 2 });
+
+  expect([await all(storage), told.mock.calls.flat()]).toEqual([{ ...kept, b: 2 }, ends]);
+});
