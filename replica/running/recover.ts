@@ -50,7 +50,7 @@ export interface Recovered {
  */
 export async function recover(parts: RecoverParts): Promise<Recovered> {
   const { prefix, recovered } = await loadNewest(parts);
-  parts.report('All of it is whole: beginning a new log with it');
+  parts.report('The snapshot is intact: beginning a new log with it');
   const { leaseMilliseconds, chunkKeepMilliseconds } = limits;
   const outcome = await heal({ ...parts, leaseMilliseconds, chunkKeepMilliseconds }, prefix, undefined);
   const head = outcome === 'healed' ? await parts.log.head() : undefined;
