@@ -216,12 +216,16 @@ export class Connection {
     const accessToken = await this.#users.token();
     const response = await post({ url, body, accessToken, headers: { accept: 'text/event-stream' } });
     let text = '';
-    for await (const piece of response.body?.pipeThrough(new TextDecoderStream()) ?? []) {
-      text += piece;
+    // Safari cannot iterate over a stream.
+    const pieces = response.body?.pipeThrough(new TextDecoderStream()).getReader();
+    for (let piece = await pieces?.read(); piece?.done === false; piece = await pieces?.read()) {
+      text += piece.value;
       const [, event] = /^data: ?(.+)\n/m.exec(text) ?? [];
       const result = event === undefined ? undefined : parsed<{ data: Data }>(event);
-      if (result?.errors) throw new RequestError(result.errors);
-      if (result !== undefined) return result.data;
+      if (result === undefined) continue;
+      await pieces?.cancel();
+      if (result.errors) throw new RequestError(result.errors);
+      return result.data;
     }
     throw failureOf(url, response, parsed(text));
   }
@@ -236,7 +240,7 @@ export class Connection {
   }
 }
 
-/** A random `Idempotency-Key`. `crypto.randomUUID` exists only on pages that came over HTTPS. */
+/** A random `_id` or `Idempotency-Key`. `crypto.randomUUID` exists only on pages that came over HTTPS. */
 export function newKey(): string {
   return Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, '0')).join('');
 }

@@ -1,8 +1,10 @@
 /** The GraphQL endpoint that a connection uses, and the questions that the connection asks it on its own account. */
+
 import { probes } from './documents.ts';
 import { exchange } from './http.ts';
 import type { Reachability } from './reachability.ts';
 import { BlockedError, notReached, RequestError } from './request-error.ts';
+import { timeoutSignal } from './signals.ts';
 import { type User, userOf } from './users.ts';
 
 export type Waiting = (error: RequestError, attempt: number) => void;
@@ -73,7 +75,7 @@ export class Endpoint {
     return async (url, attempt) => {
       if (waiting === undefined || attempt === 0 || signal?.aborted) return;
       this.#probe ??= this.#accessToken()
-        .then((accessToken) => this.#ask(probes.typename, accessToken, AbortSignal.timeout(longestProbe)))
+        .then((accessToken) => this.#ask(probes.typename, accessToken, timeoutSignal(longestProbe)))
         .catch((error: unknown) => error)
         .finally(() => {
           this.#probe = undefined;

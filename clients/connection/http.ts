@@ -1,4 +1,5 @@
 /** One request over HTTP, and what its answer means. It may come from a proxy, or from the app's own server. */
+
 import type { Reachability } from './reachability.ts';
 import {
   BlockedError,
@@ -8,6 +9,7 @@ import {
   RequestError,
   temporaryErrors,
 } from './request-error.ts';
+import { anySignal, timeoutSignal } from './signals.ts';
 
 export interface Answer<Data> {
   readonly data: Data;
@@ -42,12 +44,12 @@ export const authorizationOf = (accessToken: string | undefined): Record<string,
   accessToken === undefined ? {} : { authorization: `Bearer ${accessToken}` };
 
 export function post({ url, body, accessToken, headers, signal }: Post): Promise<Response> {
-  const limit = AbortSignal.timeout(longestAnswer);
+  const limit = timeoutSignal(longestAnswer);
   return fetch(url, {
     method: 'POST',
     headers: { 'content-type': 'application/json', ...headers, ...authorizationOf(accessToken) },
     body,
-    signal: signal ? AbortSignal.any([signal, limit]) : limit,
+    signal: signal ? anySignal([signal, limit]) : limit,
   });
 }
 
@@ -62,7 +64,7 @@ export async function exchange<Data>(
 ): Promise<Answer<Data>> {
   const cut = new AbortController();
   const ended = reachability.watch(() => cut.abort());
-  const signal = request.signal ? AbortSignal.any([request.signal, cut.signal]) : cut.signal;
+  const signal = request.signal ? anySignal([request.signal, cut.signal]) : cut.signal;
   let isTideline = false;
   try {
     const response = await post({ ...request, signal });
@@ -79,6 +81,7 @@ export async function exchange<Data>(
     };
   } finally {
     ended();
+    cut.abort();
     if (isTideline) reachability.answered();
     else if (!request.signal?.aborted) reachability.lost();
   }

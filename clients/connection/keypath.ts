@@ -1,7 +1,7 @@
 /** Keypaths as the server spells them in a conflict: `address.city`, `prices["1.5"]`. */
 import { finalErrors, RequestError } from './request-error.ts';
 
-const keyHere = /(?:^|(?<!^)\.)([^.[\]"]+)|\[("(?:[^"\\]|\\.)*")\]/gsy;
+const keyHere = /(?:^|(?!^)\.)([^.[\]"]+)|\[("(?:[^"\\]|\\.)*")\]/gsy;
 
 /** @throws {RequestError} it is malformed */
 export function keysOf(keypath: string): readonly string[] {

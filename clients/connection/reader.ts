@@ -13,7 +13,7 @@ import { collectionDocuments } from './documents.ts';
 import type { Waiting } from './endpoint.ts';
 import type { Filter } from './filter.ts';
 import type { Renamed } from './renamed.ts';
-import { RequestError, raise } from './request-error.ts';
+import { loadErrorOf, RequestError, raise } from './request-error.ts';
 import { expectAnswer } from './retry-after.ts';
 import {
   changeOfEvent,
@@ -24,6 +24,7 @@ import {
   type Page,
   type RowChange,
 } from './row-change.ts';
+import { anySignal } from './signals.ts';
 import type { Status } from './status.ts';
 import type { User } from './users.ts';
 
@@ -51,6 +52,8 @@ export interface Tokens {
 export interface ReaderOptions<Row> {
   /** Undefined if the client has no rows. */
   readonly tokens: Tokens | undefined;
+  /** Whether it shows rows all the same, which the load replaces. */
+  readonly hasRows?: boolean;
   /** Waits until this user is signed in. */
   readonly user: User | undefined;
   readonly signal: AbortSignal;
@@ -91,6 +94,7 @@ export class Reader<Row extends Keyed> {
     this.#source = source;
     this.#options = options;
     this.#tokens = options.tokens;
+    this.#isReplacing = options.tokens === undefined && options.hasRows === true;
     this.#status = options.status.part();
     if (options.signal.aborted) this.#status.close();
     options.signal.addEventListener('abort', () => this.#status.close());
@@ -104,7 +108,7 @@ export class Reader<Row extends Keyed> {
     const { connection, collection, where } = this.#source;
     const { user, signal: closed, connecting } = this.#options;
     const failed = new AbortController();
-    const signal = AbortSignal.any([closed, failed.signal]);
+    const signal = anySignal([closed, failed.signal]);
     const catchUp = async () => {
       await connecting?.();
       this.#hurry = new AbortController();
@@ -135,7 +139,7 @@ export class Reader<Row extends Keyed> {
       failed.signal.throwIfAborted();
     } catch (error) {
       if (closed.aborted) return;
-      this.#status.set({ loading: undefined, error: error instanceof RequestError ? error : undefined });
+      this.#status.set({ loading: undefined, error: loadErrorOf(error) });
       throw error;
     } finally {
       failed.abort();
@@ -148,7 +152,8 @@ export class Reader<Row extends Keyed> {
     const awaited = { token, read: new AbortController() };
     this.#awaited.add(awaited);
     this.#hurry.abort();
-    await this.#source.connection.shown(token, AbortSignal.any([this.#options.signal, awaited.read.signal]));
+    await this.#source.connection.shown(token, anySignal([this.#options.signal, awaited.read.signal]));
+    awaited.read.abort();
     this.#awaited.delete(awaited);
     await this.#handing;
   }

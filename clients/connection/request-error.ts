@@ -60,6 +60,13 @@ export const notSignedIn = (): BlockedError =>
     finalErrors('UNAUTHENTICATED', 'the user to whom this data belongs is not signed in: it waits until they are'),
   );
 
+/** What a status shows of an error that has ended a load. */
+export function loadErrorOf(cause: unknown): RequestError {
+  if (cause instanceof RequestError) return cause;
+  const problem = `the page could not load its data (${String(cause)}): see the error's cause, and reload`;
+  return Object.assign(new RequestError(finalErrors('LOAD_FAILED', problem)), { cause });
+}
+
 export function raise(error: unknown): never {
   throw error;
 }

@@ -1,4 +1,5 @@
 /** The subscriptions of a connection, over one WebSocket. They go on after lost connections, at any replica. */
+
 import { naming, probes, type Query } from './documents.ts';
 import type { Endpoint, Waiting } from './endpoint.ts';
 import { jsonFieldsOf } from './json.ts';
@@ -6,6 +7,7 @@ import { pause } from './pause.ts';
 import type { Reachability } from './reachability.ts';
 import { BlockedError, notSignedIn, raise } from './request-error.ts';
 import { type RateLimit, Refusals } from './retry-after.ts';
+import { anySignal } from './signals.ts';
 import { Socket } from './socket.ts';
 import type { User, Users } from './users.ts';
 
@@ -109,7 +111,7 @@ export class Subscriptions {
     while (running().length > 0 && !signal?.aborted) {
       await unlessEnded(Promise.all(running().map(({ starting }) => starting)), signal);
       const seen = new AbortController();
-      const ended = signal ? AbortSignal.any([signal, seen.signal]) : seen.signal;
+      const ended = signal ? anySignal([signal, seen.signal]) : seen.signal;
       try {
         await this.#run(
           probes.token,
@@ -120,6 +122,8 @@ export class Subscriptions {
       } catch {
         // The server allows no further subscription. The write counts all the same.
         return;
+      } finally {
+        seen.abort();
       }
       if (running().every(({ starting }) => starting === undefined)) return;
     }

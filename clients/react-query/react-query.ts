@@ -17,7 +17,7 @@ import { expectAnswer } from '../connection/retry-after.ts';
 import { statusOf } from '../connection/status.ts';
 import { liveDocument, wholeDocument } from './live-document.ts';
 
-export { Connection, type ConnectionOptions } from '../connection/connection.ts';
+export { Connection, type ConnectionOptions, newKey as newId } from '../connection/connection.ts';
 export { RequestError } from '../connection/request-error.ts';
 
 /** A `TypedDocumentNode`, as GraphQL Code Generator, gql.tada and `gql` of Apollo Client have it. */

@@ -1,7 +1,9 @@
 /** Runs a reader between the steps of a replication, and keeps its next change until a step has stored that. */
+
 import type { Waiting } from '../connection/endpoint.ts';
 import { Reader, type Source, type Tokens } from '../connection/reader.ts';
 import type { RowChange } from '../connection/row-change.ts';
+import { anySignal } from '../connection/signals.ts';
 import type { Status } from '../connection/status.ts';
 import type { User } from '../connection/users.ts';
 import { type Document, lacksUser } from './remote.ts';
@@ -47,7 +49,7 @@ export class Inbox {
         this.problem = undefined;
         changed();
       });
-    const signal = AbortSignal.any([closed, this.#stopped.signal]);
+    const signal = anySignal([closed, this.#stopped.signal]);
     signal.addEventListener('abort', () => this.take()?.stored());
     this.#reader = new Reader(source, { tokens, user, signal, status, waiting, next });
     this.#reader.run().catch((error: unknown) => {

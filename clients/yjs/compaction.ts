@@ -38,7 +38,7 @@ export function planOf(documents: ReadonlyMap<string, Uint8Array>, gc: boolean):
   let [count, bytes] = [ids.length, bytesOf(updates)];
   if (whole.update.length <= smallText || whole.update.length * 2 <= bytes) return whole;
   // A document that outweighs all smaller ones stays, so each byte is written again only a logarithmic number of times.
-  for (const { length } of updates.toReversed()) {
+  for (const { length } of [...updates].reverse()) {
     if (length <= smallText / 4 || length * 2 <= bytes) break;
     [count, bytes] = [count - 1, bytes - length];
   }

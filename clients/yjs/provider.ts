@@ -4,10 +4,12 @@
  * Y2. Yjs shows an update only with all that it builds on. If the document may have something that the server has not,
  * for whatever reason, the next edit takes that along.
  */
+
 import { Awareness } from 'y-protocols/awareness';
 import * as Y from 'yjs';
 import { jsonFieldsOf } from '../connection/json.ts';
-import { finalErrors, RequestError } from '../connection/request-error.ts';
+import { finalErrors, loadErrorOf, RequestError } from '../connection/request-error.ts';
+import { anySignal } from '../connection/signals.ts';
 import { Status, type SyncStatus, statusOf } from '../connection/status.ts';
 import { guarded, type Store } from '../connection/store.ts';
 import { isSomebody, type User } from '../connection/users.ts';
@@ -141,7 +143,7 @@ export class TidelineProvider {
     const { text, compactAfter = 100 } = this.#options;
     this.#reader.abort();
     this.#reader = new AbortController();
-    const signal = AbortSignal.any([this.#destroyed.signal, this.#reader.signal]);
+    const signal = anySignal([this.#destroyed.signal, this.#reader.signal]);
     const copy = new TextCopy({ ...this.#options, user, stored: this.#writes.stored, status: this.#reading, signal });
     const [fields, documents, gc] = [{ ...this.#fields, text }, copy.updates, this.doc.gc];
     const compactor = new Compactor({ ...this.#options, user, fields, documents, gc, after: compactAfter, signal });
@@ -150,8 +152,9 @@ export class TidelineProvider {
     for (const update of this.#early.splice(0)) this.#add(session, update);
     this.#report();
     if (signal.aborted) return;
+    this.#reading.set({ error: undefined });
     this.#read(session, signal).catch((error: unknown) => {
-      this.#reading.set({ loading: undefined });
+      this.#reading.set({ loading: undefined, error: loadErrorOf(error) });
       this.#loaded?.reject(error);
     });
   }

@@ -1,0 +1,22 @@
+/** Safari has `AbortSignal.timeout` from version 16, and `AbortSignal.any` from 17.4. */
+
+/** Ends with the first of the signals. End one of them after the work: until then, the others keep a listener. */
+export function anySignal(signals: readonly AbortSignal[]): AbortSignal {
+  // Node warns of many listeners on one signal, and its own function needs none.
+  if (typeof AbortSignal.any === 'function') return AbortSignal.any([...signals]);
+  const joined = new AbortController();
+  const end = () => {
+    for (const signal of signals) signal.removeEventListener('abort', end);
+    joined.abort(signals.find(({ aborted }) => aborted)?.reason);
+  };
+  for (const signal of signals) signal.addEventListener('abort', end);
+  if (signals.some(({ aborted }) => aborted)) end();
+  return joined.signal;
+}
+
+export function timeoutSignal(milliseconds: number): AbortSignal {
+  if (typeof AbortSignal.timeout === 'function') return AbortSignal.timeout(milliseconds);
+  const limit = new AbortController();
+  setTimeout(() => limit.abort(), milliseconds);
+  return limit.signal;
+}
