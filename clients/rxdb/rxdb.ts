@@ -1,6 +1,6 @@
 /** Replicates a collection of RxDB with one of Tideline, in both directions. */
 
-import { getLastCheckpointDoc, hasEncryption, type RxCollection, type RxSchema, setCheckpoint } from 'rxdb';
+import { hasEncryption, type RxCollection, type RxSchema } from 'rxdb';
 import { type RxReplicationState, replicateRxCollection } from 'rxdb/plugins/replication';
 import { Subject } from 'rxjs';
 import type { Connection } from '../connection/connection.ts';
@@ -9,11 +9,12 @@ import { RequestError } from '../connection/request-error.ts';
 import { type Synced, statusOf } from '../connection/status.ts';
 import { storageErrorOf } from '../storage/storage.ts';
 import { exclusively } from '../storage/tabs.ts';
+import { checkpoint } from './checkpoint.ts';
 import { countersIn } from './counters.ts';
 import { LocalCopy } from './local-copy.ts';
 import { Owner } from './owner.ts';
 import { Placeholders } from './placeholders.ts';
-import { Ledger, type LedgerOptions, type Stored } from './progress.ts';
+import { Ledger } from './progress.ts';
 import { Receiving } from './receiving.ts';
 import { Refusals } from './refusals.ts';
 import { type PushedRow, Remote } from './remote.ts';
@@ -23,7 +24,7 @@ import { shareStatus } from './shared-status.ts';
 import { Survey } from './survey.ts';
 import { synchronize } from './synchronization.ts';
 
-export { Connection, type ConnectionOptions } from '../connection/connection.ts';
+export { Connection, type ConnectionOptions, newKey as newId } from '../connection/connection.ts';
 export { RequestError } from '../connection/request-error.ts';
 export { membersOf, type StoredSet, withMembers, withoutMembers } from '../connection/sets.ts';
 export type { Conflict, RefusedRow, RefusedWrite, Synced, SyncStatus, Variant } from '../connection/status.ts';
@@ -99,7 +100,7 @@ export function replicateTideline<Collection extends RxCollection>(
   const ledger = new Ledger({
     copy,
     schemaVersion: collection.schema.version,
-    ...checkpoint(() => replication, closed),
+    ...checkpoint(collection, () => replication, closed),
   });
   const remote = new Remote(source, { closed, user, waiting });
   const receiving = new Receiving({
@@ -195,16 +196,3 @@ function checkSchema({ schema }: RxCollection): void {
     );
   }
 }
-
-const checkpoint = (replication: () => State, closed: AbortSignal): Pick<LedgerOptions, 'load' | 'save'> => ({
-  async load() {
-    const state = replication().internalReplicationState;
-    const stored = state && (await getLastCheckpointDoc<unknown, Stored>(state, 'down'));
-    return stored && { stored, savedAt: state?.lastCheckpointDoc.down?._meta.lwt ?? 0 };
-  },
-  async save(stored) {
-    const state = replication().internalReplicationState;
-    if (state !== undefined) await setCheckpoint(state, 'down', stored);
-    closed.throwIfAborted();
-  },
-});
