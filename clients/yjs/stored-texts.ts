@@ -1,5 +1,7 @@
 /** What an app keeps in IndexedDB of the texts of one collection: for each user a copy of each text that they opened. */
+
 import { unwrap } from 'idb';
+import type { Tokens } from '../connection/reader.ts';
 import { isSomebody, type User } from '../connection/users.ts';
 import { CacheDatabase, type StorageReport } from '../storage/cache-database.ts';
 
@@ -43,6 +45,40 @@ export class StoredTexts {
     await this.database.transact('readwrite', (transaction) =>
       transaction.objectStore('sent').put(update, [user, text, id]),
     );
+  }
+
+  /** The texts of a user, beginning after the one that was swept last. */
+  toSweep(user: User): Promise<readonly string[] | undefined> {
+    return this.database.transact('readonly', async (transaction) => {
+      const keysOf = (name: string) => transaction.objectStore(name).getAllKeys(IDBKeyRange.bound([user], [user, []]));
+      const keys = [...(await keysOf('state')), ...(await keysOf('sent'))];
+      const texts = [...new Set(keys.map((key) => String(Object(key)[1])))].sort();
+      const last: string = (await transaction.objectStore('state').get(`swept ${user}`)) ?? '';
+      return [...texts.filter((text) => text > last), ...texts.filter((text) => text <= last)];
+    });
+  }
+
+  /**
+   * Deletes a text unless it is readable.
+   * @param isReadable gets the token of the copy, as a replica may be behind it @returns whether any content stays
+   */
+  async sweep(user: User, text: string, isReadable: (token: string | undefined) => Promise<boolean>): Promise<boolean> {
+    const found = await this.database.transact('readonly', async (transaction) => {
+      const count = (name: string) => transaction.objectStore(name).count(allOf(user, text));
+      const position: Tokens | undefined = await transaction.objectStore('state').get([user, text]);
+      return { token: position?.newest, size: (await count('documents')) + (await count('sent')) };
+    });
+    if (!found?.size) return false;
+    const isKept = await isReadable(found.token);
+    await this.database.transact('readwrite', async (transaction) => {
+      const state = transaction.objectStore('state');
+      await state.put(text, `swept ${user}`);
+      const position: Tokens | undefined = await state.get([user, text]);
+      // An open text may have stored a newer state meanwhile.
+      if (isKept || position?.newest !== found.token) return;
+      for (const name of ['documents', 'sent', 'state']) await transaction.objectStore(name).delete(allOf(user, text));
+    });
+    return isKept;
   }
 
   read<Position>(user: User, text: string): Promise<Copy<Position> | undefined> {

@@ -1,9 +1,11 @@
 /** The server's documents of one text, as one user sees them: those that the browser has stored, then each change. */
+
 import { Reader, type Tokens } from '../connection/reader.ts';
 import type { RowChange } from '../connection/row-change.ts';
 import type { Status } from '../connection/status.ts';
 import type { User } from '../connection/users.ts';
 import type { StoredTexts } from './stored-texts.ts';
+import { keepSwept } from './sweep.ts';
 import type { Texts } from './text-writes.ts';
 import { updateIn } from './updates.ts';
 
@@ -67,6 +69,7 @@ export class TextCopy {
   async follow(changed: (change: TextChange) => void): Promise<void> {
     const { connection, collection, text, user, status, signal } = this.#options;
     const stored = this.#stored;
+    keepSwept(this.#options, stored);
     const next = ({ isWhole, rows }: RowChange<Row>, tokens: Tokens) => {
       const gone = isWhole ? [...this.#documents.keys()].filter((id) => !rows.has(id)) : [];
       const change = this.#take([...gone.map((id) => [id, undefined] as const), ...rows]);

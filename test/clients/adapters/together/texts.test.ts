@@ -1,5 +1,7 @@
 /** `tideline/yjs` for members under a rule through references, on default rate limits. */
+
 import { createCollection } from '@tanstack/db';
+import { openDB } from 'idb';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import * as Y from 'yjs';
 import { tidelineCollectionOptions } from '../../../../clients/tanstack-db/tanstack-db.ts';
@@ -351,4 +353,30 @@ it('a reader writes nothing when Yjs tidies the formats of others', async () => 
   for (const { doc } of [one, other]) doc.getText().format(0, 4, { bold: true });
   await expect.poll(() => origins).toContain(null);
   expect(reader.status.get()).toMatchObject({ waiting: 0, refused: [] });
+});
+
+it.each(['reload', 'reconnection'])('deletes the closed texts of a removed member after a %s', async (event) => {
+  await using other = await Team.open(server);
+  await upsert(server, 'memberships', { workspace: other.id, userId: ann.name, edits: true });
+  const tab = team.tab(ann);
+  for (const text of [team.id, other.id]) {
+    const editor = await tab.load({ text });
+    await editor.send('secret');
+    if (text === team.id) await editor.destroy();
+  }
+  const database = await openDB(`tideline texts:textUpdates ${ann.name}`);
+  const storedTexts = async () => {
+    const keys = [...(await database.getAllKeys('sent')), ...(await database.getAllKeys('documents'))];
+    return new Set(keys.map((key) => Object(key)[1]));
+  };
+  expect(await storedTexts()).toEqual(new Set([team.id, other.id]));
+
+  ann.device.goOffline();
+  await expect.poll(() => tab.connection.status.get().isConnected).toBe(false);
+  await team.remove('memberships', ann.name);
+  if (event === 'reload') await close(tab);
+  ann.device.goOnline(0);
+  if (event === 'reload') await sendStoredTexts(team.tab(ann).texts);
+
+  await expect.poll(storedTexts).toEqual(new Set([other.id]));
 });
