@@ -2,13 +2,12 @@
 import { isSomebody, nobody, type User } from '../connection/users.ts';
 import type { StorageReport } from '../storage/cache-database.ts';
 import { StoredCopy } from './stored-copy.ts';
-import type { Identified } from './write.ts';
 
-export class Copies<Row extends Identified> {
-  readonly first: StoredCopy<Row> | undefined;
+export class Copies {
+  readonly first: StoredCopy | undefined;
   readonly #name: string | undefined;
   readonly #report: StorageReport;
-  readonly #others = new Map<User, StoredCopy<Row>>();
+  readonly #others = new Map<User, StoredCopy>();
 
   /** @param name undefined if nothing is stored */
   constructor(name: string | undefined, report: StorageReport) {
@@ -27,17 +26,17 @@ export class Copies<Row extends Identified> {
   }
 
   /** The copy that a user may read and write. */
-  async of(user: User): Promise<StoredCopy<Row> | undefined> {
+  async of(user: User): Promise<StoredCopy | undefined> {
     const { first } = this;
     // With a full disk, it stays unknown whose rows these are.
     if (first === undefined || (await first.claim(user))) return first;
-    const other = this.#others.get(user) ?? new StoredCopy<Row>(JSON.stringify([this.#name, user]), this.#report);
+    const other = this.#others.get(user) ?? new StoredCopy(JSON.stringify([this.#name, user]), this.#report);
     this.#others.set(user, other);
     return other;
   }
 
   /** Like `of`, but a page without a token claims nothing by reading: its user may be about to be known. */
-  async toRead(user: User): Promise<StoredCopy<Row> | undefined> {
+  async toRead(user: User): Promise<StoredCopy | undefined> {
     const { first } = this;
     return user === nobody && (await first?.owner()) === undefined ? first : await this.of(user);
   }

@@ -8,38 +8,55 @@ export interface Selection {
   readonly first?: number;
 }
 
+export interface Order {
+  readonly path: string;
+  /** Those of the path. */
+  readonly keys: readonly string[];
+  readonly direction: 'ASC' | 'DESC';
+}
+
+interface Subset {
+  readonly where: Filter | undefined;
+  /** If the first rows of each part are enough. The first part has all rows with a value. */
+  readonly top?: { readonly count: number; readonly order: Order; readonly parts: readonly (Filter | undefined)[] };
+}
+
 /** The largest `first` that the server takes. */
-const longestPage = 10_000;
+export const longestPage = 10_000;
 
 /**
- * Together, the selections contain the query's documents and perhaps more: TanStack DB filters and sorts them again.
+ * The subset contains the query's documents and perhaps more: TanStack DB filters and sorts them again.
  * @param always holds for all documents of the collection
  */
-export function selectionsOf({ where, orderBy, limit, offset = 0 }: LoadSubsetOptions, always?: Filter): Selection[] {
+export function subsetOf({ where, orderBy, limit, offset = 0 }: LoadSubsetOptions, always?: Filter): Subset {
   const asked = where && filterOf(where);
   const filter = allOf(always, asked);
   const [leading] = orderBy ?? [];
   const isExact = where === undefined || isTranslated(where);
-  if (limit === undefined || leading?.expression.type !== 'ref' || !isExact) return [{ where: filter }];
+  if (limit === undefined || leading?.expression.type !== 'ref' || !isExact) return { where: filter };
   const { direction, nulls, stringSort } = leading.compareOptions;
-  if (stringSort !== 'lexical' || offset + limit > longestPage) return [{ where: filter }];
+  if (stringSort !== 'lexical' || offset + limit > longestPage) return { where: filter };
   const path = keypathOf(leading.expression.path);
-  const selected = {
-    orderBy: [{ path, direction: direction === 'asc' ? 'ASC' : 'DESC' }],
-    first: offset + limit,
-  } as const;
+  const order: Order = { path, keys: leading.expression.path, direction: direction === 'asc' ? 'ASC' : 'DESC' };
   // The server has documents without a value first in a rising order, and last in a falling one.
-  if ((direction === 'asc') === (nulls === 'first')) return [{ where: filter, ...selected }];
-  const isEmpty = {
-    or: [
-      { path, exists: false },
-      { path, eq: null },
-    ],
-  };
-  return [{ not: isEmpty }, isEmpty].map((part) => ({ where: allOf(filter, part), ...selected }));
+  const parts = (direction === 'asc') === (nulls === 'first') ? [undefined] : [{ not: emptyAt(path) }, emptyAt(path)];
+  return { where: filter, top: { count: offset + limit, order, parts: parts.map((part) => allOf(filter, part)) } };
 }
 
-const allOf = (one: Filter | undefined, other: Filter | undefined): Filter | undefined =>
+export const emptyAt = (path: string): Filter => ({
+  or: [
+    { path, exists: false },
+    { path, eq: null },
+  ],
+});
+
+/** All of them must hold. */
+export function conditionsOf(filter: Filter | undefined): Filter[] {
+  if (filter === undefined) return [];
+  return filter.and && Object.keys(filter).length === 1 ? filter.and.flatMap(conditionsOf) : [filter];
+}
+
+export const allOf = (one: Filter | undefined, other: Filter | undefined): Filter | undefined =>
   one && other ? { and: [one, other] } : (one ?? other);
 
 const comparisons: ReadonlySet<string> = new Set(['eq', 'gt', 'gte', 'lt', 'lte', 'in']);
@@ -72,7 +89,7 @@ const isTranslated = (expression: IR.BasicExpression): boolean =>
 const isScalar = (value: unknown) => typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value);
 
 /** JavaScript orders texts by UTF-16 units, the server by code points. They differ only from U+D800 on. */
-const isOrderedAlike = (value: unknown) => typeof value !== 'string' || !/[\ud800-\uffff]/.test(value);
+export const isOrderedAlike = (value: unknown) => typeof value !== 'string' || !/[\ud800-\uffff]/.test(value);
 
 const keypathOf = (path: readonly string[]): string =>
   path

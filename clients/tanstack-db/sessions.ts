@@ -19,7 +19,7 @@ import { type Basis, type ChangedRow, changedRow, type Identified, pinned, senda
 export interface SessionsOptions<Row extends Identified> {
   readonly connection: Connection;
   readonly collection: string;
-  readonly copies: Copies<Row>;
+  readonly copies: Copies;
   readonly writes: CollectionWrites<Row>;
   readonly seen: Seen;
   readonly status: Status<Row>;

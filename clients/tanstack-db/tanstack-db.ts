@@ -17,7 +17,7 @@ import { Sessions } from './sessions.ts';
 import { syncAll, syncOnDemand } from './sync.ts';
 import { type Identified, noBasis } from './write.ts';
 
-export { Connection, type ConnectionOptions } from '../connection/connection.ts';
+export { Connection, type ConnectionOptions, newKey as newId } from '../connection/connection.ts';
 export type { Filter } from '../connection/filter.ts';
 export { RequestError } from '../connection/request-error.ts';
 export { membersOf, type StoredSet, withMembers, withoutMembers } from '../connection/sets.ts';
@@ -33,8 +33,7 @@ export interface TidelineCollection<Row = Identified> extends Listeners<Row> {
   readonly where?: Filter;
   /**
    * Stores the rows and unsent writes in IndexedDB under this name, for pages that start or end without a network.
-   * Give each user a name of their own: a page without a token shows the data of the name's user. Each value of
-   * `where` needs one, too.
+   * Give each user a name of their own: a page without a token shows the data of the name's user.
    */
   readonly offline?: string;
   /** `on-demand` loads only what the page's queries ask for, and stores only unsent writes. The default loads all. */
@@ -68,7 +67,7 @@ export function tidelineCollectionOptions<Row extends Identified>(
   const { connection, collection, offline, syncMode = 'eager', counters } = source;
   const place = offline === undefined ? undefined : `${collection} ${offline}`;
   const reports = new Reports<Row>(collection, source);
-  const copies: Copies<Row> = new Copies<Row>(place, (error) => reports.storage(copies, error));
+  const copies: Copies = new Copies(place, (error) => reports.storage(copies, error));
   const seen = new Seen(() => Outbox.of(connection).now());
   const sessions: Sessions<Row> = new Sessions<Row>({
     connection,

@@ -1,0 +1,115 @@
+/**
+ * The stored rows of one filter, and how far they are. One of the collections that are open with it stores them.
+ * All but the unfiltered rows are in the store `state`: a new store needs a new version, which released pages refuse.
+ */
+import { unwrap } from 'idb';
+import type { Filter } from '../connection/filter.ts';
+import type { Tokens } from '../connection/reader.ts';
+import type { Conflict } from '../connection/status.ts';
+import type { CacheDatabase } from '../storage/cache-database.ts';
+import { exclusively } from '../storage/tabs.ts';
+import type { Identified } from './write.ts';
+
+/** Released adapters store the rows of any filter in the place of the unfiltered ones, and without this mark. */
+type StoredTokens = Tokens & { readonly isOfFilter?: true };
+
+interface Kept<Row> {
+  readonly tokens: StoredTokens;
+  readonly rows: ReadonlyMap<string, Row>;
+  /** Of the rows that have any. */
+  readonly conflicts: ReadonlyMap<string, readonly Conflict[]>;
+}
+
+interface State<Row> extends Kept<Row> {
+  /** The newest token before the change; undefined if there was none. */
+  readonly before: string | undefined;
+  /** The ids of rows that changed or went. */
+  readonly changed: Iterable<string>;
+}
+
+/** A filter may have today's date in it, so only those that were stored last are kept. */
+const mostFilters = 20;
+
+/** What the keys of a filter begin with: its JSON, or nothing if there is none. */
+type Prefix = readonly string[];
+
+const under = (...key: Prefix) => IDBKeyRange.bound(key, [...key, []]);
+const tokensKey = (prefix: Prefix) => (prefix.length > 0 ? [...prefix, 'tokens'] : 'tokens');
+
+export class StoredRows<Row extends Identified> {
+  /** Resolves once this collection is the one that stores the rows. Without locks, all take turns. */
+  readonly isKeeper: Promise<void>;
+  readonly #database: CacheDatabase;
+  readonly #prefix: Prefix;
+  #keeps = false;
+
+  constructor(database: CacheDatabase, where: Filter | undefined, signal: AbortSignal) {
+    this.#database = database;
+    this.#prefix = where ? [JSON.stringify(where)] : [];
+    this.isKeeper = new Promise((resolve) => {
+      const keep = async () => {
+        if (signal.aborted) return;
+        this.#keeps = true;
+        resolve();
+        await Promise.race([database.deleted, new Promise((end) => signal.addEventListener('abort', end))]);
+      };
+      // A browser that refuses storage refuses locks too.
+      exclusively([database.name, ...this.#prefix].join(' '), keep).catch(keep);
+    });
+  }
+
+  /** The rows of the filter, or else those that a released adapter has left. */
+  read(): Promise<Kept<Row> | undefined> {
+    return this.#database.transact('readonly', async (transaction) => {
+      const state = transaction.objectStore('state');
+      const own: StoredTokens | undefined = await state.get(tokensKey(this.#prefix));
+      const tokens: StoredTokens | undefined = own ?? (await state.get('tokens'));
+      if (tokens === undefined || (own === undefined && tokens.isOfFilter)) return undefined;
+      const prefix = own ? this.#prefix : [];
+      const [rows, conflicts]: [Row[], [string, readonly Conflict[]][]] = await Promise.all([
+        prefix.length > 0 ? state.getAll(under(...prefix, 'rows')) : transaction.objectStore('rows').getAll(),
+        state.getAll(under(...prefix, 'conflicts')),
+      ]);
+      return { tokens, rows: new Map(rows.map((row) => [row._id, row])), conflicts: new Map(conflicts) };
+    });
+  }
+
+  /** Stores a state of the rows, if that is up to this collection. */
+  async save({ before, tokens, rows, conflicts, changed }: State<Row>): Promise<void> {
+    if (!this.#keeps) return;
+    const [ids, prefix, [filter]] = [[...changed], this.#prefix, this.#prefix];
+    await this.#database.transact('readwrite', async (transaction) => {
+      const read = transaction.objectStore('state');
+      const [known, unfiltered, filters = []]: [StoredTokens?, StoredTokens?, string[]?] = await Promise.all([
+        read.get(tokensKey(prefix)),
+        read.get('tokens'),
+        read.get('filters'),
+      ]);
+      const [state, all] = [unwrap(read), unwrap(transaction.objectStore('rows'))];
+      const clear = (cleared: string | undefined) => {
+        state.delete(under(cleared ?? 'conflicts'));
+        if (cleared !== undefined) return;
+        all.clear();
+        state.delete('tokens');
+      };
+      if (unfiltered && !unfiltered.isOfFilter) clear(undefined);
+      if (filter !== undefined && filter !== filters[0]) {
+        const latest = [...new Set([filter, ...filters])];
+        for (const old of latest.splice(mostFilters)) clear(old);
+        state.put(latest, 'filters');
+      }
+      // Another tab stored rows before this one, and may have been behind or ahead.
+      const isOther = !known?.isOfFilter || known.newest !== before;
+      if (isOther) clear(filter);
+      const stored = filter ? state : all;
+      for (const id of isOther ? rows.keys() : ids) {
+        const [row, key] = [rows.get(id), filter && [filter, 'rows', id]];
+        if (row === undefined) stored.delete(key ?? id);
+        else stored.put(row, key);
+        if (conflicts.has(id)) state.put([id, conflicts.get(id)], [...prefix, 'conflicts', id]);
+        else if (!isOther) state.delete([...prefix, 'conflicts', id]);
+      }
+      state.put({ ...tokens, isOfFilter: true } satisfies StoredTokens, tokensKey(prefix));
+    });
+  }
+}

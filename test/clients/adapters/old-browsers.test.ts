@@ -1,0 +1,52 @@
+/** The adapters without what Safari 15.4 and pages over plain http lack. */
+import { getEventListeners } from 'node:events';
+import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
+import { newId } from '../../../clients/tanstack-db/tanstack-db.ts';
+import { openServer, type TestServer } from '../../servers/tideline.ts';
+import { Page } from './page.ts';
+import { Team, teamSite } from './together/team.ts';
+
+let server: TestServer;
+beforeAll(async () => {
+  server = await openServer(teamSite);
+});
+afterEach(() => void vi.unstubAllGlobals());
+afterAll(() => server[Symbol.asyncDispose]());
+
+it('loads rows and texts without AbortSignal.any and timeout, and leaves no listeners', async () => {
+  await using team = await Team.open(server);
+  const ann = await team.add('ann');
+  await (await team.tab(ann).load({ offline: undefined })).send('Hello');
+  const get = (target: object, name: string) =>
+    name === 'any' || name === 'timeout' ? undefined : Reflect.get(target, name);
+  vi.stubGlobal('AbortSignal', new Proxy(AbortSignal, { get }));
+
+  const page = new Page(ann.device, { collection: 'issues' }, ann);
+  await page.collection.preload();
+  const { signal } = new AbortController();
+  await page.connection.request('{ __typename }', {}, { signal });
+  await page.connection.shown(page.collection.utils.basedOn?.(team.id), signal);
+
+  expect([page.rows.length, (await team.tab(ann).load()).shown()]).toEqual([1, 'Hello']);
+  expect(getEventListeners(signal, 'abort')).toEqual([]);
+  await page.close();
+});
+
+it.each(['eager', 'on-demand'] as const)('reports an error of the page that ends a load: %s', async (syncMode) => {
+  await using team = await Team.open(server);
+  const [ann, onError, cause] = [await team.add('ann'), vi.fn(), new TypeError('it is not a function')];
+  const [page, tab] = [new Page(ann.device, { collection: 'issues', syncMode, onError }, ann), team.tab(ann)];
+  for (const { connection } of [page, tab]) vi.spyOn(connection, 'follow').mockRejectedValue(cause);
+
+  page.collection.subscribeChanges(() => undefined, { includeInitialState: true });
+
+  for (const { status } of [page.connection, tab.open()])
+    await expect.poll(() => status.get().error).toMatchObject({ code: 'LOAD_FAILED', cause });
+  expect(onError).toHaveBeenCalledOnce();
+  await page.close();
+});
+
+it('makes ids without crypto.randomUUID', () => {
+  vi.stubGlobal('crypto', { getRandomValues: crypto.getRandomValues.bind(crypto) });
+  expect(newId()).toMatch(/^[0-9a-f]{32}$/);
+});
