@@ -3,6 +3,9 @@ import { type ApolloCache, gql, type TypedDocumentNode } from '@apollo/client';
 import { useMutation, useQuery, useSubscription } from '@apollo/client/react';
 import { server } from './client.ts';
 
+/** A page over plain http has no `crypto.randomUUID`. */
+const newId = () => crypto.getRandomValues(new Uint32Array(4)).join('-');
+
 export interface Todo {
   readonly __typename: 'Todo';
   /** The global id, for the cache. The server accepts it in place of any `_id`. */
@@ -118,7 +121,7 @@ export function useAdd(): (text: string) => void {
   const [add] = useMutation(addMutation);
   return (text) => {
     // The browser generates the id, so a write that is sent twice adds one document.
-    const todo = { _id: crypto.randomUUID(), text, done: false };
+    const todo = { _id: newId(), text, done: false };
     const shown: Todo = { ...todo, __typename: 'Todo', id: todo._id, createdAt: null, picture: null };
     void add({
       variables: { todo },

@@ -25,7 +25,9 @@ export async function request<Result, Variables extends object>(
   through = connection,
 ): Promise<Result> {
   if (!navigator.onLine) throw new UnreachableError();
-  const signal = AbortSignal.timeout(patienceMilliseconds);
+  const patience = new AbortController();
+  const { signal } = patience;
+  setTimeout(() => patience.abort(), patienceMilliseconds);
   try {
     const { data, token } = await through.request<Result>(print(operation), variables, { signal });
     if (token !== undefined) await through.shown(token, signal);

@@ -1,4 +1,5 @@
 import { eq, useLiveQuery } from '@tanstack/react-db';
+import { newId } from 'tideline/tanstack-db';
 import { byMeNow } from './issues.ts';
 import { store } from './store.ts';
 
@@ -13,6 +14,6 @@ export const useComments = (issue: string) =>
   }).data;
 
 export const addComment = (issue: string, text: string) =>
-  store.comments.insert({ _id: crypto.randomUUID(), issue, text, ...byMeNow() });
+  store.comments.insert({ _id: newId(), issue, text, ...byMeNow() });
 
 export const removeComment = (id: string) => store.comments.delete(id);

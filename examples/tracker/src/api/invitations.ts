@@ -1,4 +1,5 @@
 import { eq, useLiveQuery } from '@tanstack/react-db';
+import { newId } from 'tideline/tanstack-db';
 import { request } from './client.ts';
 import { graphql } from './graphql.ts';
 import type { Role } from './members.ts';
@@ -38,7 +39,7 @@ const weekMilliseconds = 7 * 24 * 60 * 60 * 1000;
 
 /** Resolves to the secret code. The server stores only its hash, so other owners cannot learn it. */
 export async function invite(fields: { readonly inviter: string; readonly role: Role; readonly note: string }) {
-  const code = crypto.randomUUID();
+  const code = newId();
   const until = new Date(Date.now() + weekMilliseconds).toISOString();
   await request(create, { invitation: { ...fields, _id: await sha256(code), until } });
   return code;

@@ -1,5 +1,5 @@
 import { eq, useLiveQuery } from '@tanstack/react-db';
-import { membersOf, withMembers } from 'tideline/tanstack-db';
+import { membersOf, newId, withMembers } from 'tideline/tanstack-db';
 import { userId } from './session.ts';
 import { type Row, store } from './store.ts';
 
@@ -23,7 +23,7 @@ export const labelsAmong = (issues: readonly Issue[]) => [...new Set(issues.flat
 export const byMeNow = () => ({ author: userId, createdAt: new Date().toISOString() });
 
 export const createIssue = (fields: Pick<Issue, 'workspace' | 'title' | 'description' | 'status' | 'rank'>) =>
-  store.issues.insert({ _id: crypto.randomUUID(), ...fields, ...byMeNow() });
+  store.issues.insert({ _id: newId(), ...fields, ...byMeNow() });
 
 /** Only what changed is sent, so edits of different fields merge. */
 export const updateIssue = (id: string, fields: Partial<Pick<Issue, 'status' | 'rank' | 'assignee'>>) =>

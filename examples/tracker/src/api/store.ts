@@ -30,4 +30,6 @@ export const store = {
 
 export function openStore(): void {
   for (const collection of Object.values(store)) collection.startSyncImmediate();
+  // Otherwise the browser may evict unsent writes. A page over plain http cannot ask.
+  navigator.storage?.persist?.().catch(() => undefined);
 }

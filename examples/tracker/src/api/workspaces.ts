@@ -1,4 +1,5 @@
 import { eq, useLiveQuery } from '@tanstack/react-db';
+import { newId } from 'tideline/tanstack-db';
 import { request } from './client.ts';
 import { graphql } from './graphql.ts';
 import { userId } from './session.ts';
@@ -26,7 +27,7 @@ export const useWorkspaces = () =>
 
 /** Resolves to its id. */
 export async function createWorkspace(name: string): Promise<string> {
-  const id = crypto.randomUUID();
+  const id = newId();
   await request(found, { id, name });
   return id;
 }

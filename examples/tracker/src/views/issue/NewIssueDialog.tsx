@@ -26,7 +26,7 @@ export function NewIssueDialog({ status, issues, onClose }: Props) {
 
   const submit = submitted(() => {
     if (status === undefined) return;
-    const rank = rankAt(issues.toSorted(byRank), 0);
+    const rank = rankAt([...issues].sort(byRank), 0);
     createIssue({ workspace, status, rank, title: title.trim(), description });
     clearAndClose();
   });
