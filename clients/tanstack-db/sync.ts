@@ -135,7 +135,7 @@ export function syncOnDemand<Row extends Identified>(
   const load = (selection: Selection, { user, signal: ended }: Session, closed: AbortSignal, changed?: () => void) => {
     const rows = live.add();
     let after: string | undefined;
-    // Offline writes hold the rows back. If the server moves one before a first page has resolved, TanStack DB loads all.
+    // Offline writes hold the rows back. If the server moves one before a first page resolves, TanStack DB loads all.
     const resolvesOnArrival = selection.first !== undefined && !connection.status.get().isConnected;
     closed.addEventListener('abort', async () => {
       // The query that takes the place of this one may need the same rows.

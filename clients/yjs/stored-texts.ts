@@ -1,4 +1,4 @@
-/** What an app keeps in IndexedDB of the texts of one collection: for each user a copy of each text that they opened. */
+/** What an app keeps in IndexedDB of the texts of one collection: for each user a copy of each opened text. */
 
 import { unwrap } from 'idb';
 import type { Tokens } from '../connection/reader.ts';
