@@ -2,6 +2,7 @@
 import type { Connection } from '../connection/connection.ts';
 import type { Waiting } from '../connection/endpoint.ts';
 import { BlockedError, RequestError } from '../connection/request-error.ts';
+import { anySignal } from '../connection/signals.ts';
 import type { SiteClock } from '../connection/site-clock.ts';
 import { type Causality, nothingSeen, type OutboxWrite } from './outbox-write.ts';
 import { deferralOf, isReplicaBehind, isSeenUnknown, type Verdict } from './transitions.ts';
@@ -46,7 +47,7 @@ export async function deliver(
   if (request === undefined) return undefined;
   const { path, member, body, causality } = request;
   const ended = new AbortController();
-  const [signal, user] = [AbortSignal.any([options.signal, ended.signal]), owner ?? undefined];
+  const [signal, user] = [anySignal([options.signal, ended.signal]), owner ?? undefined];
   let { since } = late ?? write;
   let [client, timesBehind] = ['', 0];
   let verdict: Verdict | undefined;
@@ -86,6 +87,8 @@ export async function deliver(
     if (isSeenUnknown(error) && options.seen(client) !== undefined)
       return await deliver({ ...write, since }, late && { ...late, since }, { ...options, seen: () => undefined });
     return options.refused(error, isOwnerUnknown && owner === null && connection.hasUsers);
+  } finally {
+    ended.abort();
   }
 }
 

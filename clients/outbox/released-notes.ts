@@ -1,4 +1,4 @@
-/** Released adapters note in `localStorage` which collections have unsent writes. Younger writes must wait for those. */
+/** Released adapters note in `localStorage` which collections have unsent writes. Younger writes wait for those. */
 import type { User } from '../connection/users.ts';
 import { localItems, setLocalItem } from '../storage/local-items.ts';
 import type { OutboxWrite } from './outbox-write.ts';

@@ -1,6 +1,6 @@
 /**
- * The outbox's source for all texts of a collection. It lasts as long as its connection, so an edit is sent although its
- * text was closed.
+ * The outbox's source for all texts of a collection. It lasts as long as its connection, so an edit is sent although
+ * its text was closed.
  *
  * Y1. An edit is stored at once, belongs to its user, and stays until the server has it or its refusal is dismissed.
  * Y3. Others cannot see an update without those that it builds on. So a refused edit stays, and goes along with the
@@ -245,12 +245,4 @@ export class TextWrites implements WriteSource {
     this.#refusals.set(edit, refusal);
     return refusal;
   }
-}
-
-/**
- * Sends the edits that earlier pages have stored, and counts them in `connection.status`. A provider does so, too: this
- * is for the start of an app, which may open no text. Resolves once they are read.
- */
-export async function sendStoredTexts(texts: Texts & { readonly offline: string }): Promise<void> {
-  await TextWrites.of(texts).stored;
 }

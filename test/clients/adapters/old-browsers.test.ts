@@ -13,14 +13,14 @@ beforeAll(async () => {
 afterEach(() => void vi.unstubAllGlobals());
 afterAll(() => server[Symbol.asyncDispose]());
 
-it('loads rows and texts without AbortSignal.any and timeout, and leaves no listeners', async () => {
+it('writes and loads without AbortSignal.any and timeout, and leaves no listeners', async () => {
   await using team = await Team.open(server);
   const ann = await team.add('ann');
-  await (await team.tab(ann).load({ offline: undefined })).send('Hello');
   const get = (target: object, name: string) =>
     name === 'any' || name === 'timeout' ? undefined : Reflect.get(target, name);
   vi.stubGlobal('AbortSignal', new Proxy(AbortSignal, { get }));
 
+  await (await team.tab(ann).load({ offline: undefined })).send('Hello');
   const page = new Page(ann.device, { collection: 'issues' }, ann);
   await page.collection.preload();
   const { signal } = new AbortController();

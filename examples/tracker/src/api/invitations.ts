@@ -1,3 +1,5 @@
+import { sha256 } from '@noble/hashes/sha2.js';
+import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
 import { eq, useLiveQuery } from '@tanstack/react-db';
 import { newId } from 'tideline/tanstack-db';
 import { request } from './client.ts';
@@ -41,7 +43,7 @@ const weekMilliseconds = 7 * 24 * 60 * 60 * 1000;
 export async function invite(fields: { readonly inviter: string; readonly role: Role; readonly note: string }) {
   const code = newId();
   const until = new Date(Date.now() + weekMilliseconds).toISOString();
-  await request(create, { invitation: { ...fields, _id: await sha256(code), until } });
+  await request(create, { invitation: { ...fields, _id: bytesToHex(sha256(utf8ToBytes(code))), until } });
   return code;
 }
 
@@ -49,8 +51,3 @@ export const revokeInvitation = (id: string) => request(revoke, { id });
 
 /** Resolves to the id of the workspace. */
 export const acceptInvitation = async (code: string) => (await request(accept, { code })).membership.workspaceId;
-
-async function sha256(text: string): Promise<string> {
-  const hash = await crypto.subtle.digest('SHA-256', new TextEncoder().encode(text));
-  return Array.from(new Uint8Array(hash), (byte) => byte.toString(16).padStart(2, '0')).join('');
-}
