@@ -77,7 +77,7 @@ export class WriteStores {
   #park(name: string, store: WriteStore): void {
     const parked = this.#parked;
     if (parked === undefined) return;
-    const writes = store.unsaved.filter((write) => write.request && write.state !== 'refused' && !parked.has(write));
+    const writes = store.unsaved.filter((write) => write.request && !parked.has(write));
     for (const write of writes) parked.add(write);
     park(name, writes);
   }

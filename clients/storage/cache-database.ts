@@ -5,6 +5,8 @@ import { type StorageError, storageErrorOf } from './storage.ts';
 /** @param error undefined once the storage takes changes again */
 export type StorageReport = (error: StorageError | undefined) => void;
 
+const retryMilliseconds = 10_000;
+
 export class CacheDatabase {
   readonly name: string;
   /** Resolves if the app deletes the database, as it may when its user signs out. Nothing is stored afterwards. */
@@ -12,6 +14,7 @@ export class CacheDatabase {
   readonly #database: Database;
   readonly #report: StorageReport;
   #isDeleted = false;
+  #retry: ReturnType<typeof setTimeout> | undefined;
 
   constructor(name: string, layout: Layout, report: StorageReport) {
     this.#database = new Database(name, layout);
@@ -25,14 +28,24 @@ export class CacheDatabase {
     });
   }
 
-  /** @returns undefined if it fails */
+  /** @param work may run again after it has failed @returns undefined if it fails */
   async transact<Mode extends IDBTransactionMode, Result>(mode: Mode, work: Work<Mode, Result>) {
     if (this.#isDeleted) return undefined;
     try {
       const result = await this.#database.transact(mode, work);
-      if (mode === 'readwrite') this.#report(undefined);
+      if (mode === 'readwrite') {
+        clearTimeout(this.#retry);
+        this.#report(undefined);
+      }
       return result;
     } catch (error) {
+      // Otherwise the error would stay until the data changes, long after the storage has recovered.
+      const again: Work<'readwrite', unknown> =
+        mode === 'readwrite' ? (work as Work<'readwrite', Result>) : () => undefined;
+      clearTimeout(this.#retry);
+      this.#retry = setTimeout(() => void this.transact('readwrite', again), retryMilliseconds);
+      // Node may end meanwhile.
+      this.#retry.unref?.();
       return void this.#report(storageErrorOf(error));
     }
   }

@@ -1,0 +1,36 @@
+/** Turns modules into functions of their globals, so that each page has its own modules, timers and network. */
+import { readFile } from 'node:fs/promises';
+import { fileURLToPath } from 'node:url';
+import { compileFunction } from 'node:vm';
+import { build, type Plugin } from 'esbuild';
+
+export type Bundle<Exports> = (globals: Record<string, unknown>) => Exports;
+
+/** A deliberate fault, which the simulation must notice. */
+export type Mutation = readonly [file: string, right: string, wrong: string];
+
+const mutating = ([file, right, wrong]: Mutation): Plugin => ({
+  name: 'mutation',
+  setup: ({ onLoad }) =>
+    onLoad({ filter: new RegExp(`${file}$`) }, async ({ path }) => {
+      const text = await readFile(path, 'utf8');
+      if (!text.includes(right)) throw new Error(`${file} no longer has "${right}": update the mutation`);
+      return { contents: text.replace(right, wrong), loader: 'ts' };
+    }),
+});
+
+export async function bundle<Exports>(entry: string, mutation?: Mutation): Promise<Bundle<Exports>> {
+  const { outputFiles } = await build({
+    stdin: { contents: `export * from '${entry}'`, resolveDir: fileURLToPath(new URL('.', import.meta.url)) },
+    ...{ bundle: true, globalName: 'exported', define: { 'process.env.NODE_ENV': '"production"' } },
+    write: false,
+    plugins: mutation ? [mutating(mutation)] : [],
+  });
+  let run: ReturnType<typeof compileFunction> | undefined;
+  return (globals) => {
+    const self = { Promise, Array, Object, Map, Set, Uint8Array, ArrayBuffer, ...globals };
+    const all = { ...globals, globalThis: self, self, window: self, global: undefined, process: undefined };
+    run ??= compileFunction(`${outputFiles[0]?.text}; return exported`, Object.keys(all), { filename: 'bundle' });
+    return run(...Object.values(all));
+  };
+}
