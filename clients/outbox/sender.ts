@@ -7,7 +7,14 @@ import type { SiteClock } from '../connection/site-clock.ts';
 import type { User } from '../connection/users.ts';
 import { type Claim, type DeliveryOptions, deliver } from './delivery.ts';
 import type { OutboxWrite } from './outbox-write.ts';
-import { deferralOf, leasedFor, type Verdict, verdictOnFailure, verdictOnRefusal } from './transitions.ts';
+import {
+  deferralOf,
+  despiteStray,
+  leasedFor,
+  type Verdict,
+  verdictOnFailure,
+  verdictOnRefusal,
+} from './transitions.ts';
 import { shareDocuments, WriteQueue } from './write-queue.ts';
 import type { Turn, WriteSource } from './write-source.ts';
 
@@ -40,6 +47,8 @@ export class Sender {
   readonly #queue = new WriteQueue();
   /** By key, for the writes that have failed. */
   readonly #failures = new Map<string, number>();
+  /** By key, when an attempt last got no answer. */
+  readonly #unansweredAt = new Map<string, number>();
   readonly #pauses = new Map<string, { readonly round: number; readonly ended: AbortController }>();
   /** The names of sources for which it has waited in vain. */
   readonly #passed = new Set<string>();
@@ -73,7 +82,7 @@ export class Sender {
     if (write !== undefined) return;
     this.#endedTime = Math.min(this.#endedTime, former.made.first);
     this.#pauses.get(key)?.ended.abort();
-    for (const part of [this.#failures, this.#pauses]) part.delete(key);
+    for (const part of [this.#failures, this.#unansweredAt, this.#pauses]) part.delete(key);
     if (former.deferral === 'unavailable') this.#hurry(({ deferral }) => deferral === 'unavailable');
   }
 
@@ -139,7 +148,9 @@ export class Sender {
       due: (most) => this.#runOf(write, most),
       post: async (late) => {
         const verdict = await deliver(write, late, this.#deliveryOptions(write, signal));
-        if (verdict?.kind !== 'accepted') return verdict;
+        if (verdict?.kind === 'refused' && (await this.#findsOlder(write))) return undefined;
+        const strayAt = Math.max(this.#queue.get(write.key)?.takenOverAt ?? 0, this.#unansweredAt.get(write.key) ?? 0);
+        if (verdict?.kind !== 'accepted') return despiteStray(verdict, strayAt, Date.now());
         host.accepted(write, verdict.token);
         this.#queue.progressed(write);
         return verdict;
@@ -148,6 +159,14 @@ export class Sender {
     const verdict = await (source?.send ? source.send(turn) : turn.post());
     if (verdict !== undefined) await host.record(write, verdict);
     this.#report(undefined, 0);
+  }
+
+  /** W7. Whether a refused write turns out to have passed edits that had no place in the queue. */
+  async #findsOlder(write: OutboxWrite): Promise<boolean> {
+    const searches = [...this.#host.sources].flatMap((source) => source.findUnqueued?.() ?? []);
+    if (searches.length === 0) return false;
+    await Promise.allSettled(searches);
+    return this.#endedTime < write.made.last || this.#queue.overtakenBy(write) !== undefined;
   }
 
   #runOf({ source }: OutboxWrite, most: number): readonly OutboxWrite[] {
@@ -173,6 +192,7 @@ export class Sender {
       failed: (error) => {
         if (!(error instanceof RequestError)) this.#report(undefined, 0);
         const deferral = deferralOf(error);
+        if (deferral === 'unanswered') this.#unansweredAt.set(write.key, Date.now());
         const failures = (this.#failures.get(write.key) ?? 0) + Number(deferral !== undefined);
         this.#failures.set(write.key, failures);
         const alike = deferral === 'unavailable' ? this.#queue.all : [write];

@@ -21,6 +21,9 @@ export type Verdict =
 /** Longer than most answers take, and short enough to wait for after a tab was killed. */
 const leaseMilliseconds = 2_000;
 
+/** For so long, a request that nobody waits for may still arrive. Meanwhile, no later edit can mend its write. */
+const strayMilliseconds = 10_000;
+
 /** After so many failures, which may be at several replicas, a write stops holding up the others. */
 const failuresInFront = { fault: 3, unavailable: 3, unanswered: 10 };
 
@@ -36,7 +39,14 @@ export function leasedFor({ lease }: OutboxWrite, tab: string, now: number): num
 /** @returns undefined if this tab may not send the write now */
 export function claimed(write: OutboxWrite, tab: string, now: number, stamp?: string): OutboxWrite | undefined {
   if (write.state === 'refused' || leasedFor(write, tab, now) > 0) return undefined;
-  return { ...write, state: 'sent', lease: { tab, until: now + leaseMilliseconds }, since: write.since ?? stamp };
+  const takenOver = write.state === 'sent' && write.lease?.tab !== tab && { takenOverAt: now };
+  return {
+    ...write,
+    ...takenOver,
+    state: 'sent',
+    lease: { tab, until: now + leaseMilliseconds },
+    since: write.since ?? stamp,
+  };
 }
 
 /** @returns undefined if the write is done */
@@ -83,6 +93,21 @@ export function verdictOnRefusal(
   const reason = `the write stays until an older write to ${overtaken.collection} is sent${remedy}`;
   const errors = error.errors.map((each) => ({ ...each, message: `${each.message}; ${reason}` }));
   return { kind: 'deferred', deferral: 'overtook', error: new RequestError(errors) };
+}
+
+/**
+ * That one attempt wrote nothing says nothing of an earlier one that is still on its way.
+ * @param strayAt when that one was given up
+ */
+export function despiteStray(
+  verdict: Verdict | undefined,
+  strayAt: number | undefined,
+  now: number,
+): Verdict | undefined {
+  const mayArrive = strayAt !== undefined && Math.abs(now - strayAt) < strayMilliseconds;
+  const wroteNothing =
+    verdict?.kind === 'deferred' && (verdict.deferral === 'fault' || verdict.deferral === 'overtook');
+  return mayArrive && wroteNothing ? { ...verdict, deferral: 'unanswered' } : verdict;
 }
 
 /** Whether the edits of a write could count twice if they were sent under another key. */

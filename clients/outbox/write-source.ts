@@ -17,6 +17,8 @@ export interface WriteSource {
   send?(turn: Turn): Promise<Verdict | undefined>;
   /** @param error why the writes of a user cannot be sent; undefined once they can, or if it is the network */
   waiting(user: User | null, error: RequestError | undefined, attempt: number): void;
+  /** Queues stored edits whose placeholders were lost, before a refusal is final. @returns undefined if it has before */
+  findUnqueued?(): Promise<void> | undefined;
   /** All writes of a user that are left are deferred, or wait for those. */
   rested?(): void;
 }

@@ -216,6 +216,8 @@ export class WriteStore {
       await this.#storage.update([], () => this.#swept(entries));
     } catch (error) {
       for (const key of keys) if (this.#unsaved.has(key)) this.#due.add(key);
+      // The other tabs must learn that there are writes which they cannot read.
+      this.#tellTabs([]);
       return this.#failed(error);
     }
     if (!this.keepsReceipts) for (const name of receipts) this.#spentReceipts.push(name);

@@ -13,7 +13,22 @@ const databasePrefix = '__outbox ';
 interface TabMessage {
   readonly name: string;
   readonly keys: readonly string[];
+  /** Placeholders for the writes that the tab has failed to store. It repeats them at each attempt. */
+  readonly unsaved?: readonly OutboxWrite[];
 }
+
+/** A tab that has not told of its unsaved writes for so long is taken to be closed. */
+const silenceMilliseconds = 30_000;
+
+const unsavedKeyOf = (key: string) => `unsaved ${key}`;
+
+const placeholdersOf = (writes: readonly OutboxWrite[]): readonly OutboxWrite[] =>
+  writes
+    .filter(({ request, state }) => request && state !== 'refused')
+    .map(({ key, collection, user, made }) => ({
+      ...{ key: unsavedKeyOf(key), source: 'another tab', collection, ids: [], user, made },
+      ...{ needsSource: true, state: 'queued' },
+    }));
 
 export interface OpenedStore {
   readonly store: WriteStore;
@@ -25,6 +40,8 @@ export class WriteStores {
   readonly memory = new WriteStore(memoryStorage(), () => undefined);
   readonly #byName = new Map<string, OpenedStore>();
   readonly #opened: (opened: OpenedStore) => void;
+  /** By the key of a placeholder for another tab's write. */
+  readonly #expiries = new Map<string, ReturnType<typeof setTimeout>>();
   #tell: (message: TabMessage) => void = () => {};
   /** Undefined unless the page is being left. */
   #parked: Set<OutboxWrite> | undefined;
@@ -49,8 +66,7 @@ export class WriteStores {
   /** Reads all stores of the browser, and follows the other tabs until the signal ends. */
   async follow(signal: AbortSignal): Promise<void> {
     if (!hasIndexedDb()) return;
-    const hear = ({ name, keys }: TabMessage) => void this.open(name).store.refresh(keys);
-    this.#tell = joinTabs('tideline outbox', hear, signal);
+    this.#tell = joinTabs('tideline outbox', (message: TabMessage) => void this.#hear(message), signal);
     const reloads = Array.from(this.#byName.values(), ({ store }) => store.load());
     for (const name of await databaseNames().catch(() => []))
       if (name.startsWith(databasePrefix)) this.open(name.slice(databasePrefix.length));
@@ -63,8 +79,9 @@ export class WriteStores {
     const known = this.#byName.get(name);
     if (known !== undefined) return known;
     const storage = hasIndexedDb() ? indexedDbStorage(databasePrefix + name) : memoryStorage();
-    const tell = (keys: readonly string[]) => this.#tell({ name, keys });
-    const store = new WriteStore(storage, tell, hasIndexedDb() ? undefined : noIndexedDb());
+    const tell = (keys: readonly string[]) =>
+      this.#tell({ name, keys, unsaved: keys.length === 0 ? placeholdersOf(store.unsaved) : [] });
+    const store: WriteStore = new WriteStore(storage, tell, hasIndexedDb() ? undefined : noIndexedDb());
     const parked = hasIndexedDb() ? parkedWrites(name) : [];
     const opened = { store, loaded: store.load().then(() => store.adopt(parked, () => unpark(parked))) };
     this.#byName.set(name, opened);
@@ -72,6 +89,30 @@ export class WriteStores {
     store.subscribe(() => this.#park(name, store));
     this.#opened(opened);
     return opened;
+  }
+
+  async #hear({ name, keys, unsaved = [] }: TabMessage): Promise<void> {
+    const { store } = this.open(name);
+    const forget = (key: string) => {
+      clearTimeout(this.#expiries.get(key));
+      if (this.#expiries.delete(key)) this.memory.put([], [key]);
+    };
+    const expire = async (key: string) => {
+      const parked = parkedWrites(name).filter((write) => unsavedKeyOf(write.key) === key);
+      await store.adopt(parked, () => unpark(parked));
+      forget(key);
+    };
+    for (const write of unsaved) {
+      if (store.writes.has(write.key.slice(unsavedKeyOf('').length))) continue;
+      if (!this.#expiries.has(write.key)) this.memory.put([write]);
+      clearTimeout(this.#expiries.get(write.key));
+      const timer = setTimeout(() => void expire(write.key), silenceMilliseconds);
+      // Node may end meanwhile.
+      timer.unref?.();
+      this.#expiries.set(write.key, timer);
+    }
+    if (keys.length > 0) await store.refresh(keys);
+    for (const key of keys) forget(unsavedKeyOf(key));
   }
 
   #park(name: string, store: WriteStore): void {

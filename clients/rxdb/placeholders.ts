@@ -38,6 +38,7 @@ export class Placeholders implements WriteSource {
   readonly rested: () => void;
   /** Ends `awaitEdits`. */
   foundEdits = () => {};
+  findUnqueued?: () => Promise<void> | undefined;
   readonly #found: Promise<void>;
   readonly #options: PlaceholdersOptions;
   readonly #outbox: Outbox;
