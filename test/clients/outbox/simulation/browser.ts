@@ -19,6 +19,8 @@ export class World {
   readonly faults = new Set<(typeof faultNames)[number]>();
   /** Each closes a WebSocket. */
   readonly cuts: (() => void)[] = [];
+  /** The milliseconds that the next pushes take to arrive. */
+  readonly pushDelays: number[] = [];
   readonly trace: string[] = [];
   readonly channels = new Set<{ readonly name: string; hear(data: unknown): void }>();
   readonly locks = new Map<string, Promise<unknown>>();

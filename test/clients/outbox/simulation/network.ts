@@ -18,7 +18,7 @@ export const fetchOf =
       signal?.throwIfAborted();
       signal?.addEventListener('abort', () => reject(signal.reason));
       if (faults.has('cut')) return fail();
-      scheduler.after(delay(), () => {
+      scheduler.after((String(url).endsWith('/push') && world.pushDelays.shift()) || delay(), () => {
         const [, collection] = /replication\/(\w+)\/push/.exec(String(url)) ?? [];
         const [user, key = '', json] = [userOf(headers.authorization), headers['idempotency-key'], JSON.parse(body)];
         const answer = collection ? site.push(user, collection, key, json) : site.query(user, json);
@@ -34,7 +34,7 @@ export const fetchOf =
       });
     });
 
-export const webSocketOf = ({ site, faults, random, cuts }: World, page: Page) =>
+export const webSocketOf = ({ site, faults, random, cuts }: World, page: Page): unknown =>
   class {
     static readonly CONNECTING = 0;
     static readonly OPEN = 1;

@@ -9,6 +9,8 @@ import { tables, tokenOf, troubles, users } from './site.ts';
 
 export type AppBundle = Bundle<{ start: typeof start }>;
 
+export type Story = (schedule: Schedule) => Promise<unknown>;
+
 interface Tab {
   readonly page: Page;
   readonly app: App;
@@ -23,7 +25,7 @@ const steps = 40;
 const tasksToCommit = 100;
 
 export class Schedule {
-  readonly #world: World;
+  readonly world: World;
   /** Not the world's, so that a seed keeps its steps when the product changes. */
   readonly #random: Random;
   readonly #load: AppBundle;
@@ -38,7 +40,7 @@ export class Schedule {
 
   constructor(load: AppBundle, seed: number) {
     this.#load = load;
-    this.#world = new World(seed);
+    this.world = new World(seed);
     this.#random = new Random(seed + 2 ** 40);
     const some = <Item>(count: number, items: readonly Item[]) =>
       Array.from({ length: count }, () => this.#random.pick(items));
@@ -47,20 +49,18 @@ export class Schedule {
     this.#pauses = some(4, [0, 3, 30, 100, 500, 1_000, 4_000]);
   }
 
-  async run(): Promise<{ problems: string[]; trace: string[] }> {
-    const { site, faults, trace } = this.#world;
+  /** @param story takes the place of the random steps */
+  async run(story?: Story): Promise<{ problems: string[]; trace: string[] }> {
+    const { site, faults, trace } = this.world;
     try {
       this.#tabs.push(this.#open(), this.#open());
-      await this.#pass(3_000);
-      for (let step = 0; step < steps; step += 1) {
-        await this.#step(new Random(this.#random.below(2 ** 32)));
-        await this.#pass(this.#random.fraction() * this.#random.pick(this.#pauses));
-      }
+      await this.pass(3_000);
+      await (story ? story(this) : this.#wander());
       faults.clear();
       site.troubleByCollection.clear();
-      this.#world.log('all heals');
+      this.world.log('all heals');
       await this.#judge();
-      this.#changeUser();
+      this.changeUser();
       await this.#judge();
     } catch (error) {
       site.problems.push(`thrown: ${Object(error).stack}`);
@@ -68,16 +68,23 @@ export class Schedule {
     return { problems: [...new Set(site.problems)], trace };
   }
 
-  #pass(milliseconds: number): Promise<boolean> {
-    return this.#world.scheduler.run(() => false, milliseconds);
+  async #wander(): Promise<void> {
+    for (let step = 0; step < steps; step += 1) {
+      await this.#step(new Random(this.#random.below(2 ** 32)));
+      await this.pass(this.#random.fraction() * this.#random.pick(this.#pauses));
+    }
+  }
+
+  pass(milliseconds: number): Promise<boolean> {
+    return this.world.scheduler.run(() => false, milliseconds);
   }
 
   async #step(random: Random): Promise<void> {
-    const world = this.#world;
+    const world = this.world;
     const [tab, roll] = [random.pick(this.#tabs), random.below(100)];
-    if (roll < 62) await (tab.isStale ? this.#reload(tab, false) : this.#edit(tab, random));
-    else if (roll < 69) await this.#reload(tab, random.chance(0.5));
-    else if (roll < 71) this.#changeUser();
+    if (roll < 62) await (tab.isStale ? this.reload(tab, false) : this.#editAny(tab, random));
+    else if (roll < 69) await this.reload(tab, random.chance(0.5));
+    else if (roll < 71) this.changeUser();
     else if (roll < 75) {
       world.log(`${tab.page.name} loses its connections to IndexedDB`);
       world.disk.closeConnections(tab.page);
@@ -93,17 +100,32 @@ export class Schedule {
     }
   }
 
-  #edit({ app, page, edits }: Tab, random: Random): void {
+  #editAny(tab: Tab, random: Random): void {
+    const { app } = tab;
     const [kind, table] = [random.pick(this.#kinds), random.pick(tables)];
     const rows = kind === 'add' ? app[table].rows() : tables.flatMap((name) => app[name].rows());
     if (kind !== 'type' && app[table].rows().length === 0) return;
     const newest = rows.find(({ _id }) => _id === this.#edits.findLast(({ amount }) => amount === 1)?.id);
     const target = ((random.chance(0.5) && newest) || rows[random.below(rows.length)])?._id ?? `${this.#user}-tasks`;
+    this.edit(tab, kind, table, target);
+  }
+
+  tab(index: 0 | 1): Tab {
+    return this.#tabs[index] as Tab;
+  }
+
+  /** @param target the row or text to edit, or the row that an inserted row needs */
+  edit(
+    { app, page, edits }: Tab,
+    kind: string,
+    table: (typeof tables)[number],
+    target = `${this.#user}-${table}`,
+  ): void {
     const id = kind === 'insert' ? `${this.#user}-${table}-${this.#edits.length}` : target;
     const amount = kind === 'type' ? 0 : 4 ** this.#edits.filter((one) => one.id === id && one.amount).length;
     const mark = `<e${this.#edits.length}>`;
-    const edit: Edit = { id, amount, mark, at: this.#world.scheduler.now };
-    this.#world.log(`${page.name} ${kind}s ${mark} ${id} ${amount} (needs ${target})`);
+    const edit: Edit = { id, amount, mark, at: this.world.scheduler.now };
+    this.world.log(`${page.name} ${kind}s ${mark} ${id} ${amount} (needs ${target})`);
     this.#edits.push(edit);
     if (kind === 'type' || table === 'tasks') edits.push(edit);
     if (kind === 'type') return void app.text(id).insert(0, mark);
@@ -115,19 +137,19 @@ export class Schedule {
         : app[table].insert({ _id: id, count: amount, mark, needs: target });
     taken.then(
       () => Object.assign(edit, { excuse: undefined }),
-      (error) => this.#world.log(`${mark} throws ${String(error).slice(0, 200)}`),
+      (error) => this.world.log(`${mark} throws ${String(error).slice(0, 200)}`),
     );
   }
 
   #open(): Tab {
-    const page = new Page(this.#world, `page${++this.#pages}`);
+    const page = new Page(this.world, `page${++this.#pages}`);
     setMaxListeners(0, page);
     const app = this.#load(page.globals()).start(this.#user, () => tokenOf(this.#user));
     return { page, app, edits: [], isStale: false };
   }
 
-  async #reload(tab: Tab, isKilled: boolean): Promise<void> {
-    const { scheduler, disk, diskMilliseconds } = this.#world;
+  async reload(tab: Tab, isKilled: boolean): Promise<void> {
+    const { scheduler, disk, diskMilliseconds } = this.world;
     // fake-indexeddb cannot give up a request to open.
     await scheduler.run(() => disk.opening === 0, 1_000);
     if (!isKilled) tab.page.dispatchEvent(new Event('pagehide'));
@@ -140,27 +162,27 @@ export class Schedule {
       else if (scheduler.now - edit.at < tasksToCommit * diskMilliseconds) edit.excuse = 'killed';
     }
     tab.page.end();
-    this.#world.log(
+    this.world.log(
       `${tab.page.name} is ${isKilled ? 'killed' : 'left'} showing ${shown}, page${this.#pages + 1} opens`,
     );
     this.#tabs[this.#tabs.indexOf(tab)] = this.#open();
   }
 
-  #changeUser(): void {
+  changeUser(): void {
     this.#user = this.#user === users[0] ? users[1] : users[0];
-    this.#world.log(`${this.#user} signs in`);
+    this.world.log(`${this.#user} signs in`);
     for (const tab of this.#tabs) tab.isStale = true;
   }
 
   async #judge(): Promise<void> {
-    const { site } = this.#world;
+    const { site } = this.world;
     const edits = this.#edits.filter(({ id }) => id.startsWith(this.#user));
     if (edits.length === 0) return;
-    for (const tab of this.#tabs) if (tab.isStale) await this.#reload(tab, false);
+    for (const tab of this.#tabs) if (tab.isStale) await this.reload(tab, false);
     let problems: string[] = [];
     // It must hold twice in a row, as a delayed request may still arrive.
     for (let [round, clean] = [0, 0]; round < 12 && clean < 2; round += 1) {
-      await this.#pass(6_000);
+      await this.pass(6_000);
       problems = this.#tabs.flatMap(({ app, page }) =>
         Array.from(problemsOf(site, this.#user, edits, app), (one) => `${one} (${page.name})`),
       );

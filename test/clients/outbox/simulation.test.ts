@@ -1,0 +1,60 @@
+/** The three adapters in two tabs, in virtual time. TEST_TIMES=200 runs 1,000 schedules. */
+import { expect, it } from 'vitest';
+import { scaled, seed } from '../../seed.ts';
+import { bundle, type Mutation } from './simulation/bundles.ts';
+import { type AppBundle, Schedule } from './simulation/schedule.ts';
+import { stories, storySeed, typingAtStart } from './simulation/stories.ts';
+
+const app: AppBundle = await bundle('./app.ts');
+
+it.each(Array.from({ length: scaled(5) }, (_, index) => seed + index))(
+  'loses and doubles no edit with seed %i',
+  async (one) => {
+    const { problems } = await new Schedule(app, one).run();
+
+    expect(problems, `npx tsx test/clients/outbox/simulation/main.ts ${one}`).toEqual([]);
+  },
+);
+
+it('keeps the order after RxDB has lost its placeholders and its leader, and repeats that run exactly', async () => {
+  const first = await new Schedule(app, 12).run();
+
+  expect(first.problems).toEqual([]);
+  expect(await new Schedule(app, 12).run()).toEqual(first);
+});
+
+it.each(Object.entries(stories))('loses and doubles no edit if %s', async (_, story) => {
+  expect((await new Schedule(app, storySeed).run(story)).problems).toEqual([]);
+});
+
+// A known fault: the provider keeps such edits to itself until it has a session.
+it.fails('keeps what is typed into a page that is left before it has read its storage', async () => {
+  expect((await new Schedule(app, storySeed).run(typingAtStart)).problems).toEqual([]);
+});
+
+it.each<[string, Mutation, keyof typeof stories]>([
+  [
+    'doubled',
+    ['delivery.ts', 'idempotencyKey: key', 'idempotencyKey: undefined'],
+    'a TanStack DB request arrives after its repetition has met a fault',
+  ],
+  [
+    'lost',
+    ['write-stores.ts', 'park(name, writes);', ''],
+    'a page is left with a refusal and an edit that it cannot store',
+  ],
+  [
+    'out of order',
+    ['write-queue.ts', 'return other.key !== key &&', 'return false &&'],
+    'a row overtakes the row that it needs, and the user changes',
+  ],
+  [
+    'wrong user',
+    ['delivery.ts', 'owner ?? undefined', 'undefined'],
+    'a row overtakes the row that it needs, and the user changes',
+  ],
+])('reports "%s" for a deliberate fault', async (kind, mutation, story) => {
+  const { problems } = await new Schedule(await bundle('./app.ts', mutation), storySeed).run(stories[story]);
+
+  expect(problems.join('\n')).toContain(`${kind}: `);
+});

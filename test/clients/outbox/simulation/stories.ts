@@ -1,0 +1,56 @@
+/** Schedules that chance seldom finds. With `storySeed`, the browser has Web Locks, and tab 0 leads RxDB. */
+import type { Story } from './schedule.ts';
+
+export const storySeed = 1;
+
+const straggler =
+  (table: 'tasks' | 'notes'): Story =>
+  async (run) => {
+    run.world.pushDelays.push(6_000);
+    run.world.site.troubleByCollection.set(table, 'INTERNAL_SERVER_ERROR');
+    run.edit(run.tab(0), 'add', table);
+    await run.pass(300);
+    await run.reload(run.tab(0), false);
+    run.edit(run.tab(1), 'add', table);
+    await run.pass(5_000);
+  };
+
+export const stories = {
+  'a TanStack DB request arrives after its repetition has met a fault': straggler('tasks'),
+  'an RxDB request arrives after its repetition has met a fault': straggler('notes'),
+  async 'the leader sends a row that needs one which the other tab cannot store'(run) {
+    run.world.faults.add('quota');
+    run.world.pushDelays.push(1_000);
+    run.edit(run.tab(1), 'insert', 'tasks');
+    run.edit(run.tab(1), 'insert', 'notes', 'ann-tasks-0');
+    await run.pass(3_000);
+  },
+  async 'a page is left with a refusal and an edit that it cannot store'(run) {
+    run.world.faults.add('quota');
+    run.edit(run.tab(0), 'add', 'tasks', 'ann-tasks-locked');
+    await run.pass(500);
+    run.edit(run.tab(0), 'add', 'tasks');
+    await run.reload(run.tab(0), false);
+  },
+  async 'the storage recovers after the last change'(run) {
+    run.world.faults.add('quota');
+    run.edit(run.tab(0), 'type', 'tasks');
+    await run.pass(1_000);
+  },
+  async 'a row overtakes the row that it needs, and the user changes'(run) {
+    run.world.site.troubleByCollection.set('notes', 'STORE_UNAVAILABLE');
+    run.edit(run.tab(0), 'insert', 'notes');
+    await run.pass(100);
+    run.edit(run.tab(0), 'insert', 'tasks', 'ann-notes-0');
+    await run.pass(3_000);
+    run.edit(run.tab(0), 'add', 'tasks');
+    run.changeUser();
+    await run.pass(3_000);
+  },
+} satisfies Record<string, Story>;
+
+export const typingAtStart: Story = async (run) => {
+  await run.reload(run.tab(0), false);
+  run.edit(run.tab(0), 'type', 'tasks');
+  await run.reload(run.tab(0), false);
+};
