@@ -31,7 +31,7 @@ export const isTokenOf = (rights: Rights, token: string): boolean => tagOf(token
 export const unloggedIn = (token: string): string | undefined => partsOf(token)?.unlogged;
 
 /**
- * Binds the tokens of `changes` to their query: the changes since a token are right only for the rows that came with it.
+ * Binds the tokens of `changes` to their query: the changes since a token are right only for its own rows.
  * The token of an event names no query, because programs compare it with that of a mutation.
  */
 export class QueryTag {

@@ -1,11 +1,25 @@
-/** Posts one write until there is a verdict. Each attempt has the same idempotency key. */
+/**
+ * Posts one write until there is a verdict.
+ *
+ * W36. That one attempt wrote nothing says nothing of an earlier attempt that is still on its way. So before a key is
+ * given up, a _fence_ uses it for a request that changes nothing. Either the fence counts, and no attempt can any more,
+ * or an attempt has counted. A tab that finds its key fenced goes on under the next key.
+ */
 import type { Connection } from '../connection/connection.ts';
 import type { Waiting } from '../connection/endpoint.ts';
 import { BlockedError, RequestError } from '../connection/request-error.ts';
 import { anySignal } from '../connection/signals.ts';
 import type { SiteClock } from '../connection/site-clock.ts';
-import { type Causality, nothingSeen, type OutboxWrite } from './outbox-write.ts';
-import { deferralOf, isReplicaBehind, isSeenUnknown, type Verdict } from './transitions.ts';
+import { type Causality, nothingSeen, type OutboxWrite, pushRequest, type WriteRequest } from './outbox-write.ts';
+import {
+  type Attempt,
+  deferralOf,
+  isKeyTaken,
+  isReplicaBehind,
+  isSeenUnknown,
+  mayHaveCounted,
+  type Verdict,
+} from './transitions.ts';
 import type { LateRequest } from './write-source.ts';
 
 export interface Claim {
@@ -24,7 +38,7 @@ export interface DeliveryOptions {
   /** A24. Notes the client of an attempt. @returns its `causality.seen` */
   seen(client: string): object | undefined;
   /** Is called before each attempt. @returns undefined if the turn is over */
-  claim(stamp: string | undefined): Promise<Claim | undefined>;
+  claim(attempt: Attempt): Promise<Claim | undefined>;
   /** @returns undefined to try again */
   failed(error: unknown): Verdict | undefined;
   refused(error: RequestError, lacksOwner: boolean): Verdict | undefined;
@@ -36,59 +50,112 @@ const attemptsWithOldToken = 3;
 /** The server takes an earlier time for one in seconds, and refuses it. */
 const earliestTime = 1e11;
 
-/** @returns undefined if the turn is over @throws what the functions of `late` throw */
-export async function deliver(
-  write: OutboxWrite,
-  late: LateRequest | undefined,
-  options: DeliveryOptions,
-): Promise<Verdict | undefined> {
-  const { connection, clock } = options;
-  const { key, request, isOwnerUnknown = false, user: owner } = late ?? write;
-  if (request === undefined) return undefined;
-  const { path, member, body, causality } = request;
-  const ended = new AbortController();
-  const [signal, user] = [anySignal([options.signal, ended.signal]), owner ?? undefined];
-  let { since } = late ?? write;
-  let [client, timesBehind] = ['', 0];
-  let verdict: Verdict | undefined;
-  const waiting: Waiting = (error, attempt) => {
-    late?.waiting(error, attempt);
-    options.waiting(error, attempt);
-  };
-  const ready = async () => {
-    signal.throwIfAborted();
-    // W18. A write gets its stamp only once it can arrive, so a write that waits offline never expires.
-    const fresh = await clock.read({ user, signal, waiting });
-    const stamp = request.mayRepeat ? undefined : (since ?? fresh);
-    const claim = await options.claim(stamp);
-    if (claim === undefined) return void ended.abort();
-    if (since === undefined && stamp !== undefined) await late?.storeStamp(stamp);
-    [since, client] = [late ? stamp : claim.since, causality?.client ?? claim.client];
-    return claim.isOwnToken || timesBehind < attemptsWithOldToken ? (claim.token ?? late?.token) : undefined;
-  };
-  const failed = (error: unknown) => {
-    if (isReplicaBehind(error)) timesBehind += 1;
-    if (deferralOf(error) !== 'unavailable') clock.doubt();
-    verdict = options.failed(error);
-    if (verdict !== undefined) ended.abort();
-    signal.throwIfAborted();
-  };
-  const json = () => ({
-    ...body,
-    causality: causality && { ...basisOf(causality, clock), client, seen: options.seen(client) },
-  });
-  try {
-    const keyed = { idempotencyKey: key, idempotencySince: () => since };
-    const { token } = await connection.post(path, json, { ...keyed, member, user, signal, waiting, ready, failed });
-    return { kind: 'accepted', token };
-  } catch (error) {
-    if (signal.aborted) return verdict;
-    if (!(error instanceof RequestError) || error instanceof BlockedError || error.isTemporary) throw error;
-    if (isSeenUnknown(error) && options.seen(client) !== undefined)
-      return await deliver({ ...write, since }, late && { ...late, since }, { ...options, seen: () => undefined });
-    return options.refused(error, isOwnerUnknown && owner === null && connection.hasUsers);
-  } finally {
-    ended.abort();
+/** The removal of a document that never existed makes no command, so no rule or resolver sees it. */
+const emptyRow = { newDocumentState: { _id: 'fence', _deleted: true } };
+
+const counted: Verdict = { kind: 'accepted', token: undefined };
+
+export class Delivery {
+  readonly #write: OutboxWrite;
+  readonly #late: LateRequest | undefined;
+  readonly #options: DeliveryOptions;
+  #since: string | undefined;
+  #generation: number;
+  /** Whether an attempt may be on its way. Only a late request has a single sender, which can rule that out. */
+  #isInDoubt: boolean;
+  #sendsSeen = true;
+
+  constructor(write: OutboxWrite, late: LateRequest | undefined, options: DeliveryOptions) {
+    this.#write = write;
+    this.#late = late;
+    this.#options = options;
+    this.#since = (late ?? write).since;
+    this.#generation = write.generation ?? 0;
+    this.#isInDoubt = late === undefined || late.since !== undefined;
+  }
+
+  /** @see Turn.post @throws what the functions of the late request throw */
+  async run(isJoined?: (verdict: Verdict) => boolean): Promise<Verdict | undefined> {
+    const { request, isOwnerUnknown = false, user } = this.#late ?? this.#write;
+    if (request === undefined) return undefined;
+    const answer = await this.#post(request);
+    if (answer instanceof RequestError && isSeenUnknown(answer) && this.#sendsSeen) {
+      this.#sendsSeen = false;
+      return await this.run(isJoined);
+    }
+    if (answer instanceof RequestError && isKeyTaken(answer)) {
+      const fenced = await this.#fence(counted);
+      if (fenced !== 'fenced') return fenced;
+      this.#generation += 1;
+      return this.#late ? { kind: 'deferred', deferral: 'fault', error: undefined } : await this.run(isJoined);
+    }
+    const lacksOwner = isOwnerUnknown && user === null && this.#options.connection.hasUsers;
+    const verdict = answer instanceof RequestError ? this.#options.refused(answer, lacksOwner) : answer;
+    if (verdict === undefined || mayHaveCounted(verdict) || request.mayRepeat || !this.#isInDoubt) return verdict;
+    if (verdict.kind !== 'refused' && !this.#late && !isJoined?.(verdict)) return verdict;
+    const fenced = await this.#fence(verdict);
+    return fenced === 'fenced' ? verdict : fenced;
+  }
+
+  /** @param otherwise stands if the server takes no fence from this user */
+  async #fence(otherwise: Verdict): Promise<'fenced' | Verdict | undefined> {
+    const answer = await this.#post(pushRequest(this.#write.collection, { rows: [emptyRow] }));
+    if (answer instanceof RequestError) {
+      const refusal = { kind: 'refused', error: answer } as const;
+      if (isKeyTaken(answer)) return counted;
+      return mayHaveCounted(refusal) ? refusal : otherwise;
+    }
+    return answer?.kind === 'deferred' ? { ...answer, deferral: 'unanswered' } : answer && 'fenced';
+  }
+
+  /** @returns a final error of the server as it is; undefined if the turn is over */
+  async #post({ path, member, body, causality, mayRepeat }: WriteRequest): Promise<Verdict | RequestError | undefined> {
+    const [options, late, generation] = [this.#options, this.#late, this.#generation];
+    const { connection, clock } = options;
+    const { key, user: owner } = late ?? this.#write;
+    const ended = new AbortController();
+    const [signal, user] = [anySignal([options.signal, ended.signal]), owner ?? undefined];
+    let [client, timesBehind] = ['', 0];
+    let verdict: Verdict | undefined;
+    const waiting: Waiting = (error, attempt) => {
+      late?.waiting(error, attempt);
+      options.waiting(error, attempt);
+    };
+    const ready = async () => {
+      signal.throwIfAborted();
+      // W18. A write gets its stamp only once it can arrive, so a write that waits offline never expires.
+      const fresh = await clock.read({ user, signal, waiting });
+      const since = mayRepeat ? undefined : (this.#since ?? fresh);
+      const claim = await options.claim({ since, generation });
+      if (claim === undefined) return void ended.abort();
+      if (this.#since === undefined && since !== undefined) await late?.storeStamp(since);
+      [this.#since, client] = [late ? since : claim.since, causality?.client ?? claim.client];
+      return claim.isOwnToken || timesBehind < attemptsWithOldToken ? (claim.token ?? late?.token) : undefined;
+    };
+    const failed = (error: unknown) => {
+      if (isReplicaBehind(error)) timesBehind += 1;
+      if (deferralOf(error) !== 'unavailable') clock.doubt();
+      this.#isInDoubt ||= deferralOf(error) !== 'fault';
+      verdict = options.failed(error);
+      if (verdict !== undefined) ended.abort();
+      signal.throwIfAborted();
+    };
+    const seen = () => (this.#sendsSeen ? options.seen(client) : undefined);
+    const json = () => ({ ...body, causality: causality && { ...basisOf(causality, clock), client, seen: seen() } });
+    try {
+      const keyed = {
+        idempotencyKey: generation > 0 ? `${key}-${generation}` : key,
+        idempotencySince: () => this.#since,
+      };
+      const { token } = await connection.post(path, json, { ...keyed, member, user, signal, waiting, ready, failed });
+      return { kind: 'accepted', token };
+    } catch (error) {
+      if (signal.aborted) return verdict;
+      if (!(error instanceof RequestError) || error instanceof BlockedError || error.isTemporary) throw error;
+      return error;
+    } finally {
+      ended.abort();
+    }
   }
 }
 

@@ -73,8 +73,8 @@ export interface OutboxWrite {
   readonly state: 'queued' | 'sent' | 'deferred' | 'refused';
   /** Keeps other tabs from sending it. Two that do so anyway use the same key. */
   readonly lease?: Lease | undefined;
-  /** When a tab last took it over from an attempt that had no verdict. */
-  readonly takenOverAt?: number;
+  /** W36. How many of its idempotency keys are fenced. */
+  readonly generation?: number;
   /** W18. The idempotency stamp from before its first attempt. */
   readonly since?: string | undefined;
   /** Of the last time that it was deferred. */

@@ -14,7 +14,7 @@ import type { Claim } from './delivery.ts';
 import type { OutboxWrite } from './outbox-write.ts';
 import { forgetNotes, isNote, notedWrites } from './released-notes.ts';
 import { Sender, type SenderHost } from './sender.ts';
-import { claimed, judged, type Verdict } from './transitions.ts';
+import { type Attempt, claimed, judged, type Verdict } from './transitions.ts';
 import type { WriteSource } from './write-source.ts';
 import { WriteStatus } from './write-status.ts';
 import { keptMilliseconds, type LastAnswer, type WriteChanges, type WriteStore } from './write-store.ts';
@@ -157,13 +157,13 @@ export class Outbox implements SenderHost {
     return this.#stores.memory.writes.has(key) || (this.#addresses.has(address) && !this.#lifetime.aborted);
   }
 
-  async claim({ key, user, made }: OutboxWrite, stamp: string | undefined): Promise<Claim | undefined> {
+  async claim({ key, user, made }: OutboxWrite, attempt: Attempt): Promise<Claim | undefined> {
     const store = this.#storeByKey.get(key);
     const changes = await store?.update([key], ([write]) => {
       // Another tab may have given the write to its user, or joined it with others.
       const isSame =
         write !== undefined && (write.user ?? user) === user && (!write.request || write.made.first === made.first);
-      const next = isSame ? claimed({ ...write, user }, this.tab, Date.now(), stamp) : undefined;
+      const next = isSame ? claimed({ ...write, user }, this.tab, Date.now(), attempt) : undefined;
       return new Map(next && [[key, next]]);
     });
     const [write, { token }] = [changes?.get(key), this];

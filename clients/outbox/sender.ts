@@ -5,11 +5,11 @@ import { RequestError } from '../connection/request-error.ts';
 import { sleep } from '../connection/retry-after.ts';
 import type { SiteClock } from '../connection/site-clock.ts';
 import type { User } from '../connection/users.ts';
-import { type Claim, type DeliveryOptions, deliver } from './delivery.ts';
+import { type Claim, Delivery, type DeliveryOptions } from './delivery.ts';
 import type { OutboxWrite } from './outbox-write.ts';
 import {
+  type Attempt,
   deferralOf,
-  despiteStray,
   leasedFor,
   type Verdict,
   verdictOnFailure,
@@ -27,7 +27,7 @@ export interface SenderHost {
   /** Whether an older write may still be on its way into the queue. */
   isHeld(write: OutboxWrite): boolean;
   canSend(write: OutboxWrite): boolean;
-  claim(write: OutboxWrite, stamp: string | undefined): Promise<Claim | undefined>;
+  claim(write: OutboxWrite, attempt: Attempt): Promise<Claim | undefined>;
   seen(write: OutboxWrite, client: string): object | undefined;
   record(write: OutboxWrite, verdict: Verdict): Promise<void>;
   accepted(write: OutboxWrite, token: string | undefined): void;
@@ -48,8 +48,6 @@ export class Sender {
   readonly #queue = new WriteQueue();
   /** By key, for the writes that have failed. */
   readonly #failures = new Map<string, number>();
-  /** By key, when an attempt last got no answer. */
-  readonly #unansweredAt = new Map<string, number>();
   readonly #pauses = new Map<string, { readonly round: number; readonly ended: AbortController }>();
   /** The names of sources for which it has waited in vain. */
   readonly #passed = new Set<string>();
@@ -83,7 +81,7 @@ export class Sender {
     if (write !== undefined) return;
     this.#endedTime = Math.min(this.#endedTime, former.made.first);
     this.#pauses.get(key)?.ended.abort();
-    for (const part of [this.#failures, this.#unansweredAt, this.#pauses]) part.delete(key);
+    for (const part of [this.#failures, this.#pauses]) part.delete(key);
     if (former.deferral === 'unavailable') this.#hurry(({ deferral }) => deferral === 'unavailable');
   }
 
@@ -147,11 +145,10 @@ export class Sender {
     const turn: Turn = {
       write,
       due: (most) => this.#runOf(write, most),
-      post: async (late) => {
-        const verdict = await deliver(write, late, this.#deliveryOptions(write, signal));
+      post: async (late, isJoined) => {
+        const verdict = await new Delivery(write, late, this.#deliveryOptions(write, signal)).run(isJoined);
         if (verdict?.kind === 'refused' && (await this.#findsOlder(write))) return undefined;
-        const strayAt = Math.max(this.#queue.get(write.key)?.takenOverAt ?? 0, this.#unansweredAt.get(write.key) ?? 0);
-        if (verdict?.kind !== 'accepted') return despiteStray(verdict, strayAt, Date.now());
+        if (verdict?.kind !== 'accepted') return verdict;
         host.accepted(write, verdict.token);
         this.#queue.progressed(write);
         return verdict;
@@ -187,14 +184,13 @@ export class Sender {
       ...{ connection, clock, signal },
       waiting: (error, attempt) => this.#report(error, attempt, deferralOf(error) && write),
       seen: (client) => this.#host.seen(write, client),
-      claim: async (stamp) => {
+      claim: async (attempt) => {
         this.#endedTime = Number.POSITIVE_INFINITY;
-        return this.#next?.key === write.key ? await this.#host.claim(write, stamp) : undefined;
+        return this.#next?.key === write.key ? await this.#host.claim(write, attempt) : undefined;
       },
       failed: (error) => {
         if (!(error instanceof RequestError)) this.#report(undefined, 0);
         const deferral = deferralOf(error);
-        if (deferral === 'unanswered') this.#unansweredAt.set(write.key, Date.now());
         const failures = (this.#failures.get(write.key) ?? 0) + Number(deferral !== undefined);
         this.#failures.set(write.key, failures);
         const alike = deferral === 'unavailable' ? this.#queue.all : [write];

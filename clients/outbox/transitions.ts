@@ -21,9 +21,6 @@ export type Verdict =
 /** Longer than most answers take, and short enough to wait for after a tab was killed. */
 const leaseMilliseconds = 2_000;
 
-/** For so long, a request that nobody waits for may still arrive. Meanwhile, no later edit can mend its write. */
-const strayMilliseconds = 10_000;
-
 /** After so many failures, which may be at several replicas, a write stops holding up the others. */
 const failuresInFront = { fault: 3, unavailable: 3, unanswered: 10 };
 
@@ -36,16 +33,19 @@ export function leasedFor({ lease }: OutboxWrite, tab: string, now: number): num
   return left > leaseMilliseconds ? 0 : Math.max(0, left);
 }
 
+export type Attempt = Pick<OutboxWrite, 'since' | 'generation'>;
+
 /** @returns undefined if this tab may not send the write now */
-export function claimed(write: OutboxWrite, tab: string, now: number, stamp?: string): OutboxWrite | undefined {
-  if (write.state === 'refused' || leasedFor(write, tab, now) > 0) return undefined;
-  const takenOver = write.state === 'sent' && write.lease?.tab !== tab && { takenOverAt: now };
+export function claimed(write: OutboxWrite, tab: string, now: number, attempt: Attempt = {}): OutboxWrite | undefined {
+  const { since, generation = 0 } = attempt;
+  if (write.state === 'refused' || leasedFor(write, tab, now) > 0 || generation < (write.generation ?? 0))
+    return undefined;
   return {
     ...write,
-    ...takenOver,
     state: 'sent',
     lease: { tab, until: now + leaseMilliseconds },
-    since: write.since ?? stamp,
+    since: write.since ?? since,
+    generation,
   };
 }
 
@@ -84,8 +84,6 @@ export function verdictOnRefusal(
   overtaken: OutboxWrite | undefined,
   lacksOwner: boolean,
 ): Verdict {
-  // Nothing else has this key, so the write counted. A newer app or server only puts it in other words.
-  if (error.code === 'IDEMPOTENCY_MISMATCH') return { kind: 'accepted', token: undefined };
   if (lacksOwner && (error.code === 'FORBIDDEN' || error.code === 'DOCUMENT_NOT_FOUND'))
     return { kind: 'deferred', deferral: 'anonymous', error: notSignedIn() };
   if (overtaken === undefined || ownFaults.has(error.code)) return { kind: 'refused', error };
@@ -93,21 +91,6 @@ export function verdictOnRefusal(
   const reason = `the write stays until an older write to ${overtaken.collection} is sent${remedy}`;
   const errors = error.errors.map((each) => ({ ...each, message: `${each.message}; ${reason}` }));
   return { kind: 'deferred', deferral: 'overtook', error: new RequestError(errors) };
-}
-
-/**
- * That one attempt wrote nothing says nothing of an earlier one that is still on its way.
- * @param strayAt when that one was given up
- */
-export function despiteStray(
-  verdict: Verdict | undefined,
-  strayAt: number | undefined,
-  now: number,
-): Verdict | undefined {
-  const mayArrive = strayAt !== undefined && Math.abs(now - strayAt) < strayMilliseconds;
-  const wroteNothing =
-    verdict?.kind === 'deferred' && (verdict.deferral === 'fault' || verdict.deferral === 'overtook');
-  return mayArrive && wroteNothing ? { ...verdict, deferral: 'unanswered' } : verdict;
 }
 
 /** Whether the edits of a write could count twice if they were sent under another key. */
@@ -122,3 +105,6 @@ export const isReplicaBehind = (error: unknown): boolean =>
 /** Release 1d97a457 does not know `causality.seen`. */
 export const isSeenUnknown = ({ code, message }: RequestError): boolean =>
   code === 'BAD_USER_INPUT' && message.endsWith('Unrecognized key: "seen"');
+
+/** Whether another request has counted under the key: a fence, or the same write in the words of another release. */
+export const isKeyTaken = ({ code }: RequestError): boolean => code === 'IDEMPOTENCY_MISMATCH';

@@ -17,8 +17,8 @@ export interface WriteSource {
   send?(turn: Turn): Promise<Verdict | undefined>;
   /** @param error why the writes of a user cannot be sent; undefined once they can, or if it is the network */
   waiting(user: User | null, error: RequestError | undefined, attempt: number): void;
-  /** Queues stored edits whose placeholders were lost, before a refusal is final. @returns undefined if it has before */
-  findUnqueued?(): Promise<void> | undefined;
+  /** Before a refusal is final, queues edits whose placeholders were lost. @returns undefined if none can be */
+  findUnqueued?(): Promise<unknown> | undefined;
   /** All writes of a user that are left are deferred, or wait for those. */
   rested?(): void;
 }
@@ -27,11 +27,15 @@ export interface Turn {
   readonly write: OutboxWrite;
   /** The write, and the writes of its source that directly follow it. */
   due(most: number): readonly OutboxWrite[];
-  /** Sends until there is a verdict. @returns undefined if the turn is over, and the outcome not known */
-  post(late?: LateRequest): Promise<Verdict | undefined>;
+  /**
+   * Sends until there is a verdict.
+   * @param isJoined whether the source will answer a verdict by sending the write's edits under another key
+   * @returns undefined if the turn is over, and the outcome not known
+   */
+  post(late?: LateRequest, isJoined?: (verdict: Verdict) => boolean): Promise<Verdict | undefined>;
 }
 
-/** The request for a placeholder. */
+/** The request for a placeholder. Its source may drop it after a verdict, unless it `mayHaveCounted`. */
 export interface LateRequest extends Pick<OutboxWrite, 'key' | 'user' | 'isOwnerUnknown' | 'since'> {
   readonly request: WriteRequest;
   /** Of the source's last write, in case the outbox has no storage. */

@@ -155,7 +155,10 @@ export class WriteStore {
       return changes;
     }
     // The copy may know more of a write than a failing storage, but not that another tab has finished or joined it.
-    const isOutdated = (key: string) => read && writeIn(read, key)?.made.first !== this.#writes.get(key)?.made.first;
+    const isOutdated = (key: string) => {
+      const [stored, own] = [read && writeIn(read, key), this.#writes.get(key)];
+      return stored?.made.first !== own?.made.first || (stored?.state === 'refused' && own?.state !== 'refused');
+    };
     if (read !== undefined) this.#take(keys.filter(isOutdated), read);
     if (mustStore) return new Map();
     changes = change(present());

@@ -12,7 +12,8 @@ import type { OutboxWrite } from '../outbox/outbox-write.ts';
 import { judged, type Verdict } from '../outbox/transitions.ts';
 import type { Turn, WriteSource } from '../outbox/write-source.ts';
 import type { WriteChanges, WriteStore } from '../outbox/write-store.ts';
-import type { Edited } from './local-copy.ts';
+import { isEdited } from './edits.ts';
+import type { Edited, LocalCopy } from './local-copy.ts';
 import type { Owner } from './owner.ts';
 
 export interface PlaceholdersOptions {
@@ -22,6 +23,7 @@ export interface PlaceholdersOptions {
   readonly name: string;
   readonly store: string;
   readonly owner: Owner;
+  readonly copy: LocalCopy;
   /** Gets why the edits wait. */
   readonly status: Status;
   readonly closed: AbortSignal;
@@ -40,7 +42,6 @@ export class Placeholders implements WriteSource {
   readonly rested: () => void;
   /** Ends `awaitEdits`. */
   foundEdits = () => {};
-  findUnqueued?: () => Promise<void> | undefined;
   readonly #found: Promise<void>;
   readonly #options: PlaceholdersOptions;
   readonly #outbox: Outbox;
@@ -49,6 +50,7 @@ export class Placeholders implements WriteSource {
   /** By the key of a deferred placeholder, or by '' for all. */
   readonly #errors = new Map<string, RequestError>();
   #isReady = false;
+  #hasScanned = false;
   readonly #offers: Offer[] = [];
   /** The user of all placeholders, if that is known. */
   #served: User | null | undefined;
@@ -101,6 +103,20 @@ export class Placeholders implements WriteSource {
       ...{ user: this.#user, needsSource: true, lease: undefined },
     }));
     this.#store.put(writes.filter(({ key, made }) => made.last > (this.#own.get(key)?.made.last ?? -1)));
+  }
+
+  /** Adds the documents that were edited since a place of the storage. @returns the last place */
+  async scan(since: unknown): Promise<unknown> {
+    const place = await this.#options.copy.scan(since, async (documents) => {
+      this.add([...documents].flatMap(([id, found]) => (isEdited(found) ? [[id, found.made] as const] : [])));
+    });
+    this.#hasScanned = true;
+    return place;
+  }
+
+  /** The tab that replicates finds them too, but its election may take seconds. */
+  findUnqueued(): Promise<unknown> | undefined {
+    return this.#hasScanned ? undefined : this.scan(null);
   }
 
   /** A document that was edited again keeps its placeholder. */

@@ -116,7 +116,7 @@ export function replicateTideline<Collection extends RxCollection>(
     waiting: failed,
   });
   const placeholders = new Placeholders({
-    ...{ connection, collection: name, name: place, store: `rxdb ${database.name}`, owner, closed, failed },
+    ...{ connection, collection: name, name: place, store: `rxdb ${database.name}`, owner, copy, closed, failed },
     status: status.part(),
     changed() {
       receiving.wake();

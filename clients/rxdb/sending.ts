@@ -11,7 +11,7 @@ import { newKey } from '../connection/connection.ts';
 import { type RequestError, raise } from '../connection/request-error.ts';
 import type { User } from '../connection/users.ts';
 import { type OutboxWrite, pushRequest } from '../outbox/outbox-write.ts';
-import { despiteStray, mayHaveCounted, type Verdict } from '../outbox/transitions.ts';
+import { mayHaveCounted, type Verdict } from '../outbox/transitions.ts';
 import type { Turn } from '../outbox/write-source.ts';
 import { allEdits, atOnce, firstEdits, isEdited, type Local, type Part, withAnswer } from './edits.ts';
 import type { LocalCopy } from './local-copy.ts';
@@ -41,29 +41,21 @@ export class Sending {
   #scannedUpTo: { readonly place: unknown } | undefined;
   /** Documents whose first edits were refused. The later ones may mend that, so all are sent as one. */
   readonly #joined = new Set<string>();
-  /** By key, for the pushes that former sessions have sent. */
-  readonly #takenOverAt = new Map<string, number>();
   /** How many documents the next push may have. */
   #size = rowsAtOnce;
 
   constructor(options: SendingOptions) {
     this.#options = options;
-    // The tab that replicates finds them too, but its election may take seconds.
-    options.placeholders.findUnqueued = () => {
-      options.placeholders.findUnqueued = undefined;
-      return this.#scannedUpTo ? undefined : options.copy.scan(null, this.#queueEdited).then(() => undefined);
-    };
   }
 
   /** Gives the edits of former sessions their places in the outbox. */
   async findEdits(): Promise<void> {
     if (this.#scannedUpTo !== undefined) return;
-    const { copy, ledger, placeholders } = this.#options;
-    const place = await copy.scan(ledger.progress.sentUpTo, this.#queueEdited);
+    const { ledger, placeholders } = this.#options;
+    const place = await placeholders.scan(ledger.progress.sentUpTo);
     // It is not certain yet what the server has of these, and so whether they differ from that.
     for (const push of this.#pushes)
       placeholders.add(idsOf(push).map((id) => [id, { first: push.writtenAt, last: push.writtenAt }]));
-    for (const { key, since } of this.#pushes) if (since !== null) this.#takenOverAt.set(key, Date.now());
     this.#scannedUpTo = { place };
   }
 
@@ -95,12 +87,6 @@ export class Sending {
     else await this.#finish(push, verdict.kind === 'refused' ? verdict.error : undefined);
     return isRetried ? undefined : verdict;
   }
-
-  readonly #queueEdited: Parameters<LocalCopy['scan']>[1] = async (documents) => {
-    this.#options.placeholders.add(
-      [...documents].flatMap(([id, found]) => (isEdited(found) ? [[id, found.made] as const] : [])),
-    );
-  };
 
   get #pushes(): readonly Push[] {
     const { push, postponed } = this.#options.ledger.progress;
@@ -179,7 +165,7 @@ export class Sending {
     );
     if (verdict?.kind === 'accepted')
       await ledger.save({ push: { ...push, isAnswered: true }, written: verdict.token ?? token });
-    return despiteStray(verdict, this.#takenOverAt.get(push.key), Date.now());
+    return verdict;
   }
 }
 

@@ -155,16 +155,19 @@ export class CollectionWrites<Row extends Identified> implements WriteSource {
 
   /** A write at which the server fails is joined with the next write to one of its rows, which may mend it. */
   async send({ write, post }: Turn): Promise<Verdict | undefined> {
-    const verdict = await post();
-    if (verdict?.kind === 'accepted') this.#report = this.#options.reports.waiting();
-    if (verdict?.kind !== 'deferred' || verdict.deferral !== 'fault') return verdict;
     const isLater = (other: OutboxWrite) =>
       other.user === write.user &&
       other.state !== 'refused' &&
       inOrder(write, other) < 0 &&
       shareDocuments(write, other);
-    const [next] = [...this.#store.writes.values()].filter(isLater).sort(inOrder);
-    if (next === undefined) return verdict;
+    let next: OutboxWrite | undefined;
+    const isFault = (verdict: Verdict | undefined) => verdict?.kind === 'deferred' && verdict.deferral === 'fault';
+    const verdict = await post(undefined, (verdict) => {
+      if (isFault(verdict)) [next] = [...this.#store.writes.values()].filter(isLater).sort(inOrder);
+      return next !== undefined;
+    });
+    if (verdict?.kind === 'accepted') this.#report = this.#options.reports.waiting();
+    if (next === undefined || !isFault(verdict)) return verdict;
     const join = ([earlier, later]: readonly OutboxWrite[]): WriteChanges => {
       const isSafe = earlier?.lease?.tab === this.#outbox.tab && later?.state === 'queued';
       if (!isSafe || !this.#isOwn(earlier) || !this.#isOwn(later)) return new Map();

@@ -218,9 +218,17 @@ export class TidelineProvider {
     if (origin === this && this.#isApplying) return;
     // Neither is an edit of the user, who may not be allowed to write.
     if (origin === this || this.#isTidying) this.#mayHaveMore = true;
-    else if (this.#session === undefined) this.#early.push(update);
+    else if (this.#session === undefined) void this.#addEarly(update);
     else this.#add(this.#session, update);
   };
+
+  /** The page may be left before its storage is read. */
+  async #addEarly(update: Uint8Array): Promise<void> {
+    this.#early.push(update);
+    const user = await this.#options.connection.user();
+    if (user === undefined || (!isSomebody(user) && this.#options.connection.hasUsers)) return;
+    for (const early of this.#early.splice(0)) this.#replace({ user }, [], early);
+  }
 
   #add(session: Session, update: Uint8Array): void {
     this.#replace(session, [], update);
@@ -237,7 +245,7 @@ export class TidelineProvider {
     this.#noteRefusals(session);
   }
 
-  #replace({ user }: Session, removed: readonly Edit[], update: Uint8Array): void {
+  #replace({ user }: Pick<Session, 'user'>, removed: readonly Edit[], update: Uint8Array): void {
     this.#isAdding = true;
     this.#writes.add({ user, text: this.#options.text, update, fields: this.#fields }, removed);
     this.#isAdding = false;

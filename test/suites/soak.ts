@@ -17,6 +17,7 @@ const soaks = {
   attachments: { times: 250, tests: ['test/simulation/attachments.test.ts'] },
   rxdb: { times: 67, tests: ['test/clients/adapters/rxdb-schedules.test.ts'] },
   tanstack: { times: 67, tests: ['test/clients/adapters/tanstack-schedules.test.ts'] },
+  outbox: { times: 200, tests: ['test/clients/outbox/simulation.test.ts'] },
   text: {
     times: 40,
     tests: ['test/clients/adapters/together/schedules.test.ts', 'test/clients/adapters/together/updates.test.ts'],

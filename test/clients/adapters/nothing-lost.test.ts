@@ -3,6 +3,7 @@
  * stops the others.
  */
 import { createServer, request as forward, type RequestListener } from 'node:http';
+import { text as bodyOf } from 'node:stream/consumers';
 import { createRevision, type RxStorageInstance } from 'rxdb';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { freePort } from '../../servers/free-port.ts';
@@ -190,6 +191,29 @@ describe.each(adapters)('%s', (_, open) => {
     await stored(ann).toEqual(['first', 'mended', 'later', 'last']);
     await shown(app).toEqual(['first', 'mended', 'later', 'last']);
     expect(await notesOf(server, ann)).toContainEqual(note('b', { text: 'mended', hits: 2 }));
+  });
+
+  it('W36: counts a write once if a lost request arrives after the user has mended it', async () => {
+    vi.stubEnv('FAILING_TEXT', 'fails');
+    let deliver: (() => Promise<Response>) | undefined;
+    using front = await startFront((request, response) => {
+      if (deliver !== undefined || !request.url?.endsWith('/push')) return false;
+      const body = bodyOf(request).finally(() => response.destroy());
+      deliver = async () =>
+        fetch(server.url + request.url, { method: 'POST', headers: Object(request.headers), body: await body });
+      return true;
+    });
+    await using story = await begin<App>(open, front.url);
+    const { ann, app, a } = story;
+    await shown(app).toEqual(['first']);
+    await app.change(a, { text: 'fails', visits: 2 });
+    await reported(app, { code: 'INTERNAL_SERVER_ERROR' });
+    await app.change(a, { text: 'mended' });
+    await stored(ann).toEqual(['mended']);
+    vi.unstubAllEnvs();
+
+    expect(await (await deliver?.())?.text()).toContain('IDEMPOTENCY_MISMATCH');
+    expect(await notesOf(server, ann)).toMatchObject([{ text: 'mended', visits: 2 }]);
   });
 
   it('hands the app an offline edit of a document that was removed meanwhile', async () => {

@@ -1,9 +1,9 @@
-/** The three adapters in two tabs, in virtual time. TEST_TIMES=200 runs 1,000 schedules. */
+/** The three adapters in two tabs, in virtual time. `npm run soak -- outbox` runs 1,000 schedules. */
 import { expect, it } from 'vitest';
 import { scaled, seed } from '../../seed.ts';
 import { bundle, type Mutation } from './simulation/bundles.ts';
 import { type AppBundle, Schedule } from './simulation/schedule.ts';
-import { stories, storySeed, typingAtStart } from './simulation/stories.ts';
+import { stories, storySeed } from './simulation/stories.ts';
 
 const app: AppBundle = await bundle('./app.ts');
 
@@ -27,15 +27,10 @@ it.each(Object.entries(stories))('loses and doubles no edit if %s', async (_, st
   expect((await new Schedule(app, storySeed).run(story)).problems).toEqual([]);
 });
 
-// A known fault: the provider keeps such edits to itself until it has a session.
-it.fails('keeps what is typed into a page that is left before it has read its storage', async () => {
-  expect((await new Schedule(app, storySeed).run(typingAtStart)).problems).toEqual([]);
-});
-
 it.each<[string, Mutation, keyof typeof stories]>([
   [
     'doubled',
-    ['delivery.ts', 'idempotencyKey: key', 'idempotencyKey: undefined'],
+    ['delivery.ts', 'await this.#fence(verdict)', 'verdict'],
     'a TanStack DB request arrives after its repetition has met a fault',
   ],
   [

@@ -30,11 +30,12 @@ it('W6: passes a deferred write, but not with a write to its document', () => {
 });
 
 it('W18: keeps the first stamp, and leaves a write to the tab that sends it', () => {
-  const sent = claimed(writeAt('a', 1), 'one', 100_000, 'first') ?? expect.unreachable();
+  const sent = claimed(writeAt('a', 1), 'one', 100_000, { since: 'first' }) ?? expect.unreachable();
 
-  expect(claimed(sent, 'other', 100_001, 'second')).toBeUndefined();
+  expect(claimed(sent, 'other', 100_001, { since: 'second' })).toBeUndefined();
   // Later, and with a clock that was set back.
-  for (const now of [200_000, 0]) expect(claimed(sent, 'other', now, 'second')).toMatchObject({ since: 'first' });
+  for (const now of [200_000, 0])
+    expect(claimed(sent, 'other', now, { since: 'second' })).toMatchObject({ since: 'first' });
 });
 
 it('W7: judges every write in the end, however their edits overlap', () => {

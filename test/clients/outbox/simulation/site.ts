@@ -53,10 +53,12 @@ export class Site {
     if (trouble === 'STORE_UNAVAILABLE') return failure(trouble, 'same');
     const known = this.#rowsByKey.get(user + key);
     if (known) return known === JSON.stringify(rows) ? { conflicts: [] } : failure('IDEMPOTENCY_MISMATCH', 'never');
-    if (trouble === 'INTERNAL_SERVER_ERROR') return failure(trouble, 'same');
+    // As at the server, the removal of a document that never existed makes no command.
+    const changed = rows.filter((row) => row.assumedMasterState || !row.newDocumentState._deleted);
+    if (trouble === 'INTERNAL_SERVER_ERROR' && changed.length > 0) return failure(trouble, 'same');
     const written = new Map<string, Row>();
     const read = (id: string) => written.get(id) ?? this.documents.get(id)?.value;
-    for (const { assumedMasterState: before, newDocumentState } of rows) {
+    for (const { assumedMasterState: before, newDocumentState } of changed) {
       const { _deleted, ...row } = newDocumentState;
       if (!placeOf(row).startsWith(user)) this.problems.push(`wrong user: ${user} writes ${placeOf(row)}`);
       if (placeOf(row).endsWith('locked')) return failure('FORBIDDEN', 'never', 'locked');
@@ -71,7 +73,7 @@ export class Site {
     for (const [id, value] of written) this.documents.set(id, { collection, value, version });
     this.#rowsByKey.set(user + key, JSON.stringify(rows));
     for (const listener of this.listeners) listener();
-    return trouble ? failure(trouble, 'same') : { conflicts: [] };
+    return trouble === 'OUTCOME_UNKNOWN' ? failure(trouble, 'same') : { conflicts: [] };
   }
 
   find(user: string, { collection, after = '0', where }: Operation['variables']) {

@@ -6,13 +6,15 @@ export const storySeed = 1;
 const straggler =
   (table: 'tasks' | 'notes'): Story =>
   async (run) => {
-    run.world.pushDelays.push(6_000);
+    run.world.pushDelays.push(50_000);
     run.world.site.troubleByCollection.set(table, 'INTERNAL_SERVER_ERROR');
     run.edit(run.tab(0), 'add', table);
     await run.pass(300);
     await run.reload(run.tab(0), false);
     run.edit(run.tab(1), 'add', table);
-    await run.pass(5_000);
+    await run.pass(40_000);
+    run.world.site.troubleByCollection.clear();
+    await run.pass(15_000);
   };
 
 export const stories = {
@@ -47,10 +49,9 @@ export const stories = {
     run.changeUser();
     await run.pass(3_000);
   },
+  async 'the user types into a page, and leaves before it has read its storage'(run) {
+    await run.reload(run.tab(0), false);
+    run.edit(run.tab(0), 'type', 'tasks');
+    await run.reload(run.tab(0), false);
+  },
 } satisfies Record<string, Story>;
-
-export const typingAtStart: Story = async (run) => {
-  await run.reload(run.tab(0), false);
-  run.edit(run.tab(0), 'type', 'tasks');
-  await run.reload(run.tab(0), false);
-};
