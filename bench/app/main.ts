@@ -2,7 +2,7 @@
  * `npm run bench -- app` measures an issue tracker in three parts, of which `--part NAME` chooses one.
  *
  * `backend` measures unique values, sequences and sinks, and needs Redis. `--with COMMIT` and `--pairs P` choose the
- * comparison for a site that uses none of them.
+ * comparison for a site that uses none of them, which is only printed.
  *
  * `adapters` measures how a browser loads a member's issues, and needs Redis, Chromium and the packages of test/clients.
  *
@@ -17,6 +17,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Compiled } from '../children.ts';
+import { compareWithCommit } from '../compare/with-commit.ts';
 import { publish } from '../publish.ts';
 import { measureAdapters } from './adapters/adapters.ts';
 import { measureBackend } from './backend/backend.ts';
@@ -139,8 +140,9 @@ try {
   if (isWanted('adapters'))
     publish('Loading in a browser', await measureAdapters(compiled, folder, Number(options.issues ?? 100_000)));
   if (isWanted('backend')) {
-    const unused = { commit: options.with, pairs: Number(options.pairs) };
-    publish('Unique values, sequences and sinks', await measureBackend(compiled, folder, unused));
+    publish('Unique values, sequences and sinks', await measureBackend(compiled, folder));
+    const pairs = Number(options.pairs);
+    if (pairs > 0) console.log((await compareWithCommit(compiled, options.with, { pairs, rounds: 10 })).join('\n'));
   }
 } finally {
   rmSync(folder, { recursive: true, force: true });

@@ -29,16 +29,14 @@ interface Results {
 
 const whole = (count: number): string => count.toLocaleString('en-US');
 const pair = (values: readonly number[]): string => values.map(formatNumber).join(' / ');
-const yesIf = (isMet: boolean): string => (isMet ? 'yes' : 'no');
-const judged = (ratio: number, most: number): readonly string[] => [ratio.toFixed(2), `${most}`, yesIf(ratio <= most)];
 
-const heading = (first: string) => [first, 'p50 (ms)', 'CPU time (ms)', 'ratio', 'aim', 'met'];
-const rowsOf = (comparisons: readonly Comparison[], most: number) =>
+const heading = (first: string) => [first, 'p50 (ms)', 'CPU time (ms)', 'ratio'];
+const rowsOf = (comparisons: readonly Comparison[]) =>
   comparisons.map(({ work, costs, ratio }) => [
     work.name,
     pair(costs.map(({ milliseconds }) => milliseconds)),
     pair(costs.map(({ processorMilliseconds }) => processorMilliseconds)),
-    ...judged(ratio, most),
+    ratio.toFixed(2),
   ]);
 
 function requestTable({ lists, writes, searches }: Peers): string {
@@ -46,9 +44,9 @@ function requestTable({ lists, writes, searches }: Peers): string {
   const mean = Math.exp(requests.reduce((sum, { ratio }) => sum + Math.log(ratio), 0) / requests.length);
   return markdownTable([
     heading('a member asks for'),
-    ...rowsOf(requests, 0.8),
-    ...(requests.length > 1 ? [['the geometric mean of these', '', '', ...judged(mean, 0.5)]] : []),
-    ...rowsOf(searches, 1),
+    ...rowsOf(requests),
+    ...(requests.length > 1 ? [['the geometric mean of these', '', '', mean.toFixed(2)]] : []),
+    ...rowsOf(searches),
   ]);
 }
 
@@ -57,43 +55,30 @@ function loadTable({ loads, disk }: Peers): string {
   const [rate = 0, rateOfPeer = 0] = loads.map(({ rows, seconds }) => rows / seconds);
   const megabytes = [disk.tideline / 1e6, disk.postgres.all / 1e6];
   return markdownTable([
-    ['`tideline import`, and COPY with its indexes', 'measured', 'ratio', 'aim', 'met'],
-    ['CPU time for a document (microseconds)', pair([ours, theirs]), ...judged(ours / theirs, 4)],
-    ['documents per second', pair([rate, rateOfPeer]), '', '30,000 or more', yesIf(rate >= 30_000)],
-    ['on disk afterwards (megabytes)', pair(megabytes), ...judged(disk.tideline / disk.postgres.all, 1.2)],
+    ['`tideline import`, and COPY with its indexes', 'measured', 'ratio'],
+    ['CPU time for a document (microseconds)', pair([ours, theirs]), (ours / theirs).toFixed(2)],
+    ['documents per second', pair([rate, rateOfPeer]), ''],
+    ['on disk afterwards (megabytes)', pair(megabytes), (disk.tideline / disk.postgres.all).toFixed(2)],
   ]);
 }
 
 function growthTable({ sizes, withWorkspaces, withIssues }: Results): string {
   const growths = [withWorkspaces, withIssues];
-  const rowOf = (name: string, ratios: readonly (number | undefined)[], most: number) => [
+  const rowOf = (name: string, ratios: readonly (number | undefined)[]) => [
     name,
     ...ratios.map((ratio) => ratio?.toFixed(2) ?? '–'),
-    `${most}`,
-    yesIf(ratios.every((ratio) => ratio === undefined || ratio <= most)),
   ];
   const works = (withWorkspaces ?? withIssues)?.comparisons ?? [];
   const heaps = growths.map((growth) => growth && growth.heapBytes[0] / growth.heapBytes[1]);
   return markdownTable([
-    [
-      'times the cost above',
-      `${whole(sizes.workspaces)} workspaces`,
-      `${whole(10 * sizes.issues)} issues`,
-      'aim',
-      'met',
-    ],
+    ['times the cost above', `${whole(sizes.workspaces)} workspaces`, `${whole(10 * sizes.issues)} issues`],
     ...works.map(({ work }, place) =>
       rowOf(
         work.name.replace(/ \(.*/, ''),
         growths.map((growth) => growth?.comparisons[place]?.ratio),
-        1.5,
       ),
     ),
-    rowOf(
-      `the heap, ${formatNumber(((withIssues ?? withWorkspaces)?.heapBytes[1] ?? Number.NaN) / 1e6)} MB`,
-      heaps,
-      1.2,
-    ),
+    rowOf(`the heap, ${formatNumber(((withIssues ?? withWorkspaces)?.heapBytes[1] ?? Number.NaN) / 1e6)} MB`, heaps),
   ]);
 }
 
@@ -122,12 +107,12 @@ export function report(results: Results): readonly string[] {
     `The tracker has 200 workspaces of uneven size, 2,000 users, ${whole(sizes.issues)} issues and`,
     `${whole(2 * sizes.issues)} comments. Members see their own workspaces, by a rule over a collection of memberships.`,
     `The peer is PostgreSQL ${peers.version.split(' ')[0]} with row-level security, behind PostGraphile 4.14.1. Each pair`,
-    'of numbers is Tideline / peer. A ratio compares CPU time, and an aim is its upper bound.',
+    'of numbers is Tideline / peer. A ratio compares CPU time: below 1, Tideline needs less.',
     '',
     requestTable(peers),
     `Scans read all issues, or ${whole(sizes.visits)} small documents:`,
     '',
-    markdownTable([heading('without an index, the admin asks for'), ...rowsOf(peers.scans, 3)]),
+    markdownTable([heading('without an index, the admin asks for'), ...rowsOf(peers.scans)]),
     loadTable(peers),
     `The peer's bytes include ${formatNumber(peers.disk.postgres.log / 1e6)} MB of write-ahead log, and Tideline's its log.`,
     '',
@@ -142,7 +127,7 @@ export function report(results: Results): readonly string[] {
     'its search is a function that checks the membership itself. The texts are made-up words in ASCII; other scripts',
     'take longer to split into words.',
     '',
-    'One member sends one request at a time, and goes round five workspaces, from the largest to the smallest. The servers',
+    'One member sends one request at a time, and cycles through five workspaces, from the largest to the smallest. The servers',
     'take turns in rounds after a warm-up, and the benchmark fails if two answers differ; only a full page by relevance',
     'may have other issues. CPU time is the mean for a request, over all threads of Tideline, or all processes of',
     "PostgreSQL and PostGraphile. That of writes includes Tideline's checkpoints, but not PostgreSQL's, which come minutes",

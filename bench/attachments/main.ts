@@ -12,7 +12,6 @@ import { publish } from '../publish.ts';
 import { formatNumber, median } from '../results.ts';
 import { type Delays, Site } from '../site/site.ts';
 import { markdownTable } from '../table.ts';
-import { barsOf, type Row } from './bars.ts';
 import type { Cost } from './costs.ts';
 import { Files, type IdleMemory, type Work, works } from './files.ts';
 import { measurePropagation, type Situation, writesPerSecond } from './propagation.ts';
@@ -39,7 +38,6 @@ const numbers: readonly (readonly [keyof Cost, string, string])[] = [
 
 const costs = new Map<Work, Map<string, Cost[]>>();
 const delays = new Map<Situation, Delays[]>();
-const rows: Row[] = [];
 const text: string[] = [];
 
 function record(work: Work, subject: string, cost: Cost): void {
@@ -48,18 +46,9 @@ function record(work: Work, subject: string, cost: Cost): void {
   console.error(`${subject}: ${work}: ${numbers.map(([name]) => `${name} ${formatNumber(cost[name])}`).join(', ')}`);
 }
 
-function report(work: string, values: readonly (readonly [subject: string, value: number])[]): void {
-  for (const [subject, value] of values) rows.push({ work, subject, value });
-}
-
 function reportCosts(work: Work, ofWork: ReadonlyMap<string, readonly Cost[]>): void {
   const middle = (subject: string, name: keyof Cost) => median((ofWork.get(subject) ?? []).map((cost) => cost[name]));
   const subjects = [...ofWork.keys()];
-  for (const [name, title] of numbers)
-    report(
-      `${work}: ${title}`,
-      subjects.map((subject) => [subject, middle(subject, name)]),
-    );
   text.push(
     markdownTable([
       [work, ...numbers.map(([, title, unit]) => `${title} (${unit})`)],
@@ -83,8 +72,6 @@ function reportDelays(): void {
   const middle = (part: 'p50' | 'p99') =>
     Array.from(delays, ([situation, all]) => [situation, median(all.map((each) => each[part]))] as const);
   const [p50, p99] = [middle('p50'), middle('p99')];
-  report('propagation of a write, p50', p50);
-  report('propagation of a write, p99', p99);
   text.push(
     markdownTable([
       ['propagation of a write (milliseconds)', ...p50.map(([situation]) => situation)],
@@ -125,7 +112,6 @@ publish('Large files beside other servers', [
   'chunks and stores them, as a replica must. Only it and Tideline flush files to the disk. The bucket is that of SeaweedFS, on the same machine.',
   '',
   ...text,
-  barsOf(rows),
   '## Method',
   '',
   `Each number is the median of ${rounds} rounds, in which the subjects take turns. The processor time is that of all threads of the servers'`,

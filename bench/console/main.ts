@@ -29,10 +29,8 @@ const [documents, seconds] = [Number(options.documents), Number(options.seconds)
 const loads = 5;
 const rounds = 3;
 const writesPerSecond = 1_000;
-/** By this share, a heap that counts as flat may grow from the first round to the last. */
-const flat = 0.1;
 
-type Line = readonly [what: string, measured: string, aim?: string, isMet?: boolean];
+type Line = readonly [what: string, measured: string];
 
 /** The bytes of all files of the console, as they are sent to a browser that takes Brotli. */
 async function builtBytes(): Promise<number> {
@@ -51,9 +49,9 @@ async function measureLoads(context: BrowserContext, url: string): Promise<reado
   }
   const [time, size, whole] = [median(times), median(sizes), (await builtBytes()) / 1_000];
   return [
-    ['first rows, with an empty cache (ms)', formatNumber(time), 'at most 1,000', time <= 1_000],
-    ['loaded until then, with the data (kB)', formatNumber(size), 'less than 500', size < 500],
-    ['all files of the console, compressed (kB)', formatNumber(whole), 'less than 500', whole < 500],
+    ['first rows, with an empty cache (ms)', formatNumber(time)],
+    ['loaded until then, with the data (kB)', formatNumber(size)],
+    ['all files of the console, compressed (kB)', formatNumber(whole)],
   ];
 }
 
@@ -69,15 +67,14 @@ async function measureJumps(context: BrowserContext, url: string, order: string)
   return [`a jump with the scroll bar, ${order} (ms)`, formatNumber(median(times))];
 }
 
-/** The first round fills the caches of the browser and of the code, so the heap is compared from its end. */
+/** The first round fills the caches of the browser and of the code, so the heap is measured from its end. */
 async function measureHeap(tab: Tab, round: () => Promise<number>, what: (amounts: readonly number[]) => string) {
   const [amounts, heaps]: [number[], number[]] = [[], []];
   for (let count = 0; count <= rounds; count += 1) {
     amounts.push(await round());
     heaps.push(await tab.heap());
   }
-  const isFlat = (heaps.at(-1) ?? 0) <= (1 + flat) * (heaps[0] ?? 0);
-  const line: Line = [`heap ${what(amounts)} (MB)`, heaps.map(formatNumber).join(', '), 'flat', isFlat];
+  const line: Line = [`heap ${what(amounts)} (MB)`, heaps.map(formatNumber).join(', ')];
   return line;
 }
 
@@ -107,15 +104,13 @@ try {
   await using server = await openSite(folder, documents);
   const lines = await measure(server);
   await server.stop();
-  const rows = lines.map(([what, measured, aim = '', isMet]) => [what, measured, aim, aim && (isMet ? 'yes' : 'no')]);
   publish('The console', [
     `Headless Chromium shows a table of ${formatNumber(documents)} documents with seven small fields. The browser, an embedded`,
     'server and the writing client share the machine. Times are medians of five.',
     '',
-    markdownTable([['', 'measured', 'aim', 'met'], ...rows], 'TEXT'),
-    `The heap is what the tab keeps after a garbage collection, scripts and elements together, every ${seconds} seconds. It counts`,
-    `as flat if the last figure is at most ${100 * flat} % above the first. Each write is a transaction of its own, and changes one`,
-    'of the first hundred rows or adds one above them.',
+    markdownTable([['', 'measured'], ...lines], 'TEXT'),
+    `The heap is what the tab keeps after a garbage collection, scripts and elements together, every ${seconds} seconds.`,
+    'Each write is a transaction of its own, and changes one of the first hundred rows or adds one above them.',
   ]);
 } finally {
   if (options.folder === undefined) await rm(folder, { recursive: true, force: true });

@@ -45,7 +45,7 @@ for (const replicas of options.only === undefined ? [1, 2] : [Number(options.onl
 publish('Presence', [
   `${names.length} members of one room each move ${moving.perSecond} times a second, and each reads the room. Each has a socket and a`,
   `\`sub\` of its own, and may read the issue by a rule over memberships, as one of ${formatNumber(issues)} in its workspace. The limits are`,
-  'the defaults. The aim for 100 members is under 25 % of a core.',
+  'the defaults.',
   '',
   markdownTable([
     ['members read', 'CPU of a replica (% of a core)', 'events/s of a reader', 'kB/s of a reader', 'p50 delay (ms)'],

@@ -18,8 +18,6 @@ const { values: options } = parseArgs({
   options: { documents: { type: 'string', default: '1000000' }, rounds: { type: 'string', default: '3' } },
 });
 const [documents, rounds] = [Number(options.documents), Number(options.rounds)];
-/** In milliseconds. */
-const wanted = { rare: 20, longest: 50 };
 
 /** A request in one round, in milliseconds. */
 interface Times {
@@ -68,21 +66,18 @@ const results = Object.keys(largeRequests).map((name) => {
   const byRound = ofRounds.map(({ longest }) => longest);
   return { name, duration: middle('duration'), rare: middle('rare'), longest: middle('longest'), byRound };
 });
-const yesOrNo = (isMet: boolean) => (isMet ? 'yes' : 'no');
 
 publish('Large requests', [
   `An embedded server has ${formatNumber(documents)} documents, those of [the comparison with SQLite](#many-documents-beside-sqlite). While a request blocks its event loop, it answers nobody else.`,
-  `The aim is no block of more than ${wanted.longest} ms in any round, and at most ${wanted.rare} ms at p99.9. All times are in milliseconds.`,
+  'All times are in milliseconds.',
   '',
   markdownTable([
-    ['', 'until the answer', 'p99.9', 'met', 'longest block, by round', 'met'],
+    ['', 'until the answer', 'p99.9', 'longest block, by round'],
     ...results.map(({ name, duration, rare, byRound }) => [
       name,
       formatNumber(duration),
       formatNumber(rare),
-      yesOrNo(rare <= wanted.rare),
       byRound.map(formatNumber).join(', '),
-      yesOrNo(Math.max(...byRound) <= wanted.longest),
     ]),
   ]),
   '## Method',

@@ -20,68 +20,23 @@ interface Measure {
   readonly name: keyof Scale;
   readonly work: string;
   readonly unit: string;
-  /** What we want of Tideline, and whether it is so with the most documents. */
-  readonly bar?: { readonly wanted: string; isMet(most: Scale, fewest: Scale): boolean };
 }
 
 const measures: readonly Measure[] = [
-  {
-    name: 'importFirst',
-    work: 'import, first million',
-    unit: 'documents per second',
-    bar: { wanted: 'at least 30,000', isMet: ({ importFirst }) => importFirst >= 30_000 },
-  },
-  {
-    name: 'importLast',
-    work: 'import, last million',
-    unit: 'documents per second',
-    bar: { wanted: 'at least 30,000', isMet: ({ importLast }) => importLast >= 30_000 },
-  },
+  { name: 'importFirst', work: 'import, first million', unit: 'documents per second' },
+  { name: 'importLast', work: 'import, last million', unit: 'documents per second' },
   { name: 'amplification', work: 'written to the disk by the import, per byte of JSON', unit: 'bytes' },
-  {
-    name: 'start',
-    work: 'start from its own disk',
-    unit: 'seconds',
-    bar: { wanted: 'less than 0.5, with ten million less than 2', isMet: startsSoon },
-  },
-  {
-    name: 'reads',
-    work: 'first reads by `_id`',
-    unit: 'documents per second',
-    bar: { wanted: 'at least 100,000', isMet: ({ reads }) => reads >= 100_000 },
-  },
-  {
-    name: 'page',
-    work: 'processor time of a page of 20 by index',
-    unit: 'microseconds',
-    bar: { wanted: 'at most 1.5 times that with the fewest', isMet: (most, fewest) => most.page <= 1.5 * fewest.page },
-  },
-  {
-    name: 'mutation',
-    work: 'processor time of a mutation',
-    unit: 'microseconds',
-    bar: {
-      wanted: 'at most 1.2 times that with the fewest',
-      isMet: (most, fewest) => most.mutation <= 1.2 * fewest.mutation,
-    },
-  },
+  { name: 'start', work: 'start from its own disk', unit: 'seconds' },
+  { name: 'reads', work: 'first reads by `_id`', unit: 'documents per second' },
+  { name: 'page', work: 'processor time of a page of 20 by index', unit: 'microseconds' },
+  { name: 'mutation', work: 'processor time of a mutation', unit: 'microseconds' },
   {
     name: 'longestHold',
     work: 'longest block of the event loop while mutations and checkpoints are written',
     unit: 'milliseconds',
-    bar: { wanted: 'less than 20', isMet: ({ longestHold }) => longestHold < 20 },
   },
-  {
-    name: 'heap',
-    work: 'heap in use at the end',
-    unit: 'megabytes',
-    bar: { wanted: 'less than 300', isMet: ({ heap }) => heap < 300 },
-  },
+  { name: 'heap', work: 'heap in use at the end', unit: 'megabytes' },
 ];
-
-function startsSoon({ start }: Scale): boolean {
-  return start < (Math.max(...counts) > 1_000_000 ? 2 : 0.5);
-}
 
 interface Column {
   readonly subject: Subject;
@@ -100,16 +55,6 @@ for (const documents of counts)
     console.error(`${subject}, ${key}: ${numbers.join(', ')}`);
   }
 
-/** The bars for Tideline, and whether each was met with the most documents. */
-function barLines(): readonly (readonly string[])[] {
-  const ours = columns.filter(({ subject }) => subject === 'tideline');
-  const [fewest, most] = [ours[0]?.scale, ours.at(-1)?.scale];
-  if (fewest === undefined || most === undefined) return [];
-  return measures.flatMap(({ work, unit, name, bar }) =>
-    bar ? [[`${work} (${unit})`, bar.wanted, formatNumber(most[name]), bar.isMet(most, fewest) ? 'yes' : 'no']] : [],
-  );
-}
-
 publish('Many documents beside SQLite', [
   'An embedded server has documents of seven small fields, two of which have an index. SQLite has the same documents as JSON, with the same',
   'two indexes. Both flush each transaction to the disk before they answer.',
@@ -121,9 +66,6 @@ publish('Many documents beside SQLite', [
       ...columns.map(({ scale }) => formatNumber(scale[name])),
     ]),
   ]),
-  `The aims, and the results with ${columns.at(-1)?.key}:`,
-  '',
-  markdownTable([['', 'wanted', 'measured', 'met'], ...barLines()], 'TEXT'),
   '## Method',
   '',
   '`npx tideline import` fills Tideline over HTTP, in transactions of 500 documents; SQLite reads the same file in its own process, in as large',

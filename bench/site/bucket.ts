@@ -112,8 +112,6 @@ publish(title, [
     ],
     ...rows.sort((one, other) => sizeOf(one) - sizeOf(other)),
   ]),
-  'The aims: Redis stays under 400 MB, a new replica loads 100,000 documents a second, and a generation writes under 5 % of the bytes.',
-  '',
   'Each row is one run; the command above made the latest. Redis and SeaweedFS run on the same machine. One replica on default',
   'settings commits documents of six fields, 500 at a time and without GraphQL, as fast as it can. It then restarts with a short interval of generations,',
   'so that the bucket has all documents. A load is the time from opening a replica with an empty data folder until it is ready, and',

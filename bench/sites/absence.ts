@@ -33,8 +33,6 @@ export async function measureAbsence(bench: Bench): Promise<readonly string[]> {
     await expectEqual(hub, spoke);
   }
   return [
-    'The aim is that the bytes are in proportion to what changed.',
-    '',
     markdownTable([
       [`changed, of ${formatNumber(documents)} documents`, 'kB down', 'kB up', '% of a first contact', 'seconds'],
       ...rows,

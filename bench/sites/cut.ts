@@ -34,8 +34,6 @@ export async function measureCut(bench: Bench): Promise<readonly string[]> {
 
   const secondsSince = (time: number) => formatNumber((equalAt - time) / 1_000);
   return [
-    'The aim is that both ends are equal within 10 seconds.',
-    '',
     markdownTable([
       [`${formatNumber(writes)} writes at each end`, 'seconds'],
       ['from the end of the cut until both are equal', secondsSince(restoredAt)],

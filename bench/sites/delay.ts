@@ -32,8 +32,6 @@ export async function measureDelay(bench: Bench): Promise<readonly string[]> {
     }
   }
   return [
-    "The aim is that a write shows at the other end within the link's delay plus 50 ms, at the median.",
-    '',
     markdownTable([['milliseconds', 'delay of the link', 'p50', 'p99', 'p50 beyond the delay'], ...rows]),
     `${setUp} The proxy delays each direction. A signed-in clerk changes ${writes} orders under a rule that follows a`,
     `reference, with ${pauseMilliseconds} ms between an answer and the next write. The time runs from sending a mutation`,

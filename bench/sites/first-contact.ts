@@ -29,8 +29,6 @@ export async function measureFirstContact(bench: Bench): Promise<readonly string
   ];
   const rows = names.map((name, index) => [name, formatNumber(median(results.map((all) => Number(all[index]))))]);
   return [
-    'The aim is 20,000 documents a second or more.',
-    '',
     markdownTable([[`${formatNumber(documents)} documents of six fields`, `median of ${rounds}`], ...rows]),
     `${setUp} The time runs from the connection of an empty spoke until it is ready, and has all documents.`,
     '',

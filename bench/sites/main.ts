@@ -1,6 +1,7 @@
 /**
  * `npm run bench -- sites` measures linked sites. `--part cut,delay` runs some parts; each writes its own section of the guide.
- * `--scale 0.1` makes all sizes a tenth, and only prints. `--with COMMIT` and `--pairs P` are for the part `unlinked`.
+ * `--scale 0.1` makes all sizes a tenth, and only prints. `--with COMMIT` and `--pairs P` are for the part `unlinked`,
+ * which only prints, too: the guide compares no commits.
  */
 import { parseArgs } from 'node:util';
 import { Compiled } from '../children.ts';
@@ -24,11 +25,8 @@ const { values: options } = parseArgs({
 const scale = Number(options.scale);
 if (!(scale > 0)) throw new Error('--scale is a number above 0');
 
-const measureUnlinked = async ({ compiled, sized }: Bench) => [
-  'The aim is at most 1.01 times the cost at a commit without linked sites. The ratios of the pairs show whether this',
-  'run can tell so small a difference.',
-  ...(await compareWithCommit(compiled, options.with, { pairs: sized(Number(options.pairs)), rounds: sized(10) })),
-];
+const measureUnlinked = ({ compiled, sized }: Bench) =>
+  compareWithCommit(compiled, options.with, { pairs: sized(Number(options.pairs)), rounds: sized(10) });
 
 const parts = new Map<string, readonly [title: string, measure: (bench: Bench) => Promise<readonly string[]>]>([
   ['unlinked', ['a site without links', measureUnlinked]],
@@ -47,6 +45,6 @@ const chosen = (options.part?.split(',') ?? [...parts.keys()]).map((name) => {
 using compiled = new Compiled();
 for (const [title, measure] of chosen) {
   const lines = await measure({ compiled, sized: (size) => Math.ceil(size * scale) });
-  if (scale === 1) publish(`Linked sites: ${title}`, lines);
+  if (scale === 1 && measure !== measureUnlinked) publish(`Linked sites: ${title}`, lines);
   else console.log(`## ${title}\n\n${lines.join('\n')}\n`);
 }

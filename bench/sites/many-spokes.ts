@@ -42,8 +42,7 @@ export async function measureManySpokes(bench: Bench): Promise<readonly string[]
   ])
     rows.push(rowOf(work, await timesOf(work, hub.side, alone.side, rounds)));
   return [
-    `A hub has ${shops.length} connected spokes, each with its own filter. The aims are at most 1.5 times the cost for a`,
-    'write that concerns one of them, and under 200 kB of heap for an idle spoke.',
+    `A hub has ${shops.length} connected spokes, each with its own filter.`,
     '',
     markdownTable([['processor time of the hub (microseconds)', `${shops.length} spokes`, 'none', 'ratio'], ...rows]),
     markdownTable([

@@ -101,5 +101,5 @@ publish('What tracing costs', [
   '',
   `Five servers run in one process, two of them without tracing: the last column shows the noise. They take turns for ${options.seconds}`,
   'seconds for each row, with up to 16 requests in flight. Times are means, so they include the export of spans and the',
-  'collection of garbage. `npm run bench -- compare --with COMMIT` compares a server without tracing with any other commit.',
+  'collection of garbage.',
 ]);

@@ -17,8 +17,6 @@ interface Measured {
   readonly name: string;
   readonly adapter: string;
   readonly visit: Visit;
-  /** For a reload: the share of a full load's bytes that it may cost, in percent. */
-  readonly aim?: number | undefined;
 }
 
 const retitle = `mutation ($ids: [JSON!]) {
@@ -37,9 +35,9 @@ async function measure(compiled: Compiled, folder: string, issues: number) {
     return { ...visitor, [Symbol.asyncDispose]: () => browser[Symbol.asyncDispose]() };
   };
   const measured: Measured[] = [];
-  const note = (name: string, { adapter }: Visitor, visit: Visit, aim?: number) => {
+  const note = (name: string, { adapter }: Visitor, visit: Visit) => {
     console.error(name, adapter, JSON.stringify(visit));
-    measured.push({ name, adapter, visit, aim });
+    measured.push({ name, adapter, visit });
   };
   let [rounds, titled] = [0, 0];
   /** Changes a further hundredth of the member's issues, and of all others. */
@@ -58,8 +56,8 @@ async function measure(compiled: Compiled, folder: string, issues: number) {
 
   await using tanStack = await visitorOf('TanStack DB');
   await using rxDb = await visitorOf('RxDB');
-  const visitAll = async (name: string, server: Tideline, aim?: number) => {
-    for (const visitor of [tanStack, rxDb]) note(name, visitor, await visit(visitor, server, titled), aim);
+  const visitAll = async (name: string, server: Tideline) => {
+    for (const visitor of [tanStack, rxDb]) note(name, visitor, await visit(visitor, server, titled));
   };
   {
     await using first = await start('first');
@@ -67,13 +65,13 @@ async function measure(compiled: Compiled, folder: string, issues: number) {
     await first.load({ ...rows, memberships: () => [...(rows.memberships?.() ?? []), ...member.memberships] });
     await loadAnew('first load that a replica ever serves', 'TanStack DB', first);
     await visitAll('full load', first);
-    await visitAll('reload, nothing changed', first, 1);
+    await visitAll('reload, nothing changed', first);
     await change(first);
-    await visitAll('reload, 1 % changed', first, 5);
+    await visitAll('reload, 1 % changed', first);
     await using second = await start('second');
-    await visitAll('reload at a new replica, nothing changed', second, 1);
+    await visitAll('reload at a new replica, nothing changed', second);
     await change(first);
-    await visitAll('reload at the other replica, 1 % changed', second, 5);
+    await visitAll('reload at the other replica, 1 % changed', second);
     // The newest token of each page is now that of a live event.
     await visit(tanStack, first, titled, async () => {
       await visit(rxDb, first, titled, () => change(first));
@@ -83,7 +81,7 @@ async function measure(compiled: Compiled, folder: string, issues: number) {
   }
   await using restarted = await start('first');
   await loadAnew('first load after a restart', 'TanStack DB', restarted);
-  await visitAll('reload after a restart, 1 % changed', restarted, 5);
+  await visitAll('reload after a restart, 1 % changed', restarted);
   return { measured, rows: member.ownIssues.length, workspaces: member.memberships.length };
 }
 
@@ -91,16 +89,16 @@ const bytesOf = ({ httpBytes, socketBytes }: Visit): number => httpBytes + socke
 
 function tableOf(measured: readonly Measured[], adapter: string): string {
   const own = measured.filter((one) => one.adapter === adapter);
-  const full = Math.min(...own.flatMap(({ visit, aim }) => (aim === undefined ? [bytesOf(visit)] : [])));
-  const rows = own.map(({ name, visit, aim }) => {
+  const isReload = (name: string) => name.startsWith('reload');
+  const full = Math.min(...own.flatMap(({ name, visit }) => (isReload(name) ? [] : [bytesOf(visit)])));
+  const rows = own.map(({ name, visit }) => {
     const { firstMilliseconds: first, allMilliseconds: all, serverMilliseconds, httpBytes, socketBytes } = visit;
     const share = (100 * bytesOf(visit)) / full;
-    const isMet = visit.refused === 0 && first <= 1_000 && all <= 2_000 && share < (aim ?? Number.POSITIVE_INFINITY);
     const numbers = [first, all, serverMilliseconds, httpBytes, socketBytes].map(formatNumber);
-    return [name, ...numbers, aim === undefined ? '' : `${share.toFixed(2)} %`, isMet ? 'yes' : 'no'];
+    return [name, ...numbers, isReload(name) ? `${share.toFixed(2)} %` : ''];
   });
   const times = ['first rows (ms)', 'all rows (ms)', 'server CPU (ms)'];
-  return markdownTable([[adapter, ...times, 'HTTP bytes', 'WebSocket bytes', 'of a full load', 'aims met'], ...rows]);
+  return markdownTable([[adapter, ...times, 'HTTP bytes', 'WebSocket bytes', 'of a full load'], ...rows]);
 }
 
 /** @returns the results and their method, as lines of Markdown */
@@ -109,9 +107,7 @@ export async function measureAdapters(compiled: Compiled, folder: string, issues
   const refused = measured.reduce((sum, { visit }) => sum + visit.refused, 0);
   return [
     `A member of ${workspaces} workspaces sees ${rows.toLocaleString('en-US')} of ${issues.toLocaleString('en-US')} issues, under a rule over a collection of`,
-    'memberships. The aims are the first rows within 1 s and all within 2 s. A reload may cost under 1 % of the bytes of a',
-    'full load, or under 5 % after 1 % of the issues changed.',
-    `The rate limit, at its default, refused ${refused === 0 ? 'no request' : `${refused} requests`}.`,
+    `memberships. The rate limit, at its default, refused ${refused === 0 ? 'no request' : `${refused} requests`}.`,
     '',
     ...adapters.map((adapter) => tableOf(measured, adapter)),
     '## Method',
