@@ -9,6 +9,7 @@ import { promisify } from 'node:util';
 import { inject } from 'vitest';
 import packageFile from '../../package.json' with { type: 'json' };
 import { lock } from '../servers/lock.ts';
+import { program } from '../servers/programs.ts';
 import { root } from '../tidy/source-files.ts';
 
 declare module 'vitest' {
@@ -82,21 +83,10 @@ export async function bytesIn(folder: string): Promise<number> {
   return entries.reduce((sum, entry) => sum + (entry.isFile() ? entry.size : 0), 0);
 }
 
-/** @returns the path of a Node binary of this major version. npm has them as packages for each platform. */
-export async function nodeBinary(major: number): Promise<string> {
-  const system = `${process.platform}-${process.arch}`;
-  const name = system === 'darwin-arm64' ? `node-bin-${system}` : `node-${system}`;
-  const folder = join(tmpdir(), `tideline-node-${major}`);
-  const binary = join(folder, 'node_modules', name, 'bin/node');
-  await using _ = await lock(folder);
-  if (!existsSync(binary)) {
-    const fresh = await mkdtemp(`${folder}-`);
-    await writeFile(join(fresh, 'package.json'), '{ "private": true }');
-    await npmInstall(fresh, `${name}@${major}`);
-    await rm(folder, { recursive: true, force: true });
-    await rename(fresh, folder);
-  }
-  return binary;
+/** @returns the path of Node in this major version */
+export function nodeBinary(major: number): string {
+  if (major === 20 || major === 22 || major === 24) return program(`node${major}`);
+  throw new Error(`add Node ${major} to test/servers/programs.ts`);
 }
 
 export interface App extends AsyncDisposable {

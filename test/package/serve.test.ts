@@ -133,14 +133,9 @@ it('An installation from Git has the files of one from the tarball, and serves l
 });
 
 describe.each([20, 22, 24])('On Node %i', (major) => {
-  let node: string;
-  beforeAll(async () => {
-    node = await nodeBinary(major);
-  }, installMilliseconds);
-
   it('the package from the tarball serves live events, and writes only into its data folder', async () => {
     await using app = await createApp();
-    await seeLiveEvent(node, app.path);
+    await seeLiveEvent(nodeBinary(major), app.path);
     expect(await readdir(app.path)).toEqual(['data', 'node_modules']);
   });
 });

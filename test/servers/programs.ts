@@ -43,6 +43,8 @@ export const programs = {
   nginx: { debian: 'nginx', conda: 'nginx', brew: 'nginx', others: ['/usr/sbin/nginx'] },
   caddy: { debian: 'caddy', conda: 'caddy', brew: 'caddy' },
   weed: { conda: 'seaweedfs=4.18', brew: 'seaweedfs' },
+  node20: { conda: 'nodejs=20', condaFile: 'node', variable: 'TEST_NODE_20' },
+  node22: { conda: 'nodejs=22', condaFile: 'node', variable: 'TEST_NODE_22' },
   node24: { conda: 'nodejs=24', condaFile: 'node', variable: 'TEST_NODE_24' },
   promtool: { debian: 'prometheus', brew: 'prometheus' },
   openssl: { debian: 'openssl', brew: 'openssl' },
@@ -56,7 +58,7 @@ export const programs = {
 export type ProgramName = keyof typeof programs;
 
 /** @returns the folder into which `npm run setup` installs a package of conda-forge */
-export const condaFolder = (conda: string): string => join(root, 'node_modules', `.${conda.replace(/=.*/, '')}`);
+export const condaFolder = (conda: string): string => join(root, 'node_modules', `.${conda.replace('=', '-')}`);
 
 /** @returns the path of the program, if it is installed @throws {Error} its variable names no program */
 export function findProgram(name: ProgramName): string | undefined {
@@ -67,6 +69,7 @@ export function findProgram(name: ProgramName): string | undefined {
     if (found === undefined) throw new Error(`${variable} names ${named}, which cannot be run`);
     return found;
   }
+  if (name === `node${Number.parseInt(process.versions.node, 10)}`) return process.execPath;
   const installed = conda === undefined ? [] : [join(condaFolder(conda), 'bin', condaFile)];
   return [...installed, lighter, name, ...others].map(onPath).find((path) => path !== undefined);
 }

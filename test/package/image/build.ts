@@ -3,7 +3,8 @@
  * path of an instruction is moved into it. Node is the version that FROM names; the shell, its tools and npm are the
  * machine's.
  */
-import { cp, mkdir, readFile, stat } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { cp, mkdir, readFile, realpath, stat } from 'node:fs/promises';
 import { basename, join, posix, relative } from 'node:path';
 import { nodeBinary, preferringCache, run } from '../installed.ts';
 import { commandOf, type Instruction, ignoredBy, instructionsOf, notUnderstood, wordsOf } from './dockerfile.ts';
@@ -69,7 +70,15 @@ export async function buildImage(context: string, folder: string): Promise<Image
 }
 
 async function baseImage(root: string, major: number): Promise<Image> {
-  await cp(await nodeBinary(major), join(root, 'usr/local/bin/node'));
+  const node = await realpath(nodeBinary(major));
+  await cp(node, join(root, 'usr/local/bin/node'));
+  // conda-forge's Node finds its libraries beside itself. A link could lead where the image's user may not read.
+  if (existsSync(join(node, '../../conda-meta')))
+    await cp(join(node, '../../lib'), join(root, 'usr/local/lib'), {
+      recursive: true,
+      verbatimSymlinks: true,
+      filter: (path) => /^lib$|\.(so|dylib)\b/.test(basename(path)),
+    });
   for (const path of ['tmp', 'home/node']) await mkdir(join(root, path), { recursive: true });
   const environment = {};
   return { root, environment, volumes: [], ports: [], workingFolder: '/', user: 'root', command: [], healthCheck: [] };
