@@ -32,7 +32,7 @@ function project(suite: Suite, isolate: boolean): TestProjectInlineConfiguration
       name: isolate ? `${suite}-isolated` : suite,
       include: files.filter(([, needs]) => needs.suite === suite && needs.isIsolated === isolate).map(([path]) => path),
       isolate,
-      provide: { run },
+      provide: { run, isIsolated: isolate },
       env: suite === 'quick' || suite === 'slow' ? onlyNode : {},
       setupFiles: ['test/suites/before-each-file.ts'],
       testTimeout: Math.max(120_000, scaled(120_000)),

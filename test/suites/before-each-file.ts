@@ -1,7 +1,14 @@
 /** Vitest runs this before each test file. */
 import fc from 'fast-check';
-import { afterAll, beforeEach, expect, vi } from 'vitest';
+import { afterAll, beforeEach, expect, inject, vi } from 'vitest';
 import { scaled, seed, times } from '../seed.ts';
+import { watchProcess } from './process-state.ts';
+
+declare module 'vitest' {
+  interface ProvidedContext {
+    isIsolated: boolean;
+  }
+}
 
 fc.configureGlobal({ seed, numRuns: scaled(100) });
 
@@ -15,8 +22,15 @@ beforeEach(({ task, onTestFailed }) => {
   onTestFailed(() => console.error(`Repeat it: ${command}`));
 });
 
+const changes = inject('isIsolated') ? () => [] : watchProcess();
+
 // The next file may run in the same process.
 afterAll(() => {
   vi.restoreAllMocks();
   vi.unstubAllEnvs();
+  const changed = changes().join(', ');
+  if (changed !== '')
+    throw new Error(
+      `This file shares its process, and has changed ${changed}: undo that, or see test/suites/suites.ts`,
+    );
 });

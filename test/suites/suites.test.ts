@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import packageFile from '../../package.json' with { type: 'json' };
 import configuration from '../../vitest.config.ts';
 import { importsOf, isCode, projectFiles, withoutComments } from '../tidy/source-files.ts';
+import { watchProcess } from './process-state.ts';
 import { slowFiles } from './slow-files.ts';
 import { reachedFrom, sortIntoSuites } from './suites.ts';
 
@@ -29,7 +30,7 @@ describe('a test file', () => {
     ["import './clock.ts';", true],
     ["import './site.ts';\nimport './clock.ts';", true],
     [`${'vi'}.spyOn(Date, 'now');`, true],
-    [`${'vi'}.spyOn(Plan.prototype, 'execute');`, true],
+    [`${'vi'}.spyOn(Plan.prototype, 'execute');`, false],
     ['globalThis.fetch = counted;', true],
     ["import 'fake-indexeddb/auto';", true],
     [`${'vi'}.spyOn(store, 'get');`, false],
@@ -38,6 +39,18 @@ describe('a test file', () => {
     const path = 'test/a.test.ts';
     expect(sortIntoSuites([...helpers, { path, text }]).get(path)).toMatchObject({ isIsolated });
   });
+});
+
+it.each(['setTimeout', 'fetch', 'indexedDB'])('a change of the global %s is noticed until it is undone', (name) => {
+  const changes = watchProcess();
+  const original = Object.getOwnPropertyDescriptor(globalThis, name);
+
+  Object.defineProperty(globalThis, name, { value: {}, configurable: true });
+  const noticed = changes();
+  if (original) Object.defineProperty(globalThis, name, original);
+  else Reflect.deleteProperty(globalThis, name);
+
+  expect([noticed, changes()]).toEqual([[name], []]);
 });
 
 describe('the suites of this repository', () => {

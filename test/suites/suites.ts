@@ -15,10 +15,13 @@ export interface Needs {
 const foldersWithPackages = /^test\/(clients|guide|package)\//;
 const programs = 'test/servers/programs.ts';
 const redis = 'test/servers/redis.ts';
-/** What changes or measures a whole process. before-each-file.ts undoes other spies, and stubs of the environment. */
+/**
+ * What changes or measures a whole process. before-each-file.ts undoes other spies and stubs of the environment, and
+ * fails a file that has none of these signs but leaves its process changed.
+ */
 const signsOfIsolation = [
   /\bvi\.(?!(?:fn|waitFor|spyOn|restoreAllMocks|stubEnv|unstubAllEnvs)\b)/,
-  /\bvi\.spyOn\((?:globalThis|Date|[^,]*[pP]rototype)\b/,
+  /\bvi\.spyOn\((?:globalThis|Date)\b/,
   /\bprocess\.(?:chdir|seteuid|memoryUsage|cpuUsage)\b/,
   /^\s*(?:globalThis\.|addRxPlugin\(|import '[^']+\/auto')/m,
 ];
