@@ -32,8 +32,6 @@ function project(suite: Suite, isolate: boolean): TestProjectInlineConfiguration
       name: isolate ? `${suite}-isolated` : suite,
       include: files.filter(([, needs]) => needs.suite === suite && needs.isIsolated === isolate).map(([path]) => path),
       isolate,
-      // Tests create many objects that die young, so a larger young generation saves collections.
-      execArgv: ['--min-semi-space-size=32', '--max-semi-space-size=32'],
       provide: { run, isIsolated: isolate },
       env: suite === 'quick' || suite === 'slow' ? onlyNode : {},
       setupFiles: ['test/suites/before-each-file.ts'],

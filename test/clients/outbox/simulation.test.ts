@@ -10,9 +10,9 @@ const app: AppBundle = await bundle('./app.ts');
 it.each(Array.from({ length: scaled(5) }, (_, index) => seed + index))(
   'loses and doubles no edit with seed %i',
   async (one) => {
-    const { problems } = await new Schedule(app, one).run();
+    const { problems, trace } = await new Schedule(app, one).run();
 
-    expect(problems, `npx tsx test/clients/outbox/simulation/main.ts ${one}`).toEqual([]);
+    expect(problems, trace.join('\n')).toEqual([]);
   },
 );
 

@@ -21,7 +21,10 @@ const mutating = ([file, right, wrong]: Mutation): Plugin => ({
 
 export async function bundle<Exports>(entry: string, mutation?: Mutation): Promise<Bundle<Exports>> {
   const { outputFiles } = await build({
-    stdin: { contents: `export * from '${entry}'`, resolveDir: fileURLToPath(new URL('.', import.meta.url)) },
+    stdin: {
+      contents: `export * from ${JSON.stringify(entry)}`,
+      resolveDir: fileURLToPath(new URL('.', import.meta.url)),
+    },
     ...{ bundle: true, globalName: 'exported', define: { 'process.env.NODE_ENV': '"production"' } },
     write: false,
     plugins: mutation ? [mutating(mutation)] : [],
