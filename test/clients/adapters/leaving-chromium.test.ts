@@ -139,7 +139,8 @@ it('stores a write once if its page is shown again', async () => {
   await addWhileBusy(page, 'a');
 
   await hide(page);
-  await page.evaluate(() => dispatchEvent(new Event('pageshow')) && app.release());
+  await page.evaluate(() => dispatchEvent(new Event('pageshow')));
+  await page.evaluate(() => app.release());
 
   expect(await items(page)).toEqual([]);
   expect(await stored(page)).toEqual(['a by ann']);
