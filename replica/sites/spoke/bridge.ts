@@ -15,7 +15,7 @@ import { Comparison } from './comparison.ts';
 import { copiesIn } from './copies.ts';
 import { Credit } from './credit.ts';
 import { Incoming } from './incoming.ts';
-import { LossAudit } from './loss-audit.ts';
+import { type Doubt, LossAudit } from './loss-audit.ts';
 import { lowerNumbers, neededNumbers } from './lost-writes.ts';
 import { want } from './owed.ts';
 import { Pushing } from './pushing.ts';
@@ -34,13 +34,6 @@ export interface SpokeSite extends OwnSite {
 }
 
 type Answer = 'welcome' | 'checked' | 'opened' | 'compared' | 'returned';
-
-/** S15. What the spoke knows of a hub whose history may lack its cursor. */
-interface Doubt {
-  /** The hub's numbers of the origins whose loss is accepted. */
-  readonly lowered: Numbers;
-  readonly isRecalled: boolean;
-}
 
 const lacksWrites =
   'the hub lacks writes that this spoke has received from it: restore a newer backup, send takeBackCopies to the hub, or send acceptLoss to this spoke';
@@ -151,12 +144,20 @@ export class SpokeBridge implements Bridge {
     if (this.problem !== undefined && !hub.cursor) wire.fail(this.problem);
     const heldBack = new Set(this.#obstacles.keys());
     const welcome = scopeWithout(offered, heldBack);
-    const audit = doubt && new LossAudit(this.prefix, doubt.isRecalled);
+    const audit = LossAudit.of(this.prefix, doubt);
     await this.#share(refreshes, welcome);
     this.#push(welcome.confirmed);
     if (audit) await site.turns.inBackground(audit.inspectStored());
-    const incoming = new Incoming({ site, prefix: this.prefix, wire, refreshes, scope: welcome.scope, heldBack });
-    [this.#incoming, incoming.audit] = [incoming, audit];
+    const incoming = new Incoming({
+      site,
+      prefix: this.prefix,
+      wire,
+      refreshes,
+      scope: welcome.scope,
+      heldBack,
+      isLossAccepted: site.isLossAccepted,
+    });
+    [this.#incoming, incoming.audit, incoming.isHeld] = [incoming, audit, doubt !== undefined];
     const { cursor, comparedAt, stored } = hub.settings;
     const now = Math.floor(site.timers.now());
     const { comparisonMilliseconds } = limits.sites;
@@ -171,9 +172,8 @@ export class SpokeBridge implements Bridge {
       const settings = { shared: welcome.shared, comparedAt: now, comparedFilters: null };
       incoming.compared = { comparison: await this.#compare(), settings, lowered: doubt?.lowered ?? noOthers };
     }
-    if (audit) await this.#awaitAudit(incoming, audit);
-    this.state = 'FOLLOWING';
-    wire.send({ kind: 'follow' });
+    if (doubt && audit) await this.#awaitAudit(incoming, audit);
+    void wire.run(() => this.#follow(incoming));
     // The next connection compares.
     const left = comparisonMilliseconds - (compares ? 0 : Math.max(0, now - comparedAt));
     using _ = site.timers.after(left, () => wire.end());
@@ -198,25 +198,35 @@ export class SpokeBridge implements Bridge {
     return obstacles;
   }
 
-  /** S37. Holds the refresh back while it would revive something. Writes go on to the hub, and may end that. */
+  /** S37. Holds the first refresh back until the audit has seen a whole state of the hub. */
   async #awaitAudit(incoming: Incoming, audit: LossAudit): Promise<void> {
-    const { timers, heartbeatMilliseconds, isLossAccepted } = this.#site;
-    const nextEnd = () => {
-      const { ends } = incoming;
-      this.#wire.send({ kind: 'follow' });
-      return this.#wire.until(() => incoming.ends > ends);
-    };
     // S7. An earlier refresh would drop the records of refusals, and replay the refused writes.
     await this.#wire.until(() => this.#pushing?.hasReturnedLost === true);
-    await nextEnd();
-    if (audit.copies) await this.#returnCopies(audit).then(nextEnd);
-    for (let looks = 0; audit.problem !== undefined && !isLossAccepted(); looks += 1) {
-      // The spoke's own removals may be on their way.
-      if (looks > 0 && this.#pushing?.isDrained) this.state = 'PAUSED';
-      await nextEnd();
-      await pause(timers, heartbeatMilliseconds);
+    await this.#nextEnd(incoming);
+    if (audit.copies) await this.#returnCopies(audit).then(() => this.#nextEnd(incoming));
+    incoming.isHeld = false;
+  }
+
+  /** S37. Pauses whenever a refresh would revive something. Writes go on to the hub, and may end that. */
+  async #follow(incoming: Incoming): Promise<void> {
+    const { timers, heartbeatMilliseconds } = this.#site;
+    for (;;) {
+      for (let looks = 0; incoming.revives; looks += 1) {
+        // The spoke's own removals may be on their way.
+        if (looks > 0 && this.#pushing?.isDrained) this.state = 'PAUSED';
+        await this.#nextEnd(incoming);
+        await pause(timers, heartbeatMilliseconds);
+      }
+      this.state = 'FOLLOWING';
+      this.#wire.send({ kind: 'follow' });
+      await this.#wire.until(() => incoming.revives);
     }
-    incoming.audit = undefined;
+  }
+
+  #nextEnd(incoming: Incoming): Promise<void> {
+    const { ends } = incoming;
+    this.#wire.send({ kind: 'follow' });
+    return this.#wire.until(() => incoming.ends > ends);
   }
 
   /** S38. A copy must follow each write that it shows, or the hub would take that write for lost. */

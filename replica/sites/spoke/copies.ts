@@ -10,8 +10,9 @@ import type { ListedDocument, Message } from '../messages.ts';
 import type { LossAudit } from './loss-audit.ts';
 
 /** Each message has the documents as they are when it is asked for. */
-export function* copiesIn({ documents: states }: Prefix, audit: LossAudit): Generator<Message<'copies'>> {
+export function* copiesIn({ documents: states, hub }: Prefix, audit: LossAudit): Generator<Message<'copies'>> {
   const { pageDocuments, pageBytes } = limits.sites;
+  const known = new Map([...hub.numbers('seen'), ...hub.numbers('confirmed')]);
   const names = [...(audit.copies?.values() ?? [])];
   while (names.length > 0) {
     const documents: ListedDocument[] = [];
@@ -31,6 +32,6 @@ export function* copiesIn({ documents: states }: Prefix, audit: LossAudit): Gene
         if (record) records.push(pushedRecord(id, record));
       }
     }
-    yield { kind: 'copies', documents, records, known: audit.known };
+    yield { kind: 'copies', documents, records, known };
   }
 }

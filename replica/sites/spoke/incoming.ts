@@ -14,9 +14,10 @@ import type { Settings } from '../records.ts';
 import { keyOf } from '../unsettled.ts';
 import type { Comparison } from './comparison.ts';
 import { dropsOf } from './dropping.ts';
-import type { LossAudit } from './loss-audit.ts';
+import { LossAudit } from './loss-audit.ts';
 import { Owed } from './owed.ts';
 import type { Refreshes } from './refreshes.ts';
+import { changedLosses } from './stored-numbers.ts';
 
 export interface IncomingParts {
   readonly site: OwnSite;
@@ -27,6 +28,7 @@ export interface IncomingParts {
   readonly scope: string;
   /** S36. Collections of the scope that stay local. */
   readonly heldBack: ReadonlySet<string>;
+  readonly isLossAccepted: () => boolean;
 }
 
 /** What the refresh after a comparison sets. */
@@ -56,8 +58,10 @@ export class Incoming {
   #cursor: Head | undefined;
   #differences = 0;
   compared: Compared | undefined;
-  /** S37. While there is an audit, pages are gathered and inspected, and make no refresh. */
+  /** S37. Inspects the pages of the next refresh. */
   audit: LossAudit | undefined;
+  /** While it is set, pages are only gathered. */
+  isHeld = false;
   /** The number of pages that had an end. */
   ends = 0;
 
@@ -73,14 +77,19 @@ export class Incoming {
     return this.#owed.isMissing;
   }
 
+  /** S37. Whether the pages so far would bring something back that no operator has accepted. */
+  get revives(): boolean {
+    return this.audit?.problem !== undefined && !this.#parts.isLossAccepted();
+  }
+
   async add({ untouched, end, atCursor, ...page }: Message<'page'>): Promise<void> {
     const { site, heldBack } = this.#parts;
     const documents = page.documents.filter(({ collection }) => !heldBack.has(collection));
-    if (this.audit) await site.turns.inBackground(this.audit.inspect(documents));
     const sizes = documents.map(bytesOf);
     const pageBytes = sizes.reduce((sum, bytes) => sum + bytes, 0);
     // Two refreshes are better than a large one, for which requests would wait.
     if (!this.#hasRoom(documents.length, pageBytes)) await this.finish();
+    if (this.audit) await site.turns.inBackground(this.audit.inspect(documents));
     if (untouched.length > 0) await this.#countDifferences(documents, untouched);
     for (const [index, document] of documents.entries()) {
       const [key, bytes = 0] = [keyOf(document), sizes[index]];
@@ -105,7 +114,7 @@ export class Incoming {
     const { site, prefix, wire, refreshes, scope } = this.#parts;
     const { hub } = prefix;
     const head = this.#cursor;
-    if (head === undefined || this.waitsForOwed || this.audit) return;
+    if (head === undefined || this.waitsForOwed || this.isHeld || this.revives) return;
     const confirmed = new Map([...this.#confirmed].filter(([origin, at]) => at !== hub.number('confirmed', origin)));
     const checked = new Map([...confirmed.keys()].map((origin) => [origin, hub.number('previous', origin)]));
     if (this.#replaysTooMuch(confirmed)) return;
@@ -118,13 +127,20 @@ export class Incoming {
     const placing = stored > 0 ? ([0, stored] as const) : null;
     const compared = this.compared && { ...this.compared.settings, differences: this.#differences };
     const answered = this.#answers.size > 0 && { answers: withAnswers(hub.settings.answers, this.#answers) };
+    const lowered = this.compared?.lowered ?? noOthers;
+    // Under other filters, a returning write may be new to the spoke.
+    const forgetsAll = this.audit === undefined || this.#parts.isLossAccepted() || hub.settings.cursor?.[3] !== scope;
+    const losses = await site.turns.inBackground(
+      changedLosses(prefix, this.#atCursor, forgetsAll ? 'all' : [...lowered.keys()]),
+    );
     wire.check();
     await refreshes.append({
-      documents: [...this.#documents.values(), ...drops.documents],
+      documents: [...this.#documents.values(), ...drops.documents, ...losses],
       settings: { ...compared, ...drops.settings, ...answered, cursor, ...(placing && { placing, stored: 0 }) },
-      ...{ confirmed, checked, lowered: this.compared?.lowered ?? noOthers, atCursor: this.#atCursor },
+      ...{ confirmed, checked, lowered, atCursor: this.#atCursor },
     });
     await refreshes.place();
+    this.audit = LossAudit.of(prefix);
     [this.#documents, this.#bytes, this.#confirmed] = [new Map(), 0, new Map()];
     [this.#cursor, this.compared] = [undefined, undefined];
     this.#atCursor = { isWhole: false, numbers: new Map() };

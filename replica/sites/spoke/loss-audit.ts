@@ -22,13 +22,18 @@ import { withValuesAt } from '../records.ts';
 import { keyOf } from '../unsettled.ts';
 import { storedPage } from './refreshes.ts';
 import { revives } from './revival.ts';
-import { storedNumberOf } from './stored-numbers.ts';
+import { hasLostNumbers, type StoredNumbers, storedNumbersOf } from './stored-numbers.ts';
+
+/** S15. What the spoke knows of a hub whose history lacks its cursor. */
+export interface Doubt {
+  /** The hub's numbers of the origins whose loss is accepted. */
+  readonly lowered: Numbers;
+  readonly isRecalled: boolean;
+}
 
 export class LossAudit {
-  /** By origin, a number up to which the hub had all writes at the spoke's cursor. */
-  readonly known: Numbers;
   /** The hub's word on further writes, as far as looked up. It pauses the link, but has the hub remove nothing. */
-  readonly #told = new Map<Origin, number>();
+  readonly #told = new Map<Origin, StoredNumbers>();
   /** S38. The documents of which the spoke may know more than the hub; undefined unless the hub asks for them. */
   readonly copies: Map<string, DocumentName> | undefined;
   readonly #prefix: Prefix;
@@ -36,12 +41,20 @@ export class LossAudit {
   readonly #filters: ReadonlyMap<string, Filter | null>;
   readonly #revived = new Map<string, DocumentName>();
 
-  constructor(prefix: Prefix, isRecalled: boolean) {
+  /** False if the hub has the cursor. Then only writes that it had lost at an earlier cursor can revive something. */
+  readonly #lacksCursor: boolean;
+
+  /** @param doubt undefined if the hub has the cursor @returns undefined if nothing can come back */
+  static of(prefix: Prefix, doubt?: Doubt): LossAudit | undefined {
+    return doubt || hasLostNumbers(prefix) ? new LossAudit(prefix, doubt) : undefined;
+  }
+
+  private constructor(prefix: Prefix, doubt: Doubt | undefined) {
     const { comparedFilters, filters } = prefix.hub.settings;
     this.#prefix = prefix;
     this.#filters = filtersIn(comparedFilters ?? filters);
-    this.known = new Map([...prefix.hub.numbers('seen'), ...prefix.hub.numbers('confirmed')]);
-    this.copies = isRecalled ? new Map() : undefined;
+    this.#lacksCursor = doubt !== undefined;
+    this.copies = doubt?.isRecalled ? new Map() : undefined;
   }
 
   /** A line for the operator; undefined if nothing would come back. */
@@ -82,10 +95,11 @@ export class LossAudit {
   }
 
   readonly #isKnown = ({ origin, number }: DotName): boolean => {
-    if (number <= (this.known.get(origin) ?? 0)) return true;
-    const told = this.#told.get(origin) ?? storedNumberOf(this.#prefix, origin);
+    const { hub } = this.#prefix;
+    const told = this.#told.get(origin) ?? storedNumbersOf(this.#prefix, origin);
     this.#told.set(origin, told);
-    return number <= told;
+    const atCursor = Math.max(hub.number('seen', origin), hub.number('confirmed', origin), told.atCursor);
+    return number <= atCursor ? this.#lacksCursor : number <= told.beforeLoss;
   };
 
   #isRevived(name: DocumentName, theirs: DocumentState, own: DocumentState | undefined): boolean {
@@ -98,6 +112,7 @@ export class LossAudit {
       if (record) merged = replayed(merged, record, index);
     }
     if (merged === undefined || !revives(merged.root, own?.root, this.#isKnown)) return false;
+    if (!this.#lacksCursor && documentExists(own)) return true;
     return (own !== undefined && stampsInNode(own.root).some(this.#isKnown)) || this.#wasInScope(name, theirs);
   }
 

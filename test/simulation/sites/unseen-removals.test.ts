@@ -122,6 +122,38 @@ describe('a spoke that was away while something came and went', () => {
     expect(at(east, 'orders')).toEqual({});
   });
 
+  it.for(['repeats the removal', 'accepts the loss'])(
+    'S37: pauses for a removed document that another spoke returns later, until the operator %s',
+    async (remedy) => {
+      const all = await shops(74);
+      const { network, hub, east, west, write, settle } = all;
+      const saved = hub.server.save();
+      east.line.cut();
+      await write(west, upserting('stock', { _id: 'seat' }));
+      await settle();
+      west.line.cut();
+      await write(hub, removing('stock', 'seat'));
+      east.line.isUp = true;
+      await settle();
+      hub.restore(saved);
+      await network.until('the hub', () => hub.isReady);
+      await write(hub, upserting('menu', { _id: 'tea' }));
+      await network.until('the new dish', () => 'tea' in at(east, 'menu'));
+
+      west.line.isUp = true;
+      await pauseOf(all);
+      east.line.hangUp();
+      await network.pass(10_000);
+      expect([at(east, 'stock'), east.line.bridge?.problem]).toEqual([{}, expect.stringMatching(/in stock "seat"$/)]);
+
+      if (remedy === 'repeats the removal') await write(hub, removing('stock', 'seat'));
+      else void east.nodes[0].serving?.replica.hub.acceptLoss();
+      await write(west, upserting('stock', { _id: 'new' }));
+      await settle();
+      expect([east.line.bridge?.state, at(east, 'stock')]).toEqual(['FOLLOWING', at(hub, 'stock')]);
+    },
+  );
+
   it('S37: stores numbers without the names of other sites, and only those of entries that it missed', async () => {
     const { hub, east, west, write, settle } = await shops(73);
     const before = at(east, '__cursorNumbers');
