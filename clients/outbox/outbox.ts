@@ -239,7 +239,9 @@ export class Outbox implements SenderHost {
   #route(store: WriteStore, changes: WriteChanges): void {
     const isForSite = ({ address }: OutboxWrite) => this.#addresses.has(address);
     const isAbandoned = (write: OutboxWrite) =>
-      !write.request && Date.now() - write.made.last > keptMilliseconds && !this.#isOpen(write);
+      !write.request &&
+      !this.#isOpen(write) &&
+      (Date.now() - write.made.last > keptMilliseconds || [...this.sources].some((source) => source.succeeds?.(write)));
     const unowned: string[] = [];
     for (const [key, write] of changes) {
       if (write === undefined) this.#storeByKey.delete(key);

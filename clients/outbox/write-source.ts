@@ -19,6 +19,8 @@ export interface WriteSource {
   waiting(user: User | null, error: RequestError | undefined, attempt: number): void;
   /** Before a refusal is final, queues edits whose placeholders were lost. @returns undefined if none can be */
   findUnqueued?(): Promise<unknown> | undefined;
+  /** Whether the app has opened this source instead of a placeholder's own, so that nothing should wait for that. */
+  succeeds?(placeholder: OutboxWrite): boolean;
   /** All writes of a user that are left are deferred, or wait for those. */
   rested?(): void;
 }

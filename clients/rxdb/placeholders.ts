@@ -119,6 +119,11 @@ export class Placeholders implements WriteSource {
     return this.#hasScanned ? undefined : this.scan(null);
   }
 
+  /** An app may rename its database, or give one in memory a new name at each start. */
+  succeeds({ source, collection }: OutboxWrite): boolean {
+    return source.startsWith('rxdb ') && collection === this.#options.collection;
+  }
+
   /** A document that was edited again keeps its placeholder. */
   remove(done: readonly OutboxWrite[]): void {
     const same = done.filter(({ key, made }) => this.#own.get(key)?.made.last === made.last);

@@ -32,8 +32,10 @@ const shown = async (page: Page) => (await page.locator('li').allTextContents())
 const unsent = (page: Page) =>
   page.evaluate(
     `new Promise((counted) => {
-      indexedDB.open('tideline things ada').onsuccess = ({ target }) => {
-        const count = target.result.transaction('writes').objectStore('writes').count();
+      indexedDB.open('tideline __outbox ada').onsuccess = ({ target }) => {
+        const [name] = target.result.objectStoreNames;
+        const writes = IDBKeyRange.bound('outbox write ', 'outbox write~');
+        const count = target.result.transaction(name).objectStore(name).count(writes);
         count.onsuccess = () => counted(count.result);
       };
     })`,

@@ -16,6 +16,7 @@ const rows = [...table.matchAll(/^\| \[`([^`]+)`\]\(\S+\) +\| ([\d.]+) +\|/gm)].
 /** Packages that the tests need beside the clients themselves, such as the servers around an embedded Tideline. */
 const tools = new Set([
   '@hono/node-server',
+  '@noble/hashes',
   'express',
   '@types/express',
   'fastify',

@@ -27,7 +27,7 @@ it('a server renders the state before anything is known, and asks nobody', () =>
 it.each([
   ['presence', ['graphql-ws/client']],
   ['react', ['react']],
-  ['yjs', ['graphql-ws/client', 'y-protocols/awareness', 'yjs']],
+  ['yjs', ['graphql-ws/client', 'idb', 'y-protocols/awareness', 'yjs']],
 ])('tideline/%s needs no packages but %j', async (entry, packages) => {
   const bundler = join(root, 'node_modules/esbuild/bin/esbuild');
   const options = [join(root, `clients/${entry}/${entry}.ts`), '--bundle', '--format=esm', '--packages=external'];

@@ -16,5 +16,5 @@ export function useIsOffline(): boolean {
       setHasWaited(false);
     };
   }, [isConnected]);
-  return !useNetwork().online || (hasWaited && error === undefined);
+  return !useNetwork().online || (hasWaited && (error === undefined || error.code === 'STORAGE_FAILED'));
 }
