@@ -58,6 +58,7 @@ it('shows the writes of all tabs without a network, also after a reload, and sen
   for (const page of [left, right]) await expect.poll(() => shown(page), within).toEqual(['milk 0']);
   await right.getByText('milk').click();
   await expect.poll(() => shown(left), within).toEqual(['milk 1']);
+  await expect.poll(() => unsent(left), within).toBe(0);
 
   toA.cut();
   toB.cut();
