@@ -16,6 +16,9 @@ export function shareDocuments(one: OutboxWrite, other: OutboxWrite): boolean {
   return other.ids.some((id) => ids.has(id));
 }
 
+const isRefusal = ({ deferral, user }: OutboxWrite): boolean =>
+  deferral === 'overtook' || (deferral === 'anonymous' && user === null);
+
 export class WriteQueue {
   readonly #writes: OutboxWrite[] = [];
   readonly #byKey = new Map<string, OutboxWrite>();
@@ -42,8 +45,7 @@ export class WriteQueue {
     if (write === undefined) return;
     this.#writes.splice(this.#placeOf(write), 0, write);
     this.#byKey.set(key, write);
-    const isRefusal = write.deferral === 'overtook' || (write.deferral === 'anonymous' && write.user === null);
-    if (isJudged && write.state === 'deferred' && isRefusal) this.#stillRefused.add(write);
+    if (isJudged && write.state === 'deferred' && isRefusal(write)) this.#stillRefused.add(write);
   }
 
   /** The server has judged the write, or a part of it. */
@@ -85,7 +87,9 @@ export class WriteQueue {
       const isBehind = documents.some((document) => stuck.has(document));
       const isRefused = other.key === key || this.#stillRefused.has(other);
       if (isBehind || isRefused) for (const document of documents) stuck.add(document);
-      return other.key !== key && !isBehind && other.made.first < (isRefused ? made.first : made.last);
+      // RxDB gives one time to a bulk write, and to the writes of two tabs in one millisecond.
+      const isTied = other.made.first === made.last && other.deferral !== undefined && !isRefusal(other);
+      return other.key !== key && !isBehind && (isTied || other.made.first < (isRefused ? made.first : made.last));
     });
   }
 

@@ -23,6 +23,10 @@ it('keeps the order after RxDB has lost its placeholders and its leader, and rep
   expect(await new Schedule(app, 12).run()).toEqual(first);
 });
 
+it('W7: keeps a refused write that has overtaken another of the same millisecond', async () => {
+  expect((await new Schedule(app, 264_281_916).run()).problems).toEqual([]);
+});
+
 it.each(Object.entries(stories))('loses and doubles no edit if %s', async (_, story) => {
   expect((await new Schedule(app, storySeed).run(story)).problems).toEqual([]);
 });
