@@ -1,5 +1,5 @@
 /** What an app shows of its synchronization. A connection adds up its collections, and these add up their parts. */
-import type { RequestError } from './request-error.ts';
+import { RequestError } from './request-error.ts';
 import { type Store, WritableStore } from './store.ts';
 
 export interface SyncStatus<Row = unknown> {
@@ -116,7 +116,10 @@ export class Status<Row = unknown> implements Store<SyncStatus<Row>> {
       isConnected: this.#isConnected,
       waiting: all.reduce((sum, { waiting }) => sum + waiting, 0),
       loading: isAsFar ? former.loading : loading,
-      error: mostUrgent(all.flatMap(({ error }) => error ?? [])),
+      error: mostUrgent(
+        all.flatMap(({ error }) => error ?? []),
+        former.error,
+      ),
       refused: areSame ? former.refused : refused,
     };
     if (Object.entries(next).every(([name, value]) => value === Reflect.get(former, name))) return;
@@ -125,11 +128,15 @@ export class Status<Row = unknown> implements Store<SyncStatus<Row>> {
   }
 }
 
-/** Unstored writes are at risk. They need their user to be sent at all, so that comes first. */
-const urgentCodes = ['UNAUTHENTICATED', 'STORAGE_FAILED'];
-
-const mostUrgent = (errors: readonly RequestError[]): RequestError | undefined =>
-  urgentCodes.flatMap((urgent) => errors.filter(({ code }) => code === urgent))[0] ?? errors[0];
+/** W35. Unstored writes are at risk, but they need their user to be sent at all. So neither error hides the other. */
+function mostUrgent(all: readonly RequestError[], former: RequestError | undefined): RequestError | undefined {
+  const isOfStorage = ({ extensions }: RequestError['errors'][number]) => extensions?.code === 'STORAGE_FAILED';
+  const ofUser = all.find(({ code }) => code === 'UNAUTHENTICATED');
+  const ofStorage = all.find(({ errors }) => errors.some(isOfStorage));
+  if (!ofUser || !ofStorage || ofStorage.code === ofUser.code) return ofStorage ?? ofUser ?? all[0];
+  const both = new RequestError([...ofUser.errors, ...ofStorage.errors]);
+  return both.message === former?.message ? former : both;
+}
 
 /** The total is known if that of each load is. */
 function together(loads: readonly NonNullable<SyncStatus['loading']>[]): SyncStatus['loading'] {

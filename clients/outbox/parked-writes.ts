@@ -1,26 +1,101 @@
 /**
- * A browser drops the transactions that still wait when their page is left. So the page parks its unsaved writes in
- * `localStorage`, the only storage that takes them at once.
+ * A page parks its unsaved writes in `localStorage`, which takes them at once and has a quota of its own. It does so
+ * when it is left, as the browser drops waiting transactions, and while its storage fails, as it may be killed.
  */
+import { newKey } from '../connection/connection.ts';
 import { localItems, setLocalItem } from '../storage/local-items.ts';
+import { exclusively, hasLocks, onLeaving } from '../storage/tabs.ts';
 import type { OutboxWrite } from './outbox-write.ts';
+import type { WriteStore } from './write-store.ts';
 
 interface Parked {
   readonly store: string;
   readonly write: OutboxWrite;
+  /** Is held while the page lives. Two pages that cannot store could not agree on what becomes of a write. */
+  readonly lock?: string | undefined;
 }
 
 /** Each write has an item of its own, as tabs cannot lock an item. */
 const prefix = 'tideline parked ';
 
-export function park(store: string, writes: Iterable<OutboxWrite>): void {
-  // Later writes may build on a write that does not fit.
-  for (const write of writes) if (!setLocalItem(prefix + write.key, { store, write } satisfies Parked)) return;
-}
+/** A lock that is not granted by then belongs to a living page. */
+const grantMilliseconds = 200;
 
-export function unpark(writes: Iterable<OutboxWrite>): void {
-  for (const { key } of writes) setLocalItem(prefix + key, undefined);
-}
+const parkedIn = (store: string): readonly Parked[] =>
+  localItems<Parked>(prefix).flatMap(([, parked]) => (parked.store === store ? [parked] : []));
 
-export const parkedWrites = (store: string): readonly OutboxWrite[] =>
-  localItems<Parked>(prefix).flatMap(([, parked]) => (parked.store === store ? [parked.write] : []));
+const unpark = ({ write }: Parked) => void setLocalItem(prefix + write.key, undefined);
+
+export const unparkAll = (store: string): void => parkedIn(store).forEach(unpark);
+
+export class ParkedWrites {
+  readonly #name: string;
+  readonly #store: WriteStore;
+  readonly #own = new Map<string, Parked>();
+  #isLeaving = false;
+  /** Has `release` once it is granted. */
+  #lock: { readonly name: string; release?: () => void } | undefined;
+
+  constructor(name: string, store: WriteStore) {
+    this.#name = name;
+    this.#store = store;
+    onLeaving((isLeaving) => {
+      this.#isLeaving = store.keepsReceipts = isLeaving;
+      this.update();
+    });
+    // The app may write in a `pagehide` listener that runs after ours.
+    store.subscribe(() => this.update());
+    store.error.subscribe(() => this.update());
+  }
+
+  /** Takes over the writes of the pages that have ended, and those of the others when they end. */
+  async adopt(): Promise<void> {
+    const take = (freed?: string) => {
+      const left = parkedIn(this.#name).filter(({ lock }) => lock === undefined || lock === freed);
+      return this.#store.adopt(
+        left.map(({ write }) => write),
+        () => left.forEach(unpark),
+      );
+    };
+    const locks = new Set(parkedIn(this.#name).flatMap(({ lock }) => lock ?? []));
+    await take();
+    if (locks.size === 0) return;
+    const taken = Promise.allSettled(Array.from(locks, (lock) => exclusively(lock, () => take(lock))));
+    await Promise.race([taken, new Promise((passed) => setTimeout(passed, grantMilliseconds))]);
+  }
+
+  update(): void {
+    const isAtRisk = this.#isLeaving || (hasLocks() && this.#store.error.get() !== undefined);
+    const writes = isAtRisk ? this.#store.unsaved.filter(({ request }) => request) : [];
+    const needsLock = writes.length > 0 && !this.#isLeaving;
+    if (needsLock && this.#lock?.release === undefined) this.#requestLock();
+    else this.#park(writes, needsLock ? this.#lock?.name : undefined);
+    if (needsLock || this.#lock?.release === undefined) return;
+    this.#lock.release();
+    this.#lock = undefined;
+  }
+
+  #requestLock(): void {
+    if (this.#lock !== undefined) return;
+    const name = prefix + newKey();
+    this.#lock = { name };
+    const hold = (release: () => void) => {
+      this.#lock = { name, release };
+      this.update();
+    };
+    // A browser that refuses storage may refuse locks, too.
+    exclusively(name, () => new Promise<void>(hold)).catch(() => undefined);
+  }
+
+  #park(writes: readonly OutboxWrite[], lock: string | undefined): void {
+    const keys = new Set(writes.map(({ key }) => key));
+    for (const [key, parked] of this.#own) if (!keys.has(key) && this.#own.delete(key)) unpark(parked);
+    for (const write of writes) {
+      const [former, parked] = [this.#own.get(write.key), { store: this.#name, write, lock }];
+      if (former?.write === write && former.lock === lock) continue;
+      // Later writes may build on a write that does not fit.
+      if (!setLocalItem(prefix + write.key, parked)) return;
+      this.#own.set(write.key, parked);
+    }
+  }
+}

@@ -2,9 +2,9 @@
 import { databaseNames, hasIndexedDb, noIndexedDb } from '../storage/database.ts';
 import { indexedDbStorage } from '../storage/indexed-db-storage.ts';
 import { memoryStorage } from '../storage/memory-storage.ts';
-import { joinTabs, onLeaving } from '../storage/tabs.ts';
+import { joinTabs } from '../storage/tabs.ts';
 import type { OutboxWrite } from './outbox-write.ts';
-import { park, parkedWrites, unpark } from './parked-writes.ts';
+import { ParkedWrites } from './parked-writes.ts';
 import { WriteStore } from './write-store.ts';
 
 /** No collection of an app can have this name. */
@@ -34,6 +34,7 @@ export interface OpenedStore {
   readonly store: WriteStore;
   /** Resolves once the stored writes are read, or cannot be. */
   readonly loaded: Promise<void>;
+  readonly parked?: ParkedWrites;
 }
 
 export class WriteStores {
@@ -43,20 +44,9 @@ export class WriteStores {
   /** By the key of a placeholder for another tab's write. */
   readonly #expiries = new Map<string, ReturnType<typeof setTimeout>>();
   #tell: (message: TabMessage) => void = () => {};
-  /** Undefined unless the page is being left. */
-  #parked: Set<OutboxWrite> | undefined;
 
   constructor(opened: (opened: OpenedStore) => void) {
     this.#opened = opened;
-    onLeaving((isLeaving) => {
-      // Back from the back/forward cache, the page sends its writes itself.
-      if (!isLeaving) unpark(this.#parked ?? []);
-      this.#parked = isLeaving ? new Set() : undefined;
-      for (const [name, { store }] of this.#byName) {
-        store.keepsReceipts = isLeaving;
-        this.#park(name, store);
-      }
-    });
   }
 
   get all(): readonly WriteStore[] {
@@ -79,27 +69,26 @@ export class WriteStores {
     const known = this.#byName.get(name);
     if (known !== undefined) return known;
     const storage = hasIndexedDb() ? indexedDbStorage(databasePrefix + name) : memoryStorage();
-    const tell = (keys: readonly string[]) =>
+    const tell = (keys: readonly string[]) => {
+      parked.update();
       this.#tell({ name, keys, unsaved: keys.length === 0 ? placeholdersOf(store.unsaved) : [] });
+    };
     const store: WriteStore = new WriteStore(storage, tell, hasIndexedDb() ? undefined : noIndexedDb());
-    const parked = hasIndexedDb() ? parkedWrites(name) : [];
-    const opened = { store, loaded: store.load().then(() => store.adopt(parked, () => unpark(parked))) };
+    const parked = new ParkedWrites(name, store);
+    const opened = { store, parked, loaded: store.load().then(() => (hasIndexedDb() ? parked.adopt() : undefined)) };
     this.#byName.set(name, opened);
-    // The app may write in a `pagehide` listener that runs after ours.
-    store.subscribe(() => this.#park(name, store));
     this.#opened(opened);
     return opened;
   }
 
   async #hear({ name, keys, unsaved = [] }: TabMessage): Promise<void> {
-    const { store } = this.open(name);
+    const { store, parked } = this.open(name);
     const forget = (key: string) => {
       clearTimeout(this.#expiries.get(key));
       if (this.#expiries.delete(key)) this.memory.put([], [key]);
     };
     const expire = async (key: string) => {
-      const parked = parkedWrites(name).filter((write) => unsavedKeyOf(write.key) === key);
-      await store.adopt(parked, () => unpark(parked));
+      await parked?.adopt();
       forget(key);
     };
     for (const write of unsaved) {
@@ -113,13 +102,5 @@ export class WriteStores {
     }
     if (keys.length > 0) await store.refresh(keys);
     for (const key of keys) forget(unsavedKeyOf(key));
-  }
-
-  #park(name: string, store: WriteStore): void {
-    const parked = this.#parked;
-    if (parked === undefined) return;
-    const writes = store.unsaved.filter((write) => write.request && !parked.has(write));
-    for (const write of writes) parked.add(write);
-    park(name, writes);
   }
 }

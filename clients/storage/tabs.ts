@@ -21,9 +21,11 @@ export function joinTabs<Message>(
   };
 }
 
+export const hasLocks = (): boolean => globalThis.navigator?.locks !== undefined;
+
 /** Runs work in one tab at a time. Node and pages over plain http have no Web Locks, and run it at once. */
 export const exclusively = async <Result>(name: string, work: () => Promise<Result>): Promise<Result> =>
-  await (globalThis.navigator?.locks ? navigator.locks.request(name, work) : work());
+  await (hasLocks() ? navigator.locks.request(name, work) : work());
 
 /** Tells when the page is left, and when it returns from the back/forward cache. */
 export function onLeaving(listener: (isLeaving: boolean) => void): void {

@@ -39,7 +39,7 @@ it.each<[string, Mutation, keyof typeof stories]>([
   ],
   [
     'lost',
-    ['write-stores.ts', 'park(name, writes);', ''],
+    ['parked-writes.ts', 'write.key, parked)) return', 'write.key, undefined)) return'],
     'a page is left with a refusal and an edit that it cannot store',
   ],
   [

@@ -154,11 +154,11 @@ export class Schedule {
     await scheduler.run(() => disk.opening === 0, 1_000);
     if (!isKilled) tab.page.dispatchEvent(new Event('pagehide'));
     await scheduler.run(() => true, 0);
-    const shown = tab.app.status.get().error?.code;
-    // With `pagehide` there is no excuse: `localStorage` never fails here.
+    const shown = tab.app.status.get().error?.errors.map(({ extensions }) => extensions?.code);
+    // With `pagehide` or Web Locks, a full disk is no excuse: `localStorage` never fails here.
     for (const edit of isKilled ? tab.edits : []) {
       if (disk.committed.has(edit.mark)) continue;
-      if (shown === 'STORAGE_FAILED') edit.excuse = shown;
+      if (shown?.includes('STORAGE_FAILED') && !this.world.hasLocks) edit.excuse = 'STORAGE_FAILED';
       else if (scheduler.now - edit.at < tasksToCommit * diskMilliseconds) edit.excuse = 'killed';
     }
     tab.page.end();

@@ -34,6 +34,15 @@ export const stories = {
     run.edit(run.tab(0), 'add', 'tasks');
     await run.reload(run.tab(0), false);
   },
+  async 'a page is killed with edits that it can neither store nor send'(run) {
+    run.world.faults.add('quota').add('cut');
+    run.edit(run.tab(0), 'add', 'tasks');
+    run.edit(run.tab(0), 'type', 'tasks');
+    await run.pass(500);
+    await run.reload(run.tab(1), false);
+    await run.pass(500);
+    await run.reload(run.tab(0), true);
+  },
   async 'the storage recovers after the last change'(run) {
     run.world.faults.add('quota');
     run.edit(run.tab(0), 'type', 'tasks');

@@ -17,13 +17,17 @@ export function SessionNotice() {
   const { error } = useStatus();
   const me = useMe();
   const [isSigningIn, signingIn] = useDisclosure();
+  const isUnstored = error?.errors.some(({ extensions }) => extensions?.code === 'STORAGE_FAILED');
   const look = { color: 'orange', radius: 0, py: 'xs', flex: 'none' };
   return (
     <>
       {error?.code === 'UNAUTHENTICATED' ? (
         <Alert {...look} icon={<KeyRound />} styles={{ wrapper: { alignItems: 'center' } }}>
           <Group justify="space-between" wrap="nowrap">
-            <Text size="sm">Your session has expired. Your changes stay in this browser until you sign in again.</Text>
+            <Text size="sm">
+              Your session has expired.{' '}
+              {isUnstored ? reasons.STORAGE_FAILED : 'Your changes stay in this browser until you sign in again.'}
+            </Text>
             <Button size="xs" flex="none" onClick={signingIn.open}>
               Sign in again
             </Button>
