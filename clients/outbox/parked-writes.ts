@@ -21,6 +21,9 @@ const prefix = 'tideline parked ';
 /** A lock that is not granted by then belongs to a living page. */
 const grantMilliseconds = 200;
 
+/** Node has no later page, and warns of a look at `localStorage`. */
+const isPage = () => globalThis.addEventListener !== undefined;
+
 const parkedIn = (store: string): readonly Parked[] =>
   localItems<Parked>(prefix).flatMap(([, parked]) => (parked.store === store ? [parked] : []));
 
@@ -50,11 +53,12 @@ export class ParkedWrites {
 
   /** Takes over the writes of the pages that have ended, and those of the others when they end. */
   async adopt(): Promise<void> {
+    if (!isPage()) return;
     const take = (freed?: string) => {
       const left = parkedIn(this.#name).filter(({ lock }) => lock === undefined || lock === freed);
       return this.#store.adopt(
         left.map(({ write }) => write),
-        () => left.forEach(unpark),
+        () => left.filter(({ write }) => !this.#own.has(write.key)).forEach(unpark),
       );
     };
     const locks = new Set(parkedIn(this.#name).flatMap(({ lock }) => lock ?? []));
@@ -65,7 +69,7 @@ export class ParkedWrites {
   }
 
   update(): void {
-    const isAtRisk = this.#isLeaving || (hasLocks() && this.#store.error.get() !== undefined);
+    const isAtRisk = this.#isLeaving || (isPage() && hasLocks() && this.#store.error.get() !== undefined);
     const writes = isAtRisk ? this.#store.unsaved.filter(({ request }) => request) : [];
     const needsLock = writes.length > 0 && !this.#isLeaving;
     if (needsLock && this.#lock?.release === undefined) this.#requestLock();

@@ -80,7 +80,7 @@ export class WriteStore {
 
   /** The writes that a reload would lose. */
   get unsaved(): readonly OutboxWrite[] {
-    return [...this.#unsaved.keys()].flatMap((key) => this.#writes.get(key) ?? []);
+    return [...(this.#lack ? this.#writes : this.#unsaved).keys()].flatMap((key) => this.#writes.get(key) ?? []);
   }
 
   /** Tells the listener of all writes, and then of each change. @returns a function that ends it */

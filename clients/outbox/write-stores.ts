@@ -75,7 +75,7 @@ export class WriteStores {
     };
     const store: WriteStore = new WriteStore(storage, tell, hasIndexedDb() ? undefined : noIndexedDb());
     const parked = new ParkedWrites(name, store);
-    const opened = { store, parked, loaded: store.load().then(() => (hasIndexedDb() ? parked.adopt() : undefined)) };
+    const opened = { store, parked, loaded: store.load().then(() => parked.adopt()) };
     this.#byName.set(name, opened);
     this.#opened(opened);
     return opened;

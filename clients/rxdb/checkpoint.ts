@@ -26,7 +26,12 @@ export function checkpoint(collection: RxCollection, replication: () => State, c
     },
     async save(stored) {
       const state = replication().internalReplicationState;
-      if (state !== undefined) await setCheckpoint(state, 'down', stored);
+      if (state !== undefined) {
+        const saved = setCheckpoint(state, 'down', stored);
+        // RxDB chains its saves, so one failure would fail all later ones.
+        state.checkpointQueue = state.checkpointQueue.catch(() => undefined);
+        await saved;
+      }
       closed.throwIfAborted();
     },
   };

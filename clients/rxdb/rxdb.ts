@@ -166,7 +166,7 @@ export function replicateTideline<Collection extends RxCollection>(
       },
     },
   });
-  shareStatus({ database, connection, name: `tideline ${place}`, status, closed });
+  shareStatus({ database, connection, name: `tideline ${place}`, identifier: replicationIdentifier, status, closed });
   void database.waitForLeadership().then(() => placeholders.awaitEdits());
   replication.onCancel.push(() => {
     ending.abort();

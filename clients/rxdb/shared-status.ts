@@ -1,12 +1,14 @@
 /** Only the tab that replicates talks to the server. It tells the others how that goes. */
 import type { RxCollection } from 'rxdb';
 import type { Connection } from '../connection/connection.ts';
-import { type GraphQLAnswerError, RequestError } from '../connection/request-error.ts';
+import { type GraphQLAnswerError, RequestError, temporaryErrors } from '../connection/request-error.ts';
 import { type Status, type SyncStatus, statusOf } from '../connection/status.ts';
 import { joinTabs } from '../storage/tabs.ts';
 
 interface Report extends Pick<SyncStatus, 'isConnected' | 'loading'> {
   readonly errors: readonly GraphQLAnswerError[] | undefined;
+  /** Released adapters do not tell it. */
+  readonly identifier?: string;
 }
 
 export interface TabsOptions {
@@ -14,11 +16,18 @@ export interface TabsOptions {
   readonly connection: Connection;
   /** The same in all tabs. */
   readonly name: string;
+  /** Of the replication, with its `where`. */
+  readonly identifier: string;
   readonly status: Status;
   readonly closed: AbortSignal;
 }
 
-export function shareStatus({ database, connection, name, status, closed }: TabsOptions): void {
+const otherFilter = temporaryErrors(
+  'BAD_USER_INPUT',
+  'where: another tab replicates this collection with another filter, and all tabs share its documents: use one filter in all tabs, or a collection for each',
+);
+
+export function shareStatus({ database, connection, name, identifier, status, closed }: TabsOptions): void {
   if (!database.multiInstance) return;
   const told = status.part();
   let isLeader = false;
@@ -26,7 +35,7 @@ export function shareStatus({ database, connection, name, status, closed }: Tabs
   const tell = (isAsked = false) => {
     if (!isLeader || closed.aborted) return;
     const { isConnected, loading, error } = status.get();
-    const report: Report = { isConnected, loading, errors: error?.errors };
+    const report: Report = { isConnected, loading, errors: error?.errors, identifier };
     const text = JSON.stringify(report);
     if (isAsked || text !== last) post(report);
     last = text;
@@ -34,7 +43,8 @@ export function shareStatus({ database, connection, name, status, closed }: Tabs
   const hear = (data: Report | 'ask'): void => {
     if (data === 'ask') tell(true);
     if (data === 'ask' || isLeader) return;
-    told.set({ loading: data.loading, error: data.errors && new RequestError(data.errors) });
+    const errors = data.errors ?? ((data.identifier ?? identifier) === identifier ? undefined : otherFilter);
+    told.set({ loading: data.loading, error: errors && new RequestError(errors) });
     statusOf(connection).setConnected(data.isConnected);
   };
   const post = joinTabs(name, hear, closed);

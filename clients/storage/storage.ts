@@ -25,8 +25,11 @@ export interface DeviceStorage {
 export class StorageError extends RequestError {
   constructor(cause: unknown) {
     const { name, message } = Object(cause);
-    const problem = name === 'QuotaExceededError' ? 'its storage is full: free some space' : (message ?? cause);
-    const risk = 'New changes are only in memory, so keep the app open until they are sent';
+    // Dexie wraps the browser's error.
+    const problem = `${name} ${message}`.includes('QuotaExceededError')
+      ? 'its storage is full: free some space'
+      : (message ?? cause);
+    const risk = 'New changes may be only in memory, so keep the app open until they are sent';
     super(temporaryErrors('STORAGE_FAILED', `the device cannot store data (${problem}). ${risk}`));
     this.cause = cause;
   }

@@ -53,6 +53,25 @@ it('sends inserts that waited for the database when the page was reloaded', asyn
     .toEqual({ documents: { nodes: [{ _id: 'x' }, { _id: 'y' }, { _id: 'z' }] } });
 });
 
+it('W35: sends inserts that were made offline and without IndexedDB, after two reloads', async () => {
+  await using page = await openTab();
+  await page.addInitScript('delete globalThis.indexedDB');
+  await page.route('**/push', (route) => route.abort());
+  await page.reload();
+  await page.evaluate(() => app.shown());
+  await page.evaluate(() => app.insert(['unstored']));
+
+  await page.reload();
+  await expect.poll(() => page.evaluate(() => app.shown())).toContain('unstored');
+  await page.reload();
+  await page.unrouteAll();
+  await page.evaluate(() => app.shown());
+
+  const stored = async () => (await server.ask('{ document(collection: "notes", id: "unstored") { _id } }')).data;
+  await expect.poll(stored).toEqual({ document: { _id: 'unstored' } });
+  await expect.poll(() => items(page)).toEqual([]);
+});
+
 it('takes writes over once, in their order and with their user, although two tabs read', async () => {
   await using page = await openTab();
   await using other = await openTab();
@@ -106,7 +125,9 @@ it('clearStored deletes the writes that a page has left, under its name only', a
   await using page = await openTab();
   await addWhileBusy(page, 'a');
   await hide(page);
+  const notes = await items(page);
   await page.evaluate(() => app.release());
+  await putBack(page, notes);
 
   await page.evaluate(() => app.clearStored('another'));
   expect(await items(page)).toHaveLength(1);

@@ -71,8 +71,7 @@ it('keeps edits while the server is away, also over a reload, and merges them in
   ];
   const all = '{ documents(collection: "notes") { nodes { value } } }';
   const expected = { documents: { nodes: documents.map((value) => ({ value })) } };
-  await eventually('the server has all', async () => JSON.stringify(await second.run(all)).includes('"visits":14'));
-  expect(await second.run(all)).toEqual(expected);
+  await expect.poll(() => second.run(all)).toEqual(expected);
   await everywhere('"visits":14');
   expect([await shownIn(left), await shownIn(right)]).toEqual([documents, documents]);
 });
@@ -114,4 +113,44 @@ it('keeps a newer edit, and shows the conflict and a refused edit in a tab that 
   const stored = () => server.run('{ document(collection: "notes", id: "a") { value conflicts { path } } }');
   await expect.poll(stored).toEqual({ document: { value: { _id: 'a', text: 'old' }, conflicts: [] } });
   await conflictsIn(leader).toEqual({});
+});
+
+const errorIn = (page: Page) => expect.poll(() => page.evaluate(async () => (await app).status().error?.message));
+
+it('W35: goes on without a reload once the storage has room for its checkpoint again', async () => {
+  await using server = await openServer();
+  await using profile = await openBrowser();
+  const page = await profile.context.newPage();
+  await page.addInitScript(`{
+    const { put } = IDBObjectStore.prototype;
+    IDBObjectStore.prototype.put = function (...given) {
+      if (globalThis.hasRoom || !this.transaction.db.name.includes('replication')) return put.apply(this, given);
+      throw new DOMException('', 'QuotaExceededError');
+    };
+  }`);
+  await page.goto(`${served.url}/?server=${server.url}/graphql`);
+  await write(page, 'a', 'written while full');
+  await errorIn(page).toContain('its storage is full');
+
+  await page.evaluate('globalThis.hasRoom = true');
+
+  const stored = () => server.run('{ document(collection: "notes", id: "a") { _id } }');
+  await expect.poll(stored).toEqual({ document: { _id: 'a' } });
+  await errorIn(page).toBeUndefined();
+});
+
+it('tells a tab that its filter does not hold, until it replicates itself', async () => {
+  await using server = await openServer();
+  await server.run('mutation { upsert(collection: "notes", document: { _id: "a" }) { __typename } }');
+  await using profile = await openBrowser();
+  const [leader, other] = [await profile.context.newPage(), await profile.context.newPage()];
+  await leader.goto(`${served.url}/?server=${server.url}/graphql`);
+  await expect.poll(() => shownIn(leader)).toHaveLength(1);
+
+  await other.goto(`${leader.url()}&where={"path":"_id","eq":"b"}`);
+  await errorIn(other).toContain('another filter');
+
+  await leader.close();
+  await expect.poll(() => shownIn(other)).toEqual([]);
+  await errorIn(other).toBeUndefined();
 });

@@ -15,7 +15,8 @@ async function start() {
   const schema = { version: 0, primaryKey: '_id', type: 'object', properties, required: ['_id'] } as const;
   const { notes } = await database.addCollections<{ notes: RxCollection<Note> }>({ notes: { schema } });
   const connection = new Connection({ url });
-  const { status, conflicts, settle } = replicateTideline({ collection: notes, connection, retryTime: 200 });
+  const where = JSON.parse(new URLSearchParams(globalThis.location.search).get('where') ?? 'null') ?? undefined;
+  const { status, conflicts, settle } = replicateTideline({ collection: notes, connection, where, retryTime: 200 });
   return {
     status: () => ({ ...status.get(), refused: status.get().refused.map(({ rows }) => rows) }),
     conflicts: () => Object.fromEntries(conflicts.get()),
