@@ -173,7 +173,14 @@ export function replicateTideline<Collection extends RxCollection>(
     status.close();
   });
   const nextStep = replication.reSync.bind(replication);
+  const start = replication.start.bind(replication);
   return Object.assign(replication, {
+    // The first start of a filter writes to the storage, and RxDB does not try that again.
+    start: () =>
+      start().catch((error: unknown) => {
+        placeholders.foundEdits();
+        waiting(storageErrorOf(error));
+      }),
     status,
     conflicts: survey.conflicts,
     async settle(id: string, path: string, value: unknown) {

@@ -117,17 +117,33 @@ it('keeps a newer edit, and shows the conflict and a refused edit in a tab that 
 
 const errorIn = (page: Page) => expect.poll(() => page.evaluate(async () => (await app).status().error?.message));
 
+/** Refuses the records that contain a text. */
+async function fillStorage(page: Page, text: string) {
+  await page.addInitScript(`{
+    const { put } = IDBObjectStore.prototype;
+    IDBObjectStore.prototype.put = function (...given) {
+      if (globalThis.hasRoom || !JSON.stringify(given).includes('${text}')) return put.apply(this, given);
+      throw new DOMException('', 'QuotaExceededError');
+    };
+  }`);
+}
+
+it('W35: says so if the storage is too full for a replication to start', async () => {
+  await using server = await openServer();
+  await using profile = await openBrowser();
+  const page = await profile.context.newPage();
+  await fillStorage(page, 'rx-replication-meta');
+
+  await page.goto(`${served.url}/?server=${server.url}/graphql`);
+
+  await errorIn(page).toContain('its storage is full');
+});
+
 it('W35: goes on without a reload once the storage has room for its checkpoint again', async () => {
   await using server = await openServer();
   await using profile = await openBrowser();
   const page = await profile.context.newPage();
-  await page.addInitScript(`{
-    const { put } = IDBObjectStore.prototype;
-    IDBObjectStore.prototype.put = function (...given) {
-      if (globalThis.hasRoom || !this.transaction.db.name.includes('replication')) return put.apply(this, given);
-      throw new DOMException('', 'QuotaExceededError');
-    };
-  }`);
+  await fillStorage(page, 'down|1');
   await page.goto(`${served.url}/?server=${server.url}/graphql`);
   await write(page, 'a', 'written while full');
   await errorIn(page).toContain('its storage is full');
