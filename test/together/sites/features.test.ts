@@ -195,11 +195,9 @@ describe('writing', () => {
       conflicts: {},
     });
     expect(await hub.admin.unsettled('tasks')).toContain('gone');
-    expect(
-      idsIn(
-        (await hub.admin.query('{ comments(where: { taskId: { eq: "gone" } }) { nodes { _id } } }')).comments.nodes,
-      ),
-    ).toEqual(['far']);
+    // The hub removes the dependent that the spoke never had, in a transaction of its own.
+    const left = () => hub.admin.query('{ comments(where: { taskId: { eq: "gone" } }) { nodes { _id } } }');
+    await expect.poll(left).toEqual({ comments: { nodes: [] } });
   });
 
   it('S8: a retry with its key counts once, at whichever sites it arrives', async () => {
