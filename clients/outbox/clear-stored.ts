@@ -1,6 +1,6 @@
 import { deleteDB } from 'idb';
 import { databaseNames, fullNameOf } from '../storage/database.ts';
-import { unparkAll } from './parked-writes.ts';
+import { clearParked } from './parked-writes.ts';
 import { forgetNotes } from './released-notes.ts';
 
 /**
@@ -11,7 +11,7 @@ export async function clearStored(offline: string): Promise<void> {
   // A place is the name of a collection, a space, and the app's name.
   const isNamed = (place: string) => place.slice(place.indexOf(' ') + 1) === offline;
   forgetNotes(isNamed);
-  unparkAll(offline);
+  clearParked(offline);
   const own = (await databaseNames()).filter((name) => isNamed(placeOf(name)));
   await Promise.all(own.map((name) => deleteDB(fullNameOf(name))));
 }

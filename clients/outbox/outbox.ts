@@ -241,7 +241,7 @@ export class Outbox implements SenderHost {
     const isAbandoned = (write: OutboxWrite) =>
       !write.request &&
       !this.#isOpen(write) &&
-      (Date.now() - write.made.last > keptMilliseconds || [...this.sources].some((source) => source.succeeds?.(write)));
+      (Date.now() - write.made.last > keptMilliseconds || [...this.sources].some((source) => source.replaces?.(write)));
     const unowned: string[] = [];
     for (const [key, write] of changes) {
       if (write === undefined) this.#storeByKey.delete(key);

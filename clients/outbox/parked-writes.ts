@@ -29,7 +29,13 @@ const parkedIn = (store: string): readonly Parked[] =>
 
 const unpark = ({ write }: Parked) => void setLocalItem(prefix + write.key, undefined);
 
-export const unparkAll = (store: string): void => parkedIn(store).forEach(unpark);
+const clearedEvent = (store: string) => `tideline cleared ${store}`;
+
+/** Also empties this page's stores of that name: without a database, they would park their writes again. */
+export function clearParked(store: string): void {
+  globalThis.dispatchEvent?.(new Event(clearedEvent(store)));
+  parkedIn(store).forEach(unpark);
+}
 
 export class ParkedWrites {
   readonly #name: string;
@@ -46,6 +52,7 @@ export class ParkedWrites {
       this.#isLeaving = store.keepsReceipts = isLeaving;
       this.update();
     });
+    globalThis.addEventListener?.(clearedEvent(name), () => store.error.get() && store.clear());
     // The app may write in a `pagehide` listener that runs after ours.
     store.subscribe(() => this.update());
     store.error.subscribe(() => this.update());

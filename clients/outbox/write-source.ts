@@ -20,7 +20,7 @@ export interface WriteSource {
   /** Before a refusal is final, queues edits whose placeholders were lost. @returns undefined if none can be */
   findUnqueued?(): Promise<unknown> | undefined;
   /** Whether the app has opened this source instead of a placeholder's own, so that nothing should wait for that. */
-  succeeds?(placeholder: OutboxWrite): boolean;
+  replaces?(placeholder: OutboxWrite): boolean;
   /** All writes of a user that are left are deferred, or wait for those. */
   rested?(): void;
 }

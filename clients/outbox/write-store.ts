@@ -71,7 +71,7 @@ export class WriteStore {
     this.error.set(lack);
     this.#storage = storage;
     this.#tellTabs = tellTabs;
-    storage.onEnd((end) => (end === 'lost' ? this.put([...this.#writes.values()]) : this.#clear()));
+    storage.onEnd((end) => (end === 'lost' ? this.put([...this.#writes.values()]) : this.clear()));
   }
 
   get writes(): ReadonlyMap<string, OutboxWrite> {
@@ -276,7 +276,7 @@ export class WriteStore {
       listener(new Map(Array.from(changes.keys(), (key) => [key, this.#writes.get(key)])), isCleared);
   }
 
-  #clear(): void {
+  clear(): void {
     this.#unsaved.clear();
     this.#due.clear();
     this.#show(new Map(Array.from(this.#writes.keys(), (key) => [key, undefined])), true);

@@ -120,7 +120,7 @@ export class Placeholders implements WriteSource {
   }
 
   /** An app may rename its database, or give one in memory a new name at each start. */
-  succeeds({ source, collection }: OutboxWrite): boolean {
+  replaces({ source, collection }: OutboxWrite): boolean {
     return source.startsWith('rxdb ') && collection === this.#options.collection;
   }
 

@@ -180,6 +180,7 @@ export function replicateTideline<Collection extends RxCollection>(
       start().catch((error: unknown) => {
         placeholders.foundEdits();
         waiting(storageErrorOf(error));
+        throw error;
       }),
     status,
     conflicts: survey.conflicts,

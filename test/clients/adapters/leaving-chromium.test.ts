@@ -135,6 +135,19 @@ it('clearStored deletes the writes that a page has left, under its name only', a
   expect(await items(page)).toEqual([]);
 });
 
+it('parks nothing after clearStored, on a page without IndexedDB', async () => {
+  await using page = await openTab();
+  await page.addInitScript('delete globalThis.indexedDB');
+  await page.reload();
+  await page.evaluate(() => app.add(['a']));
+  await expect.poll(() => items(page)).toHaveLength(1);
+
+  await page.evaluate(() => app.clearStored('app'));
+  await hide(page);
+
+  expect(await items(page)).toEqual([]);
+});
+
 it('stores writes without localStorage', async () => {
   await using page = await openTab();
   await page.evaluate(() => Reflect.deleteProperty(globalThis, 'localStorage'));
