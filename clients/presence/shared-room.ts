@@ -123,17 +123,18 @@ export class SharedRoom {
     };
     const waiting = (error: RequestError) => this.#fail(error);
     const options = { waiting, lost: () => this.#forget() };
-    for (; !signal.aborted; attempt += 1) {
+    while (!signal.aborted) {
       this.#woken = new AbortController();
       try {
         await this.#connection.follow(collectionDocuments.presence, () => this.#address, next, signal, options);
       } catch (thrown) {
         const error = requestErrorOf(thrown);
-        // The document may be among the writes that wait, or on its way to this replica.
-        const mayCome = attempt === 0 || statusOf(this.#connection).get().waiting > 0;
+        // The document may be among the writes that wait or were sent meanwhile, or on its way to this replica.
+        const mayCome = attempt === 0 || this.#woken.signal.aborted || statusOf(this.#connection).get().waiting > 0;
         this.#fail(error.code === 'DOCUMENT_NOT_FOUND' && mayCome ? undefined : error);
       }
       await pause(attempt, signal, this.#woken.signal);
+      attempt = this.#woken.signal.aborted && this.#readError === undefined ? 0 : attempt + 1;
     }
   }
 

@@ -121,6 +121,27 @@ describe('a room', () => {
     await issues.cleanup();
   });
 
+  it('reports no refusal that the write of its document has overtaken', async () => {
+    const [tab, id] = [team.tab(ann), `${team.id} new`];
+    const options = { connection: tab.connection, collection: 'issues' };
+    const issues = createCollection(tidelineCollectionOptions<{ _id: string; workspace: string }>(options));
+    await issues.preload();
+    const create = async () => {
+      issues.insert({ _id: id, workspace: team.id });
+      await expect.poll(() => tab.connection.status.get().waiting).toBe(0);
+    };
+    let refusals = 0;
+    tab.delay = (message) => (message.includes('DOCUMENT_NOT_FOUND') && ++refusals === 2 ? create() : undefined);
+
+    const room = join(tab, 'here', { id });
+    const errors: unknown[] = [];
+    room.error.subscribe(() => errors.push(room.error.get()));
+
+    await expect.poll(valuesOf(room)).toEqual(['here']);
+    expect(errors).toEqual([]);
+    await issues.cleanup();
+  });
+
   it('reports a document that its user may not read, and is joined once they may', async () => {
     const room = join(team.tab(ann), 'here');
     await expect.poll(valuesOf(room)).toEqual(['here']);

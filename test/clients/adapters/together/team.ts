@@ -114,6 +114,8 @@ export class Tab implements AsyncDisposable {
   /** The messages of its WebSockets. */
   readonly sent: string[] = [];
   readonly received: string[] = [];
+  /** May return a promise, for which an arriving message and all later ones wait. */
+  delay: (message: string) => Promise<unknown> | undefined = () => undefined;
   readonly #person: Person;
   readonly #text: string;
   readonly #editors: Editor[] = [];
@@ -123,10 +125,20 @@ export class Tab implements AsyncDisposable {
     this.#person = person;
     this.#text = text;
     const { sent, received } = this;
+    const delay = (message: string) => this.delay(message);
     class Recorded extends WebSocket {
+      #delayed: Promise<unknown> | undefined;
+
       constructor(...options: ConstructorParameters<typeof WebSocket>) {
         super(...options);
         this.on('message', (message) => received.push(String(message)));
+      }
+
+      override emit(event: string, ...parts: unknown[]): boolean {
+        const delayed = event === 'message' && (this.#delayed ?? delay(String(parts[0])));
+        if (!delayed) return super.emit(event, ...parts);
+        this.#delayed = delayed.then(() => super.emit(event, ...parts));
+        return true;
       }
 
       override send(message: string): void {
