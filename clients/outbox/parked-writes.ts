@@ -6,7 +6,7 @@ import { newKey } from '../connection/connection.ts';
 import { localItems, setLocalItem } from '../storage/local-items.ts';
 import { exclusively, hasLocks, onLeaving } from '../storage/tabs.ts';
 import type { OutboxWrite } from './outbox-write.ts';
-import type { WriteStore } from './write-store.ts';
+import type { StoreOptions, WriteStore } from './write-store.ts';
 
 interface Parked {
   readonly store: string;
@@ -42,6 +42,7 @@ export class ParkedWrites {
   readonly #store: WriteStore;
   readonly #own = new Map<string, Parked>();
   #isLeaving = false;
+  #takeover: ReturnType<typeof setTimeout> | undefined;
   /** Has `release` once it is granted. */
   #lock: { readonly name: string; release?: () => void } | undefined;
 
@@ -53,6 +54,9 @@ export class ParkedWrites {
       this.update();
     });
     globalThis.addEventListener?.(clearedEvent(name), () => store.error.get() && store.clear());
+    globalThis.addEventListener?.('storage', ({ key, newValue }) => {
+      if (newValue && key?.startsWith(prefix)) this.#takeSoon();
+    });
     // The app may write in a `pagehide` listener that runs after ours.
     store.subscribe(() => this.update());
     store.error.subscribe(() => this.update());
@@ -61,17 +65,10 @@ export class ParkedWrites {
   /** Takes over the writes of the pages that have ended, and those of the others when they end. */
   async adopt(): Promise<void> {
     if (!isPage()) return;
-    const take = (freed?: string) => {
-      const left = parkedIn(this.#name).filter(({ lock }) => lock === undefined || lock === freed);
-      return this.#store.adopt(
-        left.map(({ write }) => write),
-        () => left.filter(({ write }) => !this.#own.has(write.key)).forEach(unpark),
-      );
-    };
     const locks = new Set(parkedIn(this.#name).flatMap(({ lock }) => lock ?? []));
-    await take();
+    await this.#take(undefined);
     if (locks.size === 0) return;
-    const taken = Promise.allSettled(Array.from(locks, (lock) => exclusively(lock, () => take(lock))));
+    const taken = Promise.allSettled(Array.from(locks, (lock) => exclusively(lock, () => this.#take(lock))));
     await Promise.race([taken, new Promise((passed) => setTimeout(passed, grantMilliseconds))]);
   }
 
@@ -84,6 +81,21 @@ export class ParkedWrites {
     if (needsLock || this.#lock?.release === undefined) return;
     this.#lock.release();
     this.#lock = undefined;
+  }
+
+  #take(freedLock: string | undefined, options?: StoreOptions): Promise<void> {
+    const left = parkedIn(this.#name).filter(({ lock }) => lock === undefined || lock === freedLock);
+    const release = () => left.filter(({ write }) => !this.#own.has(write.key)).forEach(unpark);
+    const writes = left.map(({ write }) => write);
+    return this.#store.adopt(writes, release, options);
+  }
+
+  /** All open tabs hear of a page that is left, so only a working storage can give its writes to them. */
+  #takeSoon(): void {
+    this.#takeover ??= setTimeout(() => {
+      this.#takeover = undefined;
+      if (this.#store.error.get() === undefined) void this.#take(undefined, { mustStore: true });
+    });
   }
 
   #requestLock(): void {

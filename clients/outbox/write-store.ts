@@ -21,10 +21,13 @@ export interface LastAnswer extends Pick<OutboxWrite, 'source' | 'address'> {
   readonly at: number;
 }
 
-interface UpdateOptions {
-  readonly answer?: LastAnswer | undefined;
+export interface StoreOptions {
   /** Whether to give the change up unless the storage takes it. */
   readonly mustStore?: boolean;
+}
+
+interface UpdateOptions extends StoreOptions {
+  readonly answer?: LastAnswer | undefined;
 }
 
 const writePrefix = 'outbox write ';
@@ -146,6 +149,9 @@ export class WriteStore {
     let [read, changes, number]: [Entries | undefined, WriteChanges, number] = [undefined, new Map(), 0];
     const stored = await this.#transact(keys, (found) => {
       [read, changes, number] = [found, change(present(found)), this.#changes];
+      // This tab may end right after the commit. What the others read now waits for this transaction.
+      const added = [...changes.keys()].filter((key) => !this.#writes.has(key));
+      if (added.length > 0) this.#tellTabs(added);
       const entries = entriesOf(changes).set(clientKey, found.get(clientKey) ?? this.client);
       return answer ? entries.set(answerKey, answer) : entries;
     }).catch(() => undefined);
@@ -174,7 +180,7 @@ export class WriteStore {
    * Takes over writes from another place. A write with a receipt was here before, and may have been sent since.
    * @param release deletes the originals, once the storage has the writes
    */
-  async adopt(writes: readonly OutboxWrite[], release: () => void): Promise<void> {
+  async adopt(writes: readonly OutboxWrite[], release: () => void, { mustStore }: StoreOptions = {}): Promise<void> {
     if (writes.length === 0) return;
     const keys = writes.map(({ key }) => key);
     const receipts = keys.map((key) => receiptPrefix + key);
@@ -186,6 +192,7 @@ export class WriteStore {
     };
     const stored = await this.#transact(keys, add, receipts).catch(() => undefined);
     if (stored === undefined) {
+      if (mustStore) return;
       this.#onceSaved.push(release);
       return this.put(added.filter(({ key }) => !this.#writes.has(key)));
     }

@@ -84,6 +84,21 @@ it('takes writes over once, in their order and with their user, although two tab
   await expect.poll(() => items(page)).toEqual([]);
 });
 
+it('shows and sends, in a tab that is open already, the inserts of a page that is left', async () => {
+  await using page = await openTab();
+  await using other = await openTab();
+  for (const tab of [page, other]) await tab.evaluate(() => app.shown());
+  await page.evaluate(() => app.hold());
+
+  await page.evaluate(() => app.insert(['left']));
+  await page.close();
+
+  await expect.poll(() => other.evaluate(() => app.shown())).toContain('left');
+  const stored = async () => (await server.ask('{ document(collection: "notes", id: "left") { _id } }')).data;
+  await expect.poll(stored).toEqual({ document: { _id: 'left' } });
+  await expect.poll(() => items(other)).toEqual([]);
+});
+
 it('keeps a write that the app makes in its own pagehide listener', async () => {
   await using page = await openTab();
   await addWhileBusy(page);

@@ -23,10 +23,10 @@ export class World {
   readonly pushDelays: number[] = [];
   readonly trace: string[] = [];
   readonly channels = new Set<{ readonly name: string; hear(data: unknown): void }>();
+  readonly pages = new Set<Page>();
   readonly locks = new Map<string, Promise<unknown>>();
   readonly localStorage: Record<string, string> = Object.create({
     getItem: (name: string) => this.localStorage[name] ?? null,
-    setItem: (name: string, value: string) => Reflect.set(this.localStorage, name, value),
     removeItem: (name: string) => Reflect.deleteProperty(this.localStorage, name),
   });
   readonly random: Random;
@@ -59,6 +59,7 @@ export class Page extends EventTarget {
     super();
     this.#world = world;
     this.name = name;
+    world.pages.add(this);
   }
 
   after(milliseconds: number, call: () => void, id = ++this.#lastTimer): number {
@@ -75,13 +76,23 @@ export class Page extends EventTarget {
 
   end(): void {
     this.isAlive = false;
+    this.#world.pages.delete(this);
     this.#world.disk.end(this, this.#world.random.chance(0.5));
     for (const release of this.#releases) release();
   }
 
   globals(): Record<string, unknown> {
     const world = this.#world;
-    const { scheduler, localStorage } = world;
+    const { scheduler } = world;
+    const setItem = (key: string, newValue: string) => {
+      world.localStorage[key] = newValue;
+      for (const page of world.pages)
+        if (page !== this)
+          page.after(1, () => page.dispatchEvent(Object.assign(new Event('storage'), { key, newValue })));
+    };
+    const localStorage = new Proxy(world.localStorage, {
+      get: (items, name) => (name === 'setItem' ? setItem : Reflect.get(items, name)),
+    });
     const random = new Random(world.random.below(2 ** 32));
     const clear = (id: number) => this.#timers.get(id)?.[Symbol.dispose]();
     const now = () => epoch + Math.floor(scheduler.now);
