@@ -824,6 +824,8 @@ export const limits = {
     documentCharacters: 2_000,
     /** The contexts of sampled writes that wait for the log, and as many for sinks: about 5 MB each. */
     contexts: 10_000,
+    /** How long entries that were read wait for their contexts. A silent subscription must not stop the replica. */
+    contextWaitMilliseconds: 100,
     /** The events of one write that get a span at one replica. A write may cause thousands. */
     deliveries: 10,
     /** How long a stop waits for the collector: a fraction of `shutdownMilliseconds`. */

@@ -23,6 +23,8 @@ export interface LogConnections {
   readonly reader: Connection;
   /** Undefined while they are connected. */
   problem(): string | undefined;
+  /** Is awaited before entries that were read are passed on. */
+  afterRead(): Promise<void> | undefined;
   watch(changed: (connected: boolean) => void): Disposable;
 }
 
@@ -114,6 +116,7 @@ export class RedisLog implements Log {
     );
     const parts = Array.isArray(answer) ? answer : [];
     const head = await this.#headOf(texts(parts.slice(0, 4)), log);
+    if (parts.length > 4) await this.#connections.afterRead();
     try {
       return decodeFollowing(head, log, after, storedEntries(parts.slice(4)));
     } catch (error) {

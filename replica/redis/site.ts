@@ -25,7 +25,7 @@ import { MemoryLimit } from './memory.ts';
 import { RedisPresenceChannel } from './presence-channel.ts';
 import { defineScripts } from './scripts/run.ts';
 import { type ChunkServers, RedisSnapshots } from './snapshots.ts';
-import { redisTraceChannel } from './trace-channel.ts';
+import { contextsReceived, redisTraceChannel } from './trace-channel.ts';
 import { RedisUsage } from './usage.ts';
 
 export interface RedisSiteOptions {
@@ -92,11 +92,13 @@ export function openRedisSite({ url, namespace, logger }: RedisSiteOptions): Red
   const followed = new Subscriber(follower);
   const transferred = new Subscriber(transfers);
   const snapshots = new RedisSnapshots(keys, writer, reader, chunkServers);
+  let isTracing = false;
   return {
     log: new RedisLog(keys, {
       writer,
       reader,
       problem: () => reachability.problem,
+      afterRead: () => (isTracing ? contextsReceived(follower) : undefined),
       watch: (changed) => reachability.watch(changed),
     }),
     snapshots,
@@ -108,7 +110,10 @@ export function openRedisSite({ url, namespace, logger }: RedisSiteOptions): Red
       const listener = connect('presence-listener', limits.appendDeadlineMilliseconds);
       return new RedisPresenceChannel({ keys, sender, listener, logger }, name, handlers);
     },
-    openTraceChannel: (received) => redisTraceChannel({ channel: keys.traces, writer, follower, logger }, received),
+    openTraceChannel(received) {
+      isTracing = true;
+      return redisTraceChannel({ channel: keys.traces, writer, follower, logger }, received);
+    },
     usage: new RedisUsage(keys, writer),
     memoryLimit: new MemoryLimit(() => reader.redis.info('memory')),
     async close() {

@@ -2,6 +2,7 @@
  * The trace contexts of writes over Redis pub/sub. They use the connections of appends and of entries, and so keep
  * their order with these. Not through `Subscriber`, which drops its connection if Redis refuses a channel.
  */
+import { limits } from '../../common/limits.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { TraceChannel } from '../gossip/trace-channel.ts';
 import type { Connection } from './connection/connection.ts';
@@ -37,4 +38,13 @@ export function redisTraceChannel(
   follower.watch(subscribe);
   subscribe();
   return { send: (text) => void writer.publish(channel, Buffer.from(text)).catch(failed) };
+}
+
+/** A read of the log uses another connection, and may overtake its entries' contexts. A ping's reply follows them. */
+export function contextsReceived(follower: Connection): Promise<void> {
+  return new Promise((resolve) => {
+    const timer = setTimeout(resolve, limits.tracing.contextWaitMilliseconds);
+    const end = () => resolve(clearTimeout(timer));
+    follower.redis.ping().then(end, end);
+  });
 }

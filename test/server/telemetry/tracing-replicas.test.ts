@@ -19,10 +19,16 @@ async function openRedis() {
 }
 
 /** Ada reads the issues at b, which has the lease of the sink if there is one. */
-async function openPair(definitions: object, common: Environment, atA: Environment = {}, atB: Environment = {}) {
+async function openPair(
+  definitions: object,
+  common: Environment,
+  atA: Environment = {},
+  atB: Environment = {},
+  heartbeatMilliseconds = 50,
+) {
   const warnings: string[] = [];
   const logger = { info() {}, warn: (_: object, line: string) => void warnings.push(line), error() {} };
-  const timing = { heartbeatMilliseconds: 50, retryMilliseconds: [20, 50] } as const;
+  const timing = { heartbeatMilliseconds, retryMilliseconds: [20, 50] } as const;
   const b = await openSite(definitions, { ...common, REPLICA_ID: 'b', ...atB }, { timing, logger });
   if (definitions === hooked) await expect.poll(b.status).toMatchObject({ here: { isDelivering: true } });
   const a = await openSite(definitions, { ...common, REPLICA_ID: 'a', ...atA }, { timing, logger });
@@ -71,6 +77,21 @@ it("follows a member's write from the client to a subscriber and a webhook at an
     [undefined, undefined],
     [`00-${sampled.id}-${spanOf('webhook')?.spanId}-01`, 'shop=7'],
   ]);
+});
+
+it('keeps the traces of writes that a replica finds in the log before it hears of them', async () => {
+  const [redis, collector] = [await openRedis(), await openCollector()];
+  // Each heartbeat reads the log.
+  const { a, b, events } = await openPair(plain, { REDIS_URL: redis.url, ...collector.variables }, {}, {}, 1);
+  const traces = Array.from({ length: 100 }, (_, index) => traceOf(index + 1));
+
+  for (const { id, headers } of traces) {
+    await add(a, id, headers);
+    await events.next();
+  }
+  await Promise.all([a.close(), b.close()]);
+
+  for (const { id } of traces) expect(collector.tree(id)).toEqual([...atWriter, ...atReader].sort());
 });
 
 it('continues the trace of a journaled write once Redis is back', async () => {
