@@ -23,7 +23,7 @@ export interface LogConnections {
   readonly reader: Connection;
   /** Undefined while they are connected. */
   problem(): string | undefined;
-  /** Is awaited before entries that were read are passed on. */
+  /** Holds the entries of a read back, so that they do not overtake their trace contexts. */
   afterRead(): Promise<void> | undefined;
   watch(changed: (connected: boolean) => void): Disposable;
 }
