@@ -2,7 +2,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type BrowserContext, chromium } from 'playwright-core';
+import { type BrowserContext, chromium, type Page } from 'playwright-core';
 import { program } from '../servers/programs.ts';
 
 export interface Browser extends AsyncDisposable {
@@ -44,4 +44,12 @@ export async function openBrowser(moreArguments: readonly string[] = []): Promis
       await rm(profile, { recursive: true, force: true, maxRetries: 5 });
     },
   };
+}
+
+/** Waits for the next page after a script that leaves its own. The navigation may overtake the script's answer. */
+export async function navigateBy(page: Page, evaluate: () => Promise<unknown>): Promise<void> {
+  const unlessOvertaken = (error: Error) => {
+    if (!error.message.includes('Execution context was destroyed')) throw error;
+  };
+  await Promise.all([page.waitForEvent('load'), evaluate().catch(unlessOvertaken)]);
 }

@@ -1,6 +1,6 @@
 /** Both offline adapters in a real browser that two users share. */
 import { expect, it } from 'vitest';
-import { openBrowser } from '../../browser/browser.ts';
+import { navigateBy, openBrowser } from '../../browser/browser.ts';
 import { servePage } from '../../browser/bundled-page.ts';
 import { startProxy } from '../../servers/proxy.ts';
 import { openServer } from '../../servers/tideline.ts';
@@ -63,11 +63,11 @@ it('keeps offline writes through an expired token, another user and a reload, an
 
   proxy.cut();
   const last = ['x', 'y', 'z'];
-  await Promise.all([page.waitForEvent('load'), page.evaluate((texts) => app.writeAndLeave(texts), last)]);
+  await navigateBy(page, () => page.evaluate((texts) => app.writeAndLeave(texts), last));
   await open(ann);
   await shows([...ofAnn, ...last], ofAnn);
   const more = ['z1', 'z2', 'z3', 'z4', 'z5'];
-  await Promise.all([page.waitForEvent('load'), page.evaluate((texts) => app.writeAndCleanUp(texts), more)]);
+  await navigateBy(page, () => page.evaluate((texts) => app.writeAndCleanUp(texts), more));
   await open(ann);
   await shows([...ofAnn, ...last, ...more], ofAnn);
 });

@@ -1,7 +1,7 @@
 /** The hooks in React's strict mode, and a shared text, in real browsers of two members. */
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
-import { type Browser, openBrowser } from '../../../browser/browser.ts';
+import { type Browser, navigateBy, openBrowser } from '../../../browser/browser.ts';
 import { type ServedPage, servePage } from '../../../browser/bundled-page.ts';
 import { type EmbeddedServer, openServer } from '../../../servers/tideline.ts';
 import { upsert } from '../members.ts';
@@ -100,7 +100,7 @@ it('Y1: a text that is typed offline in two tabs survives a reload and a closed 
   for (const page of [first, second]) await shows(page, 'text').toBe('Bob:');
 
   ann.device.goOffline();
-  await Promise.all([first.waitForEvent('load'), first.evaluate(() => app.typeAndLeave(' one'))]);
+  await navigateBy(first, () => first.evaluate(() => app.typeAndLeave(' one')));
   await render(first, 'Ann');
   for (const page of [first, second]) await shows(page, 'text').toBe('Bob: one');
   await second.evaluate(() => app.type(' two'));
