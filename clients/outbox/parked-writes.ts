@@ -31,10 +31,13 @@ const unpark = ({ write }: Parked) => void setLocalItem(prefix + write.key, unde
 
 const clearedEvent = (store: string) => `tideline cleared ${store}`;
 
-/** Also empties this page's stores of that name: without a database, they would park their writes again. */
+/** Also empties the stores of that name in all tabs: without a database, they would park their writes again. */
 export function clearParked(store: string): void {
   globalThis.dispatchEvent?.(new Event(clearedEvent(store)));
   parkedIn(store).forEach(unpark);
+  // Only the other tabs hear of this item, so this tab's next writes are safe.
+  setLocalItem(clearedEvent(store), {});
+  setLocalItem(clearedEvent(store), undefined);
 }
 
 export class ParkedWrites {
@@ -53,8 +56,10 @@ export class ParkedWrites {
       this.#isLeaving = store.keepsReceipts = isLeaving;
       this.update();
     });
-    globalThis.addEventListener?.(clearedEvent(name), () => store.error.get() && store.clear());
+    const clear = () => store.error.get() && store.clear();
+    globalThis.addEventListener?.(clearedEvent(name), clear);
     globalThis.addEventListener?.('storage', ({ key, newValue }) => {
+      if (newValue && key === clearedEvent(name)) clear();
       if (newValue && key?.startsWith(prefix)) this.#takeSoon();
     });
     // The app may write in a `pagehide` listener that runs after ours.

@@ -163,6 +163,21 @@ it('parks nothing after clearStored, on a page without IndexedDB', async () => {
   expect(await items(page)).toEqual([]);
 });
 
+it('clearStored deletes the writes of another tab without IndexedDB', async () => {
+  await using page = await openTab();
+  await using other = await openTab();
+  await other.addInitScript('delete globalThis.indexedDB');
+  await other.reload();
+  await other.evaluate(() => app.add(['a']));
+  await expect.poll(() => items(page)).toHaveLength(1);
+
+  await page.evaluate(() => app.clearStored('app'));
+
+  await expect.poll(() => other.evaluate(() => app.unsent())).toEqual([]);
+  await hide(other);
+  expect(await items(other)).toEqual([]);
+});
+
 it('stores writes without localStorage', async () => {
   await using page = await openTab();
   await page.evaluate(() => Reflect.deleteProperty(globalThis, 'localStorage'));

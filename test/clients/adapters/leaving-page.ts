@@ -44,6 +44,7 @@ const app = {
     const common = { source: 'test', collection: 'notes', ids: [], user: 'ann', request: pushRequest('notes', {}) };
     store.put(keys.map((key) => ({ ...common, key, state: 'queued', made: { first: 0, last: outbox.now() } })));
   },
+  unsent: () => [...store.writes.keys()],
   stored: async () => (await read('outbox write ')).sort(inOrder).map(({ key, user }) => `${key} by ${user}`),
   /** Takes the writes out, as the server's answers do. */
   async answer() {
