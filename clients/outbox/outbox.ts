@@ -47,7 +47,7 @@ export class Outbox implements SenderHost {
   #time = 0;
   #connectedAt = Number.POSITIVE_INFINITY;
   /** Ends when the connection is disposed of. */
-  #lifetime = AbortSignal.abort();
+  #lifetime: AbortSignal | undefined;
 
   static of(connection: Connection): Outbox {
     const outbox = outboxes.get(connection) ?? new Outbox(connection);
@@ -146,7 +146,7 @@ export class Outbox implements SenderHost {
 
   isHeld(write: OutboxWrite): boolean {
     // A connection that was disposed of waits for nobody.
-    if (this.#lifetime.aborted && this.sources.size === 0 && !this.canSend(write)) return true;
+    if (!this.#isRunning && this.sources.size === 0 && !this.canSend(write)) return true;
     for (const { time } of this.#holds) if (time <= write.made.last) return true;
     return false;
   }
@@ -154,7 +154,7 @@ export class Outbox implements SenderHost {
   canSend({ key, source, address, needsSource }: OutboxWrite): boolean {
     for (const open of this.sources) if (open.name === source && (open.isReady?.() ?? true)) return true;
     if (needsSource) return false;
-    return this.#stores.memory.writes.has(key) || (this.#addresses.has(address) && !this.#lifetime.aborted);
+    return this.#stores.memory.writes.has(key) || (this.#addresses.has(address) && this.#isRunning);
   }
 
   async claim({ key, user, made }: OutboxWrite, attempt: Attempt): Promise<Claim | undefined> {
@@ -190,8 +190,12 @@ export class Outbox implements SenderHost {
       ?.update([key], judge, { answer: verdict.kind === 'accepted' ? this.#answer : undefined });
   }
 
+  get #isRunning(): boolean {
+    return this.#lifetime?.aborted === false;
+  }
+
   #start(): void {
-    if (!this.#lifetime.aborted) return;
+    if (this.#isRunning) return;
     const { connection } = this;
     this.#lifetime = connection.lifetime;
     this.#lifetime.addEventListener('abort', () => this.wake());
