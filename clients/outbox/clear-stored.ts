@@ -1,5 +1,6 @@
 import { deleteDB } from 'idb';
 import { databaseNames, fullNameOf } from '../storage/database.ts';
+import { clearSharedMarks } from '../storage/shared-mark.ts';
 import { clearParked } from './parked-writes.ts';
 import { forgetNotes } from './released-notes.ts';
 
@@ -14,6 +15,7 @@ export async function clearStored(offline: string): Promise<void> {
   clearParked(offline);
   const own = (await databaseNames()).filter((name) => isNamed(placeOf(name)));
   await Promise.all(own.map((name) => deleteDB(fullNameOf(name))));
+  clearSharedMarks(isNamed);
 }
 
 /** A second user of one name has a database whose name is JSON: the place, then the user. */

@@ -1,6 +1,7 @@
 /** The database in which the tabs of an app keep the rows of one collection and user, to start without a network. */
 import type { User } from '../connection/users.ts';
 import { CacheDatabase, type StorageReport } from '../storage/cache-database.ts';
+import { SharedMark } from '../storage/shared-mark.ts';
 
 export interface Owner {
   /** Whose rows are stored here. */
@@ -14,25 +15,35 @@ const layout = { rows: { keyPath: '_id' }, state: {}, writes: { keyPath: 'id', a
 
 export class StoredCopy {
   readonly database: CacheDatabase;
+  readonly #mark: SharedMark;
 
   constructor(name: string, report: StorageReport) {
     this.database = new CacheDatabase(name, layout, report);
+    this.#mark = new SharedMark(name);
   }
 
   /** Undefined until somebody has claimed the rows. */
-  owner(): Promise<Owner | undefined> {
-    return this.database.transact('readonly', (transaction) => transaction.objectStore('state').get('owner'));
+  async owner(): Promise<Owner | undefined> {
+    const owner: Owner | undefined = await this.database.transact('readonly', (transaction) =>
+      transaction.objectStore('state').get('owner'),
+    );
+    this.#mark.meet(owner?.user);
+    return owner && { user: owner.user, isShared: owner.isShared || this.#mark.isSet };
   }
 
   /** Gives the rows to a user, unless they are another's. @returns whether they are known to be this user's */
-  async claim(user: User): Promise<boolean | undefined> {
-    if ((await this.owner())?.user === user) return true;
-    return await this.database.transact('readwrite', async (transaction) => {
+  async claim(user: User): Promise<boolean> {
+    // A full disk may refuse the transaction below, and the owner must still get the rows.
+    if (!this.#mark.meet(user) && (await this.owner())?.user === user) return true;
+    const owner = await this.database.transact('readwrite', async (transaction) => {
       const state = transaction.objectStore('state');
-      const owner: Owner | undefined = await state.get('owner');
-      if (owner?.user === user) return true;
-      await state.put({ user: owner?.user ?? user, isShared: owner !== undefined } satisfies Owner, 'owner');
-      return owner === undefined;
+      const stored: Owner | undefined = await state.get('owner');
+      if (stored?.user === user) return stored;
+      const claimed: Owner = { user: stored?.user ?? user, isShared: stored !== undefined };
+      await state.put(claimed, 'owner');
+      return claimed;
     });
+    if (owner?.isShared) this.#mark.remove();
+    return owner?.user === user;
   }
 }

@@ -4,6 +4,7 @@ import { unwrap } from 'idb';
 import type { Tokens } from '../connection/reader.ts';
 import { isSomebody, type User } from '../connection/users.ts';
 import { CacheDatabase, type StorageReport } from '../storage/cache-database.ts';
+import { SharedMark } from '../storage/shared-mark.ts';
 
 export interface Copy<Position> {
   /** How far the documents are; undefined if the text was never loaded. */
@@ -22,22 +23,32 @@ const layout = { edits: {}, sent: {}, documents: {}, state: {} };
 
 export class StoredTexts {
   readonly database: CacheDatabase;
+  readonly #mark: SharedMark;
 
   constructor(name: string, report: StorageReport) {
     this.database = new CacheDatabase(name, layout, report);
+    this.#mark = new SharedMark(name);
   }
 
   /** The user of a page that starts without a token. Null if several have used the name. */
-  resident(): Promise<User | null | undefined> {
-    return this.database.transact('readonly', (transaction) => transaction.objectStore('state').get('resident'));
+  async resident(): Promise<User | null | undefined> {
+    const resident: User | null | undefined = await this.database.transact('readonly', (transaction) =>
+      transaction.objectStore('state').get('resident'),
+    );
+    this.#mark.meet(resident ?? undefined);
+    return this.#mark.isSet ? null : resident;
   }
 
   async claim(user: User): Promise<void> {
-    await this.database.transact('readwrite', async (transaction) => {
+    this.#mark.meet(user);
+    const isShared = await this.database.transact('readwrite', async (transaction) => {
       const state = transaction.objectStore('state');
       const resident: User | null | undefined = await state.get('resident');
-      if (isSomebody(user) && resident !== user) await state.put(resident === undefined ? user : null, 'resident');
+      if (!isSomebody(user) || resident === user) return false;
+      await state.put(resident === undefined ? user : null, 'resident');
+      return resident !== undefined;
     });
+    if (isShared) this.#mark.remove();
   }
 
   /** Keeps a document that the server has taken, until a copy has it. */
