@@ -10,9 +10,14 @@ const prefix = 'tideline shared ';
 export class SharedMark {
   readonly #key: string;
   #firstUser: User | undefined;
+  /** A deleted database has no user's data, and its name is free for the next user. */
+  #isDeleted = false;
 
-  constructor(database: string) {
+  constructor(database: string, deleted: Promise<void>) {
     this.#key = prefix + database;
+    void deleted.then(() => {
+      this.#isDeleted = true;
+    });
   }
 
   get isSet(): boolean {
@@ -21,7 +26,7 @@ export class SharedMark {
 
   /** Takes note of the stored user, or of a user who signs in. @returns whether another user came first */
   meet(user: User | undefined): boolean {
-    if (!isSomebody(user)) return false;
+    if (this.#isDeleted || !isSomebody(user)) return false;
     this.#firstUser ??= user;
     if (user !== this.#firstUser) setLocalItem(this.#key, {});
     return user !== this.#firstUser;

@@ -19,7 +19,7 @@ export class StoredCopy {
 
   constructor(name: string, report: StorageReport) {
     this.database = new CacheDatabase(name, layout, report);
-    this.#mark = new SharedMark(name);
+    this.#mark = new SharedMark(name, this.database.deleted);
   }
 
   /** Undefined until somebody has claimed the rows. */

@@ -27,7 +27,7 @@ export class StoredTexts {
 
   constructor(name: string, report: StorageReport) {
     this.database = new CacheDatabase(name, layout, report);
-    this.#mark = new SharedMark(name);
+    this.#mark = new SharedMark(name, this.database.deleted);
   }
 
   /** The user of a page that starts without a token. Null if several have used the name. */

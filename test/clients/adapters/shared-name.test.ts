@@ -61,6 +61,14 @@ describe.each(Object.entries(pages))('%s', (_, openPage) => {
     expect(Object.keys(localStorage)).toEqual([]);
   });
 
+  it('gives a cleared name to the next user, though a tab of the first is still open', async () => {
+    const openTab = await pageAfterAnn();
+    await clearStored('app');
+    await openTab.claim(bob);
+    await openPage().claim(bob);
+    expect(await residentOfNextPage()).toBe(bob);
+  });
+
   it('stays with a single user whose disk is full', async () => {
     const page = await pageAfterAnn();
     fillDisk();
