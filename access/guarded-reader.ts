@@ -16,7 +16,7 @@ import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { isSystemCollection } from '../replica/values/collections.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import { type AttachmentAccess, uploadId, uploadsCollection } from './attachments.ts';
-import type { ReadFrom } from './joined-live.ts';
+import type { ReadFrom } from './live/joined-live.ts';
 import { type Masked, masked } from './masked-queries.ts';
 import { PastVerdicts } from './past-verdicts.ts';
 import type { Rights } from './rights.ts';

@@ -9,7 +9,7 @@ import type { LiveEvent, OpenLiveQuery, Replica, TransactionListener, WriteRange
 import type { ReplicaStatus } from '../replica/status.ts';
 import { GuardedQuery } from './guarded-query.ts';
 import { GuardedReader } from './guarded-reader.ts';
-import { JoinedLiveQuery, type JoinedOptions, preparedTogether } from './joined-live.ts';
+import { JoinedLiveQuery, type JoinedOptions, preparedTogether } from './live/joined-live.ts';
 import { everything } from './judgement.ts';
 import type { Rights } from './rights.ts';
 import { conditionsOf, type MaskRule } from './rule-filter.ts';
@@ -19,8 +19,8 @@ import { checkRead, sightRules } from './sight.ts';
 import { textOf } from './text.ts';
 import { isTokenOf, taggedFor, tokenFor, unloggedIn } from './token-tags.ts';
 import { Verdicts } from './verdicts.ts';
-import { type ReadsListener, WatchedReads } from './watched-reads.ts';
-import { presentLists, watchingLists } from './watched-rules.ts';
+import { type ReadsListener, WatchedReads } from './live/watched-reads.ts';
+import { presentLists, watchingLists } from './live/watched-rules.ts';
 
 export class GuardedReplica {
   readonly #replica: Replica;

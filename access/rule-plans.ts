@@ -10,7 +10,7 @@ import type { Filter } from '../replica/query/filters/filter.ts';
 import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
 import type { Page, PageRequest } from '../replica/query/pages/page-request.ts';
 import { costOfMatching, matching, matchingIds } from '../replica/query/plans/matching.ts';
-import type { ReadFrom } from './joined-live.ts';
+import type { ReadFrom } from './live/joined-live.ts';
 import { everything, unsettled } from './judgement.ts';
 import { namedIds, withNamedIds } from './narrowed-rule.ts';
 import { type Join, joinedIds, joinsOf, pathOfJoin, type RuleFilter, withoutJoins } from './rule-filter.ts';

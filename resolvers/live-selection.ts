@@ -4,8 +4,8 @@
  *      these reads, the document is in `updated`, in the event of the same transaction.
  */
 import type { GuardedReplica } from '../access/guarded-replica.ts';
-import { afterEvent } from '../access/joined-live.ts';
-import type { Reads, WatchedReads } from '../access/watched-reads.ts';
+import { afterEvent } from '../access/live/joined-live.ts';
+import type { Reads, WatchedReads } from '../access/live/watched-reads.ts';
 import type { MaybePromise, Steps } from '../replica/environment/turns.ts';
 import { compilePrecedes, type OrderField, type Precedes } from '../replica/query/filters/order.ts';
 import { DocumentList } from '../replica/query/live/document-list.ts';

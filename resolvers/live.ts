@@ -2,7 +2,7 @@
 import type { GraphQLResolveInfo } from 'graphql';
 import { authorOf } from '../access/author.ts';
 import type { GuardedReplica } from '../access/guarded-replica.ts';
-import { preparedTogether, type ReadFrom, watching } from '../access/joined-live.ts';
+import { preparedTogether, type ReadFrom, watching } from '../access/live/joined-live.ts';
 import { QueryTag } from '../access/token-tags.ts';
 import { TokenUnreachableError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';

@@ -1,7 +1,7 @@
 /** Records what the execution of an event reads, by the place in the response for which it is read (L64). */
 import type { GraphQLResolveInfo } from 'graphql';
 import type { Principal } from '../access/principal.ts';
-import { type Read, type Recorder, RecordingReader } from '../access/recording-reader.ts';
+import { type Read, type Recorder, RecordingReader } from '../access/live/recording-reader.ts';
 import type { Rights } from '../access/rights.ts';
 import type { MaybePromise } from '../replica/environment/turns.ts';
 import type { View } from '../replica/view.ts';

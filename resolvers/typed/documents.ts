@@ -1,7 +1,7 @@
 /** Resolvers of a defined collection's typed fields: reads and live queries. */
 
 import type { GraphQLResolveInfo } from 'graphql';
-import { type Find, type JoinedDefinition, JoinedLiveQuery } from '../../access/joined-live.ts';
+import { type Find, type JoinedDefinition, JoinedLiveQuery } from '../../access/live/joined-live.ts';
 import { limits } from '../../common/limits.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { refersTo } from '../../definitions/reference-paths.ts';

@@ -1,7 +1,7 @@
 /** Clients that follow the tracker under a rule. Each notes what it is told, and compares its copy with the truth. */
 import { expect } from 'vitest';
 import { GuardedReplica } from '../../access/guarded-replica.ts';
-import type { ReadFrom } from '../../access/joined-live.ts';
+import type { ReadFrom } from '../../access/live/joined-live.ts';
 import type { Rights } from '../../access/rights.ts';
 import { seen } from '../../access/sight.ts';
 import { documentValue } from '../../replica/crdt/document.ts';

@@ -2,10 +2,10 @@
 import { describe, expect, it } from 'vitest';
 import { GuardedReader } from '../../../access/guarded-reader.ts';
 import { nothing } from '../../../access/judgement.ts';
-import { type Read, RecordingReader } from '../../../access/recording-reader.ts';
+import { type Read, RecordingReader } from '../../../access/live/recording-reader.ts';
 import { RulePlans } from '../../../access/rule-plans.ts';
 import { rightsByRules } from '../../../access/rules.ts';
-import { WatchedReads } from '../../../access/watched-reads.ts';
+import { WatchedReads } from '../../../access/live/watched-reads.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import { atOnce } from '../../../replica/environment/turns.ts';
 import { fieldReader } from '../../../replica/query/filters/fields.ts';

@@ -6,21 +6,21 @@
  *      refer to, if these are fewer than the reader sees behind two references.
  */
 
-import { PayloadTooLargeError } from '../common/errors.ts';
-import { refersToOneOf } from '../definitions/reference-paths.ts';
-import { done, type Steps } from '../replica/environment/turns.ts';
-import { idPath, isIdPath } from '../replica/query/filters/fields.ts';
-import type { Filter } from '../replica/query/filters/filter.ts';
-import { isMembersPath } from '../replica/query/members.ts';
-import { costOfMatching } from '../replica/query/plans/matching.ts';
-import type { StoredDocument } from '../replica/query/stored-document.ts';
-import type { Replica } from '../replica/replica.ts';
-import type { Path } from '../replica/values/keypath.ts';
-import { sortStrings } from '../replica/values/value.ts';
+import { PayloadTooLargeError } from '../../common/errors.ts';
+import { refersToOneOf } from '../../definitions/reference-paths.ts';
+import { done, type Steps } from '../../replica/environment/turns.ts';
+import { idPath, isIdPath } from '../../replica/query/filters/fields.ts';
+import type { Filter } from '../../replica/query/filters/filter.ts';
+import { isMembersPath } from '../../replica/query/members.ts';
+import { costOfMatching } from '../../replica/query/plans/matching.ts';
+import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import type { Replica } from '../../replica/replica.ts';
+import type { Path } from '../../replica/values/keypath.ts';
+import { sortStrings } from '../../replica/values/value.ts';
 import { type Find, type Keep, type ReadFrom, watching } from './joined-live.ts';
-import { unsettled } from './judgement.ts';
-import type { Resolve } from './masked-queries.ts';
-import { namedIds } from './narrowed-rule.ts';
+import { unsettled } from '../judgement.ts';
+import type { Resolve } from '../masked-queries.ts';
+import { namedIds } from '../narrowed-rule.ts';
 import {
   type Join,
   joinedIds,
@@ -30,8 +30,8 @@ import {
   referredIds,
   tooManyBehind,
   withoutJoins,
-} from './rule-filter.ts';
-import { both } from './sight.ts';
+} from '../rule-filter.ts';
+import { both } from '../sight.ts';
 
 /**
  * Opens the live queries that `presentLists` reads. A filter is as of their first results.

@@ -1,14 +1,14 @@
 /** A reader that notes what it reads and finds, so that a live query can watch it, and need not read it again (L64). */
-import { converted, SharedSteps, type Steps } from '../replica/environment/turns.ts';
-import type { Filter, Predicate } from '../replica/query/filters/filter.ts';
-import { compilePrecedes } from '../replica/query/filters/order.ts';
-import { spellFilter } from '../replica/query/filters/spelling.ts';
-import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
-import type { Watched } from '../replica/query/live/result-change.ts';
-import type { Page, PageRequest } from '../replica/query/pages/page-request.ts';
-import type { StoredDocument } from '../replica/query/stored-document.ts';
-import { GuardedReader } from './guarded-reader.ts';
-import type { Rights } from './rights.ts';
+import { converted, SharedSteps, type Steps } from '../../replica/environment/turns.ts';
+import type { Filter, Predicate } from '../../replica/query/filters/filter.ts';
+import { compilePrecedes } from '../../replica/query/filters/order.ts';
+import { spellFilter } from '../../replica/query/filters/spelling.ts';
+import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
+import type { Watched } from '../../replica/query/live/result-change.ts';
+import type { Page, PageRequest } from '../../replica/query/pages/page-request.ts';
+import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import { GuardedReader } from '../guarded-reader.ts';
+import type { Rights } from '../rights.ts';
 
 /** What a read found at one version. */
 export interface Found {

@@ -4,21 +4,21 @@
  *      if the reader sees a difference. So no event tells of a hidden document or field.
  * L74. The reads of one live query are limited.
  */
-import { PayloadTooLargeError, TidelineError } from '../common/errors.ts';
-import { limits } from '../common/limits.ts';
-import { showsSame } from '../replica/crdt/document.ts';
-import { compileFilter, type Filter, type Predicate } from '../replica/query/filters/filter.ts';
-import type { DocumentChange } from '../replica/query/live/result-change.ts';
-import { concerning, type Touched, type Watch, type Watcher } from '../replica/query/live/watches.ts';
-import type { StoredDocument } from '../replica/query/stored-document.ts';
-import type { Replica } from '../replica/replica.ts';
-import type { View } from '../replica/view.ts';
-import { unmasked } from './masked-queries.ts';
+import { PayloadTooLargeError, TidelineError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
+import { showsSame } from '../../replica/crdt/document.ts';
+import { compileFilter, type Filter, type Predicate } from '../../replica/query/filters/filter.ts';
+import type { DocumentChange } from '../../replica/query/live/result-change.ts';
+import { concerning, type Touched, type Watch, type Watcher } from '../../replica/query/live/watches.ts';
+import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import type { Replica } from '../../replica/replica.ts';
+import type { View } from '../../replica/view.ts';
+import { unmasked } from '../masked-queries.ts';
 import type { Read } from './recording-reader.ts';
-import type { Rights } from './rights.ts';
-import { isJoined, seen, sightRules } from './sight.ts';
-import { WatchedSight } from './sight-changes.ts';
-import { Verdicts } from './verdicts.ts';
+import type { Rights } from '../rights.ts';
+import { isJoined, seen, sightRules } from '../sight.ts';
+import { WatchedSight } from '../sight-changes.ts';
+import { Verdicts } from '../verdicts.ts';
 
 /** None of the methods may throw. */
 export interface ReadsListener<Owner> {

@@ -8,14 +8,14 @@
  *      them notifies (L12), so whoever hears of it first can look at all.
  */
 
-import { BadUserInputError, PayloadTooLargeError } from '../common/errors.ts';
-import { limits } from '../common/limits.ts';
-import type { Steps } from '../replica/environment/turns.ts';
-import type { Filter, Predicate } from '../replica/query/filters/filter.ts';
-import type { LiveQueryDefinition } from '../replica/query/live/result-change.ts';
-import type { StoredDocument } from '../replica/query/stored-document.ts';
-import type { LiveEvent, OpenLiveQuery } from '../replica/replica.ts';
-import { equalValues } from '../replica/values/value.ts';
+import { BadUserInputError, PayloadTooLargeError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
+import type { Steps } from '../../replica/environment/turns.ts';
+import type { Filter, Predicate } from '../../replica/query/filters/filter.ts';
+import type { LiveQueryDefinition } from '../../replica/query/live/result-change.ts';
+import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import type { LiveEvent, OpenLiveQuery } from '../../replica/replica.ts';
+import { equalValues } from '../../replica/values/value.ts';
 
 /** The documents that a list of ids was read from. */
 export interface ReadFrom {
