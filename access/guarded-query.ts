@@ -9,7 +9,9 @@ import type { Watched } from '../replica/query/live/result-change.ts';
 import { masked, masksFor, type Resolve, unmasked } from './masked-queries.ts';
 import type { Rights } from './rights.ts';
 import { isPlain, type MaskRule, type SightRules } from './rule-filter.ts';
-import { both, checkQuery, isJoined } from './sight.ts';
+import { both, checkQuery, isJoined, sightRules } from './sight.ts';
+
+export type WantedMasks = (all: readonly MaskRule[]) => readonly MaskRule[];
 
 export class GuardedQuery<Query extends Watched> {
   /** With only the masks that the query depends on. */
@@ -17,17 +19,29 @@ export class GuardedQuery<Query extends Watched> {
   readonly isJoined: boolean;
   readonly #rights: Rights;
   readonly #query: Query;
+  readonly #want: WantedMasks;
   readonly #wanted: readonly MaskRule[];
 
-  /** @param wanted the masks that apply to the matches @throws {BadUserInputError} the query names a hidden field */
-  constructor(rights: Rights, query: Query, wanted: readonly MaskRule[]) {
-    const { collection } = query;
+  /**
+   * @param want picks the masks that apply to the matches
+   * @param granted see `under`
+   * @throws {BadUserInputError} the query names a hidden field
+   */
+  constructor(rights: Rights, query: Query, want: WantedMasks, granted?: SightRules) {
+    const rules = granted ?? sightRules(rights, query.collection);
+    const wanted = want(rules.masks);
     checkQuery(rights, query);
-    this.rules = { visible: rights.visible(collection), masks: masksFor(query, rights.masks(collection), wanted) };
-    this.isJoined = isJoined(this.rules);
+    this.rules = { visible: rules.visible, masks: masksFor(query, rules.masks, wanted) };
+    this.isJoined = granted !== undefined || isJoined(this.rules);
+    this.#want = want;
     this.#rights = rights;
     this.#query = query;
     this.#wanted = wanted;
+  }
+
+  /** A34. The same query under rules that say the same at present. */
+  under(rules: SightRules): GuardedQuery<Query> {
+    return new GuardedQuery(this.#rights, this.#query, this.#want, rules);
   }
 
   /** The query for the replica, if its rules follow no reference. */

@@ -55,6 +55,11 @@ export class GuardedReader {
     return document && seen(this.rights, document, this.referred);
   }
 
+  /** Like `get`, for the value of a reference field: the document may lack fields that the operation does not select. */
+  target(collection: string, id: string): StoredDocument | undefined {
+    return this.get(collection, id);
+  }
+
   /** The fields that the principal may not read in a collection. */
   hidden(collection: string): readonly Path[] {
     return this.rights.hidden(collection);

@@ -1,26 +1,26 @@
 /** A replica as far as a principal may see it: its status, and the streams of its changes. */
+
 import type { ChangesPage, ChangesRequest, ReadRule } from '../replica/changes-page.ts';
-import { atOnce, converted, type Steps } from '../replica/environment/turns.ts';
+import { converted, type Steps } from '../replica/environment/turns.ts';
 import { readPaths } from '../replica/query/aggregates/grouping.ts';
-import { masksOver } from '../replica/query/filters/masks.ts';
 import { checkSize, type GroupsChange, type LiveAggregateDefinition } from '../replica/query/live/live-aggregate.ts';
-import type { LiveQueryDefinition, Watched } from '../replica/query/live/result-change.ts';
+import type { LiveQueryDefinition } from '../replica/query/live/result-change.ts';
 import type { LiveEvent, OpenLiveQuery, Replica, TransactionListener, WriteRange } from '../replica/replica.ts';
 import type { ReplicaStatus } from '../replica/status.ts';
+import { routerOf } from './audiences/router.ts';
 import { GuardedQuery } from './guarded-query.ts';
 import { GuardedReader } from './guarded-reader.ts';
-import { JoinedLiveQuery, type JoinedOptions, preparedTogether } from './live/joined-live.ts';
-import { everything } from './judgement.ts';
+import { aggregates, GuardedLiveQuery, lists, preparedLive } from './live/guarded-live.ts';
+import type { ReadFrom } from './live/joined-live.ts';
+import { type CopyListener, LiveCopy } from './live/live-copy.ts';
+import { type Owner, type ReadsListener, WatchedReads } from './live/watched-reads.ts';
 import type { Rights } from './rights.ts';
-import { conditionsOf, type MaskRule } from './rule-filter.ts';
+import { conditionsOf } from './rule-filter.ts';
 import { fieldsReadBy, RuleTimeline } from './rule-timeline.ts';
 import { SeenTransactions } from './seen-transactions.ts';
-import { checkRead, sightRules } from './sight.ts';
+import { checkQuery, checkRead, sightRules } from './sight.ts';
 import { textOf } from './text.ts';
 import { isTokenOf, taggedFor, tokenFor, unloggedIn } from './token-tags.ts';
-import { Verdicts } from './verdicts.ts';
-import { type ReadsListener, WatchedReads } from './live/watched-reads.ts';
-import { presentLists, watchingLists } from './live/watched-rules.ts';
 
 export class GuardedReplica {
   readonly #replica: Replica;
@@ -34,6 +34,15 @@ export class GuardedReplica {
   /** Its count of documents is of all of them. */
   get status(): ReplicaStatus {
     return this.#replica.status;
+  }
+
+  /** Of the present version, as the principal gets it. */
+  get token(): string {
+    return this.tokenFor(this.#replica.token);
+  }
+
+  get turns(): Replica['turns'] {
+    return this.#replica.turns;
   }
 
   get isSpoke(): boolean {
@@ -74,23 +83,22 @@ export class GuardedReplica {
     next: (event: LiveEvent) => void,
     ended: (error: Error) => void,
   ): OpenLiveQuery {
-    return this.#open(
-      definition,
-      this.#masksOfList(definition),
-      (query, notify) => this.#replica.live(query, notify),
-      next,
-      ended,
-    );
+    return new GuardedLiveQuery(this.#replica, this.#rights, lists, definition, { next, ended });
   }
 
   /** @see Replica.prepareLive @throws {BadUserInputError} the query names a hidden field */
   prepareLive(definition: LiveQueryDefinition): Steps<Disposable> {
-    return this.#prepare(definition, this.#masksOfList(definition), (query) => this.#replica.prepareLive(query));
+    return preparedLive(this.#replica, this.#rights, lists, definition);
   }
 
-  /** Watches reads, each with the rights with which it was made. */
-  watchReads<Owner>(listener: ReadsListener<Owner>): WatchedReads<Owner> {
-    return new WatchedReads(this.#replica, listener);
+  /** @throws {BadUserInputError} the query names a hidden field */
+  copy(query: ReadFrom, listener: CopyListener): LiveCopy {
+    checkQuery(this.#rights, query);
+    return new LiveCopy(this.#replica, this.#rights, query, listener);
+  }
+
+  watchReads<One extends Owner>(listener: ReadsListener<One>): WatchedReads<One> {
+    return new WatchedReads(routerOf(this.#replica.watches), this.#rights, listener);
   }
 
   /**
@@ -107,94 +115,22 @@ export class GuardedReplica {
       checkSize(event.change.after);
       next(event);
     };
-    const open = this.#replica.liveAggregate.bind(this.#replica);
-    return this.#open(definition, this.#masksOfGroups(definition), open, checked, ended);
+    checkRead(this.#rights, definition.collection, readPaths(definition.grouping));
+    return new GuardedLiveQuery(this.#replica, this.#rights, aggregates, definition, { next: checked, ended });
   }
 
   /** @see Replica.prepareLiveAggregate @throws {BadUserInputError} the query names a hidden field */
   prepareLiveAggregate(definition: LiveAggregateDefinition): Steps<Disposable> {
-    return this.#prepare(definition, this.#masksOfGroups(definition), (query) =>
-      this.#replica.prepareLiveAggregate(query),
-    );
-  }
-
-  /** A count shows no document. */
-  #masksOfList({ collection, first }: LiveQueryDefinition): readonly MaskRule[] {
-    return first === 0 ? [] : this.#rights.masks(collection);
-  }
-
-  /** @throws {BadUserInputError} the aggregate names a hidden field */
-  #masksOfGroups({ collection, grouping }: LiveAggregateDefinition): readonly MaskRule[] {
-    const paths = readPaths(grouping);
-    checkRead(this.#rights, collection, paths);
-    return masksOver(this.#rights.masks(collection), paths);
-  }
-
-  #prepare<Definition extends Watched>(
-    definition: Definition,
-    wanted: readonly MaskRule[],
-    prepare: (definition: Definition) => Steps<Disposable>,
-  ): Steps<Disposable> {
-    const [replica, rights] = [this.#replica, this.#rights];
-    return preparedTogether(function* (keep) {
-      const query = new GuardedQuery(rights, definition, wanted);
-      keep(yield* prepare(yield* query.resolved(watchingLists(replica, keep))));
-    });
-  }
-
-  #open<Definition extends Watched, Change extends { readonly before: unknown; readonly after: unknown }>(
-    definition: Definition,
-    wanted: readonly MaskRule[],
-    open: (definition: Definition, notify: (event: LiveEvent<Change>) => void) => OpenLiveQuery<Change>,
-    next: (event: LiveEvent<Change>) => void,
-    ended: (error: Error) => void,
-  ): OpenLiveQuery<Change> {
-    const notify = (event: LiveEvent<Change>) => {
-      try {
-        next(this.#tagged(event));
-      } catch (error) {
-        live[Symbol.dispose]();
-        ended(error instanceof Error ? error : new Error(String(error)));
-      }
-    };
-    const query = new GuardedQuery(this.#rights, definition, wanted);
-    const live = query.isJoined ? this.#joined(query, { open, next: notify, ended }) : open(query.plain, notify);
-    return {
-      first: (after) => this.#tagged(live.first(this.#known(after))),
-      since: (missed) => {
-        const event = live.since(missed);
-        return event && this.#tagged(event);
-      },
-      preferAsBase: () => live.preferAsBase(),
-      [Symbol.dispose]: () => live[Symbol.dispose](),
-    };
-  }
-
-  #joined<Definition extends Watched, Change extends { readonly before: unknown; readonly after: unknown }>(
-    query: GuardedQuery<Definition>,
-    options: Pick<JoinedOptions<Definition, Change>, 'open' | 'next' | 'ended'>,
-  ): OpenLiveQuery<Change> {
-    const replica = this.#replica;
-    const rule = query.rules.visible ?? everything;
-    return new JoinedLiveQuery({
-      ...options,
-      read: (find) => atOnce(query.resolved(presentLists(replica, find))),
-      watch: (source, changed) => replica.live(source, changed),
-      // The lists say nothing of a document that has left the query (Q44).
-      judge: () => {
-        const view = replica.read();
-        const verdicts = new Verdicts(view);
-        return { isVisible: (document) => verdicts.allows(rule, document), [Symbol.dispose]: () => view.close() };
-      },
-    });
+    checkRead(this.#rights, definition.collection, readPaths(definition.grouping));
+    return preparedLive(this.#replica, this.#rights, aggregates, definition);
   }
 
   /** @see Replica.changes @throws {BadUserInputError} `after` is not a token, or the query names a hidden field */
   *changes(request: ChangesRequest): Steps<ChangesPage> {
     const rights = this.#rights;
     const { collection } = request;
-    const after = this.#known(request.after);
-    const query = new GuardedQuery(rights, request, rights.masks(collection));
+    const after = this.known(request.after);
+    const query = new GuardedQuery(rights, request, (all) => all);
     const guarded = query.isJoined
       ? { ...request, hidden: rights.hidden(collection), rule: readRule(rights, collection, after) }
       : query.plain;
@@ -240,7 +176,7 @@ export class GuardedReplica {
   }
 
   /** Undefined for a token that was given to somebody with other rights. */
-  #known(after: string | undefined): string | undefined {
+  known(after: string | undefined): string | undefined {
     return after !== undefined && isTokenOf(this.#rights, after) ? after : undefined;
   }
 

@@ -27,6 +27,14 @@ export const everything: RuleFilter = { kind: 'and', filters: [] };
 export const nothing: RuleFilter = { kind: 'or', filters: [] };
 export const unsettled: Filter = { kind: 'eq', path: unsettledPath, value: true };
 
+const withClaims = new WeakSet<RuleFilter>();
+
+/** Whether a rule may be another one for a principal with other claims. */
+export function namesClaim(rule: RuleFilter): boolean {
+  if ('filters' in rule) return rule.filters.some(namesClaim);
+  return 'filter' in rule ? namesClaim(rule.filter) : withClaims.has(rule);
+}
+
 /** The documents for which a condition is certainly true or, if `truth` is false, certainly false. */
 export function certainly(truth: boolean, condition: Condition, claims: ValueObject): RuleFilter {
   switch (condition.kind) {
@@ -57,6 +65,8 @@ export function certainly(truth: boolean, condition: Condition, claims: ValueObj
     default: {
       const filter = filterOf(truth, condition, claims);
       if (filter === undefined) return nothing;
+      if (hasClaims(condition.operand) || condition.path.some((key) => key instanceof ClaimReference))
+        for (const comparison of 'filters' in filter ? filter.filters : [filter]) withClaims.add(comparison);
       return truth ? filter : { kind: 'not', filter };
     }
   }

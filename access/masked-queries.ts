@@ -21,10 +21,13 @@ export interface Masked {
 }
 
 /** The query without what depends on masks. It finds at least the same documents. */
-export const unmasked = ({ collection, filter }: ReadFrom, all: readonly MaskRule[]): ReadFrom => ({
+export const unmasked = ({ collection, filter }: ReadFrom, all: readonly Pick<Mask, 'paths'>[]): ReadFrom => ({
   collection,
   filter: despiteMasks(filter, all),
 });
+
+export const readsMasked = (filter: Filter | undefined, all: readonly Pick<Mask, 'paths'>[]): boolean =>
+  all.length > 0 && masksOver(all, pathsOfFilter(filter)).length > 0;
 
 /** The masks of the collection that a query needs. @param wanted those that the caller applies to the matches */
 export function masksFor(

@@ -5,6 +5,7 @@
  */
 
 import { PayloadTooLargeError } from '../common/errors.ts';
+import { invariant } from '../common/invariant.ts';
 import { limits } from '../common/limits.ts';
 import { idsIn } from '../definitions/reference-paths.ts';
 import { isRemnant, rivalStates } from '../replica/crdt/unsettled.ts';
@@ -60,6 +61,11 @@ export const pathOfJoin = (join: Join): Path => (join.kind === 'is' ? join.path 
 export function isPlain(rule: RuleFilter): rule is Filter {
   if (rule.kind === 'not' || rule.kind === 'certain') return isPlain(rule.filter);
   return 'filters' in rule ? rule.filters.every(isPlain) : !isJoin(rule);
+}
+
+export function plainFilter(rule: RuleFilter): Filter {
+  invariant(isPlain(rule), 'this rule follows no reference');
+  return rule;
 }
 
 /** The keypaths that a rule or a filter reads in the judged document itself. */

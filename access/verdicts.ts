@@ -48,6 +48,10 @@ export const nameOf = memoized((join: Join) => textOf(join));
 const readsIn = (join: Join, collection: string): boolean =>
   join.collection === collection || joinsOf(join.filter).some((behind) => readsIn(behind, collection));
 
+/** R2. An index has a document with two creators only under the reference of one. */
+export const mayReferTo = ({ reference, countsDoubtful }: Some, id: string): Filter =>
+  countsDoubtful ? { kind: 'or', filters: [refersTo(reference, id), unsettled] } : refersTo(reference, id);
+
 export class Verdicts {
   readonly #reader: DocumentReader;
   readonly #predicates = new Map<RuleFilter, Predicate>();
@@ -117,14 +121,11 @@ export class Verdicts {
 
   /** Whether `some` holds for a document. @param except the ids of matches that do not count */
   hasSome(some: Some, id: string, except?: ReadonlySet<string>): boolean {
-    const { collection, reference, filter, countsDoubtful } = some;
+    const { collection, filter } = some;
     const counts = (match: StoredDocument) => !except?.has(match.id) && joinedIds(some, match).includes(id);
     const written = this.#written?.after.collection === collection ? this.#written : undefined;
     if (written?.before !== undefined && counts(written.before) && this.allows(filter, written.before)) return true;
-    const refers = refersTo(reference, id);
-    // R2. An index has a document with two creators only under the reference of one.
-    const mayRefer: Filter = countsDoubtful ? { kind: 'or', filters: [refers, unsettled] } : refers;
-    const wanted: Filter = { kind: 'and', filters: [mayRefer, this.#tested(filter)] };
+    const wanted: Filter = { kind: 'and', filters: [mayReferTo(some, id), this.#tested(filter)] };
     for (const matches of matching(this.#reader, collection, wanted))
       if (matches.some((match) => match.id !== written?.after.id && counts(match))) return true;
     return false;

@@ -9,7 +9,7 @@ import type { Events } from './events.ts';
 import type { Past } from './past.ts';
 import type { Predicate } from './query/filters/filter.ts';
 import type { GroupsChange, LiveAggregateDefinition } from './query/live/live-aggregate.ts';
-import type { LiveQueryDefinition, ResultChange } from './query/live/result-change.ts';
+import type { DocumentChange, LiveQueryDefinition, ResultChange } from './query/live/result-change.ts';
 import type { Watches } from './query/live/watches.ts';
 import type { StoredDocument } from './query/stored-document.ts';
 import type { Hub, Spokes } from './sites.ts';
@@ -199,7 +199,10 @@ export interface Replica {
   prepareLive(definition: LiveQueryDefinition): Steps<Disposable>;
 
   /** Tell of changes that may concern a filter, in the same turn as live queries. */
-  readonly watches: Pick<Watches, 'add' | 'delete'>;
+  readonly watches: Pick<Watches, 'add' | 'delete' | 'reader'>;
+
+  /** L36. The changes of a collection since the version of a token; undefined if the replica cannot tell (L37). */
+  changesSince(collection: string, token: string): readonly DocumentChange[] | undefined;
 
   /** Like `live`, for groups of documents. No document stays in memory. */
   liveAggregate(

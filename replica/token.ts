@@ -83,6 +83,8 @@ const tagged = /^([\w-]*)(?:\.([\w-]{1,32}))?$/;
 
 export const withTag = (token: string, tag: string): string => `${token}.${tag}`;
 
+export const withoutTag = (token: string): string => token.split('.', 1)[0] ?? token;
+
 export const tagOf = (token: string): string | undefined => tagged.exec(token)?.[2];
 
 /** @throws {BadUserInputError} names `argument` */

@@ -3,11 +3,26 @@
  * L64. The execution of each event records what it reads for each document of the result. When a change outdates one of
  *      these reads, the document is in `updated`, in the event of the same transaction.
  */
+
 import type { GuardedReplica } from '../access/guarded-replica.ts';
+import type { LiveListener } from '../access/live/granted-query.ts';
 import { afterEvent } from '../access/live/joined-live.ts';
-import type { Reads, WatchedReads } from '../access/live/watched-reads.ts';
-import type { MaybePromise, Steps } from '../replica/environment/turns.ts';
-import { compilePrecedes, type OrderField, type Precedes } from '../replica/query/filters/order.ts';
+import type { Read, ReadName, Recorder } from '../access/live/recording-reader.ts';
+import type { SharedRead } from '../access/live/shared-read.ts';
+import {
+  type HeldReads,
+  heldAs,
+  noReads,
+  type Owner,
+  type ReadsListener,
+  type Slot,
+  slots,
+  type WatchedReads,
+} from '../access/live/watched-reads.ts';
+import { asError } from '../common/errors.ts';
+import { memoized } from '../common/memoized.ts';
+import { chained, type MaybePromise, type Steps } from '../replica/environment/turns.ts';
+import { compilePrecedes, type OrderField } from '../replica/query/filters/order.ts';
 import { DocumentList } from '../replica/query/live/document-list.ts';
 import type { ResultChange } from '../replica/query/live/result-change.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
@@ -20,23 +35,47 @@ import type { ListSelection } from './selection.ts';
 /** Opens a live query. @param ended is called if it cannot go on */
 export type OpenLive = (next: (event: LiveEvent) => void, ended: (error: Error) => void) => OpenLiveQuery;
 
-/** What the events of a list show, and the order of its documents. */
-export interface ShownList extends ListSelection {
-  readonly order: readonly OrderField[];
+/** What the events of a subscription show. */
+export interface Shown extends Pick<Recorder, 'mayShow'> {
+  /** Undefined if each event shows the whole result. */
+  readonly list?: ListSelection;
+  readonly order?: readonly OrderField[];
+  /** A36. Whether a custom resolver gets the events, and with them the reader's token. */
+  readonly isPersonal?: boolean;
 }
 
-/** A document of the result, or the rest of an event. */
-class Part {
-  /** `nodes` shows a document in every event, `inserted` and `updated` only in some: so each has its own reads. */
-  readonly inNodes: Owner = { part: this };
-  readonly inChanges: Owner = { part: this };
+/** A document of the result, named by its `_id`, or the rest of an event. */
+interface Part extends Owner {
   document: StoredDocument | undefined;
-  /** The number of the last event that changed it; infinite once it has left the result. */
-  changedIn = 0;
+  /** The number of the last event that changed it. */
+  changedIn: number;
 }
 
-interface Owner {
-  readonly part: Part;
+/** No `_id` is empty. */
+const rest = '';
+
+const newPart = (name: string): Part => ({
+  name,
+  inNodes: noReads,
+  inChanges: noReads,
+  document: undefined,
+  changedIn: 0,
+});
+
+/** Where in an event something is read. */
+interface Place {
+  readonly name: string;
+  readonly slot: Slot;
+}
+
+type PlacedReads = readonly [Place, HeldReads];
+
+/** What the execution of an event has read, for other subscriptions that take its result. */
+export interface RecordedEvent {
+  readonly author: WeakRef<WatchedReads<Part>>;
+  /** @see WatchedReads.version */
+  readonly version: number;
+  readonly places: readonly PlacedReads[];
 }
 
 interface WatchedEvent extends LiveEvent {
@@ -48,67 +87,77 @@ interface WatchedEvent extends LiveEvent {
 const isWatched = (event: unknown): event is WatchedEvent =>
   typeof event === 'object' && event !== null && 'selection' in event && event.selection instanceof LiveSelection;
 
-/** Executes an event of any subscription. Returns a promise only if the execution does, or has read much. */
-export const executeEvent = <Result extends Outcome>(
+/**
+ * Executes an event of any subscription. Returns a promise only if the execution does, or has read much.
+ * @param recorded is called once the reads of a selection are watched
+ */
+export function executeEvent<Result extends Outcome>(
   event: unknown,
   execution: EventExecution<Result>,
-): MaybePromise<Result> =>
-  isWatched(event) ? event.selection.execute(event, execution) : execution.run(execution.context, event);
-
-/**
- * @param list undefined if each event shows the whole result
- * @returns a function that opens the live query, and also reports changes of what its selection reads
- */
-export const withSelection =
-  (replica: GuardedReplica, list: ShownList | undefined, open: OpenLive): OpenLive =>
-  (next, ended) =>
-    new LiveSelection({ replica, list, open, next, ended });
-
-interface SelectionOptions {
-  readonly replica: GuardedReplica;
-  readonly list: ShownList | undefined;
-  readonly open: OpenLive;
-  readonly next: (event: LiveEvent) => void;
-  readonly ended: (error: Error) => void;
+  recorded?: (event: RecordedEvent) => void,
+): MaybePromise<Result> {
+  if (isWatched(event)) return event.selection.execute(event, execution, recorded);
+  return execution.run(execution.use?.of(execution.context) ?? execution.context, event);
 }
+
+/** A36. Takes the reads of another subscription's equal event, unless its own execution would find something else. */
+export const adoptEvent = (
+  event: unknown,
+  recorded: RecordedEvent | undefined,
+  isSameVersion: () => boolean,
+): boolean => !isWatched(event) || (recorded !== undefined && event.selection.adopt(event, recorded, isSameVersion));
+
+/** @returns a function that opens the live query, and also reports changes of what its selection reads */
+export const withSelection =
+  (replica: GuardedReplica, shown: Shown, open: OpenLive): OpenLive =>
+  (next, ended) =>
+    new LiveSelection(replica, shown, open, { next, ended });
 
 /** Reads that begin to be watched in one step: some milliseconds. */
 const readsAtOnce = 512;
 
-class LiveSelection implements OpenLiveQuery {
-  readonly #options: SelectionOptions;
+/** By result and document. All readers of a result look for the same documents. */
+const indexesIn = memoized((_: DocumentList) => new Map<string, ResultChange['updated'][number]>());
+
+class LiveSelection implements OpenLiveQuery, ReadsListener<Part> {
+  readonly owners = new Map([[rest, newPart(rest)]]);
+  readonly #shown: Shown;
+  readonly #listener: LiveListener<ResultChange>;
   readonly #live: OpenLiveQuery;
-  readonly #reads: WatchedReads<Owner>;
-  readonly #precedes: Precedes;
-  /** By `_id`: the documents of a list. */
-  readonly #parts = new Map<string, Part>();
-  readonly #rest = new Part();
+  readonly #reads: WatchedReads<Part>;
   /** For the next event. */
-  readonly #outdated = new Set<Part>();
+  #outdated: Set<Part> | undefined;
   #last: LiveEvent;
   #count = 0;
   #isClosed = false;
 
-  constructor(options: SelectionOptions) {
-    this.#options = options;
-    const changed = () => this.#outdated.size > 0 && this.#changed();
-    const ended = (error: Error) => this.#end(error);
-    this.#reads = options.replica.watchReads({ outdated: ({ part }) => this.#outdated.add(part), changed, ended });
-    this.#precedes = compilePrecedes(options.list?.order ?? []);
-    this.#live = options.open((event) => this.#changed(event), ended);
+  constructor(replica: GuardedReplica, shown: Shown, open: OpenLive, listener: LiveListener<ResultChange>) {
+    this.#shown = shown;
+    this.#listener = listener;
+    this.#reads = replica.watchReads(this);
+    this.#live = open(this.#changed.bind(this), this.ended.bind(this));
     this.#last = this.#live.first();
     this.#follow(this.#last.change);
   }
 
+  outdated(part: Part): void {
+    this.#outdated ??= new Set();
+    this.#outdated.add(part);
+  }
+
+  changed(): void {
+    if (this.#outdated !== undefined) this.#changed();
+  }
+
   /** What a list's documents showed at a token's version is not known, so its first event is the whole result. */
   first(after?: string): LiveEvent {
-    return this.#numbered(this.#live.first(this.#options.list === undefined ? after : undefined));
+    return this.#numbered(this.#live.first(this.#shown.list === undefined ? after : undefined));
   }
 
   /** A document that changed and changed back is updated, too: what it reads was not watched in between. */
   since(missed: LiveEvent): LiveEvent {
     const number = isWatched(missed) ? missed.number : 0;
-    const changed = [...this.#parts.values()].filter(({ changedIn }) => changedIn >= number);
+    const changed = [...this.owners.values()].filter(({ changedIn }) => changedIn >= number);
     return this.#numbered(this.#withUpdated(this.#live.since(missed) ?? this.#unchanged(missed), changed));
   }
 
@@ -122,47 +171,95 @@ class LiveSelection implements OpenLiveQuery {
     this.#live[Symbol.dispose]();
   }
 
-  execute<Result extends Outcome>(event: WatchedEvent, execution: EventExecution<Result>): MaybePromise<Result> {
+  execute<Result extends Outcome>(
+    event: WatchedEvent,
+    execution: EventExecution<Result>,
+    recorded?: (event: RecordedEvent) => void,
+  ): MaybePromise<Result> {
     const { inserted, updated } = event.change;
-    const { list } = this.#options;
-    const listed = list ? [...inserted, ...updated].flatMap(({ document }) => this.#parts.get(document.id) ?? []) : [];
-    const renewed = [this.#rest, ...listed].flatMap(({ inNodes, inChanges }) => [inNodes, inChanges]);
-    const recording = new Recording(execution, this.#reads.known(), renewed);
-    const run = (shown: LiveEvent) => recording.run(shown, (path) => this.#ownerAt(path, shown.change));
+    const { list, mayShow, isPersonal } = this.#shown;
+    if (isPersonal && execution.use) execution.use.isNoted = true;
+    const places = { inNodes: new Map<string, Place>(), inChanges: new Map<string, Place>() };
+    const sole = (place: Place) => {
+      const known = places[place.slot].get(place.name) ?? place;
+      places[place.slot].set(place.name, known);
+      return known;
+    };
+    const listed = list ? [...inserted, ...updated].map(({ document }) => document.id) : [];
+    const renewed = [rest, ...listed].flatMap((name) => slots.map((slot) => sole({ name, slot })));
+    const [find, { version }] = [this.#reads.known(), this.#reads];
+    const known = (read: ReadName, place: Place) => find(read, this.#heldAt(place));
+    const recording = new Recording(execution, { known, mayShow }, renewed);
+    const run = (shown: LiveEvent) => recording.run(shown, (path) => sole(placeAt(path, list, shown.change)));
     // `updated` may select what `inserted` never reads, or the reverse: an execution that nobody gets reads it.
     const rehearse = () =>
       list?.hasUnlikeChanges && listed.length > 0 ? run({ ...event, change: swapped(event.change) }) : undefined;
     const watch = () => execution.context.turns.run(this.#watch(recording, event.number, execution.view));
-    return chained(run(event), (result) => chained(chained(rehearse(), watch), () => result));
+    return chained(run(event), (result) =>
+      chained(chained(rehearse(), watch), (placed) => {
+        if (placed && !recording.hasFailed) recorded?.({ author: new WeakRef(this.#reads), version, places: placed });
+        return result;
+      }),
+    );
   }
 
-  /** The path of a field within a document begins with the root field, a list of the event, and an index. */
-  #ownerAt(path: ResponsePath | undefined, change: ResultChange): Owner | undefined {
-    const { list } = this.#options;
-    let item = path;
-    while (item?.prev?.prev?.prev !== undefined) item = item.prev;
-    const name = item?.prev?.prev && list?.fieldsByKey.get(String(item.prev.key));
-    const index = Number(item?.key);
-    const partOf = (document: StoredDocument | undefined) => document && this.#parts.get(document.id);
-    if (name === 'nodes') return partOf(change.after.at(index))?.inNodes;
-    if (name === 'inserted' || name === 'updated') return partOf(change[name][index]?.document)?.inChanges;
-    return this.#rest.inNodes;
+  adopt({ number }: WatchedEvent, { author, version, places }: RecordedEvent, isSameVersion: () => boolean): boolean {
+    if (this.#isClosed) return false;
+    let outdated: Set<SharedRead> | undefined;
+    for (const [, reads] of places)
+      for (const read of reads.values()) {
+        if (this.#reads.holds(read)) continue;
+        const other = isSameVersion() ? author.deref() : undefined;
+        if (other === undefined || !this.#reads.wasAlike(other, read, version)) return false;
+        outdated = (outdated ?? new Set()).add(read);
+      }
+    this.#hold(places, number, (part, slot, reads) => this.#reads.hold(part, slot, reads, outdated));
+    return true;
   }
 
-  /** L75. Leaves out documents that a later event has changed: all who get this event get that one, too. */
-  *#watch(recording: Recording<Owner, Outcome>, number: number, view: View): Steps<void> {
+  #heldAt({ name, slot }: Place): HeldReads {
+    return this.owners.get(name)?.[slot] ?? noReads;
+  }
+
+  /** @returns undefined if the subscription has ended */
+  *#watch(recording: Recording<Place, Outcome>, number: number, view: View): Steps<PlacedReads[] | undefined> {
+    const watched: PlacedReads[] = [];
     try {
       for (const batch of inBatches(recording.reads)) {
-        if (this.#isClosed) return;
-        const present = batch.filter(([{ part }]) => part.changedIn <= number);
-        this.#reads.watch(new Map(present), view, !recording.hasFailed);
-        // A connection is taking this event, and can take nothing else before.
-        if (this.#outdated.size > 0) queueMicrotask(() => this.#changed());
+        if (this.#isClosed) return undefined;
+        const formers = new Map<Read, HeldReads>();
+        for (const [place, reads] of batch) for (const read of reads.values()) formers.set(read, this.#heldAt(place));
+        const { all, outdated } = this.#reads.share(formers, view);
+        const placed = batch.map(([place, reads]): PlacedReads => [place, heldAs(reads, all)]);
+        const hold = recording.hasFailed ? 'holdBeside' : 'hold';
+        if (!this.#hold(placed, number, (...held) => this.#reads[hold](...held, outdated))) return undefined;
+        watched.push(...placed);
         yield;
       }
+      return watched;
     } catch (error) {
-      queueMicrotask(() => this.#end(error));
+      queueMicrotask(() => this.ended(error));
+      return undefined;
     }
+  }
+
+  /**
+   * L75. Leaves out documents that a later event has changed: all who get this event get that one, too.
+   * @returns false if the reads are too many
+   */
+  #hold(
+    placed: readonly PlacedReads[],
+    number: number,
+    hold: (part: Part, slot: Slot, reads: HeldReads) => void,
+  ): boolean {
+    for (const [{ name, slot }, reads] of placed) {
+      const part = this.owners.get(name);
+      if (part !== undefined && part.changedIn <= number && part[slot].size + reads.size > 0) hold(part, slot, reads);
+    }
+    const { excess } = this.#reads;
+    // A connection is taking this event, and can take nothing else before.
+    if (excess ?? this.#outdated) queueMicrotask(() => (excess ? this.ended(excess) : this.changed()));
+    return excess === undefined;
   }
 
   /** @param told the event of the list, if that is why it is called */
@@ -174,39 +271,39 @@ class LiveSelection implements OpenLiveQuery {
       const own = isNext
         ? { ...told, writes: { after: unseen.writes.after, upTo: told.writes.upTo } }
         : this.#live.since(unseen);
-      if (own === undefined && this.#outdated.size === 0) return;
+      if (own === undefined && this.#outdated === undefined) return;
       this.#count += 1;
       if (own !== undefined) this.#follow(own.change);
-      const outdated = [...this.#outdated].filter(({ changedIn }) => changedIn < this.#count);
-      this.#outdated.clear();
-      for (const part of [this.#rest, ...outdated]) part.changedIn = this.#count;
+      const outdated = [...(this.#outdated ?? [])].filter(({ changedIn }) => changedIn < this.#count);
+      this.#outdated = undefined;
+      for (const part of [this.owners.get(rest), ...outdated]) if (part !== undefined) part.changedIn = this.#count;
       this.#last = this.#withUpdated(own ?? this.#unchanged(unseen), outdated);
-      this.#options.next(this.#numbered(this.#last));
+      this.#listener.next(this.#numbered(this.#last));
     } catch (error) {
-      this.#end(error);
+      this.ended(error);
     }
   }
 
-  #end(error: unknown): void {
+  ended(error: unknown): void {
     if (this.#isClosed) return;
     this[Symbol.dispose]();
-    this.#options.ended(error instanceof Error ? error : new Error(String(error)));
+    this.#listener.ended(asError(error));
   }
 
   #follow(change: ResultChange): void {
-    if (this.#options.list === undefined) return;
+    if (this.#shown.list === undefined) return;
     for (const { id } of change.removed) {
-      const part = this.#parts.get(id);
+      const part = this.owners.get(id);
       if (part === undefined) continue;
-      part.changedIn = Number.POSITIVE_INFINITY;
-      for (const owner of [part.inNodes, part.inChanges]) this.#reads.forget(owner);
-      this.#parts.delete(id);
+      part.document = undefined;
+      this.#reads.forget(part);
+      this.owners.delete(id);
     }
     for (const { document } of [...change.inserted, ...change.updated]) {
-      const part = this.#parts.get(document.id) ?? new Part();
+      const part = this.owners.get(document.id) ?? newPart(document.id);
       part.document = document;
       part.changedIn = this.#count;
-      this.#parts.set(document.id, part);
+      this.owners.set(document.id, part);
     }
   }
 
@@ -222,15 +319,12 @@ class LiveSelection implements OpenLiveQuery {
   }
 
   #withUpdated(event: LiveEvent, parts: readonly Part[]): LiveEvent {
+    if (parts.length === 0) return event;
     const { after, inserted } = event.change;
     const updated = [...event.change.updated];
     const listed = new Set([...inserted, ...updated].map(({ document }) => document.id));
-    for (const { document } of parts) {
-      if (document === undefined || listed.has(document.id)) continue;
-      const isBefore = this.#precedes(document);
-      const index = partitionPoint(0, after.length, (at) => isBefore(after.at(at) ?? document));
-      updated.push({ index, document });
-    }
+    for (const { document } of parts)
+      if (document !== undefined && !listed.has(document.id)) updated.push(placeIn(after, this.#shown.order, document));
     return { ...event, change: { ...event.change, updated: updated.sort((a, b) => a.index - b.index) } };
   }
 
@@ -246,8 +340,8 @@ const swapped = (change: ResultChange): ResultChange => ({
   updated: change.inserted,
 });
 
-function* inBatches(reads: ReadonlyMap<Owner, Reads>): Generator<readonly (readonly [Owner, Reads])[]> {
-  let [batch, size]: [(readonly [Owner, Reads])[], number] = [[], 0];
+function* inBatches(reads: ReadonlyMap<Place, Reads>): Generator<readonly (readonly [Place, Reads])[]> {
+  let [batch, size]: [(readonly [Place, Reads])[], number] = [[], 0];
   for (const entry of reads) {
     if (size >= readsAtOnce) {
       yield batch;
@@ -259,7 +353,27 @@ function* inBatches(reads: ReadonlyMap<Owner, Reads>): Generator<readonly (reado
   yield batch;
 }
 
-const chained = <Value, Next>(
-  value: MaybePromise<Value>,
-  next: (value: Value) => MaybePromise<Next>,
-): MaybePromise<Next> => (value instanceof Promise ? value.then(next) : next(value));
+type Reads = ReadonlyMap<string, Read>;
+
+function placeIn(result: DocumentList, order: Shown['order'], sought: StoredDocument): ResultChange['updated'][number] {
+  let found = indexesIn(result).get(sought.id);
+  if (found === undefined) {
+    const isBefore = compilePrecedes(order ?? [])(sought);
+    const index = partitionPoint(0, result.length, (at) => isBefore(result.at(at) ?? sought));
+    found = { index, document: result.at(index) ?? sought };
+    indexesIn(result).set(sought.id, found);
+  }
+  return found;
+}
+
+/** The path of a field within a document begins with the root field, a list of the event, and an index. */
+function placeAt(path: ResponsePath | undefined, list: ListSelection | undefined, change: ResultChange): Place {
+  let item = path;
+  while (item?.prev?.prev?.prev !== undefined) item = item.prev;
+  const key = item?.prev?.prev && item.prev.key;
+  const field = list?.fields.find(({ alias, name }) => (alias ?? name).value === key)?.name.value;
+  const index = Number(item?.key);
+  if (field === 'inserted' || field === 'updated')
+    return { name: change[field][index]?.document.id ?? rest, slot: 'inChanges' };
+  return { name: (field === 'nodes' && change.after.at(index)?.id) || rest, slot: 'inNodes' };
+}

@@ -1,8 +1,9 @@
 /** Resolvers of live queries: subscriptions to the result of a query, or to one document. */
+
 import type { GraphQLResolveInfo } from 'graphql';
 import { authorOf } from '../access/author.ts';
 import type { GuardedReplica } from '../access/guarded-replica.ts';
-import { preparedTogether, type ReadFrom, watching } from '../access/live/joined-live.ts';
+import { type JoinedDefinition, preparedTogether, type ReadFrom, watching } from '../access/live/joined-live.ts';
 import { QueryTag } from '../access/token-tags.ts';
 import { TokenUnreachableError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
@@ -13,6 +14,7 @@ import type { LiveEvent, OpenLiveQuery } from '../replica/replica.ts';
 import { decodeToken } from '../replica/token.ts';
 import { checkPageSize, type Resuming } from './arguments.ts';
 import type { Context } from './context.ts';
+import { CopySource, preparedCopy } from './copy-source.ts';
 import { checkName, liveQueryOf } from './document-names.ts';
 import type { DocumentArguments, DocumentsArguments } from './documents.ts';
 import { checkFilter, checkOrder, scopeOf } from './filters.ts';
@@ -20,14 +22,10 @@ import { type DocumentView, encodeGlobalId } from './global-ids.ts';
 import { type OpenLive, withSelection } from './live-selection.ts';
 import { openCollection } from './open-collections.ts';
 import { checkSearch } from './search.ts';
-import { listSelection, selectedFields, selectsOthers } from './selection.ts';
-import { type Merging, type OpenSource, Source } from './streams.ts';
+import { listSelection, selectedFields, selectsEditsOnly, selectsOthers, shownKeys } from './selection.ts';
+import { type LiveResult, type Merging, type OpenSource, Source } from './streams.ts';
 
-/** One event of a live query, or several merged ones. */
-export interface LiveResult extends LiveEvent {
-  readonly collection: string;
-  readonly merged: number;
-}
+export type { LiveResult };
 
 export type LiveInsertionShape = ResultChange['inserted'][number];
 export type LiveRemovalShape = ResultChange['removed'][number] & InView;
@@ -99,13 +97,34 @@ const opening =
   (next, ended) =>
     replica.live(definition, next, ended);
 
-/** L64. Opens the live query of a list, and watches what the client selects beyond its documents. */
-export const openingList = (
+/** L64. Subscribes to a list, and to what the client selects beyond its documents. @see openLiveBy */
+export function openLiveList(
   open: OpenLive,
-  { replica }: Context,
-  { order }: LiveQueryDefinition,
+  context: Context,
+  { definition, sources }: JoinedDefinition<LiveQueryDefinition>,
+  after: string | null | undefined,
   info: GraphQLResolveInfo,
-): OpenLive => (selectsOthers(info) ? withSelection(replica, { ...listSelection(info), order }, open) : open);
+): Promise<Source<LiveResult>> {
+  const { order, first, most } = definition;
+  const isUnordered = order.length === 0 && first === undefined && most === undefined;
+  if (isUnordered && !context.turns.profile?.isExplained && selectsEditsOnly(info))
+    return openCopy(context, definition, after);
+  const shown = { mayShow: shownKeys(info, context.definitions), list: listSelection(info), order };
+  return openLiveBy(
+    selectsOthers(info) ? withSelection(context.replica, shown, open) : open,
+    context,
+    definition,
+    after,
+    sources,
+  );
+}
+
+async function openCopy({ replica, turns }: Context, query: ReadFrom, given: string | null | undefined) {
+  await waitForAfter(replica, given);
+  const after = new QueryTag(query).takeFrom(given ?? undefined);
+  const prepared = await turns.run(preparedCopy(replica, query, after));
+  return new Source<LiveResult>(after, (listener) => new CopySource(replica, query, listener), prepared);
+}
 
 /** Subscribes to one document, and to what the client selects beyond it. @see openLiveBy */
 export function openLiveDocument(
@@ -116,7 +135,9 @@ export function openLiveDocument(
 ): Promise<Source<LiveResult>> {
   const open = opening(context, definition);
   return openLiveBy(
-    selectsOthers(info) ? withSelection(context.replica, undefined, open) : open,
+    selectsOthers(info)
+      ? withSelection(context.replica, { mayShow: shownKeys(info, context.definitions) }, open)
+      : open,
     context,
     definition,
     after,
@@ -194,8 +215,7 @@ export function documents(
   };
   context.warnings?.query(query);
   const definition = checkSearch(collection, args, context)(query);
-  const open = openingList(opening(context, definition), context, definition, info);
-  return openLiveBy(open, context, definition, args.after);
+  return openLiveList(opening(context, definition), context, { definition, sources: [] }, args.after, info);
 }
 
 export function document(

@@ -1,11 +1,14 @@
 /** Records what the execution of an event reads, by the place in the response for which it is read (L64). */
+
 import type { GraphQLResolveInfo } from 'graphql';
+import { type Read, type ReadName, type Recorder, RecordingReader } from '../access/live/recording-reader.ts';
 import type { Principal } from '../access/principal.ts';
-import { type Read, type Recorder, RecordingReader } from '../access/live/recording-reader.ts';
 import type { Rights } from '../access/rights.ts';
+import { memoized } from '../common/memoized.ts';
 import type { MaybePromise } from '../replica/environment/turns.ts';
 import type { View } from '../replica/view.ts';
 import type { Context } from './context.ts';
+import type { PersonalUse } from './personal-use.ts';
 import { RequestMemory } from './request-memory.ts';
 
 export type ResponsePath = GraphQLResolveInfo['path'];
@@ -26,8 +29,15 @@ export interface EventExecution<Result> {
   readonly view: View;
   /** Reads the view. */
   readonly context: Context;
+  /** Given if others may get the result. */
+  readonly use?: PersonalUse | undefined;
   rightsOf(principal: Principal): Rights;
   run(context: Context, event: unknown): MaybePromise<Result>;
+}
+
+interface EarlierReads<Owner> extends Pick<Recorder, 'mayShow'> {
+  /** Finds a read of an earlier execution. */
+  known(name: ReadName, owner: Owner): Read | undefined;
 }
 
 export class Recording<Owner, Result extends Outcome> {
@@ -35,25 +45,26 @@ export class Recording<Owner, Result extends Outcome> {
   /** An execution with errors may have left out fields. */
   hasFailed = false;
   readonly #execution: EventExecution<Result>;
-  readonly #known: Recorder['known'];
+  readonly #earlier: EarlierReads<Owner>;
   readonly #byKey = new Map<string, Read>();
+  readonly #noted = memoized((context: Context) => this.#execution.use?.of(context) ?? context);
 
-  /** @param known finds reads of earlier executions @param owners are in `reads`, even if nothing is read for them */
-  constructor(execution: EventExecution<Result>, known: Recorder['known'], owners: readonly Owner[]) {
+  /** @param owners are in `reads`, even if nothing is read for them */
+  constructor(execution: EventExecution<Result>, earlier: EarlierReads<Owner>, owners: readonly Owner[]) {
     this.#execution = execution;
-    this.#known = (key) => this.#byKey.get(key) ?? known(key);
+    this.#earlier = earlier;
     for (const owner of owners) this.reads.set(owner, new Map());
   }
 
-  /** @param ownerAt for whom a field reads (without a path: all other fields); undefined if that needs no watching */
-  run(event: unknown, ownerAt: (path: ResponsePath | undefined) => Owner | undefined): MaybePromise<Result> {
+  /** @param ownerAt for whom a field reads (without a path: all other fields) */
+  run(event: unknown, ownerAt: (path: ResponsePath | undefined) => Owner): MaybePromise<Result> {
     const base = { ...this.#execution.context, memory: new RequestMemory() };
     let admin: Context | undefined;
     const asAdmin = () => {
       admin ??= base.asAdmin();
       return admin;
     };
-    const contexts = new Map<Owner | undefined, Context>();
+    const contexts = new Map<Owner, Context>();
     const at = (path: ResponsePath | undefined): Context => {
       const owner = ownerAt(path);
       const context = contexts.get(owner) ?? this.#recorded(base, asAdmin, this.#recorderOf(owner), at);
@@ -70,11 +81,13 @@ export class Recording<Owner, Result extends Outcome> {
 
   #recorded(context: Context, asAdmin: () => Context, recorder: Recorder, at?: Context['at']): Context {
     const { principal, reader } = context;
-    const { view, rightsOf } = this.#execution;
+    const { view, rightsOf, use } = this.#execution;
+    const noted = this.#noted(context);
+    const recording = new RecordingReader(view, rightsOf(principal), principal.subject, reader, recorder);
     // Each member by itself, as a spread takes several times as long, and each document of a result has a context.
     return {
-      principal,
-      replica: context.replica,
+      principal: noted.principal,
+      replica: noted.replica,
       definitions: context.definitions,
       attachments: context.attachments,
       turns: context.turns,
@@ -83,16 +96,17 @@ export class Recording<Owner, Result extends Outcome> {
       isDryRun: context.isDryRun,
       warnings: context.warnings,
       at,
-      reader: new RecordingReader(view, rightsOf(principal), principal.subject, reader, recorder),
+      reader: use?.ofRecording(recording) ?? recording,
       asAdmin: () => this.#recorded(asAdmin(), asAdmin, recorder),
     };
   }
 
-  #recorderOf(owner: Owner | undefined): Recorder {
-    const reads = (owner && this.reads.get(owner)) ?? new Map<string, Read>();
-    if (owner !== undefined) this.reads.set(owner, reads);
+  #recorderOf(owner: Owner): Recorder {
+    const reads = this.reads.get(owner) ?? new Map<string, Read>();
+    this.reads.set(owner, reads);
     return {
-      known: this.#known,
+      mayShow: this.#earlier.mayShow,
+      known: (name) => this.#byKey.get(name.key) ?? this.#earlier.known(name, owner),
       record: (read) => {
         reads.set(read.key, read);
         if (!read.found.isPartial) this.#byKey.set(read.key, read);

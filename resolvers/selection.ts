@@ -1,4 +1,5 @@
 /** What a client selects below a field. */
+
 import {
   type ASTNode,
   type FieldNode,
@@ -15,8 +16,11 @@ import {
   visit,
   visitWithTypeInfo,
 } from 'graphql';
-import type { FieldDefinition } from '../definitions/definitions.ts';
-import { shownNames } from '../definitions/names.ts';
+import type { Recorder } from '../access/live/recording-reader.ts';
+import { memoized } from '../common/memoized.ts';
+import type { Definitions, FieldDefinition } from '../definitions/definitions.ts';
+import { idField, idsField, shownNames } from '../definitions/names.ts';
+import { fieldAt } from '../definitions/values.ts';
 
 type Info = Pick<GraphQLResolveInfo, 'fieldNodes' | 'fragments' | 'variableValues'>;
 
@@ -26,40 +30,76 @@ export const selectedFields = (info: Info, path: readonly string[]): ReadonlySet
 
 /** What a client selects in the events of a live list. */
 export interface ListSelection {
-  /** The names of the fields of an event, by their keys in the response. */
-  readonly fieldsByKey: ReadonlyMap<string, string>;
+  readonly fields: readonly FieldNode[];
   /** Whether `inserted` and `updated` may show other fields of a document. */
   readonly hasUnlikeChanges: boolean;
 }
 
+const printed = memoized((node: FieldNode) => print(node));
+
 export function listSelection(info: Info): ListSelection {
-  const spelt = (list: string) => fieldsAt(info, [list, 'node']).map(print).join(' ');
-  return {
-    fieldsByKey: new Map(fieldsAt(info, []).map(({ alias, name }) => [(alias ?? name).value, name.value])),
-    hasUnlikeChanges: spelt('inserted') !== spelt('updated'),
-  };
+  const spelt = (list: string) => fieldsAt(info, [list, 'node']).map(printed).join(' ');
+  return { fields: fieldsAt(info, []), hasUnlikeChanges: spelt('inserted') !== spelt('updated') };
 }
 
-const knownToSelectOthers = new WeakMap<OperationDefinitionNode, boolean>();
+const editLists = ['inserted', 'updated', 'removed'];
+const editFields: ReadonlySet<string> = new Set([...editLists, 'initial', 'merged', 'token', '__typename']);
 
-/** Whether the operation has a field that may read other documents than its own. @see readsOthers */
-export function selectsOthers({ schema, operation, fragments }: GraphQLResolveInfo): boolean {
-  const known = knownToSelectOthers.get(operation);
+/** A35. Whether the events of a list need no result. Its reader must notice if an event has the whole result again. */
+export function selectsEditsOnly(info: GraphQLResolveInfo): boolean {
+  const fields = selectedFields(info, []);
+  const hasIndex = editLists.some((list) => selectedFields(info, [list]).has('index'));
+  return (
+    fields.has('initial') && [...fields].every((name) => editFields.has(name)) && !hasIndex && !selectsOthers(info)
+  );
+}
+
+/** What an operation selects at any level. */
+interface AllSelected {
+  readonly readsOthers: boolean;
+  readonly isCustom: boolean;
+  /** By the name of a type: the names of its selected fields. */
+  readonly byType: ReadonlyMap<string | undefined, ReadonlySet<string>>;
+}
+
+const knownSelections = new WeakMap<OperationDefinitionNode, AllSelected>();
+
+function allSelected({ schema, operation, fragments }: GraphQLResolveInfo): AllSelected {
+  const known = knownSelections.get(operation);
   if (known !== undefined) return known;
   const types = new TypeInfo(schema);
   const used = new Set<ASTNode | undefined>([operation]);
-  let isFound = false;
+  const found = { readsOthers: false, isCustom: false, byType: new Map<string | undefined, Set<string>>() };
   const visitor = visitWithTypeInfo(types, {
     FragmentSpread({ name }) {
       used.add(fragments[name.value]);
     },
-    Field() {
-      isFound ||= types.getFieldDef()?.extensions.readsOthers === true;
+    Field({ name }) {
+      const type = types.getParentType()?.name;
+      found.byType.set(type, (found.byType.get(type) ?? new Set<string>()).add(name.value));
+      found.readsOthers ||= types.getFieldDef()?.extensions.readsOthers === true;
+      found.isCustom ||= types.getFieldDef()?.extensions.isCustom === true;
     },
   });
   for (const node of used) if (node !== undefined) visit(node, visitor);
-  knownToSelectOthers.set(operation, isFound);
-  return isFound;
+  knownSelections.set(operation, found);
+  return found;
+}
+
+/** Whether the operation has a field that may read other documents than its own. @see readsOthers */
+export const selectsOthers = (info: GraphQLResolveInfo): boolean => allSelected(info).readsOthers;
+
+/** @see Recorder.mayShow */
+export function shownKeys(info: GraphQLResolveInfo, definitions: Definitions): Recorder['mayShow'] {
+  const { isCustom, byType } = allSelected(info);
+  if (isCustom) return undefined;
+  return (collection, key) => {
+    const definition = definitions.get(collection);
+    const selected = byType.get(definition?.type);
+    const field = definition && fieldAt(definition.fields, key);
+    const names = field ? shownNames(key, field).flatMap(({ name }) => [name, idField(name), idsField(name)]) : [];
+    return [...names, 'document', 'conflicts'].some((name) => selected?.has(name));
+  };
 }
 
 /**

@@ -2,6 +2,16 @@
  * Event sources: a subscription's root field returns a source instead of the events. The server opens equal sources
  * once for all their subscribers, and creates each event once.
  */
+import type { ResultChange } from '../replica/query/live/result-change.ts';
+import type { LiveEvent } from '../replica/replica.ts';
+
+/** One event of a live query, or several merged ones. */
+export interface LiveResult extends LiveEvent {
+  readonly collection: string;
+  readonly merged: number;
+  /** Takes the place of `change`, which is still being read. */
+  readonly loading?: Promise<ResultChange> | undefined;
+}
 
 /** An open source of events, shared by all subscribers to the same thing. */
 export interface OpenSource<Event> extends Disposable {

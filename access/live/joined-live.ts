@@ -79,14 +79,14 @@ export interface JoinedOptions<Definition, Change> {
   readonly next: (event: LiveEvent<Change>) => void;
   /** The definition cannot be read any more. */
   readonly ended: (error: Error) => void;
-  /** Opens a judge of the present version, for the reasons why documents left. @see OpenLiveQuery.since */
-  readonly judge?: () => { readonly isVisible: Predicate } & Disposable;
+  /** Tells which documents the reader sees at present, for the reasons why documents left. @see OpenLiveQuery.since */
+  readonly judge?: () => Predicate;
 }
 
 type Tokened = Pick<LiveEvent, 'token'>;
 
 /** A change from one result to another. */
-interface Following {
+export interface Following {
   readonly before: unknown;
   readonly after: unknown;
 }
@@ -105,6 +105,8 @@ export class JoinedLiveQuery<Definition, Change extends Following> implements Op
   #sources: readonly Source[];
   #live: OpenLiveQuery<Change>;
   #last: LiveEvent<Change>;
+  /** Replaced in this turn. They stay open until one has notified: another reader may have looked before that. */
+  #replaced: readonly Disposable[] = [];
   #isClosed = false;
 
   /** @throws {BadUserInputError} */
@@ -124,8 +126,7 @@ export class JoinedLiveQuery<Definition, Change extends Following> implements Op
 
   since(missed: LiveEvent<Change>): LiveEvent<Change> | undefined {
     this.#refresh();
-    using judge = this.#options.judge?.();
-    return this.#live.since(missed, judge?.isVisible);
+    return this.#live.since(missed, this.#options.judge?.());
   }
 
   preferAsBase(): void {
@@ -135,6 +136,7 @@ export class JoinedLiveQuery<Definition, Change extends Following> implements Op
 
   [Symbol.dispose](): void {
     this.#isClosed = true;
+    this.#closeReplaced();
     for (const { live } of this.#sources) live[Symbol.dispose]();
     this.#live[Symbol.dispose]();
   }
@@ -189,6 +191,8 @@ export class JoinedLiveQuery<Definition, Change extends Following> implements Op
     if (this.#isClosed) return;
     try {
       const event = this.since({ ...afterEvent(this.#last), token });
+      if (this.#replaced.length > 0) this.#last = { ...this.#live.first(), writes: this.#last.writes };
+      this.#closeReplaced();
       if (event === undefined) return;
       this.#last = event;
       this.#options.next(event);
@@ -200,14 +204,16 @@ export class JoinedLiveQuery<Definition, Change extends Following> implements Op
 
   /** Reads the definition again if the documents changed that it was read from. */
   #refresh(): void {
-    if (this.#sources.every(catchesUp)) return;
+    if (this.#isClosed || this.#sources.every(catchesUp)) return;
     const former = [...this.#sources.map(({ live }) => live), this.#live];
     this.preferAsBase();
     ({ sources: this.#sources, live: this.#live } = this.#open());
-    // Only now, as equal queries share one result while somebody reads it.
-    for (const live of former) live[Symbol.dispose]();
-    // They do not notify any more: whoever caused this sees the present result, and the next change is one from there.
-    this.#last = this.#live.first();
+    this.#replaced = [...this.#replaced, ...former];
+  }
+
+  #closeReplaced(): void {
+    for (const live of this.#replaced) live[Symbol.dispose]();
+    this.#replaced = [];
   }
 }
 

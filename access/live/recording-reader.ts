@@ -3,8 +3,8 @@ import { converted, SharedSteps, type Steps } from '../../replica/environment/tu
 import type { Filter, Predicate } from '../../replica/query/filters/filter.ts';
 import { compilePrecedes } from '../../replica/query/filters/order.ts';
 import { spellFilter } from '../../replica/query/filters/spelling.ts';
+import { withoutHidden } from '../../replica/query/hidden-fields.ts';
 import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
-import type { Watched } from '../../replica/query/live/result-change.ts';
 import type { Page, PageRequest } from '../../replica/query/pages/page-request.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { GuardedReader } from '../guarded-reader.ts';
@@ -24,17 +24,28 @@ export interface Found {
   readonly isPartial?: boolean;
 }
 
-export interface Read extends Watched {
-  /** Equal for reads that find the same in every version. */
+export interface ReadName {
+  readonly collection: string;
+  /** Equal for reads that find the same in every version, if their viewers see the same. */
   readonly key: string;
-  readonly rights: Rights;
+  /** Whether it is made without the rules, as a custom resolver may. */
+  readonly isUnlimited: boolean;
+}
+
+export interface Read extends ReadName {
+  readonly filter: Filter | undefined;
   readonly found: Found;
+  readonly hasCursor?: boolean;
+  /** The places of the masks whose fields were left out, whatever their filters say. */
+  readonly unshown?: readonly number[];
 }
 
 export interface Recorder {
   /** A read with this key that is known to hold for the reader's version. */
-  known(key: string): Read | undefined;
+  known(name: ReadName): Read | undefined;
   record(read: Read): void;
+  /** False only if the operation shows nothing of a stored field, in any document behind a reference. */
+  mayShow?: ((collection: string, key: string) => boolean) | undefined;
 }
 
 /** A read that throws is not recorded: its filter may name a hidden field, whose changes no event may tell of. */
@@ -54,16 +65,37 @@ export class RecordingReader extends GuardedReader {
   }
 
   override get(collection: string, id: string): StoredDocument | undefined {
-    const key = this.#keyOf('get', collection, id);
-    const read = this.#recorder.known(key) ?? this.#got(key, collection, id);
+    return this.#one(collection, id, allShown);
+  }
+
+  /** A33. A masked field that nobody selects must not make a read personal. */
+  override target(collection: string, id: string): StoredDocument | undefined {
+    const { mayShow } = this.#recorder;
+    const masks = this.rights.masks(collection);
+    if (mayShow === undefined || masks.length === 0) return this.get(collection, id);
+    const unshown = masks.flatMap(({ paths }, place) =>
+      paths.some(([key = '']) => mayShow(collection, key)) ? [] : place,
+    );
+    return this.#one(collection, id, unshown);
+  }
+
+  #one(collection: string, id: string, unshown: readonly number[]): StoredDocument | undefined {
+    const key = this.#keyOf('get', collection, id, unshown);
+    const read = this.#known(collection, key) ?? this.#got(key, collection, id, unshown);
     this.#recorder.record(read);
     return read.found.documents[0];
   }
 
-  #got(key: string, collection: string, id: string): Read {
+  #got(key: string, collection: string, id: string, unshown: readonly number[]): Read {
     const document = super.get(collection, id);
-    const found: Found = { documents: document ? [document] : [], count: 0, dependsOn: 'each' };
-    return { key, rights: this.rights, collection, filter: { kind: 'eq', path: idPath, value: id }, found };
+    const paths = unshown.flatMap((place) => this.rights.masks(collection)[place]?.paths ?? []);
+    const found: Found = { documents: document ? [withoutHidden(document, paths)] : [], count: 0, dependsOn: 'each' };
+    const filter: Filter = { kind: 'eq', path: idPath, value: id };
+    return { key, isUnlimited: this.isUnlimited, collection, filter, found, unshown };
+  }
+
+  #known(collection: string, key: string): Read | undefined {
+    return this.#recorder.known({ collection, key, isUnlimited: this.isUnlimited });
   }
 
   override *page(request: PageRequest): Steps<Page> {
@@ -75,7 +107,7 @@ export class RecordingReader extends GuardedReader {
       converted(page.all(), ({ documents }) => ({ documents, count: 0, dependsOn: placesOf(request, documents) }));
     // No change outdates a page without documents, so a count is one read. Its first reading checks the request.
     const isCount = first === 0 && !hasCursor;
-    if (isCount && this.#recorder.known(`totalCount${key}`) === undefined) yield* page.all();
+    if (isCount && this.#known(collection, `totalCount${key}`) === undefined) yield* page.all();
     const documents = isCount ? [] : (yield* this.#read(key, request, find)).documents;
     const beside = (name: Property): Steps<number> => {
       // A document that passes a cursor changes no number of matches.
@@ -97,7 +129,7 @@ export class RecordingReader extends GuardedReader {
     filter: Filter | undefined,
   ): Generator<readonly StoredDocument[], void, undefined> {
     const key = this.#keyOf('matching', collection, spellFilter(filter));
-    const known = this.#recorder.known(key);
+    const known = this.#known(collection, key);
     if (known !== undefined) {
       this.#recorder.record(known);
       yield known.found.documents;
@@ -114,21 +146,30 @@ export class RecordingReader extends GuardedReader {
     } finally {
       const found: Found = { documents, count: 0, dependsOn: 'each', isPartial };
       if (!isPartial || documents.length > 0)
-        this.#recorder.record({ key, rights: this.rights, collection, filter, found });
+        this.#recorder.record({ key, isUnlimited: this.isUnlimited, collection, filter, found });
     }
   }
 
-  *#read(key: string, { collection, filter }: Watched, find: () => Steps<Found>): Steps<Found> {
-    const read = this.#recorder.known(key) ?? { key, rights: this.rights, collection, filter, found: yield* find() };
+  *#read(key: string, { collection, filter, after, before }: PageRequest, find: () => Steps<Found>): Steps<Found> {
+    const [{ isUnlimited }, hasCursor] = [this, (after ?? before) !== undefined];
+    const read = this.#known(collection, key) ?? {
+      key,
+      isUnlimited,
+      collection,
+      filter,
+      found: yield* find(),
+      hasCursor,
+    };
     this.#recorder.record(read);
     return read.found;
   }
 
   #keyOf(...parts: readonly unknown[]): string {
-    return JSON.stringify([this.rights.key, parts]);
+    return JSON.stringify([this.isUnlimited, parts]);
   }
 }
 
+const allShown: readonly number[] = [];
 const idPath = ['_id'];
 const none: Predicate = () => false;
 

@@ -13,6 +13,12 @@ export type Steps<Result> = Generator<undefined, Result, undefined>;
 /** A promise only if the work does not end in the turn in which it began. */
 export type MaybePromise<Value> = Value | Promise<Value>;
 
+/** Like `then`, but goes on in this turn if the value is there. */
+export const chained = <Value, Next>(
+  value: MaybePromise<Value>,
+  next: (value: Value) => MaybePromise<Next>,
+): MaybePromise<Next> => (value instanceof Promise ? value.then(next) : next(value));
+
 /** Does all steps in this turn. */
 export function atOnce<Result>(steps: Steps<Result>): Result {
   let step = steps.next();

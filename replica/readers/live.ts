@@ -167,7 +167,7 @@ function reasons(
  * transactions, or come from a replica that evicted documents. Undefined as well if documents of the collection were
  * touched so often that their changes take longer than a turn may.
  */
-function changesSince(
+export function changesSince(
   { state, standing }: Pick<Durable, 'standing' | 'state'>,
   collection: string,
   after: string,

@@ -12,7 +12,7 @@ import { newOrigin } from '../log/ids.ts';
 import { defaultTiming, type ReplicaOptions, type ReplicaTiming, type RunningOptions } from '../options.ts';
 import type { GroupsChange, LiveAggregateDefinition } from '../query/live/live-aggregate.ts';
 import type { LiveQueryDefinition } from '../query/live/result-change.ts';
-import { openedLiveAggregate, openedLiveQuery } from '../readers/live.ts';
+import { changesSince, openedLiveAggregate, openedLiveQuery } from '../readers/live.ts';
 import { type LoggedPast, recentPast } from '../readers/logged-past.ts';
 import { StatusWatch } from '../readers/status-watch.ts';
 import { Waiters } from '../readers/waiters.ts';
@@ -212,6 +212,10 @@ class RunningReplica implements Replica {
   prepareLive(definition: LiveQueryDefinition): Steps<Disposable> {
     const { readers, state } = this.#check();
     return readers.live.documents.prepare(definition, () => state.durableViews.open(state.token));
+  }
+
+  changesSince(collection: string, token: string): ReturnType<Replica['changesSince']> {
+    return changesSince(this.#check(), collection, token);
   }
 
   get watches(): Replica['watches'] {

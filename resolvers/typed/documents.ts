@@ -16,7 +16,7 @@ import { checkName, liveQueryOf, namedId } from '../document-names.ts';
 import { type Connection, countedPage } from '../documents.ts';
 import { allOf } from '../filters.ts';
 import { encodeGlobalId } from '../global-ids.ts';
-import { asksForTotal, type LiveResult, openingList, openLiveBy, openLiveDocument } from '../live.ts';
+import { asksForTotal, type LiveResult, openLiveDocument, openLiveList } from '../live.ts';
 import type { OpenLive } from '../live-selection.ts';
 import type { TypedDocument } from '../nodes.ts';
 import { checkSearch, type SearchArgument } from '../search.ts';
@@ -91,12 +91,8 @@ export function typedReads(definition: CollectionDefinition) {
       context: Context,
       info: GraphQLResolveInfo,
     ): Promise<Source<LiveResult>> {
-      const {
-        definition: present,
-        sources,
-        open,
-      } = await context.turns.run(liveBy(definition, args, context, asksForTotal(info)));
-      return openLiveBy(openingList(open, context, present, info), context, present, args.after, sources);
+      const query = await context.turns.run(liveBy(definition, args, context, asksForTotal(info)));
+      return openLiveList(query.open, context, query, args.after, info);
     },
 
     liveOne(

@@ -101,7 +101,13 @@ function transaction(
 async function live(context: Context, collection: string, query: TypedLiveArguments = {}): Promise<Source<LiveResult>> {
   const reading = liveBy(definitionOf(context, collection), query, context, false);
   const { definition, sources, open } = await context.turns.run(reading);
-  return openLiveBy(withSelection(context.replica, undefined, open), context, definition, query.after, sources);
+  return openLiveBy(
+    withSelection(context.replica, { isPersonal: true }, open),
+    context,
+    definition,
+    query.after,
+    sources,
+  );
 }
 
 export const resolverEvent = ({ initial, change, token }: LiveResult, context: Context): ResolverEvent => ({

@@ -70,7 +70,7 @@ export const shownText = (value: Value | undefined): string | null => (typeof va
 /** Null if the document does not exist, or the principal does not see it. */
 function documentOf(collection: string, id: string, { definitions, reader }: Context): TypedDocument | null {
   const definition = definitions.get(collection);
-  const document = reader.get(collection, id);
+  const document = reader.target(collection, id);
   return definition === undefined || document === undefined ? null : { definition, document };
 }
 

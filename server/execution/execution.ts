@@ -23,12 +23,12 @@ import { type OperationKind, type OperationRequest, Prepared } from '../operatio
 import { type Answer, answerTo, codeOf, type Result, shows } from '../operation/result.ts';
 import { TouchedDocuments } from '../operation/touched-documents.ts';
 import type { OperationTrace } from '../operation/trace.ts';
-import { sharingKey } from '../subscriptions/sharing-key.ts';
+import { executionKey, sharingKey } from '../subscriptions/sharing-key.ts';
 import { Subscription } from '../subscriptions/subscription.ts';
 import { type Reader, Subscriptions, type SubscriptionsOptions } from '../subscriptions/subscriptions.ts';
 import { runAfterBase } from './base-token.ts';
 import { asksForExplain, Explainer, type ExplainerOptions } from './explainer.ts';
-import { eventExecutor } from './live-events.ts';
+import { EventExecutor } from './live-events.ts';
 import { Mutations } from './mutations.ts';
 import { PresenceOperations } from './presence-operations.ts';
 import { Runner, type RunnerOptions } from './runner.ts';
@@ -308,8 +308,16 @@ export class Execution {
     if (!reader.isWaiting()) return {};
     const execute =
       root === undefined || operation.runsCustomResolvers
-        ? eventExecutor(this.#options, runner, this.#explainer, prepared, context.warnings)
+        ? this.#eventExecutor(prepared, context.warnings?.messages)
         : this.#presence.eventExecutor(prepared);
     return runner.metered(request, () => this.#subscriptions.open({ key, operation, source, execute }, reader));
+  }
+
+  #eventExecutor(prepared: Prepared, warnings: readonly string[] = []): EventExecutor['execute'] {
+    const { replica, rightsOf, turns } = this.#options;
+    const services = { replica, rightsOf, turns, runner: this.#runner, explainer: this.#explainer };
+    const asked = executionKey(prepared.operation, prepared.request, rightsOf(prepared.request.principal));
+    const executor = new EventExecutor(services, prepared, warnings, asked);
+    return executor.execute.bind(executor);
   }
 }

@@ -1,48 +1,143 @@
-/** Executes the events of a subscription, once for all of its readers. */
+/** Executes the events of a subscription, once for all of its readers, and for the readers of others who see the same. */
 import { limits } from '../../common/limits.ts';
-import type { MaybePromise } from '../../replica/environment/turns.ts';
+import { chained, type MaybePromise } from '../../replica/environment/turns.ts';
+import { withoutTag } from '../../replica/token.ts';
 import type { Context } from '../../resolvers/context.ts';
-import { executeEvent } from '../../resolvers/live-selection.ts';
+import { adoptEvent, executeEvent, type RecordedEvent } from '../../resolvers/live-selection.ts';
+import { PersonalUse } from '../../resolvers/personal-use.ts';
+import type { Profile } from '../../resolvers/profile.ts';
+import type { LiveResult } from '../../resolvers/streams.ts';
 import type { Warnings } from '../../resolvers/warnings.ts';
 import { isTokenAsked } from '../operation/causality.ts';
-import type { Prepared } from '../operation/request.ts';
+import type { Operation } from '../operation/operation-cache.ts';
+import type { OperationRequest, Prepared } from '../operation/request.ts';
 import { type Result, shows } from '../operation/result.ts';
 import { Payload } from '../subscriptions/payload.ts';
 import { jsonText } from '../traffic/json-pieces.ts';
 import { asksForExplain, type Explainer } from './explainer.ts';
 import type { Runner, RunnerOptions } from './runner.ts';
+import { findExecution, offer, type SharedExecution, tokenGap, withTokenGaps } from './shared-executions.ts';
 
-/**
- * @param warnings of the subscription, which each event repeats
- * @returns a function that never fails. It lives as long as the subscription, so it keeps little of the request
- */
-export function eventExecutor(
-  { replica, rightsOf, turns }: RunnerOptions,
-  runner: Runner,
-  explainer: Explainer,
-  { operation, request: asked }: Prepared,
-  warnings: Warnings | undefined,
-): (event: unknown) => Result | Promise<Payload> {
-  const { operationName, principal, variables } = asked;
-  // No client pays for events, as several may share them.
-  const request = { operationName, principal, variables, client: undefined };
-  const hasToken = isTokenAsked(asked);
-  let firstProfile = asksForExplain(asked) ? asked.profile : undefined;
-  const run = (context: Context, event: unknown) => runner.execute(operation, request, context, event);
+export interface EventServices extends Pick<RunnerOptions, 'replica' | 'rightsOf' | 'turns'> {
+  readonly runner: Runner;
+  readonly explainer: Explainer;
+}
+
+/** A reader waits for so many executions of others, none of which may fit. */
+const mostAwaited = 3;
+
+/** Lives as long as the subscription, so it keeps little of the request. */
+export class EventExecutor {
+  readonly #services: EventServices;
+  readonly #operation: Operation;
+  readonly #request: Pick<OperationRequest, 'operationName' | 'principal' | 'variables' | 'client'>;
+  readonly #warnings: Pick<Warnings, 'messages'> | undefined;
+  readonly #hasToken: boolean;
+  readonly #asked: string | undefined;
+  #firstProfile: Profile | undefined;
+  /** Stays until the next event, so that colleagues who open the same can find it. */
+  first: SharedExecution | undefined;
+
+  /**
+   * @param warnings of the subscription, which each event repeats
+   * @param asked see `executionKey`
+   */
+  constructor(services: EventServices, { operation, request }: Prepared, warnings: readonly string[], asked?: string) {
+    const { operationName, principal, variables } = request;
+    this.#services = services;
+    this.#operation = operation;
+    // No client pays for events, as several may share them.
+    this.#request = { operationName, principal, variables, client: undefined };
+    this.#warnings = warnings.length === 0 ? undefined : { messages: warnings };
+    this.#hasToken = isTokenAsked(request);
+    this.#asked = asked && asked + warnings.join();
+    this.#firstProfile = asksForExplain(request) ? request.profile : undefined;
+  }
+
+  /** Never fails. */
+  execute(event: unknown): MaybePromise<Result | Payload> {
+    if (!isLiveResult(event)) return this.#alone(event);
+    if (event.loading !== undefined) {
+      return event.loading.then(
+        (change) => this.execute({ ...event, change, loading: undefined }),
+        (error: unknown) => this.#services.runner.failed([error]),
+      );
+    }
+    this.first = undefined;
+    return this.#asked === undefined ? this.#alone(event) : this.#shared(this.#asked, event, 0);
+  }
+
+  #alone(event: unknown): MaybePromise<Result | Payload> {
+    const shown = this.#showInTurn(event);
+    if (!(shown instanceof Promise)) return shown;
+    return shown.then(async (result) => new Payload(result, await this.#inSteps(result)));
+  }
+
+  #shared(asked: string, event: LiveResult, awaited: number): MaybePromise<Result | Payload> {
+    const found = findExecution(asked, event, (one) =>
+      one.running ? awaited < mostAwaited : this.#adopts(one, event),
+    );
+    if (found?.running) return found.running.then(() => this.#shared(asked, event, awaited + 1));
+    if (found?.pieces) return this.#payloadOf(found, found.pieces, event);
+
+    const execution: SharedExecution = { asked, event, running: undefined, pieces: undefined, recorded: undefined };
+    const use = new PersonalUse();
+    const shown = this.#showInTurn(event, use, (recorded) => {
+      execution.recorded = recorded;
+    });
+    const payload = chained(shown, (result) => {
+      const isPersonal = use.isNoted || result.errors !== undefined;
+      const sent = isPersonal ? result : withTokenGaps(result, event.token);
+      return chained(shown instanceof Promise ? this.#inSteps(sent) : JSON.stringify(sent), (json) => {
+        execution.running = undefined;
+        if (isPersonal) return new Payload(result, json);
+        execution.pieces = json.split(tokenGap);
+        return this.#payloadOf(execution, execution.pieces, event);
+      });
+    });
+    if (payload instanceof Promise) execution.running = payload;
+    if (execution.running || execution.pieces) offer(execution);
+    return payload;
+  }
+
+  #adopts({ event: theirs, pieces, recorded }: SharedExecution, event: LiveResult): boolean {
+    const isSameVersion = () => withoutTag(theirs.token) === withoutTag(event.token);
+    // A custom resolver may read the clock, or another service.
+    if (pieces === undefined || (this.#operation.runsCustomResolvers && !isSameVersion())) return false;
+    return adoptEvent(event, recorded, isSameVersion);
+  }
+
+  #payloadOf(execution: SharedExecution, pieces: readonly string[], { token, initial }: LiveResult): Payload {
+    const json = pieces.join(token);
+    if (initial && execution.recorded && json.length <= limits.keptFirstCharacters) this.first = execution;
+    return new Payload({}, json);
+  }
+
+  /** Events that take several turns, as there are many or large ones, get their JSON in steps, too. */
+  #inSteps(result: Result): MaybePromise<string> {
+    return this.#services.turns.run(jsonText(result, limits.answerPieceCharacters));
+  }
+
+  #showInTurn(event: unknown, use?: PersonalUse, recorded?: (event: RecordedEvent) => void): MaybePromise<Result> {
+    const { turns } = this.#services;
+    return turns.isOver ? turns.later().then(() => this.#show(event, use, recorded)) : this.#show(event, use, recorded);
+  }
 
   /** The result shows at least the event's version, and has the event's own token if there is one. */
-  const show = (event: unknown): MaybePromise<Result> => {
-    const profile = firstProfile;
-    firstProfile = undefined;
+  #show(event: unknown, use?: PersonalUse, recorded?: (event: RecordedEvent) => void): MaybePromise<Result> {
+    const { replica, rightsOf, runner, explainer } = this.#services;
+    const [request, profile] = [this.#request, this.#firstProfile];
+    this.#firstProfile = undefined;
     try {
       const view = replica.read();
       const context = runner.contextOf(profile ? { ...request, profile } : request, view);
-      const token = hasToken ? (tokenOf(event) ?? context.replica.tokenFor(view.token)) : undefined;
+      const token = this.#hasToken ? (tokenOf(event) ?? context.replica.tokenFor(view.token)) : undefined;
       const complete = (result: Result): Result => {
-        const extended = shows(token, result, warnings);
+        const extended = shows(token, result, this.#warnings);
         return profile ? explainer.shown(extended, profile, true) : extended;
       };
-      const shown = executeEvent(event, { view, context, rightsOf, run });
+      const run = (within: Context, root: unknown) => runner.execute(this.#operation, request, within, root);
+      const shown = executeEvent(event, { view, context, rightsOf, run, use }, recorded);
       if (shown instanceof Promise) {
         return shown
           .then(complete)
@@ -54,17 +149,12 @@ export function eventExecutor(
     } catch (error) {
       return runner.failed([error]);
     }
-  };
-
-  return (event) => {
-    const shown = turns.isOver ? turns.later().then(() => show(event)) : show(event);
-    if (!(shown instanceof Promise)) return shown;
-    // Events that take several turns, as there are many or large ones, get their JSON in steps, too.
-    return shown.then(async (result) => {
-      return new Payload(result, await turns.run(jsonText(result, limits.answerPieceCharacters)));
-    });
-  };
+  }
 }
+
+/** True for the events of live aggregates, too. */
+const isLiveResult = (event: unknown): event is LiveResult =>
+  typeof event === 'object' && event !== null && 'change' in event && 'token' in event;
 
 /** Events of live queries and of the log carry the token of the version that they show. */
 function tokenOf(event: unknown): string | undefined {

@@ -41,14 +41,17 @@ export interface Answer {
 }
 
 /** @param token undefined if it is not to be sent */
-export const shows = (token: string | undefined, shown: Result, warnings: Warnings | undefined): Result =>
-  wrote(token === undefined ? undefined : { token }, shown, warnings);
+export const shows = (
+  token: string | undefined,
+  shown: Result,
+  warnings: Pick<Warnings, 'messages'> | undefined,
+): Result => wrote(token === undefined ? undefined : { token }, shown, warnings);
 
 /** @param isReplayed whether the mutation was carried out before */
 export function wrote(
   causality: Causality | undefined,
   shown: Result,
-  warnings: Warnings | undefined,
+  warnings: Pick<Warnings, 'messages'> | undefined,
   isReplayed = false,
 ): Result {
   const messages = warnings?.messages ?? [];

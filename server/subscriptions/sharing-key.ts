@@ -2,11 +2,12 @@
  * The key by which subscriptions are shared.
  * L30. Subscriptions are equal if they have the same query, operation, variables and rights, and both ask for tokens or
  *      both do not. The token of a subscriber that resumes does not matter: it only says where its events start.
- * A8. Readers with other rights never share an execution, nor does a user with the admin who acts as one (A25).
+ * A8. Readers with other rights never share a topic, nor does a user with the admin who acts as one (A25).
  */
 
 import { type FieldNode, type FragmentDefinitionNode, Kind, type OperationDefinitionNode, visit } from 'graphql';
 import type { Rights } from '../../access/rights.ts';
+import { shortHash } from '../../access/text.ts';
 import { memoized } from '../../common/memoized.ts';
 import { canonicalJson } from '../../replica/values/canonical-json.ts';
 import { isTokenAsked } from '../operation/causality.ts';
@@ -24,11 +25,27 @@ const ownWrites = /\bwrites\b/;
 
 /** @param rights the rights of the subscriber */
 export function sharingKey(operation: Operation, request: OperationRequest, rights: Rights): string {
-  const { query, operationName, variables, principal } = request;
+  const { query, principal } = request;
   const isPersonal =
     operation.runsCustomResolvers || (!rights.isUnlimited && signedUrl.test(query)) || ownWrites.test(query);
   const person = operation.runsCustomResolvers ? principal : (principal.subject ?? null);
   const readers = isPersonal ? [rights.key, person] : rights.key;
+  return keyOf(readers, operation, request, rights);
+}
+
+/** Only hidden fields show in an execution without a recorded read. */
+const hiddenBy = memoized((rights: Rights) =>
+  shortHash(JSON.stringify(rights.defined.map((name) => rights.hidden(name)))),
+);
+
+/** A36. Equal for subscriptions that may share the execution of an event; undefined if a topic suffices. */
+export const executionKey = (operation: Operation, request: OperationRequest, rights: Rights): string | undefined =>
+  rights.isUnlimited || request.principal.viewed
+    ? undefined
+    : shortHash(keyOf(hiddenBy(rights), operation, request, rights));
+
+function keyOf(readers: unknown, operation: Operation, request: OperationRequest, rights: Rights): string {
+  const { query, operationName, variables, principal } = request;
   const shared: Record<string, unknown> = { ...variables };
   const token = tokenVariableOf(operation).name;
   if (token !== undefined) delete shared[token];

@@ -1,7 +1,7 @@
 /** What the resolvers of live queries need of a replica, over a state without I/O. */
 
 import type { LiveQueries } from '../../replica/query/live/live-queries.ts';
-import { openedLiveAggregate, openedLiveQuery } from '../../replica/readers/live.ts';
+import { changesSince, openedLiveAggregate, openedLiveQuery } from '../../replica/readers/live.ts';
 import { Standing } from '../../replica/readers/standing.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { ReplicaState } from '../../replica/state/state.ts';
@@ -44,6 +44,7 @@ export function replicaOf(state: ReplicaState, live: LiveQueries): Replica {
     read: openView,
     live: (definition, next) => openedLiveQuery(durable, definition, next),
     prepareLive: (definition) => live.documents.prepare(definition, openView),
+    changesSince: (collection, token) => changesSince(durable, collection, token),
     watches: live.watches,
     liveAggregate: (definition, next) => openedLiveAggregate(durable, definition, next),
     prepareLiveAggregate: (definition) => live.aggregates.prepare(definition, openView),

@@ -72,11 +72,12 @@ export class LiveQueries {
     for (const notify of notifications) notify();
   }
 
-  /** The number of distinct live queries, and of their readers. A watcher counts as a reader. */
+  /** The number of distinct live queries, and of their readers. */
   get size(): { readonly queries: number; readonly readers: number } {
-    const [documents, aggregates] = [this.documents.size, this.aggregates.size];
-    const readers = documents.readers + aggregates.readers + this.watches.size;
-    return { queries: documents.queries + aggregates.queries, readers };
+    return [this.documents.size, this.aggregates.size, ...this.watches.sizes].reduce((sum, { queries, readers }) => ({
+      queries: sum.queries + queries,
+      readers: sum.readers + readers,
+    }));
   }
 }
 

@@ -7,6 +7,7 @@
  *      exists but no longer belongs to the result.
  */
 
+import { memoized } from '../../../common/memoized.ts';
 import type { Steps } from '../../environment/turns.ts';
 import { compileFilter, type Predicate } from '../filters/filter.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
@@ -16,7 +17,15 @@ import { DocumentList } from './document-list.ts';
 import { Matches } from './matches.ts';
 import type { FirstVersion } from './missed-changes.ts';
 import { type RemovalReason, removalReason } from './removal-reason.ts';
-import type { DocumentChange, Filters, LiveQuery, LiveQueryDefinition, ResultChange } from './result-change.ts';
+import {
+  changesById,
+  type DocumentChange,
+  type Filters,
+  type LiveQuery,
+  type LiveQueryDefinition,
+  type ResultChange,
+  statesOf,
+} from './result-change.ts';
 import { differenceOf } from './result-difference.ts';
 
 /** Reading so many matches takes less than a millisecond, and is necessary only after as many have left. */
@@ -38,7 +47,7 @@ export function* openLiveQuery(
 }
 
 /** The whole result as a change from nothing: a reader's first event. It costs nothing until `inserted` is read. */
-export function wholeResult(result: DocumentList): ResultChange {
+export const wholeResult = memoized((result: DocumentList): ResultChange => {
   let inserted: ResultChange['inserted'] | undefined;
   return {
     before: DocumentList.of([]),
@@ -51,7 +60,7 @@ export function wholeResult(result: DocumentList): ResultChange {
     removed: [],
     moved: [],
   };
-}
+});
 
 /** A change of the number of matches alone; undefined if it is the same, or if nobody asked for it. */
 export const countChange = (
@@ -81,29 +90,29 @@ class SortedResult implements LiveQuery {
   }
 
   apply(changes: readonly DocumentChange[]): ResultChange | undefined {
-    const changesById = this.#byId(changes);
-    const isPastEnd = this.#matches.apply(changesById.values()) >= (this.#definition.first ?? Number.POSITIVE_INFINITY);
+    const byId = changesById(changes, this.#definition.collection);
+    const isPastEnd = this.#matches.apply(byId.values()) >= (this.#definition.first ?? Number.POSITIVE_INFINITY);
     if (isPastEnd && !this.#definition.isCounted) return undefined;
     const before = this.#result;
     this.#result = this.#matches.result();
     const change = differenceOf(
       before,
       this.#result,
-      (id) => changesById.has(id),
-      (id) => this.#reasonOf(changesById.get(id)),
+      (id) => byId.has(id),
+      (id) => this.#reasonOf(byId.get(id)),
     );
     return change ?? countChange(this.#definition, before, this.#result);
   }
 
   since(changes: readonly DocumentChange[]): ResultChange {
-    const changesById = this.#byId(changes);
-    const before = this.#matches.resultBefore([...changesById.values()]);
+    const byId = changesById(changes, this.#definition.collection);
+    const before = this.#matches.resultBefore([...byId.values()]);
     const after = this.#result;
     const change = differenceOf(
       before,
       after,
-      (id) => changesById.has(id),
-      (id) => this.#reasonOf(changesById.get(id)),
+      (id) => byId.has(id),
+      (id) => this.#reasonOf(byId.get(id)),
     );
     return change ?? { before, after, ...nothingElse };
   }
@@ -117,27 +126,8 @@ class SortedResult implements LiveQuery {
     return new SortedResult(definition, this.#matches.refiltered(definition, documents));
   }
 
-  /** Merges the changes of each document into one: from its state before the first to its state after the last. */
-  #byId(changes: readonly DocumentChange[]): ReadonlyMap<string, DocumentChange> {
-    const changesById = new Map<string, DocumentChange>();
-    for (const change of changes) {
-      if (change.collection !== this.#definition.collection) continue;
-      const earlier = changesById.get(change.id);
-      changesById.set(change.id, earlier === undefined ? change : merged(earlier, change));
-    }
-    return changesById;
-  }
-
   /** A document that did not change fell past `first`. */
   #reasonOf(change: DocumentChange | undefined): RemovalReason {
     return change === undefined ? 'LEFT_RESULT' : removalReason(statesOf(change), this.#isVisible, change.evicted);
   }
 }
-
-const statesOf = ({ before, between = [], after }: DocumentChange) => [before, ...between, after];
-
-const merged = (earlier: DocumentChange, later: DocumentChange): DocumentChange => ({
-  ...later,
-  before: earlier.before,
-  between: [...statesOf(earlier).slice(1), ...(later.between ?? [])],
-});

@@ -21,6 +21,10 @@ import type { DocumentChange } from './result-change.ts';
 export class QueryIndex<Query extends NonNullable<unknown>> {
   readonly #collections = new Map<string, CollectionQueries<Query>>();
 
+  get isEmpty(): boolean {
+    return this.#collections.size === 0;
+  }
+
   add(query: Query, collection: string, filter: Filter | undefined): void {
     const queries = this.#collections.get(collection) ?? new CollectionQueries();
     this.#collections.set(collection, queries);

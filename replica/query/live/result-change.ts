@@ -89,6 +89,28 @@ export interface DocumentChange {
   readonly evicted: boolean;
 }
 
+export const statesOf = ({ before, between = [], after }: DocumentChange) => [before, ...between, after];
+
+/** Merges the changes of each document into one: from its state before the first to its state after the last. */
+export function changesById(
+  changes: readonly DocumentChange[],
+  collection: string,
+): ReadonlyMap<string, DocumentChange> {
+  const byId = new Map<string, DocumentChange>();
+  for (const change of changes) {
+    if (change.collection !== collection) continue;
+    const earlier = byId.get(change.id);
+    byId.set(change.id, earlier === undefined ? change : merged(earlier, change));
+  }
+  return byId;
+}
+
+const merged = (earlier: DocumentChange, later: DocumentChange): DocumentChange => ({
+  ...later,
+  before: earlier.before,
+  between: [...statesOf(earlier).slice(1), ...(later.between ?? [])],
+});
+
 /**
  * As the schema's LiveDocuments documents it. The indexes of `removed` and `moved.from` refer to `before`, all others
  * to `after`.

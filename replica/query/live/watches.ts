@@ -16,6 +16,8 @@ export interface Touched {
 
 /** Neither method may throw. */
 export interface Watcher {
+  /** The live queries that it serves, and their readers. By default, it counts as one reader. */
+  readonly size?: { readonly queries: number; readonly readers: number };
   /**
    * Called before any reader of a live query is notified (L12).
    * @param touched undefined if anything may have changed (P95)
@@ -30,18 +32,17 @@ export interface Watch extends Watched {
 }
 
 export class Watches {
-  readonly #reader: DocumentReader;
+  readonly reader: DocumentReader;
   readonly #index = new QueryIndex<Watch>();
   readonly #byWatcher = new Map<Watcher, Set<Watch>>();
 
   /** @param reader the durable state */
   constructor(reader: DocumentReader) {
-    this.#reader = reader;
+    this.reader = reader;
   }
 
-  /** The number of watchers. */
-  get size(): number {
-    return this.#byWatcher.size;
+  get sizes(): readonly NonNullable<Watcher['size']>[] {
+    return Array.from(this.#byWatcher.keys(), ({ size = { queries: 0, readers: 1 } }) => size);
   }
 
   add(watch: Watch): void {
@@ -58,12 +59,12 @@ export class Watches {
 
   /** @see SharedResults.apply */
   apply(changes: readonly DocumentChange[]): () => void {
-    if (this.size === 0) return () => {};
+    if (this.#byWatcher.size === 0) return () => {};
     const byWatcher = new Map<Watcher, Map<Watch, readonly DocumentChange[]>>();
     for (const [watch, concerning] of this.#index.concerned(changes))
       byWatcher.set(watch.watcher, (byWatcher.get(watch.watcher) ?? new Map()).set(watch, concerning));
-    const before = readerBefore(changes, this.#reader);
-    for (const [watcher, ofWatcher] of byWatcher) watcher.judge({ changes: ofWatcher, before, after: this.#reader });
+    const before = readerBefore(changes, this.reader);
+    for (const [watcher, ofWatcher] of byWatcher) watcher.judge({ changes: ofWatcher, before, after: this.reader });
     return notifying(byWatcher.keys());
   }
 
@@ -79,7 +80,8 @@ const notifying = (watchers: Iterable<Watcher>) => (): void => {
   for (const watcher of watchers) watcher.notify();
 };
 
-function readerBefore(changes: readonly DocumentChange[], present: DocumentReader): Touched['before'] {
+/** Reads the version before changes that lead to the present one. */
+export function readerBefore(changes: readonly DocumentChange[], present: DocumentReader): Touched['before'] {
   const byCollection = new Map<string, ReadonlyMap<string, DocumentChange>>();
   const changesOf = (collection: string) => {
     const known = byCollection.get(collection);

@@ -1,11 +1,13 @@
 /** Reads under a rule through a reference, after merges and after a replaced state: two replicas without I/O. */
+
 import { describe, expect, it } from 'vitest';
+import { routerOf } from '../../../access/audiences/router.ts';
 import { GuardedReader } from '../../../access/guarded-reader.ts';
 import { nothing } from '../../../access/judgement.ts';
 import { type Read, RecordingReader } from '../../../access/live/recording-reader.ts';
+import { heldAs, noReads, type Owner, WatchedReads } from '../../../access/live/watched-reads.ts';
 import { RulePlans } from '../../../access/rule-plans.ts';
 import { rightsByRules } from '../../../access/rules.ts';
-import { WatchedReads } from '../../../access/live/watched-reads.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import { atOnce } from '../../../replica/environment/turns.ts';
 import { fieldReader } from '../../../replica/query/filters/fields.ts';
@@ -37,8 +39,10 @@ function openSite() {
   a.state.watch({ changed: (changes) => live.apply(changes), replaced: (changes) => live.replace(changes) });
   const replica = replicaOf(a.state, live);
   const outdated: string[] = [];
-  const watched = new WatchedReads<string>(replica, {
-    outdated: (owner) => outdated.push(owner),
+  const owners = new Map<string, Owner>();
+  const watched = new WatchedReads(routerOf(replica.watches), rights, {
+    owners,
+    outdated: ({ name }) => outdated.push(name),
     changed: () => {},
     ended: (error) => outdated.push(error.message),
   });
@@ -50,7 +54,10 @@ function openSite() {
     const reader = new RecordingReader(view, rights, 'ann', new GuardedReader(view, rights, 'ann'), recorder);
     const filter = { kind: 'eq', path: ['project'], value: project } as const;
     const total = atOnce(atOnce(reader.page({ collection: 'tasks', filter, order: [], first: 0 })).totalCount());
-    watched.watch(new Map([[project, reads]]), view, true);
+    const owner = owners.get(project) ?? { name: project, inNodes: noReads, inChanges: noReads };
+    owners.set(project, owner);
+    const shared = watched.share(new Map(Array.from(reads.values(), (read) => [read, noReads])), view);
+    watched.hold(owner, 'inNodes', heldAs(reads, shared.all), shared.outdated);
     return total;
   };
   return { a, b, settle, count, outdated };

@@ -1,0 +1,55 @@
+/**
+ * A33. A read depends on its viewer only through a few questions, each of the form "is the viewer in this audience?".
+ *      Viewers who give the same answers find the same.
+ */
+
+import { idPath } from '../../replica/query/filters/fields.ts';
+import type { Filter } from '../../replica/query/filters/filter.ts';
+import { costOfMatching, matching } from '../../replica/query/plans/matching.ts';
+import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import { unsettled } from '../judgement.ts';
+import { namedIds } from '../narrowed-rule.ts';
+import { pathOfJoin } from '../rule-filter.ts';
+import { both } from '../sight.ts';
+import type { Audience } from './audience.ts';
+import type { Audiences } from './audiences.ts';
+import type { Term } from './terms.ts';
+import type { Crowd } from './viewers.ts';
+
+/** So many documents or ids may each be a question. */
+const mostQuestions = 64;
+
+/**
+ * The audiences that decide whether some terms hold for the matches of a filter; undefined if there are too many.
+ * @param filter over whole documents
+ */
+export function questionsOf(
+  audiences: Audiences,
+  crowd: Crowd,
+  terms: readonly Term[],
+  filter: Filter | undefined,
+): readonly Audience[] | undefined {
+  const { reader } = audiences;
+  const { collection } = crowd.form;
+  const about = (documents: readonly StoredDocument[]) =>
+    documents.flatMap((document) => terms.map((term) => audiences.of(crowd, term, document)));
+  const ids = namedIds(filter, idPath);
+  if (ids !== undefined && ids.length <= mostQuestions)
+    return about(ids.flatMap((id) => reader.get(collection, id) ?? []));
+
+  const aboutNamed = (term: Term): readonly (Audience | undefined)[] => {
+    if ('terms' in term) return term.terms.flatMap(aboutNamed);
+    if ('term' in term) return aboutNamed(term.term);
+    if (term.kind === 'claim') return [undefined];
+    if (term.kind === 'common' || !term.isPersonal) return [];
+    const named = namedIds(filter, pathOfJoin(term.join));
+    return named && named.length <= mostQuestions ? named.map((id) => audiences.ofJoin(crowd, term, id)) : [undefined];
+  };
+  const named = terms.flatMap(aboutNamed);
+  const isNamed = named.every((audience) => audience !== undefined);
+  if (isNamed && audiences.isAllSettled(collection)) return named;
+  // R2. The rule also judges the reference of a second creator, which may be another one.
+  const rest = isNamed ? both(unsettled, filter) : filter;
+  if (costOfMatching(reader, collection, rest).documents > mostQuestions) return undefined;
+  return [...(isNamed ? named : []), ...about([...matching(reader, collection, rest)].flat())];
+}
