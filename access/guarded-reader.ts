@@ -55,7 +55,7 @@ export class GuardedReader {
     return document && seen(this.rights, document, this.referred);
   }
 
-  /** Like `get`, for the value of a reference field: the document may lack fields that the operation does not select. */
+  /** Like `get`, for a reference field: the document may lack fields that the operation does not select. */
   target(collection: string, id: string): StoredDocument | undefined {
     return this.get(collection, id);
   }

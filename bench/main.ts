@@ -15,6 +15,7 @@ const benches: Readonly<Record<string, Needs>> = {
   compare: {},
   console: { programs: ['chromium'], folders: ['console'], build: 'console' },
   crdt: {},
+  crowd: {},
   live: {},
   plans: {},
   presence: {},

@@ -460,9 +460,9 @@ export const limits = {
    * 250 MB of small ones.
    */
   liveReads: 250_000,
-  /** A31. A user's own documents behind one `some`, which are read in one turn. With more, each write needs a lookup. */
+  /** A31. A user's own documents behind one `some`, read in one turn. With more, each write needs a lookup. */
   grantDocuments: 2_000,
-  /** A36. The JSON of a first event that is kept for colleagues. What its selection has read takes several times as much. */
+  /** A36. The JSON of a first event that is kept for colleagues. Its reads take several times as much. */
   keptFirstCharacters: 256 * kibibyte,
   /** A live aggregate keeps its groups and all numbers behind a minimum or maximum: some four million fit. */
   liveAggregateBytes: 64 * mebibyte,

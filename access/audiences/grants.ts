@@ -1,6 +1,6 @@
 /**
- * A31. A grant is the live set of ids for which a principal has a document of their own, such as the workspaces of their
- *      memberships. All rules and subscriptions of the principal share it.
+ * A31. A grant is the live set of ids for which a principal has a document of their own, such as the workspaces of
+ *      their memberships. All rules and subscriptions of the principal share it.
  */
 import { limits } from '../../common/limits.ts';
 import { compileFilter, type Filter } from '../../replica/query/filters/filter.ts';

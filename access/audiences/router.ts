@@ -1,4 +1,4 @@
-/** The one watcher through which all subscriptions of a replica hear of writes that rules or selections depend on. */
+/** Q47. The one watcher through which all subscriptions of a replica hear of writes behind rules and selections. */
 
 import { asError } from '../../common/errors.ts';
 import { memoized } from '../../common/memoized.ts';

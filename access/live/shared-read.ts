@@ -1,7 +1,7 @@
 /**
  * A watched read, which all subscriptions hold that would find the same (A33).
- * L72. A read is outdated for a viewer by a change of a document that matches its filter and that the viewer sees, before
- *      or after, if the viewer sees a difference. So no event tells of a hidden document or field.
+ * L72. A read is outdated for a viewer by a change of a document that matches its filter and that the viewer sees,
+ *      before or after, if the viewer sees a difference. So no event tells of a hidden document or field.
  */
 import { memoized } from '../../common/memoized.ts';
 import { showsSame } from '../../replica/crdt/document.ts';

@@ -137,6 +137,7 @@ export class Reader<Row extends Keyed> {
         user,
         waiting: this.#waiting,
         hurry,
+        readsPages: true,
       });
       failed.signal.throwIfAborted();
     } catch (error) {

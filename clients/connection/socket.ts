@@ -101,6 +101,7 @@ export class Socket {
     operation: Operation,
     next: (data: Data) => void,
     signal: AbortSignal,
+    readsPages = false,
   ): Promise<RequestError | undefined> {
     if (signal.aborted) return undefined;
     let end = () => {};
@@ -108,7 +109,8 @@ export class Socket {
       let isEnded = false;
       const fail = (errors: readonly GraphQLAnswerError[]) => {
         const error = new RequestError(errors);
-        if (error.isTemporary) resolve(error);
+        // A35. A reader gets its next token from the pages that it reads before each attempt.
+        if (error.isTemporary || (readsPages && errors[0]?.extensions?.resumeFrom === 'changes')) resolve(error);
         else reject(error);
       };
       const leave = this.#client.subscribe<Data>(operation, {

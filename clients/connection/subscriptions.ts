@@ -27,6 +27,8 @@ export interface FollowOptions extends Patient {
   readonly lost?: () => void;
   /** Is asked before each pause between two attempts. The signal ends the pause. */
   readonly hurry?: () => AbortSignal;
+  /** Whether the variables have a token from pages of `changes`, which are read anew for each attempt. */
+  readonly readsPages?: boolean;
 }
 
 export interface SubscriptionsOptions {
@@ -148,7 +150,7 @@ export class Subscriptions {
     variables: () => object | Promise<object>,
     next: (data: Data) => void,
     signal: AbortSignal,
-    { user, waiting, lost, hurry }: FollowOptions = {},
+    { user, waiting, lost, hurry, readsPages }: FollowOptions = {},
   ): Promise<void> {
     let attempt = 0;
     const refusals = new Refusals(this.#options.rateLimit, waiting);
@@ -169,7 +171,7 @@ export class Subscriptions {
         else {
           const operation = { ...naming(query), variables: jsonFieldsOf({ ...(await variables()) }, ['variables']) };
           const socket = signedIn.user === this.#users.latest?.user ? this.#currentSocket() : undefined;
-          const refusal = await socket?.subscribe(operation, received, signal);
+          const refusal = await socket?.subscribe(operation, received, signal, readsPages);
           if (refusal !== undefined) refusals.met(refusal);
           if (socket?.hasOpened === false && socket === this.#socket) {
             renewed = undefined;

@@ -1,4 +1,4 @@
-/** Executes the events of a subscription, once for all of its readers, and for the readers of others who see the same. */
+/** Executes the events of a subscription, once for all of its readers, and for others who see the same. */
 import { limits } from '../../common/limits.ts';
 import { chained, type MaybePromise } from '../../replica/environment/turns.ts';
 import { withoutTag } from '../../replica/token.ts';

@@ -6,6 +6,7 @@ const soaks = {
     times: 100,
     tests: [
       'test/access/non-interference.test.ts',
+      'test/access/crowds/alone.test.ts',
       'test/access/merged-worlds.test.ts',
       'test/access/sight-histories.test.ts',
     ],

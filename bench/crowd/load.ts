@@ -1,0 +1,50 @@
+/** Steady writes into all teams, and how long their events take. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { decodeToken } from '../../replica/token.ts';
+import type { Site } from './site.ts';
+import type { Team } from './teams.ts';
+
+export const writesPerSecond = 200;
+
+export interface Load {
+  readonly seconds: number;
+  readonly cores: number;
+  readonly writes: number;
+  readonly failedWrites: number;
+  /** The 99th percentiles from the time at which a write was due, in milliseconds. */
+  readonly untilAnswer: number;
+  readonly untilEvent: number;
+}
+
+const positionOf = (token: string) => decodeToken(token, 'token').position;
+const p99 = (values: number[]) => values.sort((a, b) => a - b)[Math.floor(values.length * 0.99)] ?? 0;
+const mix = ['title', 'comment', 'title', 'comment', 'title', 'comment', 'issue'] as const;
+
+/** Writes on a schedule, whatever the server answers, until some other work is done. */
+export async function underLoad(site: Site, teams: readonly Team[], work: () => Promise<unknown>): Promise<Load> {
+  const arrivals: (readonly [message: string, time: number])[] = [];
+  for (const member of site.online) member.heard = (message) => arrivals.push([message, performance.now()]);
+  const dueAt = new Map<number, number>();
+  const answers: Promise<number | undefined>[] = [];
+  const write = async (number: number, due: number) => {
+    const [team, kind] = [teams[(number * 37) % teams.length], mix[number % mix.length]];
+    if (team && kind) dueAt.set(positionOf(await site.write(kind, team)), due);
+    return performance.now() - due;
+  };
+  const begun = performance.now();
+  const nextDue = () => begun + (1_000 * answers.length) / writesPerSecond;
+  const timer = setInterval(() => {
+    while (nextDue() <= performance.now()) answers.push(write(answers.length, nextDue()).catch(() => undefined));
+  }, 2);
+  const time = await site.timeOf(work).finally(() => clearInterval(timer));
+  const milliseconds = performance.now() - begun;
+  const waits = (await Promise.all(answers)).filter((wait) => wait !== undefined);
+  await sleep(1_000);
+  for (const member of site.online) member.heard = () => {};
+  const delays = arrivals.map(([text, at]) => at - (dueAt.get(positionOf(/"token":"(.+?)"/.exec(text)?.[1] ?? '')) ?? 0));
+  return {
+    ...{ seconds: milliseconds / 1_000, cores: time / milliseconds },
+    ...{ writes: answers.length, failedWrites: answers.length - waits.length },
+    ...{ untilAnswer: p99(waits), untilEvent: p99(delays) },
+  };
+}

@@ -1,0 +1,138 @@
+/**
+ * `npm run bench -- crowd` measures many members online at one embedded server on default settings.
+ * Options: `--teams N` (of 20 members), and `--only PART,PART` (prints, and leaves the guide alone) with the parts `writes`,
+ * `heap`, `load` and `return`.
+ */
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { root } from '../app/tideline.ts';
+import { Compiled } from '../children.ts';
+import { publish } from '../publish.ts';
+import { formatNumber } from '../results.ts';
+import { markdownTable } from '../table.ts';
+import { underLoad, writesPerSecond } from './load.ts';
+import type { Workload } from './member.ts';
+import { Site, startServer } from './site.ts';
+import { kinds, rowsOf, type Team } from './teams.ts';
+import { costsOfSends, costsOfWrites, median, rounds } from './writes.ts';
+
+const { values: options } = parseArgs({ options: { teams: { type: 'string', default: '500' }, only: { type: 'string' } } });
+const isChosen = (part: string) => options.only?.split(',').includes(part) ?? true;
+
+const workloads: readonly Workload[] = ['boards', 'copies'];
+const teams = Array.from({ length: Number(options.teams) }, (_, n): Team => ({ name: `team${n}`, members: 20, issues: 300 }));
+const large: Team = { name: 'large', members: 1_000, issues: 5_000 };
+const tenfold: Team = { name: 'tenfold', members: 100, issues: 50_000 };
+
+async function membersOfAll(site: Site, some: readonly Team[]) {
+  const members = [];
+  for (const team of some) members.push(...(await site.membersOf(team)));
+  return members;
+}
+
+async function measureWrites(site: Site): Promise<string> {
+  await costsOfWrites(site, large, []);
+  const unwatched = await costsOfWrites(site, large, []);
+  const rows = [['nobody', ...unwatched.map(({ milliseconds }) => formatNumber(milliseconds))]];
+  const cases = [
+    ['1,000 of the team', large, 1_000, 10],
+    ['100 of the team', large, 100, 10],
+    ['100, ten times the issues', tenfold, 100, 10],
+    ['100, ten times the other teams', large, 100, 100],
+  ] as const;
+  for (const workload of workloads)
+    for (const [name, team, count, others] of cases) {
+      const members = await site.membersOf(team, count);
+      await site.join([...(await membersOfAll(site, teams.slice(0, others))), ...members], workload);
+      const costs = await costsOfWrites(site, team, members);
+      await site.leave(workload);
+      const sends = await costsOfSends(compiled, count, costs);
+      const cells = costs.map(({ milliseconds }, at) => {
+        const least = (unwatched[at]?.milliseconds ?? 0) + (sends[at] ?? 0);
+        return `${formatNumber(milliseconds)} (${(milliseconds / least).toFixed(1)} ×)`;
+      });
+      rows.push([`${workload}: ${name}`, ...cells]);
+    }
+  return markdownTable([['online', ...kinds], ...rows]);
+}
+
+async function measureHeap(site: Site): Promise<string> {
+  const rows = [];
+  for (const [place, workload] of workloads.entries()) {
+    const own = teams.slice(-120).filter((_, n) => n % workloads.length === place);
+    await site.join(await membersOfAll(site, own.slice(0, 10)), workload);
+    const members = await membersOfAll(site, own.slice(10));
+    const cells = [];
+    let heap = await site.server.heapBytes();
+    for (const isFirst of [true, false]) {
+      const [joining, before, times] = [members.filter((_, n) => (n % 20 === 0) === isFirst), heap, [] as number[]];
+      for (const member of joining) times.push(await site.timeOf(() => site.join([member], workload)));
+      heap = await site.server.heapBytes();
+      cells.push(median(times), (heap - before) / joining.length / 1_000);
+    }
+    rows.push([workload, ...cells.map((cell) => formatNumber(cell))]);
+    await site.leave(workload);
+  }
+  return markdownTable([['joining', 'first of a team (ms)', 'heap (kB)', 'a colleague (ms)', 'heap (kB)'], ...rows]);
+}
+
+async function measureLoad(site: Site): Promise<string> {
+  const members = await membersOfAll(site, teams);
+  const rows = [];
+  for (const workload of workloads) {
+    await site.join(members, workload);
+    await underLoad(site, teams, () => sleep(5_000));
+    const { cores, untilEvent, failedWrites } = await underLoad(site, teams, () => sleep(20_000));
+    const cells = [(await site.server.heapBytes()) / 1e6, cores, untilEvent];
+    rows.push([workload, ...cells.map((cell) => formatNumber(cell)), `${failedWrites}`]);
+    await site.leave(workload);
+  }
+  const title = `${members.length.toLocaleString('en-US')} members, ${writesPerSecond} writes a second`;
+  return markdownTable([[title, 'heap (MB)', 'cores', 'p99 from write to event (ms)', 'failed writes'], ...rows]);
+}
+
+async function measureReturn(site: Site): Promise<string> {
+  const members = await membersOfAll(site, teams);
+  await site.server[Symbol.asyncDispose]();
+  site.server = await startServer(compiled, join(folder, 'site'));
+  const mixed = members.map((member, n) => ({ member, at: (n * 7_919) % members.length })).sort((a, b) => a.at - b.at);
+  const load = await underLoad(site, teams, () => site.join(mixed.map(({ member }) => member), 'boards', members.length));
+  await site.leave('boards');
+  const retries = members.reduce((sum, member) => sum + member.retries, 0);
+  return markdownTable([
+    ['all return at once after a restart', 'all live (s)', 'retries', 'p99 of a write (ms)', 'failed writes'],
+    ['boards', formatNumber(load.seconds), `${retries}`, formatNumber(load.untilAnswer), `${load.failedWrites} of ${load.writes}`],
+  ]);
+}
+
+const method = `The rules are those of the tracker: issues by a collection of memberships, comments through their issue, and users through a
+shared workspace. Each member has a socket and a token, and every fourth also a workspace of their own. A board is four live columns of 50 cards,
+each with its assignee and its number of comments. Copies are the adapters' live queries on all five collections, from a present token.
+The large team has 5,000 issues, the teams of 20 have 300 each, and each issue has two comments. Each member's result is checked at the end.
+
+The first table has the server's processor time for one write, in milliseconds: the median of ${rounds.measured} rounds of ${rounds.writes}, with ten other teams online.
+The factor compares it with a write that nobody watches plus the time in which a bare \`ws\` server sends the same bytes. Heap is measured after a collection,
+and includes buffers. The clients share the machine with the server.`;
+
+execFileSync(process.execPath, ['scripts/build.js'], { cwd: root });
+using compiled = new Compiled();
+const folder = mkdtempSync(join(tmpdir(), 'tideline-bench-'));
+const site = new Site(await startServer(compiled, join(folder, 'site')));
+try {
+  await site.server.load(rowsOf(isChosen('writes') ? [large, tenfold, ...teams] : teams));
+  const tables: string[] = [];
+  const parts = { writes: measureWrites, heap: measureHeap, load: measureLoad, return: measureReturn };
+  for (const [name, measure] of Object.entries(parts)) {
+    if (!isChosen(name)) continue;
+    tables.push(await measure(site), '');
+    console.error(tables.at(-2));
+  }
+  publish('Many members online', [...tables, '## Method', '', method]);
+} finally {
+  await site.server[Symbol.asyncDispose]();
+  rmSync(folder, { recursive: true });
+}

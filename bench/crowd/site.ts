@@ -1,0 +1,116 @@
+/** One server, the members who are online at it, and what they should have. */
+import { deepStrictEqual } from 'node:assert/strict';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { z } from 'zod';
+import { dataOf, post } from '../app/server.ts';
+import { Tideline } from '../app/tideline.ts';
+import type { Compiled } from '../children.ts';
+import { card, column, columnVariables, Member, type Workload } from './member.ts';
+import { collections, type Kind, statuses, type Team, userOf, type Write, Writes } from './teams.ts';
+
+const upsert = 'mutation ($collection: String!, $document: JSON!) { upsert(collection: $collection, document: $document) { __typename } }';
+const answered = z.object({ extensions: z.object({ causality: z.object({ token: z.string() }) }) });
+const row = z.looseObject({ _id: z.string() });
+const byId = (rows: readonly z.infer<typeof row>[]) => Object.fromEntries(rows.map((one) => [one._id, one]));
+
+export const startServer = (compiled: Compiled, folder: string): Promise<Tideline> =>
+  Tideline.start(compiled, folder, { COLLECTIONS: join(import.meta.dirname, 'collections.ts') });
+
+export class Site {
+  server: Tideline;
+  readonly online: Member[] = [];
+  readonly #writes = new Writes();
+  readonly #written: (Write & { readonly team: Team })[] = [];
+  /** How many writes there were when each member came. */
+  readonly #since = new Map<Member, number>();
+  readonly #tokens = new Map<string, string>();
+
+  constructor(server: Tideline) {
+    this.server = server;
+  }
+
+  /** The server's processor time, in milliseconds. */
+  async timeOf(work: () => Promise<unknown>): Promise<number> {
+    const before = await this.server.seconds();
+    await work();
+    return 1_000 * ((await this.server.seconds()) - before);
+  }
+
+  async membersOf(team: Team, count = team.members): Promise<Member[]> {
+    const members: Member[] = [];
+    for (let n = 0; n < count; n += 1) members.push(new Member(team, userOf(team, n), await this.#tokenOf(userOf(team, n))));
+    return members;
+  }
+
+  async join(members: readonly Member[], workload: Workload, atOnce = 8): Promise<void> {
+    const waiting = members.values();
+    const work = async () => {
+      for (const member of waiting) {
+        const after = workload === 'copies' ? await this.#send(member.token, '{ viewer { subject } }', {}) : undefined;
+        await member.open(this.server.url, workload, after);
+        this.#since.set(member, this.#written.length);
+        this.online.push(member);
+      }
+    };
+    await Promise.all(Array.from({ length: atOnce }, work));
+  }
+
+  /** As one of the team. @returns the token of the write */
+  async write(kind: Kind, team: Team): Promise<string> {
+    const write = this.#writes.next(kind, team);
+    const count = this.#written.push({ ...write, team });
+    return await this.#send(await this.#tokenOf(userOf(team, count % 19)), upsert, write);
+  }
+
+  /** Checks the result of each member, and closes all sockets. @throws {AssertionError} */
+  async leave(workload: Workload): Promise<void> {
+    await sleep(500);
+    const expected = new Map<string, readonly object[]>();
+    for (const member of this.online.splice(0)) {
+      const [{ team }, since] = [member, workload === 'copies' ? this.#since.get(member) : undefined];
+      const name = `${team.name} ${since}`;
+      const rows = expected.get(name) ?? (await (since === undefined ? this.#board(team) : this.#edited(team, since)));
+      expected.set(name, rows);
+      deepStrictEqual(member.rows(), rows);
+      member.close();
+    }
+    this.#since.clear();
+    await sleep(500);
+  }
+
+  #board({ name: workspace }: Team): Promise<object[]> {
+    const query = `query (${columnVariables}) { ${column} { nodes ${card} } }`;
+    const shape = z.object({ issues: z.object({ nodes: z.array(row) }) });
+    const read = async (status: string) => shape.parse(await this.server.request('admin', query, { workspace, status }));
+    return Promise.all(statuses.map(async (status) => byId((await read(status)).issues.nodes)));
+  }
+
+  /** The written documents of a team, and its new colleagues without their addresses. */
+  #edited(team: Team, since: number): Promise<object[]> {
+    const own = this.#written.slice(since).filter((write) => write.team === team);
+    const query = `query ($name: String!, $ids: [JSON!]) {
+      documents(collection: $name, where: { path: "_id", in: $ids }, first: 5000) { nodes { value } } }`;
+    const shape = z.object({ documents: z.object({ nodes: z.array(z.object({ value: row })) }) });
+    return Promise.all(
+      collections.map(async (name) => {
+        const idOf = ({ collection, document }: Write) => (name === 'users' ? document.user : collection === name && document._id);
+        const ids = own.map(idOf).filter(Boolean);
+        const { nodes } = shape.parse(await this.server.request('admin', query, { name, ids })).documents;
+        return byId(nodes.map(({ value: { email: _, ...shown } }) => shown));
+      }),
+    );
+  }
+
+  async #tokenOf(user: string): Promise<string> {
+    const token = this.#tokens.get(user) ?? (await this.server.tokenOf(user));
+    this.#tokens.set(user, token);
+    return token;
+  }
+
+  async #send(token: string, query: string, variables: object): Promise<string> {
+    const answer: unknown = await (await post(this.server.url, token, query, variables)).json();
+    dataOf(answer);
+    return answered.parse(answer).extensions.causality.token;
+  }
+}
