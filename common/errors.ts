@@ -225,11 +225,11 @@ export class StoreUnavailableError extends TidelineError {
   }
 }
 
-/** The requests and responses in progress have used up the memory reserved for them. */
+/** The requests in progress have used up the room reserved for them. */
 export class ServerBusyError extends TidelineError {
   readonly code = 'SERVER_BUSY';
-  constructor() {
-    super('too many large requests and responses are in progress: nothing was done; try again in a moment');
+  constructor(problem = 'too many large requests and responses are in progress') {
+    super(`${problem}: nothing was done; try again in a moment`);
   }
 }
 

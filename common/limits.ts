@@ -209,6 +209,11 @@ export const limits = {
   /** About the size above which responses are created and sent in pieces; a piece takes about a millisecond. */
   largeAnswerBytes: 256 * kibibyte,
   answerPieceCharacters: 64 * kibibyte,
+  /** A smaller response fits into TCP's first window, so compression would save it no round trip. */
+  leastCompressedAnswerBytes: 12 * kibibyte,
+  /** The sizes of compressed messages on a socket. The largest holds the event loop for some tens of milliseconds. */
+  leastCompressedMessageBytes: kibibyte,
+  mostCompressedMessageBytes: 4 * mebibyte,
   /** A body must bring this much per window, or its sender is disconnected: the slowest mobile network is faster. */
   slowestBodyBytesPerSecond: 2 * kibibyte,
   bodyWindowMilliseconds: 10_000,
@@ -271,7 +276,7 @@ export const limits = {
   clientShare: 1 / 4,
 
   /** WebSockets in total, subscriptions per socket, and how long a socket may wait before connection_init. */
-  sockets: 10_000,
+  sockets: 20_000,
   subscriptionsPerSocket: 1_000,
   connectionInitMilliseconds: 5_000,
   /** Unsent bytes of a connection at which the next response or event ends it: its client does not read. */
@@ -289,7 +294,7 @@ export const limits = {
   /** Refused origins and hosts that are logged, once each: an attacker may send any number of them. */
   loggedRefusals: 100,
   /** Connections in total: the WebSockets, and plain requests beside them. */
-  connections: 12_000,
+  connections: 24_000,
   /** Headers are sent at once; a whole request may take as long as the largest upload at 3 Mbit/s. */
   headersMilliseconds: 15_000,
   requestMilliseconds: 3_600_000,
@@ -307,6 +312,10 @@ export const limits = {
   usualAddressMilliseconds: 900,
   /** Subscriptions in total: about 2 kB of memory each, besides their sockets. */
   subscriptions: 100_000,
+  /** L79. Subscriptions that wait for their start. */
+  waitingSubscriptions: 20_000,
+  /** L80. New subscriptions are refused at this part of the heap at which writes are refused. */
+  subscribedHeapShare: 0.8,
   /** The query and variables of one subscription together: they are kept as long as it is open. */
   subscriptionCharacters: mebibyte,
   /** The JSON of a member's value in a room: a cursor, a selection and a name. Each reader gets it at each change. */

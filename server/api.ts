@@ -13,6 +13,7 @@ import type { AttachmentService } from '../uploads/service.ts';
 import type { AttachmentParts } from './attachments.ts';
 import { Backups } from './backup/handler.ts';
 import { clientBudgets } from './budgets.ts';
+import { Secrets } from './compression/secrets.ts';
 import type { Configuration } from './config/configuration.ts';
 import { Execution } from './execution/execution.ts';
 import { Spending } from './execution/spending.ts';
@@ -30,7 +31,9 @@ import type { Sinks } from './sinks/sinks.ts';
 import { AttachmentRoutes } from './sites/attachment-routes.ts';
 import type { HubFiles } from './sites/hub-files.ts';
 import type { Sites } from './sites.ts';
+import { Admissions } from './subscriptions/admissions.ts';
 import type { Deliveries } from './telemetry/deliveries.ts';
+import type { HeapWatch } from './telemetry/heap-watch.ts';
 import type { JobFigures } from './telemetry/job-metrics.ts';
 import { createMetrics } from './telemetry/metrics.ts';
 import { ReplicaLag } from './telemetry/replica-lag.ts';
@@ -53,6 +56,7 @@ export interface ApiParts extends AttachmentParts {
   /** Undefined without HUB_URL. */
   readonly hubFiles: HubFiles | undefined;
   readonly deliveries: Deliveries;
+  readonly heap: HeapWatch;
   readonly tracing: Tracing | undefined;
   readonly rightsOf: (principal: Principal) => Rights;
 }
@@ -87,6 +91,8 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     const client = clientOf(principal, addressOf(request));
     return attachments.beginUploads((bytes) => uploads.spend(client, bytes));
   };
+  const admissions = new Admissions(replica.turns, system.waitingSubscriptions);
+  const secrets = configuration.compression === 'off' ? undefined : new Secrets(definitions);
   const execution: Execution = new Execution({
     schema,
     documents,
@@ -106,6 +112,9 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     now: timers.now,
     tracer: parts.tracing?.operations,
     deliveries,
+    heap: parts.heap,
+    admissions,
+    secrets,
     awaited: sites.awaited,
     checkWritable: () => sinks.checkRegistered(),
     audit,
@@ -137,6 +146,8 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     logger,
     elapsed,
     maximumSockets: system.maximumSockets ?? limits.sockets,
+    admissions,
+    compressesSockets: configuration.compression === 'all',
     maximumUploadBytes,
     budget,
     costs,

@@ -34,8 +34,9 @@ export interface System {
    * versions.
    */
   readonly reads?: FormatRange;
-  /** Override the limits of WebSockets and of bytes in flight; tests reach lower ones with less data. */
+  /** Override the limits of WebSockets, waiting subscriptions and bytes in flight; tests reach lower ones with less data. */
   readonly maximumSockets?: number;
+  readonly waitingSubscriptions?: number;
   readonly budget?: ByteBudget;
   readonly pace?: Pace;
   /** Overrides the times and limits of links between sites. */

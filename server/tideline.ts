@@ -77,9 +77,11 @@ async function open(configuration: Configuration, given: Definitions, system: Sy
   const { replicaName } = configuration;
   const tracing = await openTracing({ ...system, replicaName, definitions, schema }, closers);
   const deliveries = new Deliveries(timers.now, tracing?.writes);
-  const store = await openWatchedStore(configuration, definitions, system, deliveries, closers);
+  const heap = new HeapWatch();
+  closers.push(async () => heap[Symbol.dispose]());
+  const store = await openWatchedStore(configuration, definitions, system, deliveries, heap, closers);
   if (store.openTraceChannel) tracing?.writes.connect(store.openTraceChannel);
-  const base = { configuration, definitions, system, store, identity, tracing, deliveries };
+  const base = { configuration, definitions, system, store, identity, tracing, deliveries, heap };
   const rightsOf = identity.isOpen ? rightsOnOpenServer(definitions) : rightsByRules(definitions);
   const parts = { ...base, schema, documents, audit, rightsOf, ...(await openAttachments(base, closers)) };
   const jobs = openJobs(parts, endpoints);
@@ -124,12 +126,11 @@ async function openWatchedStore(
   { collections, indexes, sinks = [], spokes }: Definitions,
   { timers, random, heapBytes, logger, turns, timing, reads }: System,
   writeObserver: WriteObserver,
+  heap: HeapWatch,
   closers: Closers,
 ): Promise<Store> {
   const { dataFolder, redisUrl, namespace, hub } = configuration;
   const isLinked = hub !== undefined || spokes !== undefined;
-  const heap = new HeapWatch();
-  closers.push(async () => heap[Symbol.dispose]());
   const options: StoreOptions = {
     folder: dataFolder,
     redisUrl,

@@ -17,7 +17,6 @@ import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Path } from '../../replica/values/keypath.ts';
 import { sortStrings } from '../../replica/values/value.ts';
-import { type Find, type Keep, type ReadFrom, watching } from './joined-live.ts';
 import { unsettled } from '../judgement.ts';
 import type { Resolve } from '../masked-queries.ts';
 import { namedIds } from '../narrowed-rule.ts';
@@ -32,6 +31,7 @@ import {
   withoutJoins,
 } from '../rule-filter.ts';
 import { both } from '../sight.ts';
+import { type Find, type Keep, type ReadFrom, watching } from './joined-live.ts';
 
 /**
  * Opens the live queries that `presentLists` reads. A filter is as of their first results.

@@ -16,12 +16,21 @@ export default defineCollections({
   workspaces: collection('Workspace', { name: string() }, { access: { read: signedIn(member) } }),
   memberships: collection(
     'Membership',
-    { workspace: reference('workspaces', { reverse: 'memberships' }), user: reference('users', { reverse: 'memberships' }) },
+    {
+      workspace: reference('workspaces', { reverse: 'memberships' }),
+      user: reference('users', { reverse: 'memberships' }),
+    },
     { access: { read: byMember, create: byMember } },
   ),
   issues: collection(
     'Issue',
-    { workspace: reference('workspaces'), title: string(), status: string(), rank: string(), assignee: reference('users') },
+    {
+      workspace: reference('workspaces'),
+      title: string(),
+      status: string(),
+      rank: string(),
+      assignee: reference('users'),
+    },
     { indexes: [['workspace', 'status', 'rank']], access: { read: byMember, create: byMember, update: byMember } },
   ),
   comments: collection(

@@ -41,7 +41,9 @@ export async function underLoad(site: Site, teams: readonly Team[], work: () => 
   const waits = (await Promise.all(answers)).filter((wait) => wait !== undefined);
   await sleep(1_000);
   for (const member of site.online) member.heard = () => {};
-  const delays = arrivals.map(([text, at]) => at - (dueAt.get(positionOf(/"token":"(.+?)"/.exec(text)?.[1] ?? '')) ?? 0));
+  const delays = arrivals.map(
+    ([text, at]) => at - (dueAt.get(positionOf(/"token":"(.+?)"/.exec(text)?.[1] ?? '')) ?? 0),
+  );
   return {
     ...{ seconds: milliseconds / 1_000, cores: time / milliseconds },
     ...{ writes: answers.length, failedWrites: answers.length - waits.length },

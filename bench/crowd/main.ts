@@ -20,11 +20,16 @@ import { Site, startServer } from './site.ts';
 import { kinds, rowsOf, type Team } from './teams.ts';
 import { costsOfSends, costsOfWrites, median, rounds } from './writes.ts';
 
-const { values: options } = parseArgs({ options: { teams: { type: 'string', default: '500' }, only: { type: 'string' } } });
+const { values: options } = parseArgs({
+  options: { teams: { type: 'string', default: '500' }, only: { type: 'string' } },
+});
 const isChosen = (part: string) => options.only?.split(',').includes(part) ?? true;
 
 const workloads: readonly Workload[] = ['boards', 'copies'];
-const teams = Array.from({ length: Number(options.teams) }, (_, n): Team => ({ name: `team${n}`, members: 20, issues: 300 }));
+const teams = Array.from(
+  { length: Number(options.teams) },
+  (_, n): Team => ({ name: `team${n}`, members: 20, issues: 300 }),
+);
 const large: Team = { name: 'large', members: 1_000, issues: 5_000 };
 const tenfold: Team = { name: 'tenfold', members: 100, issues: 50_000 };
 
@@ -100,12 +105,24 @@ async function measureReturn(site: Site): Promise<string> {
   await site.server[Symbol.asyncDispose]();
   site.server = await startServer(compiled, join(folder, 'site'));
   const mixed = members.map((member, n) => ({ member, at: (n * 7_919) % members.length })).sort((a, b) => a.at - b.at);
-  const load = await underLoad(site, teams, () => site.join(mixed.map(({ member }) => member), 'boards', members.length));
+  const load = await underLoad(site, teams, () =>
+    site.join(
+      mixed.map(({ member }) => member),
+      'boards',
+      members.length,
+    ),
+  );
   await site.leave('boards');
   const retries = members.reduce((sum, member) => sum + member.retries, 0);
   return markdownTable([
     ['all return at once after a restart', 'all live (s)', 'retries', 'p99 of a write (ms)', 'failed writes'],
-    ['boards', formatNumber(load.seconds), `${retries}`, formatNumber(load.untilAnswer), `${load.failedWrites} of ${load.writes}`],
+    [
+      'boards',
+      formatNumber(load.seconds),
+      `${retries}`,
+      formatNumber(load.untilAnswer),
+      `${load.failedWrites} of ${load.writes}`,
+    ],
   ]);
 }
 

@@ -22,8 +22,13 @@ interface Event {
 }
 type Placed = { readonly node: { readonly _id: string; readonly value?: { readonly _id: string } } };
 
-const errors = z.array(z.object({ extensions: z.object({ retry: z.string(), retryAfterSeconds: z.number().default(1) }) }));
-const refusal = z.object({ id: z.string(), payload: z.union([errors, z.object({ errors }).transform((one) => one.errors)]) });
+const errors = z.array(
+  z.object({ extensions: z.object({ retry: z.string(), retryAfterSeconds: z.number().default(1) }) }),
+);
+const refusal = z.object({
+  id: z.string(),
+  payload: z.union([errors, z.object({ errors }).transform((one) => one.errors)]),
+});
 
 export class Member {
   readonly team: Team;

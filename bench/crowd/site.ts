@@ -9,7 +9,8 @@ import type { Compiled } from '../children.ts';
 import { card, column, columnVariables, Member, type Workload } from './member.ts';
 import { collections, type Kind, statuses, type Team, userOf, type Write, Writes } from './teams.ts';
 
-const upsert = 'mutation ($collection: String!, $document: JSON!) { upsert(collection: $collection, document: $document) { __typename } }';
+const upsert =
+  'mutation ($collection: String!, $document: JSON!) { upsert(collection: $collection, document: $document) { __typename } }';
 const answered = z.object({ extensions: z.object({ causality: z.object({ token: z.string() }) }) });
 const row = z.looseObject({ _id: z.string() });
 const byId = (rows: readonly z.infer<typeof row>[]) => Object.fromEntries(rows.map((one) => [one._id, one]));
@@ -39,7 +40,8 @@ export class Site {
 
   async membersOf(team: Team, count = team.members): Promise<Member[]> {
     const members: Member[] = [];
-    for (let n = 0; n < count; n += 1) members.push(new Member(team, userOf(team, n), await this.#tokenOf(userOf(team, n))));
+    for (let n = 0; n < count; n += 1)
+      members.push(new Member(team, userOf(team, n), await this.#tokenOf(userOf(team, n))));
     return members;
   }
 
@@ -82,7 +84,8 @@ export class Site {
   #board({ name: workspace }: Team): Promise<object[]> {
     const query = `query (${columnVariables}) { ${column} { nodes ${card} } }`;
     const shape = z.object({ issues: z.object({ nodes: z.array(row) }) });
-    const read = async (status: string) => shape.parse(await this.server.request('admin', query, { workspace, status }));
+    const read = async (status: string) =>
+      shape.parse(await this.server.request('admin', query, { workspace, status }));
     return Promise.all(statuses.map(async (status) => byId((await read(status)).issues.nodes)));
   }
 
@@ -94,7 +97,8 @@ export class Site {
     const shape = z.object({ documents: z.object({ nodes: z.array(z.object({ value: row })) }) });
     return Promise.all(
       collections.map(async (name) => {
-        const idOf = ({ collection, document }: Write) => (name === 'users' ? document.user : collection === name && document._id);
+        const idOf = ({ collection, document }: Write) =>
+          name === 'users' ? document.user : collection === name && document._id;
         const ids = own.map(idOf).filter(Boolean);
         const { nodes } = shape.parse(await this.server.request('admin', query, { name, ids })).documents;
         return byId(nodes.map(({ value: { email: _, ...shown } }) => shown));

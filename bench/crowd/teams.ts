@@ -46,7 +46,11 @@ export function rowsOf(teams: readonly Team[]): Record<Collection, () => Iterabl
     ]),
     issues: all((team) => times(team.issues, (n) => issueOf(team, n))),
     comments: all(({ name, issues }) =>
-      times(2 * issues, (n) => ({ _id: `${name}-comment${n}`, issue: `${name}-issue${n >> 1}`, text: 'I see it too.' })),
+      times(2 * issues, (n) => ({
+        _id: `${name}-comment${n}`,
+        issue: `${name}-issue${n >> 1}`,
+        text: 'I see it too.',
+      })),
     ),
   };
 }

@@ -202,6 +202,13 @@ export const commonSettings = {
     defaultInWords: '`admin` if other machines can reach a server with keys or an admin secret, otherwise `everyone`',
     help: 'Who may read the schema and open GraphiQL: `everyone` or `admin`.',
   },
+  compression: {
+    variable: 'COMPRESSION',
+    kind: oneOf(['http', 'all', 'off'], 'give http, all or off'),
+    default: 'http',
+    help: '`http` compresses large responses, `all` also the messages of WebSockets, and `off` neither.',
+    see: 'deploy.md#compression',
+  },
   corsOrigins: {
     variable: 'CORS_ORIGINS',
     kind: parsedBy((text) => Origins.parse(text), listType),

@@ -11,6 +11,7 @@ import type { MaybePromise } from '../../replica/environment/turns.ts';
 import type { Presence } from '../../replica/presence/presence.ts';
 import type { SlowOperation } from '../../resolvers/inspection.ts';
 import { Source } from '../../resolvers/streams.ts';
+import type { Secrets } from '../compression/secrets.ts';
 import type { AuditLog } from '../operation/audit-log.ts';
 import { tokensOf } from '../operation/causality.ts';
 import { earlierIn, earlierWriteOf } from '../operation/earlier.ts';
@@ -23,6 +24,7 @@ import { type OperationKind, type OperationRequest, Prepared } from '../operatio
 import { type Answer, answerTo, codeOf, type Result, shows } from '../operation/result.ts';
 import { TouchedDocuments } from '../operation/touched-documents.ts';
 import type { OperationTrace } from '../operation/trace.ts';
+import type { Admissions } from '../subscriptions/admissions.ts';
 import { executionKey, sharingKey } from '../subscriptions/sharing-key.ts';
 import { Subscription } from '../subscriptions/subscription.ts';
 import { type Reader, Subscriptions, type SubscriptionsOptions } from '../subscriptions/subscriptions.ts';
@@ -57,6 +59,10 @@ export interface ExecutionOptions extends RunnerOptions, ExplainerOptions, Trial
   /** Undefined if tracing is off. */
   readonly tracer?: OperationTracer | undefined;
   readonly deliveries?: SubscriptionsOptions['deliveries'];
+  readonly heap?: SubscriptionsOptions['heap'];
+  readonly admissions?: Admissions;
+  /** Undefined if nothing is compressed. */
+  readonly secrets?: Secrets | undefined;
   /** Throws while the server takes no mutations, although its replica does. */
   readonly checkWritable?: () => void;
   /** S13. Why a new spoke serves nothing yet, although its replica is ready. */
@@ -89,6 +95,7 @@ export class Execution {
       publicError: (error) => publicError(error, options.logger),
       changed: (change) => options.observer.subscriptions(change),
       deliveries: options.deliveries,
+      heap: options.heap,
     });
   }
 
@@ -125,7 +132,8 @@ export class Execution {
   }
 
   /** Runs a query or a mutation. Never rejects: errors are part of the answer. */
-  run({ operation, request: asked }: Prepared): Promise<Answer> {
+  run(prepared: Prepared): Promise<Answer> {
+    const { operation, request: asked } = prepared;
     if (this.#presence.has(operation)) return this.#setPresence(operation, asked);
     const profile = this.#explainer.begin(asked);
     const touched = this.#options.audit || this.#options.logsRefusals ? new TouchedDocuments() : undefined;
@@ -139,7 +147,7 @@ export class Execution {
       () => this.#run(operation, request),
       (result) => {
         const shown = this.#explainer.shown(result, profile, asksForExplain(request));
-        return answerTo(request, shownAsTried(shown, request, this.#options), isMutation);
+        return answerTo(request, shownAsTried(shown, request, this.#options), isMutation, this.#secretsFor(prepared));
       },
     );
   }
@@ -210,6 +218,12 @@ export class Execution {
       return Promise.resolve(failed(error));
     }
     return outcome instanceof Promise ? outcome.then(finished, failed) : Promise.resolve(finished(outcome));
+  }
+
+  /** L81. Undefined if no result of the operation may be compressed. */
+  #secretsFor(prepared: Prepared): Secrets | undefined {
+    const { secrets } = this.#options;
+    return secrets?.mayBeAskedBy(prepared) ? undefined : secrets;
   }
 
   #logRefusal({ principal }: OperationRequest, { members, id, reasons }: Refusal): void {
@@ -289,7 +303,7 @@ export class Execution {
 
   async #subscribe(prepared: Prepared, reader: Reader): Promise<Result | Subscription> {
     const { operation, request } = prepared;
-    const { replica, rightsOf, spending } = this.#options;
+    const { replica, rightsOf, spending, admissions } = this.#options;
     const runner = this.#runner;
     this.#checkServing(operation);
     spending?.admit(operation, request);
@@ -299,6 +313,13 @@ export class Execution {
     this.#subscriptions.check(key, reader.connection);
     const tokens = this.#awaitedBy(request);
     if (tokens.length > 0) await this.#waitFor(tokens);
+    const admitted = admissions?.enter(request.client);
+    if (admitted !== undefined) {
+      reader.queued?.(admitted);
+      await admitted;
+      if (!reader.isWaiting()) return {};
+      this.#subscriptions.check(key, reader.connection);
+    }
     using view = replica.read();
     const context = runner.contextOf(request, view);
     const root = this.#presence.has(operation) ? this.#options.presence : undefined;
@@ -310,7 +331,8 @@ export class Execution {
       root === undefined || operation.runsCustomResolvers
         ? this.#eventExecutor(prepared, context.warnings?.messages)
         : this.#presence.eventExecutor(prepared);
-    return runner.metered(request, () => this.#subscriptions.open({ key, operation, source, execute }, reader));
+    const asked = { key, operation, source, execute, compressUnless: this.#secretsFor(prepared) };
+    return runner.metered(request, () => this.#subscriptions.open(asked, reader));
   }
 
   #eventExecutor(prepared: Prepared, warnings: readonly string[] = []): EventExecutor['execute'] {

@@ -35,3 +35,7 @@ export const acceptedTypes = (accept: string | undefined): readonly string[] =>
 /** The media type of a single result; undefined if the client accepts no JSON. */
 export const mediaTypeOf = (accept: string | undefined): JsonType | undefined =>
   acceptedTypes(accept).find((type) => type === json || type === graphqlResponse);
+
+/** @param encodings the value of Accept-Encoding */
+export const acceptsGzip = (encodings = ''): boolean =>
+  new Negotiator({ headers: { 'accept-encoding': encodings.slice(0, readCharacters) } }).encoding(['gzip']) === 'gzip';

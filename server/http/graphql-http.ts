@@ -30,7 +30,7 @@ import { checkBatch, runBatch } from './batch.ts';
 import { streamEvents } from './event-stream.ts';
 import { withStatus } from './graphql-status.ts';
 import { isIdentity, isJsonPost, runJsonPost } from './json-post.ts';
-import { isLarge, sendBatch, sendJson } from './json-response.ts';
+import { isLarge, mayBeCompressed, sendBatch, sendJson } from './json-response.ts';
 import { type HeaderList, setHeaders } from './origin-policy.ts';
 import { readJson } from './request-body.ts';
 import { searchOf } from './request-target.ts';
@@ -269,12 +269,13 @@ function operations(options: GraphQLHandlerOptions, streams: Set<ServerResponse>
         const answer = await execution.run(prepared);
         const { result, token } = answer;
         if (isUndone(result)) held.uploads?.undo();
-        if (isLarge(result)) {
-          const mediaType = mediaTypeOf(req.headers.accept);
-          if (mediaType !== undefined) {
-            await sendJson(res, [], mediaType, answer, budget);
-            return {};
-          }
+        const [isInPieces, mediaType] = [isLarge(result), mediaTypeOf(req.headers.accept)];
+        const prefersJson = mediaType === acceptedTypes(req.headers.accept)[0];
+        if (mediaType !== undefined && (isInPieces || (prefersJson && mayBeCompressed(res, answer)))) {
+          await sendJson(res, [], mediaType, answer, budget);
+          return {};
+        }
+        if (isInPieces) {
           if (!answer.hasWritten) return notAcceptable(notStreamed);
           budget.claim(res).mustHold(await turns.run(allRoughBytes(result)));
         }

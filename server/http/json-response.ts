@@ -1,5 +1,7 @@
-/** Sends results as JSON: a small one in one write, a large one in pieces. */
+/** Sends results as JSON: a small one in one write, a large one compressed and in pieces. */
 import type { ServerResponse } from 'node:http';
+import { pipeline, type Writable } from 'node:stream';
+import { constants, createGzip, gzipSync } from 'node:zlib';
 import { ServerBusyError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import { turns } from '../../replica/store/machine.ts';
@@ -7,7 +9,7 @@ import { clientError } from '../operation/graphql-errors.ts';
 import type { Answer, Result } from '../operation/result.ts';
 import type { ByteBudget } from '../traffic/byte-budget.ts';
 import { allRoughBytes, jsonPieces, roughBytes } from '../traffic/json-pieces.ts';
-import { graphqlResponse, type JsonType, json } from './accept.ts';
+import { acceptsGzip, graphqlResponse, type JsonType, json } from './accept.ts';
 import { headersOf, statusOf } from './graphql-status.ts';
 import type { HeaderList } from './origin-policy.ts';
 
@@ -15,6 +17,15 @@ const contentTypes: Readonly<Record<JsonType, string>> = {
   [json]: `${json}; charset=utf-8`,
   [graphqlResponse]: `${graphqlResponse}; charset=utf-8`,
 };
+
+const gzipOptions = { level: constants.Z_BEST_SPEED };
+const withGzip = (headers: HeaderList): HeaderList => [
+  ...headers,
+  'Content-Encoding',
+  'gzip',
+  'Vary',
+  'Accept-Encoding, Origin',
+];
 
 /**
  * @param headers in addition to those of every GraphQL response
@@ -24,12 +35,17 @@ export function sendJson(
   response: ServerResponse,
   headers: HeaderList,
   mediaType: JsonType,
-  { result, token, hasWritten }: Answer,
+  { result, token, hasWritten, compressUnless }: Answer,
   budget: ByteBudget,
 ): Promise<void> | undefined {
   const { errors } = result;
   const status = errors === undefined || 'data' in result ? 200 : statusOf(errors, mediaType === graphqlResponse);
-  return send(response, headers, { mediaType, status, json: result, errors, token, hasWritten }, budget);
+  return send(
+    response,
+    headers,
+    { mediaType, status, json: result, errors, token, hasWritten, compressUnless },
+    budget,
+  );
 }
 
 /**
@@ -43,8 +59,14 @@ export function sendBatch(
 ): Promise<void> | undefined {
   const token = answers.findLast((answer) => answer.token !== undefined)?.token;
   const hasWritten = answers.some((answer) => answer.hasWritten);
+  const compressUnless = answers.every((answer) => answer.compressUnless) ? answers[0]?.compressUnless : undefined;
   const results = answers.map(({ result }) => result);
-  return send(response, headers, { mediaType: json, status: 200, json: results, token, hasWritten }, budget);
+  return send(
+    response,
+    headers,
+    { mediaType: json, status: 200, json: results, token, hasWritten, compressUnless },
+    budget,
+  );
 }
 
 /** Whether a response is sent in pieces, and counts as bytes in flight. */
@@ -59,7 +81,16 @@ interface Sent {
   readonly errors?: Result['errors'];
   readonly token: string | undefined;
   readonly hasWritten: boolean | undefined;
+  readonly compressUnless: Answer['compressUnless'];
 }
+
+/** Undefined if the response is sent plain in any case. */
+const secretsFor = ({ req }: ServerResponse, { compressUnless }: Pick<Answer, 'compressUnless'>) =>
+  compressUnless && acceptsGzip(req.headers['accept-encoding']) ? compressUnless : undefined;
+
+export const mayBeCompressed = (response: ServerResponse, answer: Answer): boolean =>
+  roughBytes(answer.result, limits.leastCompressedAnswerBytes) >= limits.leastCompressedAnswerBytes &&
+  secretsFor(response, answer) !== undefined;
 
 /** @param headers in addition to those of every response */
 export function send(
@@ -70,12 +101,15 @@ export function send(
 ): Promise<void> | undefined {
   const { status, json: value, errors } = sent;
   if (isLarge(value)) return sendLarge(response, headers, sent, budget);
-  const body = JSON.stringify(value);
-  const responseHeaders = headersFor(sent, headers);
+  const text = JSON.stringify(value);
+  const isCompressed =
+    text.length >= limits.leastCompressedAnswerBytes && secretsFor(response, sent)?.areIn(text) === false;
+  const body = isCompressed ? gzipSync(text, gzipOptions) : text;
+  const responseHeaders = headersFor(sent, isCompressed ? withGzip(headers) : headers);
   responseHeaders.push('Content-Length', String(Buffer.byteLength(body)));
   if (status !== 200)
     for (const error of errors ?? []) responseHeaders.push(...Object.entries(headersOf(error) ?? {}).flat());
-  // All headers in one call, as setHeader is slower. The body is text, so Node sends it together with the head.
+  // All headers in one call, as setHeader is slower. Node sends a body of text together with the head.
   response.writeHead(status, responseHeaders);
   response.write(body);
   // Flush now: a corked socket would write head and tail as two buffers at end().
@@ -93,8 +127,18 @@ async function sendLarge(response: ServerResponse, headers: HeaderList, sent: Se
     const errors = [publicServerBusy()];
     return await send(response, headers, { ...sent, status: 503, json: { errors }, errors }, budget);
   }
-  response.writeHead(sent.status, headersFor(sent, headers));
-  await writePieces(response, jsonPieces(sent.json, limits.answerPieceCharacters));
+  const pieces = () => jsonPieces(sent.json, limits.answerPieceCharacters);
+  const secrets = secretsFor(response, sent);
+  const isCompressed = secrets !== undefined && !(await turns.run(secrets.areInPieces(pieces())));
+  response.writeHead(sent.status, headersFor(sent, isCompressed ? withGzip(headers) : headers));
+  await writePieces(isCompressed ? compressorOf(response) : response, pieces());
+}
+
+function compressorOf(response: ServerResponse): Writable {
+  const gzip = createGzip(gzipOptions);
+  // A client that leaves destroys both streams, which ends the writing.
+  pipeline(gzip, response, () => undefined);
+  return gzip;
 }
 
 function headersFor({ mediaType, token }: Sent, headers: HeaderList): string[] {
@@ -109,7 +153,7 @@ const publicServerBusy = () => {
 };
 
 /** Writes each piece once the client has taken the one before. */
-async function writePieces(response: ServerResponse, pieces: Iterable<string>): Promise<void> {
+async function writePieces(response: Writable, pieces: Iterable<string>): Promise<void> {
   for (const piece of pieces) {
     if (!response.write(piece)) await drained(response);
     await turns.pause('requests');
@@ -118,7 +162,7 @@ async function writePieces(response: ServerResponse, pieces: Iterable<string>): 
   response.end();
 }
 
-function drained(response: ServerResponse): Promise<void> {
+function drained(response: Writable): Promise<void> {
   return new Promise((resolve) => {
     const done = () => {
       response.off('drain', done);

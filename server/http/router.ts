@@ -20,7 +20,7 @@ import { type Sender, senderOf } from '../traffic/clients.ts';
 import { LeastRate, type Pace } from '../traffic/least-rate.ts';
 import { Slowdown } from '../traffic/slowdown.ts';
 import { SocketBuffers } from '../traffic/socket-buffers.ts';
-import { refuseUpgrade, WebSockets } from '../websocket/websocket.ts';
+import { refuseUpgrade, WebSockets, type WebSocketsOptions } from '../websocket/websocket.ts';
 import { type GraphQLHandler, type GraphQLHandlerOptions, graphqlHandler } from './graphql-http.ts';
 import { declineOffer, offersWebSocket } from './offered-protocol.ts';
 import {
@@ -42,6 +42,7 @@ import { type Handlers, hasPath, type IdentifiedRoute, matches, notFound, type R
 
 export interface RouterOptions
   extends Omit<GraphQLHandlerOptions, 'socketBuffers'>,
+    Pick<WebSocketsOptions, 'admissions' | 'compressesSockets'>,
     Pick<
       Handlers,
       | 'attachmentsHandler'

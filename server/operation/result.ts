@@ -1,6 +1,7 @@
 /** Results of operations, with their extensions. */
 import type { ExecutionResult } from 'graphql';
 import type { Decision } from '../../access/decisions.ts';
+import type { Steps } from '../../replica/environment/turns.ts';
 import type { Explanation } from '../../resolvers/profile.ts';
 import type { Warnings } from '../../resolvers/warnings.ts';
 import { isTokenAsked } from './causality.ts';
@@ -30,6 +31,12 @@ export type ResultExtensions = {
 /** The result as the client receives it. */
 export type Result = ExecutionResult<Record<string, unknown>, ResultExtensions>;
 
+/** L81. Finds secrets in the JSON of a result. */
+export interface SecretFinder {
+  areIn(json: string): boolean;
+  areInPieces(pieces: Iterable<string>): Steps<boolean>;
+}
+
 export interface Answer {
   readonly result: Result;
   /**
@@ -38,6 +45,8 @@ export interface Answer {
   readonly token: string | undefined;
   /** True if a mutation was committed: the response must then not be replaced by an error. */
   readonly hasWritten?: boolean;
+  /** Undefined if the result must not be compressed. */
+  readonly compressUnless?: SecretFinder | undefined;
 }
 
 /** @param token undefined if it is not to be sent */
@@ -64,13 +73,19 @@ export function wrote(
 }
 
 /** @param shown contains its token, which is removed if the client opted out */
-export function answerTo(request: OperationRequest, shown: Result, isMutation: boolean): Answer {
+export function answerTo(
+  request: OperationRequest,
+  shown: Result,
+  isMutation: boolean,
+  compressUnless?: SecretFinder,
+): Answer {
   const { causality, ...others } = shown.extensions ?? {};
   const isComplete = causality === undefined || isTokenAsked(request);
   return {
     result: isComplete ? shown : extended(shown, Object.keys(others).length > 0 ? others : undefined),
     token: causality?.token,
     hasWritten: isMutation && causality !== undefined,
+    compressUnless,
   };
 }
 

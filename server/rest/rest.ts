@@ -80,7 +80,7 @@ async function answerPost(
     });
     return prepared instanceof Prepared ? execution.run(prepared) : { result: { errors: prepared }, token: undefined };
   };
-  const { result, token, hasWritten } = await run().catch(
+  const { result, token, hasWritten, compressUnless } = await run().catch(
     (error: unknown): Answer => ({ result: { errors: [publicError(error, logger)] }, token: undefined }),
   );
   if (response.headersSent || response.destroyed) return;
@@ -92,7 +92,12 @@ async function answerPost(
     ...(idempotency && { extensions: { idempotency } }),
   };
   const status = errors === undefined ? 200 : Math.max(...errors.map(statusOf));
-  await send(response, [], { mediaType: 'application/json', status, json, errors, token, hasWritten }, budget);
+  await send(
+    response,
+    [],
+    { mediaType: 'application/json', status, json, errors, token, hasWritten, compressUnless },
+    budget,
+  );
 }
 
 const statusOf = ({ extensions }: GraphQLError): number => statusByCode[String(extensions.code)] ?? 400;

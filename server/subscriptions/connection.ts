@@ -12,6 +12,7 @@
  */
 import type { GraphQLError } from 'graphql';
 import { limits } from '../../common/limits.ts';
+import type { SecretFinder } from '../operation/result.ts';
 import type { Payload, SharedEvent } from './payload.ts';
 import type { SubscriberConnection, Subscription } from './subscription.ts';
 
@@ -22,7 +23,7 @@ export interface Outlet {
   /** Bytes taken since the beginning; changes with each byte. */
   readonly takenBytes: number;
   /** Writes an event; does nothing after it was closed. */
-  write(id: string, payload: Payload): void;
+  write(id: string, payload: Payload, compressUnless?: SecretFinder): void;
   /** Tells the client that a subscription ended on the server's side. @param error the reason */
   end(id: string, error: GraphQLError | undefined): void;
   /** Closes a connection whose client does not read. */
@@ -107,7 +108,7 @@ export class Connection implements SubscriberConnection {
     if (this.#isClear) {
       const { payload } = event;
       if (!(payload instanceof Promise)) {
-        this.#outlet.write(subscription.id, payload);
+        this.#outlet.write(subscription.id, payload, subscription.topic.compressUnless);
         return;
       }
     }
@@ -238,7 +239,7 @@ export class Connection implements SubscriberConnection {
         this.#next += 1;
         subscription.queued -= 1;
         if (subscription.queued === 0) subscription.lastQueued = undefined;
-        this.#outlet.write(subscription.id, payload);
+        this.#outlet.write(subscription.id, payload, subscription.topic.compressUnless);
       }
     }
     this.#clearQueue();

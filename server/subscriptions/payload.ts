@@ -1,5 +1,6 @@
 /** The payload of one event: its result, serialised once for all readers on all transports. */
-import type { Result } from '../operation/result.ts';
+import { isWorthDeflating } from '../compression/deflated-message.ts';
+import type { Result, SecretFinder } from '../operation/result.ts';
 import type { SharedBytes } from '../traffic/socket-buffers.ts';
 import { sharedBytes, WebSocketFrames } from './web-socket-frames.ts';
 
@@ -17,6 +18,7 @@ function serverSentEvent(json: string): ServerSentEvent {
 export class Payload {
   readonly json: string;
   #webSocketFrames: WebSocketFrames | undefined;
+  #deflatedFrames: WebSocketFrames | undefined;
   #serverSentEvent: ServerSentEvent | undefined;
 
   /** @param json the text of the result, if the caller has it */
@@ -32,6 +34,14 @@ export class Payload {
   get webSocketFrames(): WebSocketFrames {
     this.#webSocketFrames ??= new WebSocketFrames(this.json);
     return this.#webSocketFrames;
+  }
+
+  /** For sockets with permessage-deflate. */
+  deflatedFrames(secrets: SecretFinder): WebSocketFrames {
+    const { json } = this;
+    this.#deflatedFrames ??=
+      isWorthDeflating(json) && !secrets.areIn(json) ? new WebSocketFrames(json, true) : this.webSocketFrames;
+    return this.#deflatedFrames;
   }
 
   get serverSentEvent(): ServerSentEvent {

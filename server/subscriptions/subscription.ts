@@ -5,6 +5,7 @@
  */
 import type { GraphQLError } from 'graphql';
 import { limits } from '../../common/limits.ts';
+import type { SecretFinder } from '../operation/result.ts';
 import type { SharedEvent } from './payload.ts';
 
 /** Writes the events of all subscriptions of one client. */
@@ -26,6 +27,8 @@ export interface SubscriberConnection {
 export interface SubscribedTopic {
   /** Whether several events can be merged into one. */
   readonly isMerged: boolean;
+  /** Undefined if its events must not be compressed. */
+  readonly compressUnless?: SecretFinder | undefined;
   /** The number of events so far. */
   readonly count: number;
   leave(subscription: Subscription): void;

@@ -8,6 +8,7 @@ import type { GraphQLError } from 'graphql';
 import { BadUserInputError, TooManySubscriptionsError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { Replica } from '../../replica/replica.ts';
+import type { HeapWatch } from '../telemetry/heap-watch.ts';
 import { ClientShares } from '../traffic/client-shares.ts';
 import type { Connection } from './connection.ts';
 import type { Payload, SharedEvent } from './payload.ts';
@@ -28,6 +29,7 @@ export interface SubscriptionsOptions {
   /** @param change 1 when a subscription starts, -1 when it ends */
   readonly changed: (change: 1 | -1) => void;
   readonly deliveries?: DeliveryObserver | undefined;
+  readonly heap?: Pick<HeapWatch, 'hasRoomForSubscription' | 'subscribed'> | undefined;
   readonly maximum?: number;
 }
 
@@ -38,6 +40,8 @@ export interface Reader {
   readonly id: string;
   /** False if it left while its subscription was being opened. */
   isWaiting(): boolean;
+  /** L79. Called if its subscription must wait for its start. */
+  queued?(admitted: Promise<void>): void;
 }
 
 interface FirstEvent {
@@ -83,6 +87,10 @@ export class Subscriptions implements TopicHost {
     if (this.#size >= maximum) throw new TooManySubscriptionsError(`this server has ${maximum} subscriptions open`);
     if (!this.#shares.hasRoom(client)) {
       throw new TooManySubscriptionsError(`you have ${maximum * limits.clientShare} subscriptions open here`);
+    }
+    if (this.#options.heap?.hasRoomForSubscription === false) {
+      const problem = `this server has ${this.#size} subscriptions open, and no memory for more (--max-old-space-size)`;
+      throw new TooManySubscriptionsError(problem);
     }
     if (key.length > limits.subscriptionCharacters) {
       const problem = `a subscription's query and variables may have at most ${limits.subscriptionCharacters} characters`;
@@ -175,6 +183,7 @@ export class Subscriptions implements TopicHost {
   #changed(change: 1 | -1, client: string | undefined): void {
     this.#size += change;
     this.#shares.change(client, change);
+    this.#options.heap?.subscribed(change);
     this.#options.changed(change);
   }
 }

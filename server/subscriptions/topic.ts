@@ -6,6 +6,7 @@
 import type { GraphQLError } from 'graphql';
 import type { OpenSource, Source } from '../../resolvers/streams.ts';
 import type { Operation } from '../operation/operation-cache.ts';
+import type { SecretFinder } from '../operation/result.ts';
 import { type Payload, type Render, SharedEvent } from './payload.ts';
 import { takesToken } from './sharing-key.ts';
 import type { SubscribedTopic, Subscription } from './subscription.ts';
@@ -36,6 +37,7 @@ export interface Asked {
   /** For the admin's list of open subscriptions. */
   readonly operation?: Operation | undefined;
   readonly source: Source<unknown>;
+  readonly compressUnless?: SecretFinder | undefined;
   /** Never fails. */
   execute(event: unknown): ReturnType<Render>;
 }
@@ -54,6 +56,7 @@ let topics = 0;
 export class Topic implements SubscribedTopic {
   readonly key: string;
   readonly operation: Operation | undefined;
+  readonly compressUnless: SecretFinder | undefined;
   readonly #number = topics++;
   readonly #host: TopicHost;
   readonly #execute: Asked['execute'];
@@ -68,7 +71,8 @@ export class Topic implements SubscribedTopic {
   /** The number of events so far. */
   count = 0;
 
-  constructor({ key, operation, source, execute }: Asked, host: TopicHost) {
+  constructor({ key, operation, source, execute, compressUnless }: Asked, host: TopicHost) {
+    this.compressUnless = compressUnless;
     this.key = key;
     this.operation = operation;
     this.#host = host;

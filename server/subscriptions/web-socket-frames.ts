@@ -6,9 +6,11 @@
  */
 import type { Writable } from 'node:stream';
 import { limits } from '../../common/limits.ts';
+import { deflated, storedBlocks } from '../compression/deflated-message.ts';
 import { SharedBytes } from '../traffic/socket-buffers.ts';
 
 const finalText = 0x81;
+const finalDeflatedText = 0xc1;
 
 /**
  * The beginning of a message of a subscription: JSON without the closing brace. It is ASCII, so its length in bytes is
@@ -23,6 +25,7 @@ export function messageHead(id: string): string {
 }
 
 export class WebSocketFrames {
+  readonly #flags: number;
   readonly #tail: Buffer;
   /** Set if the frame is so large that its readers must share its cost. */
   readonly shared: SharedBytes | undefined;
@@ -31,17 +34,20 @@ export class WebSocketFrames {
   #frame = '';
 
   /** @param json the result */
-  constructor(json: string) {
-    this.#tail = Buffer.from(`,"type":"next","payload":${json}}`);
+  constructor(json: string, isDeflated = false) {
+    const tail = `,"type":"next","payload":${json}}`;
+    this.#flags = isDeflated ? finalDeflatedText : finalText;
+    this.#tail = isDeflated ? deflated(tail) : Buffer.from(tail);
     this.shared = sharedBytes(this.#tail);
   }
 
-  /** @param head from `messageHead` @param taken called once the stream no longer holds the shared bytes */
-  write(stream: Writable, head: string, taken?: () => void): void {
+  /** @param plainHead from `messageHead` @param taken called once the stream no longer holds the shared bytes */
+  write(stream: Writable, plainHead: string, taken?: () => void): void {
+    const head = this.#flags === finalText ? plainHead : storedBlocks(plainHead);
     const length = head.length + this.#tail.length;
     if (length > limits.copiedFrameBytes) {
       stream.cork();
-      stream.write(frameHead(length) + head, 'latin1');
+      stream.write(frameHead(this.#flags, length) + head, 'latin1');
       stream.write(this.#tail, taken);
       stream.uncork();
       return;
@@ -50,10 +56,16 @@ export class WebSocketFrames {
     if (head !== this.#head) {
       this.#tailCharacters ??= this.#tail.toString('latin1');
       this.#head = head;
-      this.#frame = frameHead(length) + head + this.#tailCharacters;
+      this.#frame = frameHead(this.#flags, length) + head + this.#tailCharacters;
     }
     stream.write(this.#frame, 'latin1');
   }
+}
+
+/** A whole message for one reader. */
+export function deflatedFrame(text: string): Buffer {
+  const payload = deflated(text);
+  return Buffer.concat([Buffer.from(frameHead(finalDeflatedText, payload.length), 'latin1'), payload]);
 }
 
 /** @returns undefined for small buffers, which count in full for each connection */
@@ -62,11 +74,11 @@ export function sharedBytes({ length }: Buffer): SharedBytes | undefined {
 }
 
 /** @param length of the payload that follows, in bytes */
-function frameHead(length: number): string {
-  if (length < 126) return String.fromCharCode(finalText, length);
-  if (length < 65_536) return String.fromCharCode(finalText, 126, length >> 8, length & 0xff);
+function frameHead(flags: number, length: number): string {
+  if (length < 126) return String.fromCharCode(flags, length);
+  if (length < 65_536) return String.fromCharCode(flags, 126, length >> 8, length & 0xff);
   const head = Buffer.alloc(10);
-  head[0] = finalText;
+  head[0] = flags;
   head[1] = 127;
   head.writeBigUInt64BE(BigInt(length), 2);
   return head.toString('latin1');

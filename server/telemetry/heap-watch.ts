@@ -1,6 +1,6 @@
 /**
- * Watches V8's heap, so that the server refuses writes before V8 ends the process. Only after a full garbage collection
- * does the size of the heap say what is in use; V8 collects all the more often the fuller it is.
+ * Watches V8's heap, so that the server refuses subscriptions, and then writes, before V8 ends the process. Only after
+ * a full garbage collection does the size of the heap say what is in use; V8 collects more often the fuller it is.
  */
 import { constants, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
@@ -11,25 +11,44 @@ const mebibyte = 1024 * 1024;
 /** V8's limit includes the young generation, by default three times 16 MiB, where nothing stays. */
 const youngBytes = 48 * mebibyte;
 
+/** Keeps the first few subscriptions from being blamed for all that the heap holds. */
+const baseSubscriptions = 100;
+
 export class HeapWatch implements Disposable {
   readonly #observer: PerformanceObserver;
   readonly #limitBytes = heapBytes - youngBytes;
+  readonly #fullBytes = Math.min(limits.fullHeapShare * this.#limitBytes, this.#limitBytes - limits.freeHeapBytes);
   #usedBytes = 0;
+  #subscriptions = baseSubscriptions;
+  /** At the time of `#usedBytes`. */
+  #measuredSubscriptions = baseSubscriptions;
 
   constructor() {
     this.#observer = new PerformanceObserver((list) => {
-      if (list.getEntries().some(isFullCollection)) this.#usedBytes = getHeapStatistics().used_heap_size;
+      if (!list.getEntries().some(isFullCollection)) return;
+      this.#usedBytes = getHeapStatistics().used_heap_size;
+      this.#measuredSubscriptions = this.#subscriptions;
     });
     this.#observer.observe({ entryTypes: ['gc'] });
   }
 
   /** A line for people; undefined while there is room. */
   get problem(): string | undefined {
-    const fullBytes = Math.min(limits.fullHeapShare * this.#limitBytes, this.#limitBytes - limits.freeHeapBytes);
     // Much may have been released since the last full collection.
-    if (this.#usedBytes < fullBytes || getHeapStatistics().used_heap_size < fullBytes) return undefined;
+    if (this.#usedBytes < this.#fullBytes || getHeapStatistics().used_heap_size < this.#fullBytes) return undefined;
     const limit = Math.round(this.#limitBytes / mebibyte);
     return `the memory of this server is nearly full: start it with NODE_OPTIONS=--max-old-space-size above ${limit}`;
+  }
+
+  subscribed(change: 1 | -1): void {
+    this.#subscriptions += change;
+  }
+
+  /** L80. Between two full collections, the heap is taken to grow and shrink with the number of subscriptions. */
+  get hasRoomForSubscription(): boolean {
+    const mostBytes = limits.subscribedHeapShare * this.#fullBytes;
+    const estimate = (this.#usedBytes * this.#subscriptions) / this.#measuredSubscriptions;
+    return estimate < mostBytes || getHeapStatistics().used_heap_size < mostBytes;
   }
 
   [Symbol.dispose](): void {

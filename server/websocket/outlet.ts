@@ -6,8 +6,12 @@ import type { Socket } from 'node:net';
 import type { GraphQLError } from 'graphql';
 import { WebSocket } from 'ws';
 import { limits } from '../../common/limits.ts';
+import { isWorthDeflating } from '../compression/deflated-message.ts';
+import { InflatedFragments } from '../compression/inflated-fragments.ts';
+import type { SecretFinder } from '../operation/result.ts';
 import type { Connection, Outlet } from '../subscriptions/connection.ts';
 import type { Payload } from '../subscriptions/payload.ts';
+import { deflatedFrame } from '../subscriptions/web-socket-frames.ts';
 import type { SocketBuffer, SocketBuffers } from '../traffic/socket-buffers.ts';
 import { takenBytes } from '../traffic/taken-bytes.ts';
 import { PostponedAnswers } from './postponed.ts';
@@ -24,9 +28,11 @@ const controlHeadBytes = 6;
 
 export interface WebSocketOutletOptions {
   readonly socket: WebSocket;
-  /** The stream that ws writes to. Without compression ws writes whole frames at once, so frames can be interleaved. */
+  /** The stream that ws writes to. ws compresses nothing and so writes whole frames at once: they can be interleaved. */
   readonly stream: Socket;
   readonly socketBuffers: SocketBuffers;
+  /** Whether the client takes compressed messages. */
+  readonly deflates?: boolean;
   /** Called with the id of a subscription that ended, unless its client completed it. */
   ended(id: string): void;
   /** Called when the server closes the connection: its client may take long to agree. */
@@ -43,6 +49,9 @@ export class WebSocketOutlet implements Outlet, Line {
   #unsentFrames = 0;
   /** About how many bytes of an incomplete message have been received. */
   #unfinishedBytes = 0;
+  /** Undefined if the client cannot compress. */
+  readonly #fragments: InflatedFragments | undefined;
+  readonly #deflates: boolean;
   #isCorked = false;
   /** Undefined until the first is postponed: most connections have none. */
   #postponed: PostponedAnswers | undefined;
@@ -51,7 +60,9 @@ export class WebSocketOutlet implements Outlet, Line {
   /** Set once: the connection that uses this outlet. */
   connection: Connection | undefined;
 
-  constructor({ socket, stream, socketBuffers, ended, closing }: WebSocketOutletOptions) {
+  constructor({ socket, stream, socketBuffers, ended, closing, deflates = false }: WebSocketOutletOptions) {
+    this.#deflates = deflates;
+    this.#fragments = socket.extensions ? new InflatedFragments() : undefined;
     this.#socket = socket;
     this.#stream = stream;
     this.#ended = ended;
@@ -74,7 +85,7 @@ export class WebSocketOutlet implements Outlet, Line {
   }
 
   get bufferedBytes(): number {
-    return this.unsentBytes + (this.#holdsUnfinished ? this.#unfinishedBytes : 0);
+    return this.unsentBytes + (this.#holdsUnfinished ? this.#unfinishedBytes : 0) + (this.#fragments?.bytes ?? 0);
   }
 
   get takenBytes(): number {
@@ -90,9 +101,10 @@ export class WebSocketOutlet implements Outlet, Line {
   }
 
   /** Must be called with received bytes before ws parses them. */
-  receiving(bytes: number): void {
-    this.#unfinishedBytes += bytes;
-    if (this.#holdsUnfinished) this.#measure();
+  receiving(chunk: Buffer): void {
+    this.#unfinishedBytes += chunk.length;
+    this.#fragments?.receive(chunk);
+    if (this.#holdsUnfinished || this.#fragments) this.#measure();
   }
 
   /** Must be called when a message is complete. */
@@ -112,10 +124,10 @@ export class WebSocketOutlet implements Outlet, Line {
   }
 
   /** @param id the beginning of the message, from `messageHead` */
-  write(id: string, payload: Payload): void {
+  write(id: string, payload: Payload, compressUnless?: SecretFinder): void {
     if (!this.isOpen) return;
     if ((this.connection?.size ?? 0) > 1) this.cork();
-    const { webSocketFrames: frames } = payload;
+    const frames = this.#deflates && compressUnless ? payload.deflatedFrames(compressUnless) : payload.webSocketFrames;
     const isCorked = this.#corkPostponed();
     frames.write(this.#stream, id, frames.shared && this.#buffer.share(frames.shared));
     // Not in the next tick: a room measures the time that its readers take (E4).
@@ -131,10 +143,10 @@ export class WebSocketOutlet implements Outlet, Line {
   }
 
   /** Sends a message of the protocol. Closes the connection if too much is unsent already. */
-  send(text: string): void {
+  send(text: string, compressUnless?: SecretFinder): void {
     if (this.#postponed?.keep(text)) return;
     this.#sendPostponed();
-    this.#send(text);
+    this.#send(text, this.#deflates && isWorthDeflating(text) && compressUnless?.areIn(text) === false);
   }
 
   /** E12. Lets the answer to this operation wait for the next message. */
@@ -156,12 +168,15 @@ export class WebSocketOutlet implements Outlet, Line {
     return true;
   }
 
-  #send(text: string): void {
+  #send(text: string, isDeflated = false): void {
     if (!this.#mayWrite()) return;
     this.#unsentFrames += 1;
-    // Node reserves three bytes for each character of a queued string.
-    const data = text.length > limits.copiedFrameBytes ? Buffer.from(text) : text;
-    this.#socket.send(data, { binary: false }, this.#taken);
+    if (isDeflated) this.#stream.write(deflatedFrame(text), this.#taken);
+    else {
+      // Node reserves three bytes for each character of a queued string.
+      const data = text.length > limits.copiedFrameBytes ? Buffer.from(text) : text;
+      this.#socket.send(data, { binary: false, compress: false }, this.#taken);
+    }
     this.#measure();
   }
 

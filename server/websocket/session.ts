@@ -19,6 +19,8 @@ import type { AuditLog } from '../operation/audit-log.ts';
 import { isStackOverflow, publicError, requestError } from '../operation/graphql-errors.ts';
 import { costOfText } from '../operation/operation-cost.ts';
 import { Prepared } from '../operation/request.ts';
+import type { Result, SecretFinder } from '../operation/result.ts';
+import type { Admissions } from '../subscriptions/admissions.ts';
 import { Connection } from '../subscriptions/connection.ts';
 import { Subscription } from '../subscriptions/subscription.ts';
 import { messageHead } from '../subscriptions/web-socket-frames.ts';
@@ -43,6 +45,7 @@ export interface Upgraded {
 /** What all sessions of a server use. */
 export interface SessionServices {
   readonly execution: Execution;
+  readonly admissions: Pick<Admissions, 'isCrowded'>;
   readonly presence: Presence;
   readonly identity: Identity;
   readonly audit: AuditLog | undefined;
@@ -58,6 +61,7 @@ export interface SessionServices {
 interface SessionOptions extends SessionServices, Upgraded {
   /** The clients' shares of all sockets. */
   readonly shares: ClientShares;
+  readonly deflates: boolean;
   readonly isClosing: () => boolean;
 }
 
@@ -81,9 +85,11 @@ export class WebSocketSession implements Holder, Dismissible {
   handle: ((message: string) => Promise<void>) | undefined;
   /**
    * The ids of running operations, including completed ones that have not ended: graphql-ws would mistake a new
-   * operation with such an id for the old one.
+   * operation with such an id for the old one. Each has the `compressUnless` of its answer.
    */
-  readonly #executed = new Set<string>();
+  readonly #executed = new Map<string, SecretFinder | undefined>();
+  /** L79. Resolves once the last subscription that had to wait may start. */
+  #admitted: Promise<void> | undefined;
   /** The current message, if JSON.parse may round a number in it. */
   #withManyDigits: string | undefined;
   /** The length of the current message. */
@@ -95,13 +101,14 @@ export class WebSocketSession implements Holder, Dismissible {
 
   /** @param stream the stream that ws writes to */
   constructor(socket: WebSocket, stream: Socket, options: SessionOptions) {
-    const { elapsed, socketBuffers, address } = options;
+    const { elapsed, socketBuffers, address, deflates } = options;
     this.#socket = socket;
     this.#options = options;
     this.outlet = new WebSocketOutlet({
       socket,
       stream,
       socketBuffers,
+      deflates,
       ended: (id) => {
         if (this.context !== undefined) delete this.context.subscriptions[id];
       },
@@ -214,6 +221,10 @@ export class WebSocketSession implements Holder, Dismissible {
    */
   async connect(context: SessionContext): Promise<boolean> {
     if (!this.checkPlain()) return false;
+    if (this.#options.admissions.isCrowded) {
+      this.outlet.close(tryAgainLater, 'many clients are connecting: try again in a few seconds');
+      return false;
+    }
     const principal = await this.#identify(authorizationIn(context.connectionParams) ?? this.#options.authorization);
     if (principal === undefined || !this.outlet.isOpen) return false;
     if (!this.#belongsTo(clientOf(principal, this.#options.address))) {
@@ -298,8 +309,22 @@ export class WebSocketSession implements Holder, Dismissible {
       this.outlet.close(CloseCode.SubscriberAlreadyExists, problem);
       return [requestError(problem, 'BAD_REQUEST')];
     }
-    this.#executed.add(id);
+    this.#executed.set(id, undefined);
     return asked;
+  }
+
+  /** Runs a query or mutation. It overtakes no subscription of its socket, which would miss the write. */
+  async run(id: string, prepared: Prepared): Promise<Result> {
+    if (this.#admitted) await this.#admitted;
+    const { result, compressUnless } = await this.#options.execution.run(prepared);
+    if (this.#executed.has(id)) this.#executed.set(id, compressUnless);
+    return result;
+  }
+
+  /** Sends a message of graphql-ws. */
+  send(text: string): void {
+    const id = this.#options.deflates ? /^{"id":"([^"\\]*)","type":"next"/.exec(text)?.[1] : undefined;
+    this.outlet.send(text, id === undefined ? undefined : this.#executed.get(id));
   }
 
   executed(id: string): void {
@@ -329,7 +354,10 @@ export class WebSocketSession implements Holder, Dismissible {
 
   async #open(id: string, prepared: Prepared, context: SessionContext): Promise<void> {
     const isWaiting = () => id in context.subscriptions;
-    const reader = { connection: this.#connection, id: messageHead(id), isWaiting };
+    const queued = (admitted: Promise<void>) => {
+      this.#admitted = admitted;
+    };
+    const reader = { connection: this.#connection, id: messageHead(id), isWaiting, queued };
     const answer = await this.#options.execution.subscribe(prepared, reader);
     this.executed(id);
     if (answer instanceof Subscription) {

@@ -1,6 +1,5 @@
 /** GraphQL over WebSocket (protocol graphql-transport-ws): queries, mutations and subscriptions on one connection. */
 import { type IncomingMessage, STATUS_CODES } from 'node:http';
-import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { ExecutionArgs, GraphQLSchema } from 'graphql';
 import { CloseCode, handleProtocols, makeServer, type Server } from 'graphql-ws';
@@ -8,6 +7,7 @@ import { type WebSocket, WebSocketServer } from 'ws';
 import { anonymous } from '../../access/principal.ts';
 import { limits } from '../../common/limits.ts';
 import { Prepared } from '../operation/request.ts';
+import type { Result } from '../operation/result.ts';
 import { ClientShares } from '../traffic/client-shares.ts';
 import { clientOf } from '../traffic/clients.ts';
 import type { Dismissals } from '../traffic/dismissals.ts';
@@ -20,6 +20,7 @@ export interface WebSocketsOptions extends SessionServices {
   readonly dismissals: Dismissals;
   /** The maximum for all clients together. */
   readonly maximumSockets: number;
+  readonly compressesSockets: boolean;
   /** Called with 1 when a WebSocket opens, and with -1 when it closes. */
   sockets(change: 1 | -1): void;
 }
@@ -28,16 +29,7 @@ export interface WebSocketsOptions extends SessionServices {
 const goingAway = { code: 1001, reason: 'Going away' };
 
 export class WebSockets {
-  readonly #server = new WebSocketServer({
-    noServer: true,
-    handleProtocols,
-    maxPayload: limits.requestBytes,
-    perMessageDeflate: false,
-    // Pongs go through the outlet, so that they are counted.
-    autoPong: false,
-    // Otherwise one packet is handled in one turn, and an id that is completed and reused in it would still be in use.
-    allowSynchronousEvents: false,
-  });
+  readonly #server: WebSocketServer;
   readonly #options: WebSocketsOptions;
   readonly #protocol: Server<WebSocketSession>;
   readonly #sessions = new Set<WebSocketSession>();
@@ -48,8 +40,19 @@ export class WebSockets {
 
   constructor(options: WebSocketsOptions) {
     this.#options = options;
+    this.#server = new WebSocketServer({
+      noServer: true,
+      handleProtocols,
+      maxPayload: limits.requestBytes,
+      // L81. With a context, a client would compress its token together with later messages.
+      perMessageDeflate: options.compressesSockets && { serverNoContextTakeover: true, clientNoContextTakeover: true },
+      // Pongs go through the outlet, so that they are counted.
+      autoPong: false,
+      // Otherwise one packet is handled in one turn, and an id that it completes and reuses would still be in use.
+      allowSynchronousEvents: false,
+    });
     this.#shares = new ClientShares(options.maximumSockets);
-    const { execution, schema } = options;
+    const { schema } = options;
     this.#protocol = makeServer<Record<string, unknown> | undefined, WebSocketSession>({
       connectionInitWaitTimeout: limits.connectionInitMilliseconds,
       onConnect: (context) => context.extra.connect(context),
@@ -57,9 +60,10 @@ export class WebSockets {
         const asked = session.begin(id, payload);
         if (!(asked instanceof Prepared)) return asked;
         const { operation, request } = asked;
-        return { schema, document: operation.document, operationName: request.operationName, contextValue: asked };
+        const contextValue = () => session.run(id, asked);
+        return { schema, document: operation.document, operationName: request.operationName, contextValue };
       },
-      execute: (args) => execution.run(preparedOf(args)).then(({ result }) => result),
+      execute: runPrepared,
       onComplete: ({ extra: session }, id) => session.executed(id),
     });
     this.#server.on('error', (err) => options.logger.error({ err }, 'the WebSocket server failed'));
@@ -91,7 +95,7 @@ export class WebSockets {
       refuseUpgrade(socket, 429, 'too many connections from this address');
       return;
     }
-    this.#server.handleUpgrade(request, socket, head, (opened) => this.#opened(opened, request.socket, client));
+    this.#server.handleUpgrade(request, socket, head, (opened) => this.#opened(opened, request, client));
   }
 
   /**
@@ -112,12 +116,14 @@ export class WebSockets {
     for (const client of clients) client.terminate();
   }
 
-  #opened(socket: WebSocket, stream: Socket, client: Upgraded): void {
+  #opened(socket: WebSocket, request: IncomingMessage, client: Upgraded): void {
+    const stream = request.socket;
     const { identity, sockets, dismissals, logger } = this.#options;
     const session = new WebSocketSession(socket, stream, {
       ...this.#options,
       ...client,
       shares: this.#shares,
+      deflates: socket.extensions !== '' && takesWholeWindow(request),
       isClosing: () => this.#isClosing,
     });
     const { outlet } = session;
@@ -125,7 +131,7 @@ export class WebSockets {
       {
         protocol: socket.protocol,
         // Returns nothing to wait for: unsent bytes are counted, and a waiting caller would keep the request in memory.
-        send: (text) => outlet.send(text),
+        send: (text) => session.send(text),
         close: (code = CloseCode.InternalServerError, reason = '') => outlet.close(code, reason),
         onMessage: (handle) => {
           session.handle = handle;
@@ -140,7 +146,7 @@ export class WebSockets {
     sockets(1);
     this.#shares.change(session.client, 1);
     // Must run before the listener of ws, which parses the bytes.
-    stream.prependListener('data', (chunk: Buffer) => outlet.receiving(chunk.length));
+    stream.prependListener('data', (chunk: Buffer) => outlet.receiving(chunk));
     socket.on('ping', (data) => {
       outlet.receivedControl(data);
       outlet.pong(data);
@@ -177,7 +183,11 @@ export function refuseUpgrade(socket: Duplex, status: number, problem: string): 
   socket.end(`${head}Content-Length: ${Buffer.byteLength(problem)}\r\n\r\n${problem}`);
 }
 
-function preparedOf({ contextValue }: ExecutionArgs): Prepared {
-  if (!(contextValue instanceof Prepared)) throw new Error('an operation was executed without being prepared');
-  return contextValue;
+function runPrepared({ contextValue: run }: ExecutionArgs): Promise<Result> {
+  if (typeof run !== 'function') throw new Error('an operation was executed without being prepared');
+  return run();
 }
+
+/** A message is compressed once for all readers, so a client that limits the window gets it plain. */
+const takesWholeWindow = ({ headers }: IncomingMessage) =>
+  !/server_max_window_bits(?!=15)/.test(headers['sec-websocket-extensions'] ?? '');

@@ -13,10 +13,15 @@ const singers = Array.from({ length: 30 }, (_, n) => `s${n}`);
 
 let api: Api;
 const put = (name: string, ...all: readonly object[]) =>
-  api.as(operator).run(`mutation ($all: [JSON!]!) { upsertMany(collection: "${name}", documents: $all) { __typename } }`, { all });
+  api
+    .as(operator)
+    .run(`mutation ($all: [JSON!]!) { upsertMany(collection: "${name}", documents: $all) { __typename } }`, { all });
 
 beforeEach(async () => {
-  api = await openApi(definitions, { rightsOf: rightsByRules(definitions), turnMilliseconds: Number.POSITIVE_INFINITY });
+  api = await openApi(definitions, {
+    rightsOf: rightsByRules(definitions),
+    turnMilliseconds: Number.POSITIVE_INFINITY,
+  });
   await put('choirs', ...['big', 'other', ...singers].map((_id) => ({ _id })));
   await put('singers', ...[...singers, 'new'].map((_id) => ({ _id, name: _id, phone: `phone of ${_id}` })));
   await put('voices', ...singers.map((singer) => ({ _id: singer, singer, choir: 'big' })));
@@ -51,7 +56,9 @@ it('A33, A36: members with different grants share one execution, despite a mask 
 
   const { events, executions } = await executionsOf(() => put('notes', { song: 'hymn' }), all);
 
-  expect(events).toEqual(singers.map(() => ({ live: { nodes: [{ soloist: { name: 's0' }, notes: { totalCount: 2 } }] } })));
+  expect(events).toEqual(
+    singers.map(() => ({ live: { nodes: [{ soloist: { name: 's0' }, notes: { totalCount: 2 } }] } })),
+  );
   expect(executions).toBe(1);
 });
 
@@ -61,7 +68,9 @@ it('A33: a selected mask parts its owner from the others, and only for the event
   const parted = await executionsOf(() => put('songs', { _id: 'hymn', soloist: 's7' }), all);
   const united = await executionsOf(() => put('songs', { _id: 'hymn', soloist: null }), all);
 
-  expect(parted.events.map(({ live }) => live.nodes[0].soloist.phone)).toEqual(singers.map((one) => (one === 's7' ? 'phone of s7' : null)));
+  expect(parted.events.map(({ live }) => live.nodes[0].soloist.phone)).toEqual(
+    singers.map((one) => (one === 's7' ? 'phone of s7' : null)),
+  );
   expect([parted.executions, united.executions]).toEqual([2, 1]);
 });
 
@@ -100,15 +109,18 @@ it.each([copy('notes'), 'notes(orderBy: [{ text: ASC }], first: 5) { nodes { _id
   },
 );
 
-it.each([0, limits.grantDocuments])('A31: a member with %i further memberships gains and loses documents', async (length) => {
-  await put('voices', { singer: 's1' }, ...Array.from({ length }, (_, n) => ({ singer: 's0', choir: `gone${n}` })));
-  const [own] = await subscribe(copy('notes'));
+it.each([0, limits.grantDocuments])(
+  'A31: a member with %i further memberships gains and loses documents',
+  async (length) => {
+    await put('voices', { singer: 's1' }, ...Array.from({ length }, (_, n) => ({ singer: 's0', choir: `gone${n}` })));
+    const [own] = await subscribe(copy('notes'));
 
-  await put('voices', { _id: 's0', choir: 'other' });
-  await put('notes', { _id: 'unseen', song: 'hymn' }, { _id: 'seen', song: 'round' });
+    await put('voices', { _id: 's0', choir: 'other' });
+    await put('notes', { _id: 'unseen', song: 'hymn' }, { _id: 'seen', song: 'round' });
 
-  expect([await own.next(), await own.next()]).toMatchObject([
-    { live: { inserted: [{ node: { _id: 'louder' } }], removed: [{ _id: 'slower', reason: 'ACCESS_LOST' }] } },
-    { live: { inserted: [{ node: { _id: 'seen' } }], removed: [] } },
-  ]);
-});
+    expect([await own.next(), await own.next()]).toMatchObject([
+      { live: { inserted: [{ node: { _id: 'louder' } }], removed: [{ _id: 'slower', reason: 'ACCESS_LOST' }] } },
+      { live: { inserted: [{ node: { _id: 'seen' } }], removed: [] } },
+    ]);
+  },
+);

@@ -1,0 +1,56 @@
+/**
+ * L81. The size of a compressed message tells whether a part of it repeats another. Whoever chooses one part and sees
+ *      the size can so guess the other (BREACH). Any message may hold others' text, so none with a secret is compressed.
+ * The tests go by names alone, and so err on the side of sending a message plain.
+ */
+import type { Definitions } from '../../definitions/definitions.ts';
+import type { Steps } from '../../replica/environment/turns.ts';
+import { signatureParameter } from '../../uploads/signing/signed-urls.ts';
+import type { Prepared } from '../operation/request.ts';
+import type { SecretFinder } from '../operation/result.ts';
+
+/** A signed URL, and the start of the claims of a JSON Web Token. */
+const credentials = [`?${signatureParameter}=`, `&${signatureParameter}=`, '.eyJ'];
+
+const escaped = (text: string) => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+
+export class Secrets implements SecretFinder {
+  readonly #inRequest: RegExp | undefined;
+  readonly #inJson: RegExp;
+
+  constructor({ collections }: Pick<Definitions, 'collections'>) {
+    const guarded = collections.flatMap(({ fieldRules = [] }) => fieldRules.filter(({ read }) => read !== undefined));
+    const names = [...new Set(guarded.map(({ path }) => escaped(String(path.at(-1)))))];
+    this.#inRequest = names.length > 0 ? new RegExp(`(?<!\\w)(?:${names.join('|')})(?:Ids?)?(?!\\w)`) : undefined;
+    this.#inJson = new RegExp([...credentials.map(escaped), ...names.map((name) => `[".]${name}[".]`)].join('|'));
+  }
+
+  /** Whether the result may have a secret that its text does not reveal: from the app's code, or under an alias. */
+  mayBeAskedBy({ operation, request }: Prepared): boolean {
+    if (operation.definition.operation === 'mutation' || operation.runsCustomResolvers) return true;
+    const pattern = this.#inRequest;
+    if (pattern === undefined) return false;
+    const unseen: unknown[] = [request.query, request.variables];
+    while (unseen.length > 0) {
+      const value = unseen.pop();
+      if (typeof value === 'string' && pattern.test(value)) return true;
+      if (typeof value === 'object' && value !== null) for (const part of Object.values(value)) unseen.push(part);
+    }
+    return false;
+  }
+
+  areIn(json: string): boolean {
+    return this.#inJson.test(json);
+  }
+
+  *areInPieces(pieces: Iterable<string>): Steps<boolean> {
+    // A long string may be split within a credential.
+    let end = '';
+    for (const piece of pieces) {
+      if (this.areIn(end + piece)) return true;
+      end = piece.slice(-signatureParameter.length - 1);
+      yield;
+    }
+    return false;
+  }
+}
