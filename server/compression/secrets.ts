@@ -4,6 +4,7 @@
  * The tests go by names alone, and so err on the side of sending a message plain.
  */
 import type { Definitions } from '../../definitions/definitions.ts';
+import { type DefinedField, definedFields } from '../../definitions/values.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
 import { signatureParameter } from '../../uploads/signing/signed-urls.ts';
 import type { Prepared } from '../operation/request.ts';
@@ -14,13 +15,15 @@ const credentials = [`?${signatureParameter}=`, `&${signatureParameter}=`, '.eyJ
 
 const escaped = (text: string) => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 
+const guardedNames = ({ path, field: { read, renamed, interimNames = [] } }: DefinedField): readonly string[] =>
+  read === undefined ? [] : [String(path.at(-1)), ...interimNames, ...(renamed ? [renamed] : [])];
+
 export class Secrets implements SecretFinder {
   readonly #inRequest: RegExp | undefined;
   readonly #inJson: RegExp;
 
   constructor({ collections }: Pick<Definitions, 'collections'>) {
-    const guarded = collections.flatMap(({ fieldRules = [] }) => fieldRules.filter(({ read }) => read !== undefined));
-    const names = [...new Set(guarded.map(({ path }) => escaped(String(path.at(-1)))))];
+    const names = [...new Set(collections.flatMap((one) => definedFields(one)).flatMap(guardedNames))].map(escaped);
     this.#inRequest = names.length > 0 ? new RegExp(`(?<!\\w)(?:${names.join('|')})(?:Ids?)?(?!\\w)`) : undefined;
     this.#inJson = new RegExp([...credentials.map(escaped), ...names.map((name) => `[".]${name}[".]`)].join('|'));
   }

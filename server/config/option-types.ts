@@ -49,6 +49,7 @@ export interface SettingOptions {
    * server with keys or an admin secret, otherwise `everyone`.
    */
   readonly introspection?: 'everyone' | 'admin' | undefined;
+  /** `http` compresses large responses, `all` also the messages of WebSockets, and `off` neither. Default: `http`. */
   readonly compression?: 'http' | 'all' | 'off' | undefined;
   /**
    * A list of other origins whose web pages may call this server: `https://app.example.org`, `http://localhost:*` (any

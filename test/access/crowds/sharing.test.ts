@@ -17,7 +17,7 @@ const put = (name: string, ...all: readonly object[]) =>
     .as(operator)
     .run(`mutation ($all: [JSON!]!) { upsertMany(collection: "${name}", documents: $all) { __typename } }`, { all });
 
-beforeEach(async () => {
+async function openChoirs() {
   api = await openApi(definitions, {
     rightsOf: rightsByRules(definitions),
     turnMilliseconds: Number.POSITIVE_INFINITY,
@@ -27,7 +27,8 @@ beforeEach(async () => {
   await put('voices', ...singers.map((singer) => ({ _id: singer, singer, choir: 'big' })));
   await put('songs', { _id: 'hymn', choir: 'big', soloist: 's0' }, { _id: 'round', choir: 'other' });
   await put('notes', { _id: 'slower', song: 'hymn' }, { _id: 'louder', song: 'round' });
-});
+}
+beforeEach(openChoirs);
 afterEach(() => api[Symbol.asyncDispose]());
 
 const giveEachOwnGrants = () => put('voices', ...singers.map((singer) => ({ singer, choir: singer })));
@@ -97,13 +98,19 @@ it.each([copy('notes'), 'notes(orderBy: [{ text: ASC }], first: 5) { nodes { _id
   'A34, A35: a new song needs no more searches for thirty members than for one: %s',
   async (field) => {
     const searchesWith = async (who: string[]) => {
-      await subscribe(field, who);
+      const all = await subscribe(field, who);
       const before = searchesOf(api);
-      await put('songs', { choir: 'big' });
+      for (const song of ['a', 'b', 'c']) {
+        await put('songs', { _id: song, choir: 'big' });
+        await put('notes', { _id: `on ${song}`, song });
+        for (const event of await nextOf(all)) expect(JSON.stringify(event)).toContain(`on ${song}`);
+      }
       return searchesOf(api) - before;
     };
 
     const alone = await searchesWith(['s0']);
+    await api[Symbol.asyncDispose]();
+    await openChoirs();
 
     expect(await searchesWith(singers)).toBe(alone);
   },

@@ -1,0 +1,44 @@
+/** The order in which waiting subscriptions start. */
+import { expect, it } from 'vitest';
+import { Turns } from '../../../replica/environment/turns.ts';
+import { Admissions } from '../../../server/subscriptions/admissions.ts';
+
+/** A turn has time for three starts. */
+function open(maximum?: number) {
+  let trace = '';
+  const next = (call: () => void) =>
+    setImmediate(() => {
+      trace += ' ';
+      call();
+    });
+  const admissions = new Admissions(new Turns({ elapsed: () => trace.length, next, milliseconds: 3 }), maximum);
+  const start = async (client: string) => {
+    const admitted = admissions.enter(client);
+    if (admitted) await admitted;
+    trace += client;
+  };
+  return { admissions, start: (clients: string) => Promise.all([...clients].map(start)), trace: () => trace.trim() };
+}
+
+it('L79: starts a few in each turn, and lets no client hold up the others', async () => {
+  const { start, trace } = open();
+  await start(`${'a'.repeat(15)}bcb`);
+  expect(trace()).toBe('aaa aaa aaa aab bca aaa');
+});
+
+it('L79: refuses a client beyond its share, and all beyond the limit, until there is room', async () => {
+  const { admissions, start } = open(8);
+  const all = [start('xxxaa'), start('a'), start('bbccdd'), start('e')];
+  expect(admissions.isCrowded).toBe(true);
+  const codes = await Promise.all(
+    all.map((some) =>
+      some.then(
+        () => 'started',
+        ({ code }) => code,
+      ),
+    ),
+  );
+  expect(codes).toEqual(['started', 'SERVER_BUSY', 'started', 'SERVER_BUSY']);
+  await start('ae');
+  expect(admissions.isCrowded).toBe(false);
+});

@@ -1,0 +1,77 @@
+/** A server that more members ask for than it can serve at once, or hold. */
+import { expect, it, vi } from 'vitest';
+import { Turns } from '../../../replica/environment/turns.ts';
+import { upsert } from '../../clients/adapters/members.ts';
+import { openServer, startServer } from '../../servers/tideline.ts';
+import { as, clubSite, connect, foundClub } from '../compression/club.ts';
+
+const board = 'subscription { posts { nodes { _id } } }';
+const write = (id: string) =>
+  `mutation { upsert(collection: "posts", document: { _id: "${id}", club: "chess" }) { __typename } }`;
+
+it('L79: takes writes while subscriptions wait, and tells further clients to come back', async () => {
+  const turns = new Turns({ elapsed: () => 0, next: setImmediate, milliseconds: 1 });
+  await using server = await openServer(clubSite, { turns, waitingSubscriptions: 4 });
+  await foundClub(server, 'ann', 'bob', 'cy');
+  using ann = await connect(server, 'ann');
+  using bob = await connect(server, 'bob');
+  let release = () => {};
+  const held = new Promise<void>((resolve) => {
+    release = resolve;
+  });
+  const isOver = vi.spyOn(turns, 'isOver', 'get').mockReturnValue(true);
+  vi.spyOn(turns, 'later').mockImplementation((line) => (line ? new Promise((next) => setImmediate(next)) : held));
+
+  for (const member of [ann, bob]) {
+    member.send('waits', board);
+    member.send('too many', board);
+    expect((await member.next('too many')).errors).toMatchObject([
+      { extensions: { code: 'SERVER_BUSY', retry: 'elsewhere' } },
+    ]);
+  }
+  isOver.mockRestore();
+  ann.send('write', write('behind her subscription'));
+  expect(await (await connect(server, 'cy')).closed).toBe(1013);
+  expect((await server.ask(write('meanwhile'), {}, await as('cy'))).errors).toEqual([]);
+
+  release();
+  expect((await ann.next('waits')).data.posts.nodes).toEqual([{ _id: 'meanwhile' }]);
+  expect((await ann.next('waits')).data.posts.nodes).toHaveLength(2);
+  using cy = await connect(server, 'cy');
+  cy.send('later', board);
+  expect((await cy.next('later')).data.posts.nodes).toHaveLength(2);
+});
+
+it('L80: refuses subscriptions before its heap is full, keeps taking writes, and recovers', {
+  timeout: 200_000,
+}, async () => {
+  await using server = await startServer({ ...clubSite, NODE_OPTIONS: '--max-old-space-size=200' });
+  await foundClub(server, 'ann');
+  using ann = await connect(server, 'ann');
+  ann.send('board', board);
+  await ann.next('board');
+  const large = 'subscription ($text: String) { posts(where: { text: { eq: $text } }) { nodes { _id } } }';
+  const crowd = [];
+  let errors: unknown;
+  while (errors === undefined) {
+    const user = `user${crowd.length}`;
+    await upsert(server, 'seats', { club: 'chess', user });
+    const member = await connect(server, user);
+    crowd.push(member);
+    for (let n = 0; n < 20 && errors === undefined; n += 1) {
+      member.send(`${n}`, large, { text: `${user} ${n}`.padEnd(30_000) });
+      ({ errors } = await member.next(`${n}`));
+    }
+  }
+  expect(errors).toMatchObject([
+    { message: expect.stringContaining('--max-old-space-size'), extensions: { code: 'TOO_MANY_SUBSCRIPTIONS' } },
+  ]);
+  expect(crowd.length).toBeGreaterThan(5);
+  expect((await server.ask(write('still'), {}, await as('ann'))).errors).toEqual([]);
+  expect((await ann.next('board')).data.posts.nodes).toEqual([{ _id: 'still' }]);
+
+  for (const member of crowd) member.socket.close();
+  await Promise.all(crowd.map(({ closed }) => closed));
+  ann.send('again', board);
+  expect((await ann.next('again')).errors).toBeUndefined();
+});
