@@ -2,7 +2,7 @@
 import { deepStrictEqual } from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { defineQueries, defineQuery, type Query, Zero } from '@rocicorp/zero';
+import { defineQueriesWithType, defineQuery, type Query, Zero } from '@rocicorp/zero';
 import { SignJWT } from 'jose';
 import postgres from 'postgres';
 import { z } from 'zod';
@@ -19,7 +19,7 @@ const clientsByUser = new Map<string, Zero<typeof schema>>();
 // Only the server applies the rules, so a row too many would show in the check.
 const all = (collection: Collection): Query<Collection, typeof schema, object> => zql[collection];
 const columnOf = (column: z.infer<typeof columnName>) => cardsOf(column).related('assigned');
-const queries = defineQueries({
+const queries = defineQueriesWithType<typeof schema>()({
   column: defineQuery(columnName, ({ args }) => columnOf(args)),
   copy: defineQuery(collectionName, ({ args }) => all(args)),
 });
