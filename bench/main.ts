@@ -21,6 +21,7 @@ const benches: Readonly<Record<string, Needs>> = {
   presence: {},
   requests: {},
   scale: {},
+  seed: { programs: ['redis-server'] },
   site: {},
   sites: {},
   tracing: {},

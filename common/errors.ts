@@ -359,6 +359,11 @@ export class BucketUnavailableError extends TidelineError {
   readonly code = 'BUCKET_UNAVAILABLE';
 }
 
+/** A new replica cannot start from the copy of a peer's tables, or of a backup. */
+export class SeedUnusableError extends TidelineError {
+  readonly code = 'SEED_UNUSABLE';
+}
+
 /** Names a setting, with a value if one is given: as a variable, or as an option of `createTideline`. */
 export type SettingName = (variable: string, value?: string) => string;
 

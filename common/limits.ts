@@ -745,6 +745,18 @@ export const limits = {
   /** A running backup renews its marker this often. One that has not for the second time counts as dead. */
   backupMarkerMilliseconds: 60_000,
   backupDeadMilliseconds: 60 * 60_000,
+  /** P101. The start from a copy. */
+  seed: {
+    /** How long the peer may wait for its next checkpoint, which usually takes a second. */
+    waitMilliseconds: 5_000,
+    /** Replicas that start together take turns at a peer: how long each asks, and how often. */
+    busyMilliseconds: 120_000,
+    retryMilliseconds: 1_000,
+    /** Three signs of life are missing. */
+    silenceMilliseconds: 35_000,
+    /** The records of one commit. Each commit waits for the disk, and larger ones burden the garbage collector. */
+    commitBytes: 2 * mebibyte,
+  },
   /** How long the rest of a refused upload is read, so that the client gets to read the response. */
   uploadDrainMilliseconds: 2_000,
 

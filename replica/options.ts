@@ -11,6 +11,7 @@ import type { Journal } from './log/journal.ts';
 import type { Log } from './log/log.ts';
 import type { Snapshots } from './log/snapshots.ts';
 import type { IndexOption } from './query/indexes/index-shape.ts';
+import type { Seed } from './table/seed.ts';
 import type { Tables } from './table/table.ts';
 
 export interface ReplicaTiming {
@@ -74,6 +75,8 @@ export interface ReplicaOptions {
   readonly journal: Journal | undefined;
   /** The documents at rest: on a disk, or in memory. */
   readonly tables: Tables;
+  /** P101. Tried before the site's snapshot, by a start without a usable checkpoint. */
+  readonly seed?: Seed | undefined;
   /** What documents may take in memory that did not change since they were written to the table. */
   readonly recentDocumentBytes: number;
   /** The most entries of a page of an index. With few, tests have deep indexes of few documents. */

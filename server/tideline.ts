@@ -18,6 +18,7 @@ import { buildSchema } from '../schema/schema.ts';
 import { contentPath } from '../uploads/records/attachments.ts';
 import { createApi } from './api.ts';
 import { openAttachments } from './attachments.ts';
+import { seedSourceOf } from './backup/seed.ts';
 import type { Configuration } from './config/configuration.ts';
 import { readTrustedDocuments } from './config/trusted-documents.ts';
 import { type DrainOptions, drain } from './drain.ts';
@@ -124,7 +125,7 @@ function openAuditLog(path: string | undefined, { logger, timers }: System, clos
 async function openWatchedStore(
   configuration: Configuration,
   { collections, indexes, sinks = [], spokes }: Definitions,
-  { timers, random, heapBytes, logger, turns, timing, reads }: System,
+  { timers, random, heapBytes, logger, turns, timing, reads, environment }: System,
   writeObserver: WriteObserver,
   heap: HeapWatch,
   closers: Closers,
@@ -135,6 +136,7 @@ async function openWatchedStore(
     folder: dataFolder,
     redisUrl,
     namespace,
+    fetchSeed: seedSourceOf(configuration, timers, environment),
     name: replicaNameOf(configuration, spokes !== undefined),
     recentDocumentBytes: recentDocumentBytesIn(heapBytes),
     timers,

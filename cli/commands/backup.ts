@@ -2,15 +2,15 @@
 
 import { Command, Option } from 'commander';
 import { limits } from '../../common/limits.ts';
+import { backupsIn } from '../../server/backup/backup-list.ts';
+import { openPlace } from '../../server/backup/place.ts';
 import { openSystem } from '../../server/system.ts';
 import { adminSecretIn, stopOnInterrupt, urlOption, wholeNumber } from '../client/command-line.ts';
 import { quoted } from '../client/notation.ts';
 import { count } from '../client/progress.ts';
 import { backUp } from '../site/backup.ts';
 import { type CopyOptions, explained, linesOf } from '../site/backup-folder.ts';
-import { backupsIn } from '../site/backup-list.ts';
 import { BackupSource } from '../site/backup-source.ts';
-import { openPlace } from '../site/place.ts';
 import { storageConfiguration } from '../site/settings.ts';
 import { verifyIn } from '../site/verify.ts';
 

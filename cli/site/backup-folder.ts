@@ -1,6 +1,4 @@
 /** What the commands that copy a site share: the contents of a copied store, and files that are checked by hash. */
-import { createHash } from 'node:crypto';
-import { open } from 'node:fs/promises';
 import { everyRight } from '../../access/rules.ts';
 import { ConfigurationError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
@@ -9,6 +7,7 @@ import { attachmentOfNote, owedCollection } from '../../replica/attachment-debts
 import { type FolderSummary, readCopy, type WantedField } from '../../replica/lmdb/copy.ts';
 import { turns } from '../../replica/store/machine.ts';
 import { attachmentsCollection } from '../../replica/values/collections.ts';
+import { hashOf } from '../../server/backup/hashes.ts';
 import type { System } from '../../server/system.ts';
 import { type BlobStore, isSha256, type Sha256 } from '../../uploads/blobs/blobs.ts';
 import { isAttachmentId } from '../../uploads/records/attachments.ts';
@@ -78,30 +77,6 @@ export async function keepIfWhole(
   const isWhole = (await hashOf(bytes, signal, (chunk) => partial.append(chunk))) === sha256;
   if (isWhole) await partial.keep(sha256);
   return isWhole;
-}
-
-export async function hashOf(
-  bytes: AsyncIterable<Uint8Array>,
-  signal: AbortSignal,
-  keep?: (chunk: Uint8Array) => Promise<void>,
-): Promise<Sha256> {
-  const hash = createHash('sha256');
-  for await (const chunk of bytes) {
-    signal.throwIfAborted();
-    hash.update(chunk);
-    await keep?.(chunk);
-  }
-  return hash.digest('hex');
-}
-
-/** @param path of a new file */
-export async function saveAndHash(
-  bytes: AsyncIterable<Uint8Array>,
-  path: string,
-  signal: AbortSignal,
-): Promise<Sha256> {
-  await using file = await open(path, 'wx');
-  return await hashOf(bytes, signal, (chunk) => file.appendFile(chunk));
 }
 
 /** Works on several files at a time. After an error, it begins no more, and throws once the others have ended. */

@@ -10,9 +10,16 @@ import { ConfigurationError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
 import { storeFile } from '../../replica/lmdb/store.ts';
-import { type Backup, backupsIn, blobsFolder, descriptionFile, isBackupName, nameAfter } from './backup-list.ts';
+import {
+  type Backup,
+  backupsIn,
+  blobsFolder,
+  descriptionFile,
+  isBackupName,
+  nameAfter,
+} from '../../server/backup/backup-list.ts';
+import type { Place } from '../../server/backup/place-port.ts';
 import { removeEmpty, unfinishedFolder, volumeEntries } from './fill-folder.ts';
-import type { Place } from './place-port.ts';
 
 /** Tells a place of backups from one that only has files with the same names, even before its first is finished. */
 const signFile = 'tideline-backups.txt';

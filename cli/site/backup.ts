@@ -5,11 +5,19 @@ import { join } from 'node:path';
 import { ConfigurationError } from '../../common/errors.ts';
 import type { Head } from '../../replica/crdt/version.ts';
 import { storeFile } from '../../replica/lmdb/store.ts';
-import { type Contents, checkComplete, contentsOf, forEachFile, hashOf, saveAndHash } from './backup-folder.ts';
-import { backupsIn, blobAt, blobsFolder, type Description, descriptionFile, descriptionIn } from './backup-list.ts';
+import {
+  backupsIn,
+  blobAt,
+  blobsFolder,
+  type Description,
+  descriptionFile,
+  descriptionIn,
+} from '../../server/backup/backup-list.ts';
+import { hashOf, saveAndHash } from '../../server/backup/hashes.ts';
+import { openPlace } from '../../server/backup/place.ts';
+import { type Contents, checkComplete, contentsOf, forEachFile } from './backup-folder.ts';
 import { BackupRun } from './backup-run.ts';
 import { FileNotSent } from './backup-source.ts';
-import { openPlace } from './place.ts';
 import { prune } from './prune.ts';
 import { copyFromServer, notWritten, type ServerCopyOptions } from './server-copy.ts';
 import { verifyIn } from './verify.ts';

@@ -1,7 +1,13 @@
 /** Deletes old backups, and the files that no other needs. */
 import { storeFile } from '../../replica/lmdb/store.ts';
+import {
+  backupsIn,
+  blobsFolder,
+  descriptionFile,
+  descriptionIn,
+  isBackupName,
+} from '../../server/backup/backup-list.ts';
 import { isSha256 } from '../../uploads/blobs/blobs.ts';
-import { backupsIn, blobsFolder, descriptionFile, descriptionIn, isBackupName } from './backup-list.ts';
 import type { BackupRun } from './backup-run.ts';
 
 /**

@@ -1,13 +1,12 @@
 /** Gets a copy of a running server's store: from the server, or from its data folder if the server sends none. */
-import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { open, rm } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ConfigurationError } from '../../common/errors.ts';
 import { printable } from '../../common/printable.ts';
 import { copyStore, type FolderSummary, summaryOf } from '../../replica/lmdb/copy.ts';
 import { storeFile } from '../../replica/lmdb/store.ts';
-import { preambleType } from '../../server/backup/answer.ts';
+import { saveAnswer } from '../../server/backup/answer.ts';
 import { awaitWrites, hasReached, type Patience } from '../../server/backup/await-writes.ts';
 import { type CopyOptions, checkComplete, definitionsKeyOf } from './backup-folder.ts';
 import { type BackupSource, StoreNotSent } from './backup-source.ts';
@@ -46,37 +45,16 @@ export async function copyFromServer(folder: string, options: ServerCopyOptions)
   }
 }
 
-/** Reads what server/backup/answer.ts describes. */
 async function download(body: AsyncIterable<Uint8Array>, folder: string, options: ServerCopyOptions): Promise<Copied> {
-  await using file = await open(join(folder, storeFile), 'wx');
-  const hash = createHash('sha256');
-  let copied: Copied | undefined;
-  let line = Buffer.alloc(0);
-  let left = 0;
-  let checksum = '';
-  for await (let bytes of body) {
-    if (copied === undefined) {
-      line = Buffer.concat([line, bytes]);
-      while (line[0] === newline) line = line.subarray(1);
-      const end = line.indexOf(newline);
-      if (end < 0) continue;
-      const preamble = preambleType.parse(JSON.parse(line.toString('utf8', 0, end)));
-      if ('problem' in preamble) throw new StoreNotSent(printable(preamble.problem));
-      copied = { definitions: preamble.definitions, gaps: preamble.gaps.map((gap) => printable(gap)) };
-      checkComplete(copied.gaps, options, notWritten);
-      [left, bytes] = [preamble.bytes ?? 0, line.subarray(end + 1)];
-    }
-    const part = bytes.subarray(0, left);
-    hash.update(part);
-    await file.appendFile(part);
-    left -= part.length;
-    checksum += Buffer.from(bytes.subarray(part.length)).toString('latin1');
-  }
-  if (copied !== undefined && checksum === hash.digest('hex')) return copied;
+  const copied = await saveAnswer(body, join(folder, storeFile), (preamble) => {
+    if ('problem' in preamble) throw new StoreNotSent(printable(preamble.problem));
+    const gaps = preamble.gaps.map((gap) => printable(gap));
+    checkComplete(gaps, options, notWritten);
+    return { definitions: preamble.definitions, gaps };
+  });
+  if (copied !== undefined) return copied;
   throw new ConfigurationError([`--url: the documents from ${options.server.url} did not arrive whole: try again`]);
 }
-
-const newline = 10;
 
 /** @returns undefined if this machine has no data folder */
 async function copyDataFolder(folder: string, options: ServerCopyOptions): Promise<Copied | undefined> {

@@ -4,18 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ConfigurationError } from '../../common/errors.ts';
 import { storeFile } from '../../replica/lmdb/store.ts';
-import {
-  type Contents,
-  type CopyOptions,
-  checkComplete,
-  contentsOf,
-  forEachFile,
-  hashOf,
-  saveAndHash,
-} from './backup-folder.ts';
-import { blobAt, type DescribedBackup, findBackup } from './backup-list.ts';
+import { blobAt, type DescribedBackup, findBackup } from '../../server/backup/backup-list.ts';
+import { hashOf, saveAndHash } from '../../server/backup/hashes.ts';
+import type { Place } from '../../server/backup/place-port.ts';
+import { type Contents, type CopyOptions, checkComplete, contentsOf, forEachFile } from './backup-folder.ts';
 import { openEmbedded } from './embedded-copy.ts';
-import type { Place } from './place-port.ts';
 
 export interface ReadOptions extends CopyOptions {
   /** The beginning of a backup's name; undefined for the newest. */

@@ -12,7 +12,6 @@ import type { Turns } from '../environment/turns.ts';
 import { keyedFormat, orderedFormat } from '../log/formats.ts';
 import type { Journal, KeptFormat } from '../log/journal.ts';
 import type { EmbeddedSite, Log } from '../log/log.ts';
-import type { Tables } from '../table/table.ts';
 import type { CopiedFolder } from './copied-folder.ts';
 import { identityOfFile } from './file-identity.ts';
 import { upgradeFormat1 } from './folder-format-1.ts';
@@ -52,7 +51,7 @@ export interface DataFolder extends CopiedFolder {
   /** The site's log if the folder is EMBEDDED. */
   readonly log: Log | undefined;
   readonly journal: Journal;
-  readonly tables: Tables;
+  readonly tables: LmdbTables;
   /**
    * The embedded site in the folder, until it has moved into the Redis for which the folder was opened. Undefined if
    * there is none.

@@ -24,6 +24,7 @@ import type {
   TableEnd,
   Tables,
 } from '../table/table.ts';
+import { copyRecords } from './copy-records.ts';
 import { fillingPages } from './gaps.ts';
 import {
   documentKey,
@@ -102,12 +103,33 @@ export class LmdbTables implements Tables {
   }
 
   begin(): DocumentTable {
-    const [one, other] = this.#places;
-    const place = this.#wholePlace === one ? other : one;
+    const place = this.#freePlace;
     if (this.#begun) this.#begun.use.isOver = true;
     const table = new LmdbTable(place, true, (change) => this.#write(table, place, change));
     this.#begun = table;
     return table;
+  }
+
+  /**
+   * P102. Begins a table with the documents, removals and indexes of another store's whole one, as bytes.
+   * @throws {StoreUnavailableError} @throws {MalformedBytesError} a record of an index is damaged
+   */
+  async beginWith(source: LmdbTables, signal: AbortSignal): Promise<DocumentTable> {
+    const [from, to, table] = [source.#wholePlace, this.#freePlace, this.begin()];
+    invariant(from !== undefined, 'only a whole table is copied');
+    // The first write clears the place.
+    await table.write({ documents: [], origins: new Map(), runs: [], whole: undefined });
+    await copyRecords(from.states, this.#store, to.states, signal);
+    await copyRecords(from.removed, this.#store, to.removed, signal);
+    await copyRecords(from.indexes, this.#store, to.indexes, signal, (key, value) => {
+      if (!key.equals(indexesMarkKey)) unsealRecord(value, () => 'a record of the copied indexes');
+    });
+    return table;
+  }
+
+  get #freePlace(): Place {
+    const [one, other] = this.#places;
+    return this.#wholePlace === one ? other : one;
   }
 
   get #wholePlace(): Place | undefined {

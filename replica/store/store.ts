@@ -10,6 +10,7 @@ import type { OpenTraceChannel } from '../gossip/trace-channel.ts';
 import type { CopiedFolder } from '../lmdb/copied-folder.ts';
 import { type DataFolder, openDataFolder } from '../lmdb/folder.ts';
 import { networkWarning } from '../lmdb/holder.ts';
+import { removeIncoming, seedOf } from '../lmdb/seed.ts';
 import { bucketOfNamespace } from '../log/bucket.ts';
 import type { Leases } from '../log/leases.ts';
 import type { ReplicaOptions } from '../options.ts';
@@ -18,7 +19,8 @@ import type { Replica } from '../replica.ts';
 import { moveIn } from '../running/move-in.ts';
 import { openReplica } from '../running/running-replica.ts';
 import { memoryTables } from '../table/memory.ts';
-import { openParts } from './closers.ts';
+import type { FetchStore, Seed } from '../table/seed.ts';
+import { type Closers, openParts } from './closers.ts';
 import { turns as processTurns, random, recentDocumentBytesIn, timers } from './machine.ts';
 
 /**
@@ -26,13 +28,15 @@ import { turns as processTurns, random, recentDocumentBytesIn, timers } from './
  * machine, and logs nothing.
  */
 export interface StoreOptions
-  extends Partial<Omit<ReplicaOptions, 'log' | 'snapshots' | 'gossip' | 'journal' | 'tables'>> {
+  extends Partial<Omit<ReplicaOptions, 'log' | 'snapshots' | 'gossip' | 'journal' | 'tables' | 'seed'>> {
   /** The data folder, which is created if necessary; undefined for no disk, with `redisUrl`. */
   readonly folder?: string | undefined;
   /** Joins the replicas of this Redis: `redis://host:6379`. Undefined for a store that has only its folder. */
   readonly redisUrl?: string | undefined;
   /** Separates stores that share a Redis: 1 to 64 of [A-Za-z0-9._-]; `tideline` by default. */
   readonly namespace?: string | undefined;
+  /** Gets a copy of another replica's store, from which a new folder on Redis starts. */
+  readonly fetchSeed?: FetchStore | undefined;
 }
 
 /** Counts what clients have used at all replicas together. */
@@ -77,6 +81,7 @@ export function openStore(options: StoreOptions): Promise<Store> {
     const kind = url === undefined ? 'EMBEDDED' : 'REPLICA';
     const folder = path === undefined ? undefined : await openDataFolder({ path, kind, namespace, turns });
     if (folder !== undefined) closers.push(() => folder.close());
+    if (folder !== undefined) await removeIncoming(folder);
     const warning = folder && (await networkWarning(folder.path));
     if (warning !== undefined) logger.warn({}, warning);
     const site = url === undefined ? undefined : openRedisSite({ url, namespace, logger });
@@ -87,6 +92,7 @@ export function openStore(options: StoreOptions): Promise<Store> {
       await moveIn({ ...common, ...site, embedded: folder.embedded, tables: folder.tables });
       logger.info({ folder: folder.path }, 'the site of this folder moves into Redis');
     }
+    const seed = folder && site && options.fetchSeed && seedOf(folder, namespace, options.fetchSeed, turns);
     const replica = openReplica({
       ...common,
       ...placeOf(folder, site),
@@ -94,12 +100,26 @@ export function openStore(options: StoreOptions): Promise<Store> {
       formerSnapshotBucket: options.formerSnapshotBucket && bucketOfNamespace(options.formerSnapshotBucket, namespace),
       journal: folder?.journal,
       tables: folder?.tables ?? memoryTables,
+      seed: seed && awaitedAtClose(seed, closers),
     });
     closers.push(() => replica.close());
     const { channel, openPresenceChannel, openTraceChannel, usage, leases, memoryLimit } = site ?? {};
     const siteHead = site && (() => site.log.head());
     return { replica, channel, openPresenceChannel, openTraceChannel, usage, leases, memoryLimit, folder, siteHead };
   });
+}
+
+/** A replica closes without waiting for its start, but the copy must be gone before another process has the folder. */
+function awaitedAtClose(seed: Seed, closers: Closers): Seed {
+  let running: ReturnType<Seed> | undefined;
+  closers.push(async () => void (await running?.catch(() => undefined)));
+  return (check, signal) => {
+    signal.throwIfAborted();
+    running = seed(check, signal);
+    return running.finally(() => {
+      running = undefined;
+    });
+  };
 }
 
 function placeOf(

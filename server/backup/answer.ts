@@ -4,6 +4,8 @@
  * 2. One line of JSON, the `Preamble`.
  * 3. If that has `bytes`: so many bytes of the store, and their SHA-256 in 64 hex digits.
  */
+import { createHash } from 'node:crypto';
+import { open } from 'node:fs/promises';
 import { z } from 'zod';
 
 export const backupMediaType = 'application/vnd.tideline.backup';
@@ -21,3 +23,40 @@ export const preambleType = z.union([
 ]);
 
 export type Preamble = z.output<typeof preambleType>;
+
+const newline = 10;
+
+/**
+ * Writes the store in an answer to a new file.
+ * @param accept throws to refuse the rest
+ * @returns what `accept` has returned; undefined if the store did not arrive whole
+ */
+export async function saveAnswer<Accepted extends object>(
+  body: AsyncIterable<Uint8Array>,
+  path: string,
+  accept: (preamble: Preamble) => Accepted,
+): Promise<Accepted | undefined> {
+  await using file = await open(path, 'wx');
+  const hash = createHash('sha256');
+  let accepted: Accepted | undefined;
+  let line = Buffer.alloc(0);
+  let left = 0;
+  let checksum = '';
+  for await (let bytes of body) {
+    if (accepted === undefined) {
+      line = Buffer.concat([line, bytes]);
+      while (line[0] === newline) line = line.subarray(1);
+      const end = line.indexOf(newline);
+      if (end < 0) continue;
+      const preamble = preambleType.parse(JSON.parse(line.toString('utf8', 0, end)));
+      accepted = accept(preamble);
+      [left, bytes] = ['problem' in preamble ? 0 : (preamble.bytes ?? 0), line.subarray(end + 1)];
+    }
+    const part = bytes.subarray(0, left);
+    hash.update(part);
+    await file.appendFile(part);
+    left -= part.length;
+    checksum += Buffer.from(bytes.subarray(part.length)).toString('latin1');
+  }
+  return checksum === hash.digest('hex') ? accepted : undefined;
+}

@@ -43,6 +43,9 @@ export function* conflicts(source: Source, values: Switches | undefined, isExpos
       yield `${name('NAMESPACE')}: names a folder in the bucket of ${name(store)}, so it needs more than dots`;
     }
   }
+  if (isSet(source, 'SEED_FROM') && (!isSet(source, 'REDIS_URL') || source.environment.DATA_DIR?.trim() === '')) {
+    yield `${name('SEED_FROM')}: is for a replica with ${name('REDIS_URL')} and ${name('DATA_DIR')}: set both, or restore an embedded site with npx tideline restore`;
+  }
   yield* hubConflicts(source, values);
   yield* identityConflicts(source, isExposed);
 }

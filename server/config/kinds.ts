@@ -87,3 +87,14 @@ export const webAddress = (remedy: string, isValid: (url: URL) => boolean = () =
     const url = URL.canParse(text) ? new URL(text) : undefined;
     return url !== undefined && /^https?:$/.test(url.protocol) && isValid(url) ? url : refuse(remedy);
   });
+
+const peerAddress = webAddress(
+  'give the URL of a replica without a user or password, as in http://host:4000, or a folder or s3://bucket/prefix of backups',
+  ({ username, password }) => username === '' && password === '',
+);
+
+/** The URL of a server, or as text a place of backups. */
+export const peerOrBackups = parsedBy((text, surroundings): URL | string => {
+  if (text.startsWith('s3://')) return text;
+  return (text.includes('://') ? peerAddress : anyPath).parse(text, surroundings);
+});

@@ -18,6 +18,8 @@ export interface SettingOptions {
   readonly snapshotStore?: string | undefined;
   /** The bucket that the snapshots move out of, into Redis or into another bucket. */
   readonly formerSnapshotStore?: string | undefined;
+  /** Where a new replica copies its tables from: the URL of a running replica, or a folder or bucket of backups. */
+  readonly seedFrom?: string | undefined;
   /**
    * The prefix of all keys and channels, so that several sites can share one Redis: 1 to 64 letters, digits, dots,
    * underscores and hyphens. Default: `tideline`.

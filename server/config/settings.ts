@@ -23,6 +23,7 @@ import {
   oneOf,
   parsedBy,
   pathOrNone,
+  peerOrBackups,
   type Surroundings,
   textThat,
   trueOrFalse,
@@ -137,6 +138,12 @@ export const commonSettings = {
     kind: bucketAddress,
     help: 'The bucket that the snapshots move out of, into Redis or into another bucket.',
     see: 'snapshots.md#move-back-or-to-another-bucket',
+  },
+  seedFrom: {
+    variable: 'SEED_FROM',
+    kind: peerOrBackups,
+    help: 'Where a new replica copies its tables from: the URL of a running replica, or a folder or bucket of backups.',
+    see: 'new-replicas.md',
   },
   namespace: {
     variable: 'NAMESPACE',

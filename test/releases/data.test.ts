@@ -1,8 +1,14 @@
 /** Data keeps opening: this code serves the sites that each release stored, and answers as the release did. */
+import { createHash } from 'node:crypto';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
+import { storeFile } from '../../replica/lmdb/store.ts';
+import { temporaryFolder } from '../replica/replicas.ts';
 import { type RedisServer, startRedis } from '../servers/redis.ts';
+import { seedOutcome } from '../servers/seed-outcome.ts';
 import { there } from '../servers/there.ts';
 import type { TestServer } from '../servers/tideline.ts';
 import { readSite, releases, type StoredSite, sitesOf } from './fixtures.ts';
@@ -45,6 +51,24 @@ describe.each(releases())('what %s stored', (release) => {
     const before = await countAt(server);
     await update(server, 'counter', counted(5));
     expect(await countAt(server)).toBe(before + 5);
+  });
+
+  it('P101: gives a new replica its tables, and not the writes in its journal', async () => {
+    const site = readSite(release, 'redis');
+    const store = Buffer.from(there(readSite(release, 'replica').folder?.[storeFile], 'the store'), 'base64');
+    const sha256 = createHash('sha256').update(store).digest('hex');
+    const description = { format: 1, storage: 'REDIS', namespace: 'tideline', sha256, definitions: '' };
+    await using backup = await temporaryFolder();
+    await writeFile(join(backup.path, storeFile), store);
+    await writeFile(join(backup.path, 'backup.json'), JSON.stringify(description));
+    await using stored = await openSite(release, site, redis);
+    const { logger, outcome } = seedOutcome();
+
+    await using server = await stored.serve({ SEED_FROM: backup.path }, logger);
+
+    expect(outcome()).toBe('copied');
+    await expectAnswers(server, site);
+    if (site.resume) await expectResumed(server, site.resume);
   });
 
   it('opens again after this version has opened it', async () => {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import { restore } from '../../cli/site/restore.ts';
 import { readConfiguration } from '../../server/config/configuration.ts';
-import { openSystem } from '../../server/system.ts';
+import { openSystem, type System } from '../../server/system.ts';
 import type { RedisServer } from '../servers/redis.ts';
 import { there } from '../servers/there.ts';
 import { type Environment, openServer, type TestServer } from '../servers/tideline.ts';
@@ -32,7 +32,8 @@ export async function openSite(release: string, site: StoredSite, redis?: RedisS
     await restore(readConfiguration(settings, 'test', folder), join(folder, 'backup'), options);
   }
   return {
-    serve: (environment: Environment = {}) => openServer({ ...settings, ...environment }, { timers }),
+    serve: (environment: Environment = {}, logger?: System['logger']) =>
+      openServer({ ...settings, ...environment }, { timers, ...(logger && { logger }) }),
     [Symbol.asyncDispose]: () => rm(folder, { recursive: true }),
   };
 }

@@ -212,7 +212,8 @@ async function finishIndexes(
     documents.indexes.build(documents);
     if (hasRoom && documents.indexes.store.excess > 0) hasRoom = await putAway(parts, prefix, limits.keysPerTurn);
     advanced?.(
-      () => `building indexes: ${Math.floor(100 * (1 - documents.indexes.lacking(counts) / sumOf(counts)))} %`,
+      () =>
+        `building indexes: ${Math.floor(100 * (1 - documents.indexes.lacking(counts) / Math.max(1, sumOf(counts))))} %`,
     );
   }
 }
@@ -271,6 +272,17 @@ async function follow(
  */
 export const readTail = (parts: Pick<LoadParts, 'log' | 'turns' | 'progress'>, prefix: Prefix): Promise<void> =>
   follow(parts, prefix, undefined);
+
+/**
+ * P101. Builds the indexes that a copied table lacks, and brings it up to the log's end.
+ * @throws {LoadInterrupted} @throws {LogUnavailableError}
+ */
+export async function completeCopy(parts: GenerationParts, prefix: Prefix): Promise<void> {
+  const { documents } = prefix;
+  const counts = new Map(documents.collections().map((name) => [name, documents.indexes.countOf(name)]));
+  await finishIndexes(parts, prefix, counts);
+  await follow(parts, prefix, undefined, undefined, () => putAway(parts, prefix));
+}
 
 /** Some entries after a head; none at the log's end. */
 async function readNext(log: GenerationParts['log'], head: Head): Promise<readonly LogEntry[]> {

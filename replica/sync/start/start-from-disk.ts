@@ -15,7 +15,7 @@ import { everything } from '../../query/filters/selection.ts';
 import { Prefix } from '../../state/prefix/prefix.ts';
 import { PrefixDocuments } from '../../state/prefix/prefix-documents.ts';
 import { inRanges } from '../../state/prefix/states.ts';
-import type { TableRun } from '../../table/table.ts';
+import type { LoadedTable, TableRun } from '../../table/table.ts';
 import { isWithin } from '../healing/rejoin-decision.ts';
 import { type LoadedPrefix, LoadInterrupted, type LoadParts, readManifest, readTail } from '../snapshots/load.ts';
 import type { TableWriter } from '../table-writer.ts';
@@ -96,27 +96,11 @@ export async function loadKept(
   parts: Omit<LoadParts, 'log' | 'snapshots'> & { readonly tableWriter: TableWriter },
   mayCheckLater = false,
 ): Promise<Prefix | undefined> {
-  const { tables, tableWriter, logger, turns } = parts;
+  const { tables, tableWriter, logger } = parts;
   try {
     const loaded = await tables.load();
     if (!loaded) return undefined;
-    const { table, head, closedLogs, origins, skipped, documentFormat } = loaded;
-    const documents = new PrefixDocuments(table, parts);
-    // Without its index on `_id`, the start reads a collection to count it, and must not meet a damaged document then.
-    const isCounted = documents.collections().every((name) => documents.indexes.get(name, ['_id']) !== undefined);
-    const didDecode = documentFormat === newestDocumentFormat && isCounted;
-    if (!didDecode) await turns.inBackground(decodeDocuments(documents));
-    if (!didDecode || !mayCheckLater) await turns.inBackground(documents.check());
-    const prefix = new Prefix(
-      head,
-      closedLogs,
-      documents,
-      origins,
-      skipped,
-      earlierEntries(head, origins, loaded.runs),
-    );
-    await turns.inBackground(each(loaded.keys, (block) => prefix.idempotencyKeys.load(block)));
-    prefix.removed.advanceTo(loaded.newestTime ?? 0);
+    const prefix = await prefixOfTable(parts, loaded, mayCheckLater);
     tableWriter.begin(prefix, true);
     return prefix;
   } catch (error) {
@@ -125,6 +109,26 @@ export async function loadKept(
     logger.error({ err: error }, 'the state in the data folder does not decode: it is loaded from the site');
     return undefined;
   }
+}
+
+/** Checks the documents of a table, and opens it. @throws {MalformedBytesError} @throws {UnknownFormatError} */
+export async function prefixOfTable(
+  parts: Omit<LoadParts, 'log' | 'snapshots'>,
+  loaded: LoadedTable,
+  mayCheckLater = false,
+): Promise<Prefix> {
+  const { turns } = parts;
+  const { table, head, closedLogs, origins, skipped, documentFormat } = loaded;
+  const documents = new PrefixDocuments(table, parts);
+  // Without its index on `_id`, the start reads a collection to count it, and must not meet a damaged document then.
+  const isCounted = documents.collections().every((name) => documents.indexes.get(name, ['_id']) !== undefined);
+  const didDecode = documentFormat === newestDocumentFormat && isCounted;
+  if (!didDecode) await turns.inBackground(decodeDocuments(documents));
+  if (!didDecode || !mayCheckLater) await turns.inBackground(documents.check());
+  const prefix = new Prefix(head, closedLogs, documents, origins, skipped, earlierEntries(head, origins, loaded.runs));
+  await turns.inBackground(each(loaded.keys, (block) => prefix.idempotencyKeys.load(block)));
+  prefix.removed.advanceTo(loaded.newestTime ?? 0);
+  return prefix;
 }
 
 /** P92. Decodes all documents. @throws {MalformedBytesError} @throws {UnknownFormatError} one does not decode */

@@ -14,13 +14,16 @@ import { checkFormat, firstFormat, keyedFormat } from '../../log/formats.ts';
 import { newLogId, newSecret } from '../../log/ids.ts';
 import type { Journal, JournaledTransaction } from '../../log/journal.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
+import type { Seed } from '../../table/seed.ts';
 import type { Peers } from '../peers.ts';
 import { type LoadedPrefix, LoadInterrupted, loadStored } from '../snapshots/load.ts';
 import { type DiskStartParts, type StartHost, startFromDisk } from './start-from-disk.ts';
+import { startFromSeed } from './start-from-seed.ts';
 
 export interface StartOptions extends Omit<DiskStartParts, 'journaled'> {
   readonly name: string;
   readonly journal: Journal | undefined;
+  readonly seed?: Seed | undefined;
   readonly random: Random;
   readonly heartbeatMilliseconds: number;
   readonly newLogKeepMilliseconds: number;
@@ -39,14 +42,22 @@ const heartbeatsWithoutLog = [3, 10] as const;
 
 export class StartAborted extends Error {}
 
-/** Opens the first prefix: from the replica's checkpoint, or from the site. */
+/** Opens the first prefix: from the replica's checkpoint, from a copy of another's, or from the site. */
 export async function openPrefix(
   options: StartOptions,
   journaled: readonly JournaledTransaction[],
 ): Promise<LoadedPrefix> {
-  const { retryMilliseconds, timers, tableWriter } = options;
+  const { retryMilliseconds, timers, tableWriter, seed } = options;
   const own = await startFromDisk({ ...options, journaled });
   if (own) return own;
+  if (seed) {
+    await findLog(options, journaled.length > 0);
+    const copied = await startFromSeed(options, seed, (attempt) => retried(options, attempt));
+    if (copied) {
+      tableWriter.begin(copied.prefix, false);
+      return copied;
+    }
+  }
   const backoff = new Backoff(retryMilliseconds);
   for (;;) {
     const head = await findLog(options, journaled.length > 0);

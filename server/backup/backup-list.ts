@@ -5,8 +5,8 @@
 import { text } from 'node:stream/consumers';
 import { z } from 'zod';
 import { ConfigurationError } from '../../common/errors.ts';
+import type { Place } from '../../server/backup/place-port.ts';
 import type { Sha256 } from '../../uploads/blobs/blobs.ts';
-import type { Place } from './place-port.ts';
 
 export const descriptionFile = 'backup.json';
 export const blobsFolder = 'blobs';

@@ -2,8 +2,8 @@
 import { rm } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { ConfigurationError } from '../../common/errors.ts';
+import type { Place } from '../../server/backup/place-port.ts';
 import type { BucketAddress } from '../../uploads/blobs/bucket-address.ts';
-import type { Place } from './place-port.ts';
 
 export async function openBucketPlace(address: BucketAddress): Promise<Place> {
   // The SDK takes a fifth of a second to load.

@@ -2,10 +2,11 @@
 import { mkdir, open, readdir, rename, rm, rmdir, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { ConfigurationError } from '../../common/errors.ts';
-import type { Environment } from '../../server/config/kinds.ts';
+import { limits } from '../../common/limits.ts';
 import { parseBucketAddress } from '../../uploads/blobs/bucket-address.ts';
 import { flush } from '../../uploads/blobs/folder.ts';
 import { whereThere } from '../../uploads/blobs/partials.ts';
+import type { Environment } from '../config/kinds.ts';
 import { openBucketPlace } from './bucket-place.ts';
 import type { Place, PlacedFile } from './place-port.ts';
 
@@ -35,7 +36,8 @@ function folderPlace(folder: string): Place {
     locate,
     list,
     names: async () => (await whereThere(() => readdir(folder))) ?? [],
-    open: async (path) => (await whereThere(() => open(locate(path))))?.createReadStream(),
+    open: async (path) =>
+      (await whereThere(() => open(locate(path))))?.createReadStream({ highWaterMark: limits.downloadPieceBytes }),
     async take(file, path) {
       const target = locate(path);
       const created = await mkdir(dirname(target), { recursive: true });

@@ -1,0 +1,13 @@
+/** The port by which a starting replica gets the table of another. docs/internals/protocol.md, P101 to P103. */
+import type { Head } from '../crdt/version.ts';
+import type { LoadedTable } from './table.ts';
+
+/**
+ * Begins a table (`Tables.begin`) with the records of a copy. It is not whole yet. Whatever this throws, the whole
+ * table and the journal are as they were.
+ * @param check gets the head of the copy before a record is taken, and throws to refuse it
+ */
+export type Seed = (check: (head: Head) => Promise<void>, signal: AbortSignal) => Promise<LoadedTable>;
+
+/** Writes the store of another replica to a new file. Resolves only if the file has the checksum of its source. */
+export type FetchStore = (file: string, signal: AbortSignal) => Promise<void>;
