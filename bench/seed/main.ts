@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { z } from 'zod';
+import { keysOf } from '../../replica/redis/keys.ts';
 import { startRedis } from '../../test/servers/redis.ts';
 import { clientOf, type Environment, startServer, startServerProcess, urlOf } from '../../test/servers/tideline.ts';
 import { writeFileOf } from '../scale/documents.ts';
@@ -74,7 +75,10 @@ await writeFileOf(file, 0, documents);
 await command('import', 'cars', file);
 await command('backup', backups);
 const expected = await contentsOf(peer.url);
-const usualWay = (await redis.client.exists('{tideline}:snapshot')) ? 'the snapshot and the log' : 'the log';
+const keys = keysOf('tideline', 0);
+// A peer that still writes the snapshot of the import would slow the first start down.
+while (await redis.client.exists(keys.lease('snapshot'))) await sleep(500);
+const usualWay = (await redis.client.exists(keys.manifest)) ? 'the snapshot and the log' : 'the log';
 const usual = await secondsToStart('usual', {}, expected);
 const results = {
   [usualWay]: usual,

@@ -298,7 +298,10 @@ describe('P103: a new replica loads from the site', { timeout: 120_000 }, () => 
   });
 
   it('if the log was trimmed past the backup, while a folder as old starts from a peer', async () => {
-    const peer = await openPeer({}, { timing: { snapshotMinimumBytes: 1, newLogKeepMilliseconds: 1 } });
+    const peer = await openPeer(
+      {},
+      { timing: { snapshotMinimumBytes: 1, newLogKeepMilliseconds: 1, leaseMilliseconds: 1_000 } },
+    );
     const old = await open();
     const SEED_FROM = await backupOf(old);
     await old.close();
