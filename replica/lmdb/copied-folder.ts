@@ -8,3 +8,6 @@ export interface CopiedFolder {
   /** Copies its store as of one commit. @param target an existing folder without a store */
   copyTo(target: string): Promise<void>;
 }
+
+/** Writes the store of another replica to a new file. Resolves only if the file has the checksum of its source. */
+export type FetchStore = (file: string, signal: AbortSignal) => Promise<void>;

@@ -1,21 +1,36 @@
 /** Copies an LMDB table into an empty one of another store, in many commits. */
-import { limits } from '../../common/limits.ts';
-import type { Store, Table, Write } from './store.ts';
 
-/** @param check throws to refuse a record @throws {StoreUnavailableError} */
+import { invariant } from '../../common/invariant.ts';
+import { limits } from '../../common/limits.ts';
+import { viewFrom } from './sealed-records.ts';
+import type { Store, Table, TableInPlace, Write } from './store.ts';
+
+/** A range of a table in place needs a start. Every key is longer than one byte. */
+const beforeAllKeys = Buffer.of(0);
+
+/** LMDB's own copies of keys and values take far longer than those from Node's pool of buffers. */
+export const tableToCopy = (store: Store, name: string): TableInPlace =>
+  store.tableInPlace(name, (bytes, start, end) => {
+    const key = Buffer.allocUnsafe(end - start);
+    for (let at = start; at < end; at += 1) key[at - start] = bytes[at] ?? 0;
+    return key;
+  });
+
+/** @param from see `tableToCopy` @param check throws to refuse a record @throws {StoreUnavailableError} */
 export async function copyRecords(
-  from: Table,
+  from: TableInPlace,
   store: Store,
   to: Table,
   signal: AbortSignal,
-  check?: (key: Buffer, value: Buffer) => void,
+  check?: (key: Buffer, value: Uint8Array) => void,
 ): Promise<void> {
   const read = async (after: Buffer | undefined) => {
     const writes: Write[] = [];
     let bytes = 0;
-    for (const { key, value } of from.getRange(after && { start: after, exclusiveStart: true })) {
+    for (const { key, value } of from.getRange({ start: after ?? beforeAllKeys, exclusiveStart: true })) {
+      invariant(typeof key !== 'string', 'the key is read as bytes');
       check?.(key, value);
-      writes.push([to, key, value]);
+      writes.push([to, key, Buffer.from(viewFrom(value, 0))]);
       bytes += key.length + value.length;
       if (bytes >= limits.seed.commitBytes) break;
     }

@@ -5,7 +5,7 @@ import { type Database, open, type RootDatabase } from 'lmdb';
 import { StoreUnavailableError } from '../../common/errors.ts';
 
 export type Table = Database<Buffer, Buffer>;
-/** A table whose ranges copy nothing: keys come as texts, and a value is valid until the next read of any table. */
+/** A table whose ranges copy nothing: keys come as it reads them, and a value is valid until the next read. */
 export type TableInPlace = Database<Uint8Array, Buffer | string>;
 /** Puts a value; an undefined value removes the key. */
 export type Write = readonly [table: Table, key: Buffer, value: Buffer | undefined];
@@ -47,7 +47,7 @@ export class Store {
   }
 
   /** @param readKey gets the bytes of a key, between two indexes */
-  tableInPlace(name: string, readKey: (bytes: Buffer, start: number, end: number) => string): TableInPlace {
+  tableInPlace(name: string, readKey: (bytes: Buffer, start: number, end: number) => Buffer | string): TableInPlace {
     const writeKey = (key: Buffer, target: Uint8Array, start: number) => {
       target.set(key, start);
       return start + key.length;

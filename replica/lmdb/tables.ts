@@ -24,7 +24,7 @@ import type {
   TableEnd,
   Tables,
 } from '../table/table.ts';
-import { copyRecords } from './copy-records.ts';
+import { copyRecords, tableToCopy } from './copy-records.ts';
 import { fillingPages } from './gaps.ts';
 import {
   documentKey,
@@ -117,13 +117,17 @@ export class LmdbTables implements Tables {
   async beginWith(source: LmdbTables, signal: AbortSignal): Promise<DocumentTable> {
     const [from, to, table] = [source.#wholePlace, this.#freePlace, this.begin()];
     invariant(from !== undefined, 'only a whole table is copied');
+    const suffix = from === source.#places[0] ? '' : besideSuffix;
+    const named = (name: string) => tableToCopy(source.#store, `kept-${name}${suffix}`);
     // The first write clears the place.
     await table.write({ documents: [], origins: new Map(), runs: [], whole: undefined });
-    await copyRecords(from.states, this.#store, to.states, signal);
-    await copyRecords(from.removed, this.#store, to.removed, signal);
-    await copyRecords(from.indexes, this.#store, to.indexes, signal, (key, value) => {
+    await copyRecords(named('states'), this.#store, to.states, signal);
+    await copyRecords(named('removed'), this.#store, to.removed, signal);
+    await copyRecords(named('indexes'), this.#store, to.indexes, signal, (key, value) => {
       if (!key.equals(indexesMarkKey)) unsealRecord(value, () => 'a record of the copied indexes');
     });
+    for (const name of ['states', 'removed', 'indexes'] as const)
+      invariant(to[name].getCount() === from[name].getCount(), 'a copied table has all records');
     return table;
   }
 

@@ -7,7 +7,7 @@ import type { Channel } from '../gossip/channel.ts';
 import { inProcessGossip } from '../gossip/in-process.ts';
 import type { OpenPresenceChannel } from '../gossip/presence-channel.ts';
 import type { OpenTraceChannel } from '../gossip/trace-channel.ts';
-import type { CopiedFolder } from '../lmdb/copied-folder.ts';
+import type { CopiedFolder, FetchStore } from '../lmdb/copied-folder.ts';
 import { type DataFolder, openDataFolder } from '../lmdb/folder.ts';
 import { networkWarning } from '../lmdb/holder.ts';
 import { removeIncoming, seedOf } from '../lmdb/seed.ts';
@@ -19,7 +19,7 @@ import type { Replica } from '../replica.ts';
 import { moveIn } from '../running/move-in.ts';
 import { openReplica } from '../running/running-replica.ts';
 import { memoryTables } from '../table/memory.ts';
-import type { FetchStore, Seed } from '../table/seed.ts';
+import type { Seed } from '../table/seed.ts';
 import { type Closers, openParts } from './closers.ts';
 import { turns as processTurns, random, recentDocumentBytesIn, timers } from './machine.ts';
 

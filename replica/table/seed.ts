@@ -8,6 +8,3 @@ import type { LoadedTable } from './table.ts';
  * @param check gets the head of the copy before a record is taken, and throws to refuse it
  */
 export type Seed = (check: (head: Head) => Promise<void>, signal: AbortSignal) => Promise<LoadedTable>;
-
-/** Writes the store of another replica to a new file. Resolves only if the file has the checksum of its source. */
-export type FetchStore = (file: string, signal: AbortSignal) => Promise<void>;

@@ -315,7 +315,10 @@ describe('P103: a new replica loads from the site', { timeout: 120_000 }, () => 
 
     await expectLoaded({ SEED_FROM }, 'too old');
     const back = await open({ SEED_FROM: peer.url, DATA_DIR: old.dataFolder });
-    expect([back.outcome, await back.run(allNotes)]).toEqual(['copied', notesOf('a', 'b')]);
+    await checkpointAt(back);
+    // Its table is in the second place of its store.
+    for (const one of [back, await open({ SEED_FROM: back.url })])
+      expect([one.outcome, await one.run(allNotes)]).toEqual(['copied', notesOf('a', 'b')]);
   });
 
   it('if its disk has no room for the copy', async () => {
