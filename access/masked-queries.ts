@@ -7,7 +7,7 @@ import type { Steps } from '../replica/environment/turns.ts';
 import type { Filter, Mask } from '../replica/query/filters/filter.ts';
 import { despiteMasks, masksOver, underMasks } from '../replica/query/filters/masks.ts';
 import { pathsOfFilter } from '../replica/query/filters/selection.ts';
-import type { ReadFrom } from './live/joined-live.ts';
+import type { ReadFrom } from './rule-filter.ts';
 import { isPlain, type MaskRule, type RuleFilter } from './rule-filter.ts';
 
 /** Returns a filter that holds for the same matches of the query as the rule; undefined if the rule holds for all. */

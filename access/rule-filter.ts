@@ -121,3 +121,9 @@ export const tooManyBehind = (collection: string): PayloadTooLargeError =>
     'ask the operator for a rule that reads a field of the listed documents themselves',
     'documents',
   );
+
+/** The documents that a list of ids was read from. */
+export interface ReadFrom {
+  readonly collection: string;
+  readonly filter: Filter | undefined;
+}

@@ -11,8 +11,8 @@ import type { DocumentReader } from '../replica/query/indexes/document-reader.ts
 import type { Page, PageRequest } from '../replica/query/pages/page-request.ts';
 import { costOfMatching, matching, matchingIds } from '../replica/query/plans/matching.ts';
 import { everything, unsettled } from './judgement.ts';
-import type { ReadFrom } from './live/joined-live.ts';
 import { namedIds, withNamedIds } from './narrowed-rule.ts';
+import type { ReadFrom } from './rule-filter.ts';
 import { type Join, joinedIds, joinsOf, pathOfJoin, type RuleFilter, withoutJoins } from './rule-filter.ts';
 import { both } from './sight.ts';
 import { nameOf, Verdicts } from './verdicts.ts';

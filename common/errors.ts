@@ -153,17 +153,6 @@ export class PayloadTooLargeError extends TidelineError {
   }
 }
 
-/** A live query would have to send all documents of a large copy in one event. */
-export class CopyTooLargeError extends PayloadTooLargeError {
-  constructor(maximum: number) {
-    const remedy = 'read them in pages with `changes`, and subscribe with the last token as `after`';
-    super('the whole result of a live query', undefined, maximum, remedy, 'documents');
-  }
-  override get details() {
-    return { resumeFrom: 'changes' };
-  }
-}
-
 export class ReplicaBehindError extends TidelineError {
   readonly code = 'REPLICA_BEHIND';
   constructor(missing: number, waitedMilliseconds: number) {
@@ -471,5 +460,3 @@ const retryByCode: Readonly<Record<string, Retry>> = {
 };
 
 export const retryOf = (code: unknown): Retry => retryByCode[String(code)] ?? 'never';
-
-export const asError = (thrown: unknown): Error => (thrown instanceof Error ? thrown : new Error(String(thrown)));

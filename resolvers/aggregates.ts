@@ -1,7 +1,8 @@
 /** Resolvers of `aggregate`: groups of documents, as a query and live. */
 
 import type { GuardedReader } from '../access/guarded-reader.ts';
-import { type Find, JoinedLiveQuery, type ReadFrom } from '../access/live/joined-live.ts';
+import { type Find, JoinedLiveQuery } from '../access/live/joined-live.ts';
+import type { ReadFrom } from '../access/rule-filter.ts';
 import { BadUserInputError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
 import type { MaybePromise, Steps } from '../replica/environment/turns.ts';

@@ -1,8 +1,8 @@
 /** The context of all resolvers, one per operation or subscription event. It shows only what the principal may see. */
 import type { GraphQLResolveInfo } from 'graphql';
 import type { GuardedReader } from '../access/guarded-reader.ts';
-import type { GuardedReplica } from '../access/guarded-replica.ts';
 import type { GuardedTransaction } from '../access/guarded-transaction.ts';
+import type { GuardedReplica } from '../access/live/guarded-replica.ts';
 import type { Principal } from '../access/principal.ts';
 import type { Definitions } from '../definitions/definitions.ts';
 import type { Attachments } from '../uploads/records/attachments.ts';

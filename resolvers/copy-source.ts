@@ -1,9 +1,10 @@
 /** The events of a copy (A35). */
-import type { GuardedReplica } from '../access/guarded-replica.ts';
+
 import { changeOfEdits, type Edits } from '../access/live/copy-edits.ts';
-import type { ReadFrom } from '../access/live/joined-live.ts';
+import type { GuardedReplica } from '../access/live/guarded-replica.ts';
 import type { CopyListener, LiveCopy } from '../access/live/live-copy.ts';
-import { asError } from '../common/errors.ts';
+import type { ReadFrom } from '../access/rule-filter.ts';
+import { asError } from '../common/as-error.ts';
 import { limits } from '../common/limits.ts';
 import { memoized } from '../common/memoized.ts';
 import type { SharedSteps, Steps } from '../replica/environment/turns.ts';

@@ -4,9 +4,9 @@
  *      these reads, the document is in `updated`, in the event of the same transaction.
  */
 
-import type { GuardedReplica } from '../access/guarded-replica.ts';
 import type { LiveListener } from '../access/live/granted-query.ts';
-import { afterEvent } from '../access/live/joined-live.ts';
+import type { GuardedReplica } from '../access/live/guarded-replica.ts';
+import { afterEvent, following } from '../access/live/joined-live.ts';
 import type { Read, ReadName, Recorder } from '../access/live/recording-reader.ts';
 import type { SharedRead } from '../access/live/shared-read.ts';
 import {
@@ -19,7 +19,7 @@ import {
   slots,
   type WatchedReads,
 } from '../access/live/watched-reads.ts';
-import { asError } from '../common/errors.ts';
+import { asError } from '../common/as-error.ts';
 import { memoized } from '../common/memoized.ts';
 import { chained, type MaybePromise, type Steps } from '../replica/environment/turns.ts';
 import { compilePrecedes, type OrderField } from '../replica/query/filters/order.ts';
@@ -120,7 +120,8 @@ const readsAtOnce = 512;
 const indexesIn = memoized((_: DocumentList) => new Map<string, ResultChange['updated'][number]>());
 
 class LiveSelection implements OpenLiveQuery, ReadsListener<Part> {
-  readonly owners = new Map([[rest, newPart(rest)]]);
+  readonly #rest = newPart(rest);
+  readonly owners = new Map([[rest, this.#rest]]);
   readonly #shown: Shown;
   readonly #listener: LiveListener<ResultChange>;
   readonly #live: OpenLiveQuery;
@@ -266,18 +267,17 @@ class LiveSelection implements OpenLiveQuery, ReadsListener<Part> {
   #changed(told?: LiveEvent): void {
     if (this.#isClosed) return;
     try {
-      const unseen = afterEvent(this.#last);
-      const isNext = told !== undefined && told.change.before === unseen.change.before;
-      const own = isNext
-        ? { ...told, writes: { after: unseen.writes.after, upTo: told.writes.upTo } }
-        : this.#live.since(unseen);
+      const last = this.#last;
+      const own =
+        told?.change.before === last.change.after ? following(last, told) : this.#live.since(afterEvent(last));
       if (own === undefined && this.#outdated === undefined) return;
       this.#count += 1;
       if (own !== undefined) this.#follow(own.change);
-      const outdated = [...(this.#outdated ?? [])].filter(({ changedIn }) => changedIn < this.#count);
+      const outdated = this.#outdated ? [...this.#outdated].filter(({ changedIn }) => changedIn < this.#count) : [];
       this.#outdated = undefined;
-      for (const part of [this.owners.get(rest), ...outdated]) if (part !== undefined) part.changedIn = this.#count;
-      this.#last = this.#withUpdated(own ?? this.#unchanged(unseen), outdated);
+      this.#rest.changedIn = this.#count;
+      for (const part of outdated) part.changedIn = this.#count;
+      this.#last = this.#withUpdated(own ?? this.#unchanged(afterEvent(last)), outdated);
       this.#listener.next(this.#numbered(this.#last));
     } catch (error) {
       this.ended(error);
@@ -328,8 +328,8 @@ class LiveSelection implements OpenLiveQuery, ReadsListener<Part> {
     return { ...event, change: { ...event.change, updated: updated.sort((a, b) => a.index - b.index) } };
   }
 
-  #numbered(event: LiveEvent): WatchedEvent {
-    return { ...event, selection: this, number: this.#count };
+  #numbered({ initial, change, token, writes }: LiveEvent): WatchedEvent {
+    return { initial, change, token, writes, selection: this, number: this.#count };
   }
 }
 

@@ -2,8 +2,9 @@
 
 import type { GraphQLResolveInfo } from 'graphql';
 import { authorOf } from '../access/author.ts';
-import type { GuardedReplica } from '../access/guarded-replica.ts';
-import { type JoinedDefinition, preparedTogether, type ReadFrom, watching } from '../access/live/joined-live.ts';
+import type { GuardedReplica } from '../access/live/guarded-replica.ts';
+import { type JoinedDefinition, preparedTogether, watching } from '../access/live/joined-live.ts';
+import type { ReadFrom } from '../access/rule-filter.ts';
 import { QueryTag } from '../access/token-tags.ts';
 import { TokenUnreachableError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
@@ -24,8 +25,6 @@ import { openCollection } from './open-collections.ts';
 import { checkSearch } from './search.ts';
 import { listSelection, selectedFields, selectsEditsOnly, selectsOthers, shownKeys } from './selection.ts';
 import { type LiveResult, type Merging, type OpenSource, Source } from './streams.ts';
-
-export type { LiveResult };
 
 export type LiveInsertionShape = ResultChange['inserted'][number];
 export type LiveRemovalShape = ResultChange['removed'][number] & InView;
@@ -71,14 +70,17 @@ export async function openLiveBy(
 ): Promise<Source<LiveResult>> {
   await waitForAfter(replica, after);
   const prepared = await turns.run(preparedWith(replica, sources, replica.prepareLive(definition)));
-  const { collection } = definition;
-  const shape = (event: LiveEvent, merged: number): LiveResult => ({ ...event, collection, merged });
   return new Source(
     after && new QueryTag(definition).takeFrom(after),
-    ({ next, ended }) => new OpenLiveSource(shape, next, (notify) => open(notify, ended)),
+    ({ next, ended }) => new OpenLiveSource(resultsOf(definition.collection), next, (notify) => open(notify, ended)),
     prepared,
   );
 }
+
+/** The spread stands last, as V8 is slow to add fields after one. */
+const resultsOf =
+  (collection: string) =>
+  (event: LiveEvent, merged: number): LiveResult => ({ collection, merged, ...event });
 
 /** L67. Prepares a live result, and the live queries that watch what its filter was read from. */
 export const preparedWith = (

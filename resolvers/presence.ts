@@ -3,7 +3,7 @@
  * for the mutation.
  * E3. A room is a document. Only those who see it join and read, and only for as long as they see it.
  */
-import type { GuardedReplica } from '../access/guarded-replica.ts';
+import type { GuardedReplica } from '../access/live/guarded-replica.ts';
 import { DocumentNotFoundError } from '../common/errors.ts';
 import { invariant } from '../common/invariant.ts';
 import { Presence } from '../replica/presence/presence.ts';

@@ -39,7 +39,7 @@ const printed = memoized((node: FieldNode) => print(node));
 
 export function listSelection(info: Info): ListSelection {
   const spelt = (list: string) => fieldsAt(info, [list, 'node']).map(printed).join(' ');
-  return { fields: fieldsAt(info, []), hasUnlikeChanges: spelt('inserted') !== spelt('updated') };
+  return { fields: [...fieldsAt(info, [])], hasUnlikeChanges: spelt('inserted') !== spelt('updated') };
 }
 
 const editLists = ['inserted', 'updated', 'removed'];

@@ -13,9 +13,9 @@ import {
 import { limits } from '../common/limits.ts';
 import { withDoubles } from '../replica/values/long-number.ts';
 import type { Context } from '../resolvers/context.ts';
-import type { LiveResult } from '../resolvers/live.ts';
 import type { TypedDocument } from '../resolvers/nodes.ts';
 import { contextAt, readsOthers } from '../resolvers/recording.ts';
+import type { LiveResult } from '../resolvers/streams.ts';
 import { Source } from '../resolvers/streams.ts';
 import { resolverEvent } from '../resolvers/typed/extension-tools.ts';
 import { splitLongArguments } from '../resolvers/typed/long-arguments.ts';

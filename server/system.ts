@@ -34,7 +34,7 @@ export interface System {
    * versions.
    */
   readonly reads?: FormatRange;
-  /** Override the limits of WebSockets, waiting subscriptions and bytes in flight; tests reach lower ones with less data. */
+  /** Override the limits of WebSockets, waiting subscriptions and bytes in flight, so that tests reach them. */
   readonly maximumSockets?: number;
   readonly waitingSubscriptions?: number;
   readonly budget?: ByteBudget;

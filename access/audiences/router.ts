@@ -1,6 +1,6 @@
 /** Q47. The one watcher through which all subscriptions of a replica hear of writes behind rules and selections. */
 
-import { asError } from '../../common/errors.ts';
+import { asError } from '../../common/as-error.ts';
 import { memoized } from '../../common/memoized.ts';
 import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
 import { changesById, type DocumentChange } from '../../replica/query/live/result-change.ts';

@@ -2,7 +2,7 @@
  * A34. A live query under a rule with joins is opened with the viewer's grants as plain ids. So all viewers with equal
  *      grants share its lists of ids (Q44). A viewer whose grants change moves to another, in that transaction's event.
  */
-import { asError } from '../../common/errors.ts';
+import { asError } from '../../common/as-error.ts';
 import { memoized } from '../../common/memoized.ts';
 import type { Watched } from '../../replica/query/live/result-change.ts';
 import type { LiveEvent, OpenLiveQuery } from '../../replica/replica.ts';
@@ -12,7 +12,7 @@ import type { Rights } from '../rights.ts';
 import type { SightRules } from '../rule-filter.ts';
 import { sightRules } from '../sight.ts';
 import { textOf } from '../text.ts';
-import { afterEvent, type Following } from './joined-live.ts';
+import { afterEvent, type Following, following } from './joined-live.ts';
 
 export interface LiveListener<Change> {
   next(event: LiveEvent<Change>): void;
@@ -87,7 +87,7 @@ export class GrantedLiveQuery<Change extends Following>
     const isNext = this.#isInStep || told.change.before === this.#last.change.after;
     const isGranted = this.#shared.signature === this.#viewer.signature;
     this.#isInStep = true;
-    if (isNext && isGranted) this.#tell({ ...told, writes: { after: this.#last.writes.upTo, upTo: told.writes.upTo } });
+    if (isNext && isGranted) this.#tell(following(this.#last, told));
     else this.notify();
   }
 

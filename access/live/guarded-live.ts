@@ -1,5 +1,5 @@
 /** Live lists and aggregates, as far as a principal may see them. */
-import { asError } from '../../common/errors.ts';
+import { asError } from '../../common/as-error.ts';
 import { atOnce, type Steps } from '../../replica/environment/turns.ts';
 import { readPaths } from '../../replica/query/aggregates/grouping.ts';
 import { masksOver } from '../../replica/query/filters/masks.ts';

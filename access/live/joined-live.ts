@@ -8,6 +8,7 @@
  *      them notifies (L12), so whoever hears of it first can look at all.
  */
 
+import { asError } from '../../common/as-error.ts';
 import { BadUserInputError, PayloadTooLargeError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
@@ -16,12 +17,7 @@ import type { LiveQueryDefinition } from '../../replica/query/live/result-change
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { LiveEvent, OpenLiveQuery } from '../../replica/replica.ts';
 import { equalValues } from '../../replica/values/value.ts';
-
-/** The documents that a list of ids was read from. */
-export interface ReadFrom {
-  readonly collection: string;
-  readonly filter: Filter | undefined;
-}
+import type { ReadFrom } from '../rule-filter.ts';
 
 /** The live query that watches these documents. Its filter may depend on other documents in turn (L71). */
 export const watching = (source: ReadFrom): LiveQueryDefinition => ({
@@ -198,7 +194,7 @@ export class JoinedLiveQuery<Definition, Change extends Following> implements Op
       this.#options.next(event);
     } catch (error) {
       this[Symbol.dispose]();
-      this.#options.ended(error instanceof Error ? error : new Error(String(error)));
+      this.#options.ended(asError(error));
     }
   }
 
@@ -234,7 +230,14 @@ function catchesUp(source: Source): boolean {
 
 /** Stands for a missed event whose reader had the result after the given one. */
 export const afterEvent = <Change extends Following>(event: LiveEvent<Change>): LiveEvent<Change> => ({
-  ...event,
+  initial: event.initial,
   change: { ...event.change, before: event.change.after },
+  token: event.token,
   writes: { after: event.writes.upTo, upTo: event.writes.upTo },
 });
+
+/** An event of a shared query, with the writes since the reader's own last event. */
+export const following = <Change>(last: LiveEvent<Change>, told: LiveEvent<Change>): LiveEvent<Change> =>
+  told.writes.after === last.writes.upTo
+    ? told
+    : { ...told, writes: { after: last.writes.upTo, upTo: told.writes.upTo } };

@@ -2,7 +2,7 @@
  * A35. A copy is a live query whose reader asks only which documents came, changed and went. It holds no result: each
  *      write is routed to the viewers of its document. So its size has no limit.
  */
-import { CopyTooLargeError } from '../../common/errors.ts';
+import { PayloadTooLargeError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import { memoized } from '../../common/memoized.ts';
 import { SharedSteps, type Steps } from '../../replica/environment/turns.ts';
@@ -17,9 +17,20 @@ import { type Router, routerOf } from '../audiences/router.ts';
 import type { Crowd, Follower, Interest, SeenChange, Viewer } from '../audiences/viewers.ts';
 import { GuardedReader } from '../guarded-reader.ts';
 import type { Rights } from '../rights.ts';
+import type { ReadFrom } from '../rule-filter.ts';
 import { textOf } from '../text.ts';
 import { CopyFilter, changeOfEdits, type Edits } from './copy-edits.ts';
-import type { ReadFrom } from './joined-live.ts';
+
+/** A live query would have to send all documents of a large copy in one event. */
+class CopyTooLargeError extends PayloadTooLargeError {
+  constructor(maximum: number) {
+    const remedy = 'read them in pages with `changes`, and subscribe with the last token as `after`';
+    super('the whole result of a live query', undefined, maximum, remedy, 'documents');
+  }
+  override get details() {
+    return { resumeFrom: 'changes' };
+  }
+}
 
 export interface CopyListener {
   /** @param edits undefined if they are not known, so that the reader needs the whole result */

@@ -20,6 +20,7 @@ import { sortStrings } from '../../replica/values/value.ts';
 import { unsettled } from '../judgement.ts';
 import type { Resolve } from '../masked-queries.ts';
 import { namedIds } from '../narrowed-rule.ts';
+import type { ReadFrom } from '../rule-filter.ts';
 import {
   type Join,
   joinedIds,
@@ -31,7 +32,7 @@ import {
   withoutJoins,
 } from '../rule-filter.ts';
 import { both } from '../sight.ts';
-import { type Find, type Keep, type ReadFrom, watching } from './joined-live.ts';
+import { type Find, type Keep, watching } from './joined-live.ts';
 
 /**
  * Opens the live queries that `presentLists` reads. A filter is as of their first results.

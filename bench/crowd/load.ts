@@ -22,13 +22,14 @@ const mix = ['title', 'comment', 'title', 'comment', 'title', 'comment', 'issue'
 
 /** Writes on a schedule, whatever the server answers, until some other work is done. */
 export async function underLoad(site: Site, teams: readonly Team[], work: () => Promise<unknown>): Promise<Load> {
-  const arrivals: (readonly [message: string, time: number])[] = [];
-  for (const member of site.online) member.heard = (message) => arrivals.push([message, performance.now()]);
-  const dueAt = new Map<number, number>();
+  const arrivals: (readonly [team: Team, message: string, time: number])[] = [];
+  for (const member of site.online)
+    member.heard = (message) => arrivals.push([member.team, message, performance.now()]);
+  const written = new Map(teams.map((team) => [team, [] as { position: number; due: number }[]]));
   const answers: Promise<number | undefined>[] = [];
   const write = async (number: number, due: number) => {
     const [team, kind] = [teams[(number * 37) % teams.length], mix[number % mix.length]];
-    if (team && kind) dueAt.set(positionOf(await site.write(kind, team)), due);
+    if (team && kind) written.get(team)?.push({ position: positionOf(await site.write(kind, team)), due });
     return performance.now() - due;
   };
   const begun = performance.now();
@@ -41,9 +42,11 @@ export async function underLoad(site: Site, teams: readonly Team[], work: () => 
   const waits = (await Promise.all(answers)).filter((wait) => wait !== undefined);
   await sleep(1_000);
   for (const member of site.online) member.heard = () => {};
-  const delays = arrivals.map(
-    ([text, at]) => at - (dueAt.get(positionOf(/"token":"(.+?)"/.exec(text)?.[1] ?? '')) ?? 0),
-  );
+  // The token of a late event is that of a later write, of any team.
+  const delays = arrivals.map(([team, text, at]) => {
+    const shown = positionOf(/"token":"(.+?)"/.exec(text)?.[1] ?? '');
+    return at - (written.get(team)?.findLast(({ position }) => position <= shown)?.due ?? 0);
+  });
   return {
     ...{ seconds: milliseconds / 1_000, cores: time / milliseconds },
     ...{ writes: answers.length, failedWrites: answers.length - waits.length },

@@ -1,8 +1,9 @@
 /**
  * `npm run bench -- crowd` measures many members online at one embedded server on default settings.
  * Options: `--teams N` (of 20 members), and `--only PART,PART` (prints, and leaves the guide alone) with the parts `writes`,
- * `heap`, `load` and `return`.
+ * `zero`, `heap`, `load` and `return`.
  */
+
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -19,6 +20,7 @@ import type { Workload } from './member.ts';
 import { Site, startServer } from './site.ts';
 import { kinds, rowsOf, type Team } from './teams.ts';
 import { costsOfSends, costsOfWrites, median, rounds } from './writes.ts';
+import { costsAtZero } from './zero/zero.ts';
 
 const { values: options } = parseArgs({
   options: { teams: { type: 'string', default: '500' }, only: { type: 'string' } },
@@ -63,6 +65,16 @@ async function measureWrites(site: Site): Promise<string> {
       rows.push([`${workload}: ${name}`, ...cells]);
     }
   return markdownTable([['online', ...kinds], ...rows]);
+}
+
+async function measureZero(): Promise<string> {
+  const costs = await costsAtZero(large, 100, 'boards');
+  if ('reason' in costs) return `Zero has no figures. ${costs.reason}.`;
+  const cells = [...costs.writes.map((one) => one.milliseconds), costs.joiningMilliseconds, costs.residentKilobytes];
+  return markdownTable([
+    ['Zero 1.9 on PostgreSQL', ...kinds, 'joining (ms)', 'resident (kB)'],
+    ['boards: 100 of the team', ...cells.map((cell) => formatNumber(cell))],
+  ]);
 }
 
 async function measureHeap(site: Site): Promise<string> {
@@ -133,7 +145,11 @@ The large team has 5,000 issues, the teams of 20 have 300 each, and each issue h
 
 The first table has the server's processor time for one write, in milliseconds: the median of ${rounds.measured} rounds of ${rounds.writes}, with ten other teams online.
 The factor compares it with a write that nobody watches plus the time in which a bare \`ws\` server sends the same bytes. Heap is measured after a collection,
-and includes buffers. The clients share the machine with the server.`;
+and includes buffers. The clients share the machine with the server.
+
+Zero has one sync worker, the same rules for rows, and indexes for them; it is not tuned otherwise. Its times include PostgreSQL and the query server.
+It gets its writes by SQL without checks, syncs the comments because it has no counts, and stores each client's view.
+\`npm ci --prefix bench/crowd/zero\` installs it.`;
 
 execFileSync(process.execPath, ['scripts/build.js'], { cwd: root });
 using compiled = new Compiled();
@@ -142,7 +158,13 @@ const site = new Site(await startServer(compiled, join(folder, 'site')));
 try {
   await site.server.load(rowsOf(isChosen('writes') ? [large, tenfold, ...teams] : teams));
   const tables: string[] = [];
-  const parts = { writes: measureWrites, heap: measureHeap, load: measureLoad, return: measureReturn };
+  const parts = {
+    writes: measureWrites,
+    zero: measureZero,
+    heap: measureHeap,
+    load: measureLoad,
+    return: measureReturn,
+  };
   for (const [name, measure] of Object.entries(parts)) {
     if (!isChosen(name)) continue;
     tables.push(await measure(site), '');

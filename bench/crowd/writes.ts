@@ -19,6 +19,11 @@ export const rounds = { warmUp: 2, measured: 5, writes: 10 };
 
 export const median = (values: readonly number[]): number => values.toSorted((a, b) => a - b)[values.length >> 1] ?? 0;
 
+async function untilQuiet(members: readonly Member[]): Promise<void> {
+  const count = () => members.reduce((sum, { messages }) => sum + messages.length, 0);
+  for (let before = -1; before !== count(); await sleep(5 + members.length / 100)) before = count();
+}
+
 /** One write at a time. @param watching the members of the team who are online */
 export async function costsOfWrites(site: Site, team: Team, watching: readonly Member[]): Promise<readonly Cost[]> {
   const heard = watching.at(-1)?.messages ?? [];
@@ -29,7 +34,7 @@ export async function costsOfWrites(site: Site, team: Team, watching: readonly M
         for (let n = 0; n < rounds.writes; n += 1) {
           const before = heard.length;
           await site.write(cost.kind, team);
-          await sleep(5 + watching.length / 100);
+          await untilQuiet(watching);
           cost.messages = heard.slice(before);
         }
       });

@@ -2,6 +2,7 @@
  * `npm run bench -- seed [documents]`: the time from the start of a new replica's process until it is ready, from the
  * site's snapshot, from a peer, and from a backup. Each new replica must answer as the first one does.
  */
+
 import { deepStrictEqual, ok } from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -14,6 +15,7 @@ import { z } from 'zod';
 import { keysOf } from '../../replica/redis/keys.ts';
 import { startRedis } from '../../test/servers/redis.ts';
 import { clientOf, type Environment, startServer, startServerProcess, urlOf } from '../../test/servers/tideline.ts';
+import { publish } from '../publish.ts';
 import { writeFileOf } from '../scale/documents.ts';
 import { markdownTable } from '../table.ts';
 
@@ -85,9 +87,12 @@ const results = {
   'a peer': await secondsToStart('from-peer', { SEED_FROM: peer.url }, expected),
   'a backup': await secondsToStart('from-backup', { SEED_FROM: backups }, expected),
 };
-console.log(
+publish('A new replica from a copy', [
   markdownTable([
-    [`${documents} documents with two indexes, from`, 'seconds until ready', 'share'],
+    [`${documents.toLocaleString('en-US')} documents with two indexes, from`, 'seconds until ready', 'share'],
     ...Object.entries(results).map(([way, seconds]) => [way, seconds.toFixed(1), (seconds / usual).toFixed(2)]),
   ]),
-);
+  '',
+  `Each row is one start of a process, until \`/health/ready\` answers 200. Redis and the peer run on the same machine. The documents have
+seven small fields. Each new replica must then answer as the peer does, through both indexes.`,
+]);

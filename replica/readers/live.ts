@@ -123,6 +123,7 @@ class OpenedLive<Result, Change extends { readonly before: Result }> implements 
   since(missed: LiveEvent<Change>, isVisible?: Predicate): LiveEvent<Change> | undefined {
     const { state } = this.#durable;
     const { before } = missed.change;
+    if (before === this.#reader.result) return undefined;
     const change =
       this.#present?.before === before
         ? this.#results.judged(this.#present, missed.token, isVisible)

@@ -16,11 +16,11 @@ import { checkName, liveQueryOf, namedId } from '../document-names.ts';
 import { type Connection, countedPage } from '../documents.ts';
 import { allOf } from '../filters.ts';
 import { encodeGlobalId } from '../global-ids.ts';
-import { asksForTotal, type LiveResult, openLiveDocument, openLiveList } from '../live.ts';
+import { asksForTotal, openLiveDocument, openLiveList } from '../live.ts';
 import type { OpenLive } from '../live-selection.ts';
 import type { TypedDocument } from '../nodes.ts';
 import { checkSearch, type SearchArgument } from '../search.ts';
-import type { Source } from '../streams.ts';
+import type { LiveResult, Source } from '../streams.ts';
 import { type TypedInput, typedFilter, typedOrder } from './filters.ts';
 import { followedFilter } from './followed-filter.ts';
 

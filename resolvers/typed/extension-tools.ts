@@ -2,6 +2,7 @@
  * The tools that custom resolvers read and write with. Resolvers are not compiled with the server, so only their types
  * in definitions/extension.ts hold them to these signatures.
  */
+
 import type { GuardedWriter } from '../../access/guarded-writer.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { atOnce } from '../../replica/environment/turns.ts';
@@ -9,11 +10,11 @@ import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { checkPage } from '../arguments.ts';
 import type { Context } from '../context.ts';
 import { checkName, namedId, writableId } from '../document-names.ts';
-import { type LiveResult, openLiveBy } from '../live.ts';
+import { openLiveBy } from '../live.ts';
 import { withSelection } from '../live-selection.ts';
 import { checkPrecondition, type PreconditionArguments } from '../preconditions.ts';
 import { RequestMemory } from '../request-memory.ts';
-import type { Source } from '../streams.ts';
+import type { LiveResult, Source } from '../streams.ts';
 import { liveBy, type TypedLiveArguments, type TypedQueryArguments, typedReads } from './documents.ts';
 import type { TypedInput } from './filters.ts';
 import { ResolverDocument, resolverDocument } from './resolver-documents.ts';

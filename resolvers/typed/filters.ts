@@ -1,6 +1,6 @@
 /** Translates typed filters and orders (`PersonFilter`, `PersonOrder`) into those of the generic API. */
 
-import type { ReadFrom } from '../../access/live/joined-live.ts';
+import type { ReadFrom } from '../../access/rule-filter.ts';
 import { BadUserInputError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
 import { limits } from '../../common/limits.ts';

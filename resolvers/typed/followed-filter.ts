@@ -3,7 +3,8 @@
  * L63. Live queries watch the documents behind the references. The filter is read again from their results, so that a
  *      change of one document causes no search among all.
  */
-import type { Find, JoinedFilter, ReadFrom } from '../../access/live/joined-live.ts';
+import type { Find, JoinedFilter } from '../../access/live/joined-live.ts';
+import type { ReadFrom } from '../../access/rule-filter.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { atOnce, type Steps } from '../../replica/environment/turns.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';

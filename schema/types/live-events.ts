@@ -1,6 +1,8 @@
 /** The types of the events of live queries, for the generic API and for each collection. */
+
 import type { FieldMap } from '@pothos/core';
 import * as live from '../../resolvers/live.ts';
+import type { LiveResult } from '../../resolvers/streams.ts';
 import type { Builder, ObjectFields } from '../builder/builder.ts';
 import type { Shown } from '../builder/shown.ts';
 
@@ -53,7 +55,7 @@ export const addLiveList = (
   name: string,
   { insertion, update }: ReturnType<typeof addListChanges>,
 ) =>
-  builder.objectRef<live.LiveResult>(name).implement({
+  builder.objectRef<LiveResult>(name).implement({
     description: liveResultDescription,
     fields: (t) => ({
       ...eventFields(t),
@@ -99,7 +101,7 @@ export const addLiveList = (
 
 /** @param field the name of the field that has the document */
 export const addLiveDocument = (builder: Builder, { type, of }: Shown, name: string, field: string) =>
-  builder.objectRef<live.LiveResult>(name).implement({
+  builder.objectRef<LiveResult>(name).implement({
     description: 'One document, as each transaction that touches it leaves it.',
     fields: (t) => ({
       ...eventFields(t),

@@ -1,6 +1,6 @@
 /**
  * L81. The size of a compressed message tells whether a part of it repeats another. Whoever chooses one part and sees
- *      the size can so guess the other (BREACH). Any message may hold others' text, so none with a secret is compressed.
+ *      the size can so guess the other (BREACH). Any message may hold others' text, so secrets are sent plain.
  * The tests go by names alone, and so err on the side of sending a message plain.
  */
 import type { Definitions } from '../../definitions/definitions.ts';

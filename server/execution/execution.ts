@@ -2,9 +2,11 @@
  * The entrance for the GraphQL operations of every transport. It finds the operation, admits it, waits for the
  * request's tokens, runs it as a query, a mutation or a subscription, and reports how it ended.
  */
+
 import type { GraphQLError } from 'graphql';
 import type { Principal } from '../../access/principal.ts';
 import type { Refusal } from '../../access/refusals.ts';
+import { shortHash } from '../../access/text.ts';
 import { ForbiddenError, StoreUnavailableError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { MaybePromise } from '../../replica/environment/turns.ts';
@@ -331,7 +333,7 @@ export class Execution {
       root === undefined || operation.runsCustomResolvers
         ? this.#eventExecutor(prepared, context.warnings?.messages)
         : this.#presence.eventExecutor(prepared);
-    const asked = { key, operation, source, execute, compressUnless: this.#secretsFor(prepared) };
+    const asked = { key: shortHash(key), operation, source, execute, compressUnless: this.#secretsFor(prepared) };
     return runner.metered(request, () => this.#subscriptions.open(asked, reader));
   }
 

@@ -1,8 +1,8 @@
 /** What queries, mutations and the events of subscriptions share: the context of their resolvers, and its execution. */
 import { type ExecutionResult, execute, type GraphQLError, type GraphQLSchema } from 'graphql';
 import { GuardedReader, TransactionReader } from '../../access/guarded-reader.ts';
-import { GuardedReplica } from '../../access/guarded-replica.ts';
 import { GuardedTransaction } from '../../access/guarded-transaction.ts';
+import { GuardedReplica } from '../../access/live/guarded-replica.ts';
 import type { Principal } from '../../access/principal.ts';
 import type { Rights } from '../../access/rights.ts';
 import type { Logger } from '../../common/logger.ts';

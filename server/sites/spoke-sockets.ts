@@ -13,7 +13,7 @@ import { shortened } from '../jobs/problems.ts';
 import type { AuditLog } from '../operation/audit-log.ts';
 import type { Dismissals } from '../traffic/dismissals.ts';
 import { withinTime } from '../traffic/within-time.ts';
-import type { Upgraded } from '../websocket/session.ts';
+import type { Upgraded } from '../websocket/session-options.ts';
 import { refuseUpgrade } from '../websocket/websocket.ts';
 import type { Admission, AdmittedSpoke } from './admission.ts';
 import { decidesHeader, newSiteHeader, siteHeader } from './hub-settings.ts';

@@ -1,6 +1,6 @@
 /**
  * L79. New subscriptions start as long work does: for some milliseconds in a turn, so that writes and events go on when
- *      all clients return at once. The clients that wait take turns, and the number of waiting subscriptions is limited.
+ *      all clients return at once. Waiting clients take turns, and the number of waiting subscriptions is limited.
  */
 import { ServerBusyError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';

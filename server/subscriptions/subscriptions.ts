@@ -8,7 +8,6 @@ import type { GraphQLError } from 'graphql';
 import { BadUserInputError, TooManySubscriptionsError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { Replica } from '../../replica/replica.ts';
-import type { HeapWatch } from '../telemetry/heap-watch.ts';
 import { ClientShares } from '../traffic/client-shares.ts';
 import type { Connection } from './connection.ts';
 import type { Payload, SharedEvent } from './payload.ts';
@@ -29,7 +28,7 @@ export interface SubscriptionsOptions {
   /** @param change 1 when a subscription starts, -1 when it ends */
   readonly changed: (change: 1 | -1) => void;
   readonly deliveries?: DeliveryObserver | undefined;
-  readonly heap?: Pick<HeapWatch, 'hasRoomForSubscription' | 'subscribed'> | undefined;
+  readonly heap?: { readonly hasRoomForSubscription: boolean; subscribed(change: 1 | -1): void } | undefined;
   readonly maximum?: number;
 }
 

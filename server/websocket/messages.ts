@@ -36,3 +36,7 @@ const typesOfServers: ReadonlySet<string> = new Set([MessageType.ConnectionAck, 
 
 /** Whether only servers send the message's type: graphql-ws throws on valid messages in the wrong direction. */
 export const isOfServers = (message: string): boolean => typesOfServers.has(messageIn(message)?.type ?? '');
+
+/** The id of the operation whose result graphql-ws sends in this message. */
+export const answeredId = (message: string): string | undefined =>
+  /^{"id":"([^"\\]*)","type":"next"/.exec(message)?.[1];

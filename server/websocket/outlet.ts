@@ -28,7 +28,7 @@ const controlHeadBytes = 6;
 
 export interface WebSocketOutletOptions {
   readonly socket: WebSocket;
-  /** The stream that ws writes to. ws compresses nothing and so writes whole frames at once: they can be interleaved. */
+  /** The stream that ws writes to. ws compresses nothing, so it writes whole frames, which can be interleaved. */
   readonly stream: Socket;
   readonly socketBuffers: SocketBuffers;
   /** Whether the client takes compressed messages. */

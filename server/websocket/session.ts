@@ -2,6 +2,7 @@
  * One WebSocket of the protocol graphql-transport-ws. graphql-ws handles its life cycle, queries and mutations.
  * Subscriptions are started here instead, as graphql-ws would keep about two kilobytes for each open one.
  */
+
 import type { Socket } from 'node:net';
 import type { GraphQLError } from 'graphql';
 import { CloseCode, type Context, MessageType, type SubscribePayload } from 'graphql-ws';
@@ -9,61 +10,32 @@ import type { WebSocket } from 'ws';
 import { anonymous, type Principal } from '../../access/principal.ts';
 import { StoreUnavailableError, UnauthenticatedError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
-import type { Logger } from '../../common/logger.ts';
-import type { Presence } from '../../replica/presence/presence.ts';
 import type { Visitor } from '../../replica/presence/visitor.ts';
 import { checkIntegers, hasManyDigits, jsonProblem, keepDigits } from '../../replica/values/json-text.ts';
-import type { Execution } from '../execution/execution.ts';
-import type { Holder, Identity } from '../identity/identity.ts';
-import type { AuditLog } from '../operation/audit-log.ts';
+import type { Holder } from '../identity/identity.ts';
 import { isStackOverflow, publicError, requestError } from '../operation/graphql-errors.ts';
 import { costOfText } from '../operation/operation-cost.ts';
 import { Prepared } from '../operation/request.ts';
 import type { Result, SecretFinder } from '../operation/result.ts';
-import type { Admissions } from '../subscriptions/admissions.ts';
 import { Connection } from '../subscriptions/connection.ts';
 import { Subscription } from '../subscriptions/subscription.ts';
 import { messageHead } from '../subscriptions/web-socket-frames.ts';
-import type { ClientBudget } from '../traffic/client-budget.ts';
-import type { ClientShares } from '../traffic/client-shares.ts';
 import { clientOf } from '../traffic/clients.ts';
 import { type Dismissible, untilIdle } from '../traffic/dismissals.ts';
-import type { SocketBuffers } from '../traffic/socket-buffers.ts';
-import { authorizationIn, isOfServers, messageIn, namesDocument, subscribedId, withQuery } from './messages.ts';
+import {
+  answeredId,
+  authorizationIn,
+  isOfServers,
+  messageIn,
+  namesDocument,
+  subscribedId,
+  withQuery,
+} from './messages.ts';
 import { serviceRestart, tryAgainLater, WebSocketOutlet } from './outlet.ts';
+import type { SessionOptions } from './session-options.ts';
 import { SignsOfLife } from './signs-of-life.ts';
 
 export type SessionContext = Context<Record<string, unknown> | undefined, WebSocketSession>;
-
-/** The client, as far as the upgrade request tells. */
-export interface Upgraded {
-  readonly address: string | undefined;
-  /** The header. It counts if connection_init brings no token. */
-  readonly authorization: string | undefined;
-}
-
-/** What all sessions of a server use. */
-export interface SessionServices {
-  readonly execution: Execution;
-  readonly admissions: Pick<Admissions, 'isCrowded'>;
-  readonly presence: Presence;
-  readonly identity: Identity;
-  readonly audit: AuditLog | undefined;
-  readonly logger: Logger;
-  readonly socketBuffers: SocketBuffers;
-  readonly costs: ClientBudget;
-  /** Called when a client is refused because it has its share of the sockets. */
-  readonly limited: () => void;
-  /** A monotonic clock, in milliseconds. */
-  readonly elapsed: () => number;
-}
-
-interface SessionOptions extends SessionServices, Upgraded {
-  /** The clients' shares of all sockets. */
-  readonly shares: ClientShares;
-  readonly deflates: boolean;
-  readonly isClosing: () => boolean;
-}
 
 /** A prepared operation, or the errors in it. */
 type Asked = Prepared | readonly GraphQLError[];
@@ -323,7 +295,7 @@ export class WebSocketSession implements Holder, Dismissible {
 
   /** Sends a message of graphql-ws. */
   send(text: string): void {
-    const id = this.#options.deflates ? /^{"id":"([^"\\]*)","type":"next"/.exec(text)?.[1] : undefined;
+    const id = this.#options.deflates ? answeredId(text) : undefined;
     this.outlet.send(text, id === undefined ? undefined : this.#executed.get(id));
   }
 

@@ -13,7 +13,8 @@ import { clientOf } from '../traffic/clients.ts';
 import type { Dismissals } from '../traffic/dismissals.ts';
 import { withinTime } from '../traffic/within-time.ts';
 import { serviceRestart } from './outlet.ts';
-import { type SessionServices, type Upgraded, WebSocketSession } from './session.ts';
+import { WebSocketSession } from './session.ts';
+import type { SessionServices, Upgraded } from './session-options.ts';
 
 export interface WebSocketsOptions extends SessionServices {
   readonly schema: GraphQLSchema;

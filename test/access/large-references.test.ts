@@ -1,6 +1,6 @@
 /** Rules that follow a reference into a large collection, where no index helps. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { GuardedReplica } from '../../access/guarded-replica.ts';
+import { GuardedReplica } from '../../access/live/guarded-replica.ts';
 import { rightsByRules } from '../../access/rules.ts';
 import { limits } from '../../common/limits.ts';
 import { checkDefinitions } from '../../definitions/check.ts';

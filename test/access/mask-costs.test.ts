@@ -1,7 +1,7 @@
 /** What masks cost, in documents that the replica reads. */
 import { describe, expect, it } from 'vitest';
 import { GuardedReader } from '../../access/guarded-reader.ts';
-import { GuardedReplica } from '../../access/guarded-replica.ts';
+import { GuardedReplica } from '../../access/live/guarded-replica.ts';
 import { rightsByRules } from '../../access/rules.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import { boolean, claim, collection, int, reference, signedIn, string } from '../../definitions/language.ts';

@@ -8,8 +8,8 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { GuardedReader } from '../../access/guarded-reader.ts';
-import { GuardedReplica } from '../../access/guarded-replica.ts';
 import { GuardedWriter } from '../../access/guarded-writer.ts';
+import { GuardedReplica } from '../../access/live/guarded-replica.ts';
 import type { Rights } from '../../access/rights.ts';
 import { rightsByRules } from '../../access/rules.ts';
 import { checkDefinitions } from '../../definitions/check.ts';

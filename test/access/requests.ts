@@ -337,6 +337,13 @@ const live = `initial merged nodes { ${document} } inserted { index node { _id }
   removed { index _id reason } moved { _id from to }`;
 
 export const subscriptions = fc.oneof(
+  fc.record({ where }).map(
+    (variables): Request => ({
+      query: `subscription ($where: Filter, $after: CausalToken) { documents(collection: "items", where: $where, after: $after) {
+        initial merged inserted { node { ${document} } } updated { node { ${document} } } removed { _id reason } } }`,
+      variables,
+    }),
+  ),
   fc.record({ where, search, orderBy: orders, first: sizes }).map(
     (variables): Request => ({
       query: `subscription ($where: Filter, $search: String, $orderBy: [Order!], $first: Int, $after: CausalToken) {

@@ -1,8 +1,8 @@
 /** Clients that follow the tracker under a rule. Each notes what it is told, and compares its copy with the truth. */
 import { expect } from 'vitest';
-import { GuardedReplica } from '../../access/guarded-replica.ts';
-import type { ReadFrom } from '../../access/live/joined-live.ts';
+import { GuardedReplica } from '../../access/live/guarded-replica.ts';
 import type { Rights } from '../../access/rights.ts';
+import type { ReadFrom } from '../../access/rule-filter.ts';
 import { seen } from '../../access/sight.ts';
 import { documentValue } from '../../replica/crdt/document.ts';
 import { atOnce } from '../../replica/environment/turns.ts';

@@ -1,6 +1,6 @@
 /** Two users have live queries that differ only in the ids which a rule has found behind a reference. */
 import { expect, it } from 'vitest';
-import { GuardedReplica } from '../../access/guarded-replica.ts';
+import { GuardedReplica } from '../../access/live/guarded-replica.ts';
 import { rightsByRules } from '../../access/rules.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import { boolean, claim, collection, reference, signedIn, string } from '../../definitions/language.ts';

@@ -1,7 +1,7 @@
 /** Indexes serve rules although they have only the shown values of documents with two creators. */
 import { expect, it } from 'vitest';
 import { GuardedReader } from '../../access/guarded-reader.ts';
-import { GuardedReplica } from '../../access/guarded-replica.ts';
+import { GuardedReplica } from '../../access/live/guarded-replica.ts';
 import { rightsByRules } from '../../access/rules.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import { claim, collection, reference, signedIn, string } from '../../definitions/language.ts';

@@ -84,6 +84,8 @@ export const folders: readonly Folder[] = [
   { path: 'replica/contracts/', packages: [...hashing, 'vitest'], seenBy: nothing },
   { path: 'definitions/' },
   { path: 'access/', packages: [...hashing, 'lru-cache'] },
+  { path: 'access/audiences/', packages: [] },
+  { path: 'access/live/', packages: [] },
   { path: 'uploads/blobs/' },
   // node:zlib for its CRC-32.
   { path: 'uploads/transfer/', packages: [...hashing, 'node:stream', 'node:stream/consumers', 'node:zlib'] },
@@ -101,6 +103,7 @@ export const folders: readonly Folder[] = [
   { path: 'server/operation/plans/', packages: ['graphql'], seenBy: ['server/operation/'] },
   { path: 'server/operation/' },
   { path: 'server/traffic/' },
+  { path: 'server/compression/' },
   { path: 'server/subscriptions/' },
   { path: 'server/deciders/' },
   { path: 'server/execution/' },

@@ -1,5 +1,5 @@
 /** Tells watchers which changes may concern their filters. Unlike a live query, a watch reads and keeps no document. */
-import type { DocumentReader } from '../indexes/document-reader.ts';
+import { type DocumentReader, indexesOf } from '../indexes/document-reader.ts';
 import { OverlaidIndexes } from '../indexes/overlaid-indexes.ts';
 import { QueryIndex } from './query-index.ts';
 import type { DocumentChange, Watched } from './result-change.ts';
@@ -106,6 +106,7 @@ export function readerBefore(changes: readonly DocumentChange[], present: Docume
     },
     collections: () => new Set([...present.collections(), ...changes.map(({ collection }) => collection)]),
     count: (collection) => indexes.count(collection),
+    indexes: (collection) => indexesOf(present, collection),
     index: (...named) => indexes.index(...named),
     documentsWith: (attachment) => present.documentsWith(attachment),
     noteQuery: (how) => present.noteQuery(how),

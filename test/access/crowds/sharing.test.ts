@@ -94,6 +94,20 @@ it('A30, A32, A35: a new colleague enters all copies with one execution', async 
   expect(executions).toBe(1);
 });
 
+it('A32: a colleague comes and goes without a scan, and without a search for each member', async () => {
+  await put('voices', ...Array.from({ length: 200 }, (_, n) => ({ singer: `stranger${n}`, choir: 'other' })));
+  const all = await subscribe(copy('singers'));
+  const [searches, scans] = [searchesOf(api), api.replica.counters.queriesByScan];
+
+  for (const choir of ['big', 'other']) {
+    await put('voices', { _id: 'new', singer: 'new', choir });
+    for (const event of await nextOf(all)) expect(JSON.stringify(event)).toContain('"new"');
+  }
+
+  expect(api.replica.counters.queriesByScan).toBe(scans);
+  expect(searchesOf(api) - searches).toBeLessThan(singers.length);
+});
+
 it.each([copy('notes'), 'notes(orderBy: [{ text: ASC }], first: 5) { nodes { _id } }'])(
   'A34, A35: a new song needs no more searches for thirty members than for one: %s',
   async (field) => {

@@ -1,26 +1,26 @@
 /** A replica as far as a principal may see it: its status, and the streams of its changes. */
 
-import type { ChangesPage, ChangesRequest, ReadRule } from '../replica/changes-page.ts';
-import { converted, type Steps } from '../replica/environment/turns.ts';
-import { readPaths } from '../replica/query/aggregates/grouping.ts';
-import { checkSize, type GroupsChange, type LiveAggregateDefinition } from '../replica/query/live/live-aggregate.ts';
-import type { LiveQueryDefinition } from '../replica/query/live/result-change.ts';
-import type { LiveEvent, OpenLiveQuery, Replica, TransactionListener, WriteRange } from '../replica/replica.ts';
-import type { ReplicaStatus } from '../replica/status.ts';
-import { routerOf } from './audiences/router.ts';
-import { GuardedQuery } from './guarded-query.ts';
-import { GuardedReader } from './guarded-reader.ts';
-import { aggregates, GuardedLiveQuery, lists, preparedLive } from './live/guarded-live.ts';
-import type { ReadFrom } from './live/joined-live.ts';
-import { type CopyListener, LiveCopy } from './live/live-copy.ts';
-import { type Owner, type ReadsListener, WatchedReads } from './live/watched-reads.ts';
-import type { Rights } from './rights.ts';
-import { conditionsOf } from './rule-filter.ts';
-import { fieldsReadBy, RuleTimeline } from './rule-timeline.ts';
-import { SeenTransactions } from './seen-transactions.ts';
-import { checkQuery, checkRead, sightRules } from './sight.ts';
-import { textOf } from './text.ts';
-import { isTokenOf, taggedFor, tokenFor, unloggedIn } from './token-tags.ts';
+import type { ChangesPage, ChangesRequest, ReadRule } from '../../replica/changes-page.ts';
+import { converted, type Steps } from '../../replica/environment/turns.ts';
+import { readPaths } from '../../replica/query/aggregates/grouping.ts';
+import { checkSize, type GroupsChange, type LiveAggregateDefinition } from '../../replica/query/live/live-aggregate.ts';
+import type { LiveQueryDefinition } from '../../replica/query/live/result-change.ts';
+import type { LiveEvent, OpenLiveQuery, Replica, TransactionListener, WriteRange } from '../../replica/replica.ts';
+import type { ReplicaStatus } from '../../replica/status.ts';
+import { routerOf } from '../audiences/router.ts';
+import { GuardedQuery } from '../guarded-query.ts';
+import { GuardedReader } from '../guarded-reader.ts';
+import type { Rights } from '../rights.ts';
+import type { ReadFrom } from '../rule-filter.ts';
+import { conditionsOf } from '../rule-filter.ts';
+import { fieldsReadBy, RuleTimeline } from '../rule-timeline.ts';
+import { SeenTransactions } from '../seen-transactions.ts';
+import { checkQuery, checkRead, sightRules } from '../sight.ts';
+import { textOf } from '../text.ts';
+import { isTokenOf, taggedFor, tokenFor, unloggedIn } from '../token-tags.ts';
+import { aggregates, GuardedLiveQuery, lists, preparedLive } from './guarded-live.ts';
+import { type CopyListener, LiveCopy } from './live-copy.ts';
+import { type Owner, type ReadsListener, WatchedReads } from './watched-reads.ts';
 
 export class GuardedReplica {
   readonly #replica: Replica;

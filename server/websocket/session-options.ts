@@ -1,0 +1,39 @@
+import type { Logger } from '../../common/logger.ts';
+import type { Presence } from '../../replica/presence/presence.ts';
+import type { Execution } from '../execution/execution.ts';
+import type { Identity } from '../identity/identity.ts';
+import type { AuditLog } from '../operation/audit-log.ts';
+import type { Admissions } from '../subscriptions/admissions.ts';
+import type { ClientBudget } from '../traffic/client-budget.ts';
+import type { ClientShares } from '../traffic/client-shares.ts';
+import type { SocketBuffers } from '../traffic/socket-buffers.ts';
+
+/** The client, as far as the upgrade request tells. */
+export interface Upgraded {
+  readonly address: string | undefined;
+  /** The header. It counts if connection_init brings no token. */
+  readonly authorization: string | undefined;
+}
+
+/** What all sessions of a server use. */
+export interface SessionServices {
+  readonly execution: Execution;
+  readonly admissions: Pick<Admissions, 'isCrowded'>;
+  readonly presence: Presence;
+  readonly identity: Identity;
+  readonly audit: AuditLog | undefined;
+  readonly logger: Logger;
+  readonly socketBuffers: SocketBuffers;
+  readonly costs: ClientBudget;
+  /** Called when a client is refused because it has its share of the sockets. */
+  readonly limited: () => void;
+  /** A monotonic clock, in milliseconds. */
+  readonly elapsed: () => number;
+}
+
+export interface SessionOptions extends SessionServices, Upgraded {
+  /** The clients' shares of all sockets. */
+  readonly shares: ClientShares;
+  readonly deflates: boolean;
+  readonly isClosing: () => boolean;
+}
