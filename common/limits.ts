@@ -312,8 +312,8 @@ export const limits = {
   usualAddressMilliseconds: 900,
   /** Subscriptions in total: about 2 kB of memory each, besides their sockets. */
   subscriptions: 100_000,
-  /** L79. Subscriptions that wait for their start. */
-  waitingSubscriptions: 20_000,
+  /** L79. The share of the heap for subscriptions that wait for their start. */
+  waitingHeapShare: 0.125,
   /** L80. New subscriptions are refused at this part of the heap at which writes are refused. */
   subscribedHeapShare: 0.8,
   /** The query and variables of one subscription together: they are kept as long as it is open. */

@@ -91,7 +91,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     const client = clientOf(principal, addressOf(request));
     return attachments.beginUploads((bytes) => uploads.spend(client, bytes));
   };
-  const admissions = new Admissions(replica.turns, system.waitingSubscriptions);
+  const admissions = new Admissions(replica.turns, system.waitingBytes);
   const secrets = configuration.compression === 'off' ? undefined : new Secrets(definitions);
   const execution: Execution = new Execution({
     schema,

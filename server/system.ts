@@ -36,7 +36,7 @@ export interface System {
   readonly reads?: FormatRange;
   /** Override the limits of WebSockets, waiting subscriptions and bytes in flight, so that tests reach them. */
   readonly maximumSockets?: number;
-  readonly waitingSubscriptions?: number;
+  readonly waitingBytes?: number;
   readonly budget?: ByteBudget;
   readonly pace?: Pace;
   /** Overrides the times and limits of links between sites. */

@@ -101,15 +101,18 @@ async function measureLoad(site: Site): Promise<string> {
   const members = await membersOfAll(site, teams);
   const rows = [];
   for (const workload of workloads) {
-    await site.join(members, workload);
+    const joining = (await site.timeOf(() => site.join(members, workload))) / 1_000;
     await underLoad(site, teams, () => sleep(5_000));
     const { cores, untilEvent, failedWrites } = await underLoad(site, teams, () => sleep(20_000));
-    const cells = [(await site.server.heapBytes()) / 1e6, cores, untilEvent];
+    const cells = [joining, (await site.server.heapBytes()) / 1e6, cores, untilEvent];
     rows.push([workload, ...cells.map((cell) => formatNumber(cell)), `${failedWrites}`]);
     await site.leave(workload);
   }
   const title = `${members.length.toLocaleString('en-US')} members, ${writesPerSecond} writes a second`;
-  return markdownTable([[title, 'heap (MB)', 'cores', 'p99 from write to event (ms)', 'failed writes'], ...rows]);
+  return markdownTable([
+    [title, 'joining before (CPU s)', 'heap (MB)', 'cores', 'p99 from write to event (ms)', 'failed writes'],
+    ...rows,
+  ]);
 }
 
 async function measureReturn(site: Site): Promise<string> {

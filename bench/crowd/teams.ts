@@ -72,7 +72,8 @@ export class Writes {
 
   next(kind: Kind, team: Team): Write {
     const [count, top] = [++this.#count, this.#tops.get(team) ?? 0];
-    const issue = `${team.name}-issue${top + (count % 100)}`;
+    // The newest issues may still be on their way.
+    const issue = `${team.name}-issue${top + 20 + (count % 80)}`;
     if (kind === 'title') return { collection: 'issues', document: { _id: issue, title: `Title number ${count}` } };
     if (kind === 'comment') return { collection: 'comments', document: { _id: `new${count}`, issue, text: 'Me too.' } };
     if (kind === 'membership')

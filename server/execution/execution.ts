@@ -26,7 +26,7 @@ import { type OperationKind, type OperationRequest, Prepared } from '../operatio
 import { type Answer, answerTo, codeOf, type Result, shows } from '../operation/result.ts';
 import { TouchedDocuments } from '../operation/touched-documents.ts';
 import type { OperationTrace } from '../operation/trace.ts';
-import type { Admissions } from '../subscriptions/admissions.ts';
+import { type Admissions, waitingBytesOf } from '../subscriptions/admissions.ts';
 import { executionKey, sharingKey } from '../subscriptions/sharing-key.ts';
 import { Subscription } from '../subscriptions/subscription.ts';
 import { type Reader, Subscriptions, type SubscriptionsOptions } from '../subscriptions/subscriptions.ts';
@@ -315,7 +315,9 @@ export class Execution {
     this.#subscriptions.check(key, reader.connection);
     const tokens = this.#awaitedBy(request);
     if (tokens.length > 0) await this.#waitFor(tokens);
-    const admitted = admissions?.enter(request.client);
+    const alike = executionKey(operation, request, rightsOf(request.principal));
+    const bytes = waitingBytesOf(key.length + JSON.stringify(request.extensions ?? null).length);
+    const admitted = admissions?.enter({ client: request.client, group: alike ?? key, bytes });
     if (admitted !== undefined) {
       reader.queued?.(admitted);
       await admitted;
@@ -331,16 +333,19 @@ export class Execution {
     if (!reader.isWaiting()) return {};
     const execute =
       root === undefined || operation.runsCustomResolvers
-        ? this.#eventExecutor(prepared, context.warnings?.messages)
+        ? this.#eventExecutor(prepared, alike, context.warnings?.messages)
         : this.#presence.eventExecutor(prepared);
     const asked = { key: shortHash(key), operation, source, execute, compressUnless: this.#secretsFor(prepared) };
     return runner.metered(request, () => this.#subscriptions.open(asked, reader));
   }
 
-  #eventExecutor(prepared: Prepared, warnings: readonly string[] = []): EventExecutor['execute'] {
+  #eventExecutor(
+    prepared: Prepared,
+    asked: string | undefined,
+    warnings: readonly string[] = [],
+  ): EventExecutor['execute'] {
     const { replica, rightsOf, turns } = this.#options;
     const services = { replica, rightsOf, turns, runner: this.#runner, explainer: this.#explainer };
-    const asked = executionKey(prepared.operation, prepared.request, rightsOf(prepared.request.principal));
     const executor = new EventExecutor(services, prepared, warnings, asked);
     return executor.execute.bind(executor);
   }

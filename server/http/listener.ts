@@ -55,7 +55,8 @@ export function createListener(
     listen(host, port) {
       return new Promise((resolve, reject) => {
         server.once('error', reject);
-        server.listen({ host, port }, () => {
+        // All clients may return at once. The system caps the backlog, on Linux at net.core.somaxconn.
+        server.listen({ host, port, backlog: limits.connections }, () => {
           server.off('error', reject);
           const address = server.address();
           const bound = typeof address === 'object' && address !== null ? address.port : port;

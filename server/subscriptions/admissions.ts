@@ -1,59 +1,114 @@
 /**
  * L79. New subscriptions start as long work does: for some milliseconds in a turn, so that writes and events go on when
- *      all clients return at once. Waiting clients take turns, and the number of waiting subscriptions is limited.
+ *      all clients return at once. Waiting clients take turns, and the memory of waiting subscriptions is limited.
  */
 import { ServerBusyError } from '../../common/errors.ts';
+import { heapBytes } from '../../common/heap.ts';
 import { limits } from '../../common/limits.ts';
 import type { MaybePromise, Turns } from '../../replica/environment/turns.ts';
 
 /** A client starts so many before the next client does, so that a page is complete at once. */
 const startedInRow = 8;
+/** So many turns in a row may go to new sockets alone. */
+const mostYielded = 32;
+
+/** About what a waiting subscription holds: its promises, and its request as text, parsed, and as a key. */
+export const waitingBytesOf = (characters: number): number => 3_072 + 4 * characters;
+
+export interface Applicant {
+  readonly client: string | undefined;
+  /** Equal for subscriptions that may share their first event. */
+  readonly group: string;
+  readonly bytes: number;
+}
+
+/** The waiting subscriptions of one client. */
+interface Queue {
+  readonly client: string | undefined;
+  readonly starts: Map<() => void, Applicant>;
+  bytes: number;
+}
 
 export class Admissions {
   readonly #turns: Pick<Turns, 'isOver' | 'later'>;
-  readonly #maximum: number;
-  /** By client, in the order in which they are served. */
-  readonly #waiting = new Map<string | undefined, Set<() => void>>();
-  #size = 0;
+  readonly #mostBytes: number;
+  readonly #byClient = new Map<string | undefined, Queue>();
+  /** By the group of each next start, in the order of service. Colleagues start before a write outdates their event. */
+  readonly #byGroup = new Map<string, Set<Queue>>();
+  #bytes = 0;
+  #hasNewSocket = false;
 
-  constructor(turns: Pick<Turns, 'isOver' | 'later'>, maximum: number = limits.waitingSubscriptions) {
+  constructor(turns: Pick<Turns, 'isOver' | 'later'>, mostBytes = heapBytes * limits.waitingHeapShare) {
     this.#turns = turns;
-    this.#maximum = maximum;
+    this.#mostBytes = mostBytes;
   }
 
   /** Whether new sockets should come back later. Clients retry a closed socket by themselves, but no subscription. */
   get isCrowded(): boolean {
-    return this.#size >= this.#maximum / 2;
+    return this.#bytes >= this.#mostBytes / 2;
+  }
+
+  get isFull(): boolean {
+    return this.#bytes >= this.#mostBytes;
+  }
+
+  socketOpened(): void {
+    this.#hasNewSocket = true;
   }
 
   /** Resolves when a subscription may start. @throws {ServerBusyError} */
-  enter(client: string | undefined): MaybePromise<void> {
-    const isIdle = this.#waiting.size === 0;
+  enter(applicant: Applicant): MaybePromise<void> {
+    const { client, group, bytes } = applicant;
+    const isIdle = this.#byClient.size === 0;
     if (isIdle && !this.#turns.isOver) return undefined;
-    const own = this.#waiting.get(client) ?? new Set();
-    if (this.#size >= this.#maximum || (client !== undefined && own.size >= this.#maximum * limits.clientShare))
+    const queue = this.#byClient.get(client) ?? { client, starts: new Map(), bytes: 0 };
+    if (this.isFull || (client !== undefined && queue.bytes >= this.#mostBytes * limits.clientShare))
       throw new ServerBusyError('too many subscriptions are waiting to start');
-    this.#waiting.set(client, own);
-    this.#size += 1;
+    if (!this.#byClient.has(client)) this.#line(queue, group);
+    queue.bytes += bytes;
+    this.#bytes += bytes;
     if (isIdle) void this.#admitAll();
-    return new Promise((resolve) => own.add(resolve));
+    return new Promise((resolve) => queue.starts.set(resolve, applicant));
+  }
+
+  #line(queue: Queue, group: string): void {
+    this.#byClient.set(queue.client, queue);
+    this.#byGroup.set(group, (this.#byGroup.get(group) ?? new Set<Queue>()).add(queue));
   }
 
   async #admitAll(): Promise<void> {
-    await this.#turns.later();
-    for (const [client, own] of this.#waiting) {
-      let started = 0;
-      for (const start of own) {
-        own.delete(start);
-        this.#size -= 1;
-        start();
-        // A start takes several microtasks, and the next tick comes after all of them.
-        await new Promise((resolve) => process.nextTick(resolve));
-        if (this.#size > 0 && this.#turns.isOver) await this.#turns.later();
-        if (++started === startedInRow) break;
+    await this.#nextTurn();
+    for (const [group, queues] of this.#byGroup) {
+      this.#byGroup.delete(group);
+      for (const queue of queues) {
+        await this.#admitSome(queue);
+        const [next] = queue.starts.values();
+        if (next === undefined) this.#byClient.delete(queue.client);
+        else this.#line(queue, next.group);
       }
-      this.#waiting.delete(client);
-      if (own.size > 0) this.#waiting.set(client, own);
     }
+  }
+
+  async #admitSome(queue: Queue): Promise<void> {
+    let started = 0;
+    for (const [start, { bytes }] of queue.starts) {
+      queue.starts.delete(start);
+      queue.bytes -= bytes;
+      this.#bytes -= bytes;
+      start();
+      // A start takes several microtasks, and the next tick comes after all of them.
+      await new Promise((resolve) => process.nextTick(resolve));
+      if (this.#bytes > 0 && this.#turns.isOver) await this.#nextTurn();
+      if (++started === startedInRow) return;
+    }
+  }
+
+  /** Node accepts one connection in a turn. With long turns, that of a write would time out behind the sockets. */
+  async #nextTurn(): Promise<void> {
+    let yielded = 0;
+    do {
+      this.#hasNewSocket = false;
+      await this.#turns.later();
+    } while (this.#hasNewSocket && ++yielded < mostYielded);
   }
 }

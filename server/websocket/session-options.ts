@@ -18,7 +18,7 @@ export interface Upgraded {
 /** What all sessions of a server use. */
 export interface SessionServices {
   readonly execution: Execution;
-  readonly admissions: Pick<Admissions, 'isCrowded'>;
+  readonly admissions: Admissions;
   readonly presence: Presence;
   readonly identity: Identity;
   readonly audit: AuditLog | undefined;

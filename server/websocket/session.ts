@@ -40,6 +40,8 @@ export type SessionContext = Context<Record<string, unknown> | undefined, WebSoc
 /** A prepared operation, or the errors in it. */
 type Asked = Prepared | readonly GraphQLError[];
 
+const crowded = 'many clients are connecting: try again in a few seconds';
+
 export class WebSocketSession implements Holder, Dismissible {
   /** Everything is sent through it. */
   readonly outlet: WebSocketOutlet;
@@ -60,6 +62,8 @@ export class WebSocketSession implements Holder, Dismissible {
    * operation with such an id for the old one. Each has the `compressUnless` of its answer.
    */
   readonly #executed = new Map<string, SecretFinder | undefined>();
+  /** How many of the running operations are subscriptions. */
+  #opening = 0;
   /** L79. Resolves once the last subscription that had to wait may start. */
   #admitted: Promise<void> | undefined;
   /** The current message, if JSON.parse may round a number in it. */
@@ -194,7 +198,7 @@ export class WebSocketSession implements Holder, Dismissible {
   async connect(context: SessionContext): Promise<boolean> {
     if (!this.checkPlain()) return false;
     if (this.#options.admissions.isCrowded) {
-      this.outlet.close(tryAgainLater, 'many clients are connecting: try again in a few seconds');
+      this.outlet.close(tryAgainLater, crowded);
       return false;
     }
     const principal = await this.#identify(authorizationIn(context.connectionParams) ?? this.#options.authorization);
@@ -313,6 +317,11 @@ export class WebSocketSession implements Holder, Dismissible {
     this.#asked = this.#prepare(id, payload);
     if (!(this.#asked instanceof Prepared) || this.#asked.operation.definition.operation !== 'subscription')
       return false;
+    // L79. The socket has nothing to lose yet, and its client retries by itself.
+    if (this.#options.admissions.isFull && this.#connection.size === 0 && this.#executed.size === this.#opening) {
+      this.outlet.close(tryAgainLater, crowded);
+      return true;
+    }
     const prepared = this.begin(id, payload);
     // The id is still in use, and the connection closed by now.
     if (!(prepared instanceof Prepared)) return true;
@@ -330,7 +339,9 @@ export class WebSocketSession implements Holder, Dismissible {
       this.#admitted = admitted;
     };
     const reader = { connection: this.#connection, id: messageHead(id), isWaiting, queued };
+    this.#opening += 1;
     const answer = await this.#options.execution.subscribe(prepared, reader);
+    this.#opening -= 1;
     this.executed(id);
     if (answer instanceof Subscription) {
       if (!answer.isOver) context.subscriptions[id] = answer;

@@ -142,6 +142,7 @@ export class WebSockets {
       session,
     );
     this.#sessions.add(session);
+    this.#options.admissions.socketOpened();
     dismissals.add(session);
     const held = identity.hold(session);
     sockets(1);

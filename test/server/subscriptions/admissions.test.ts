@@ -13,7 +13,7 @@ function open(maximum?: number) {
     });
   const admissions = new Admissions(new Turns({ elapsed: () => trace.length, next, milliseconds: 3 }), maximum);
   const start = async (client: string) => {
-    const admitted = admissions.enter(client);
+    const admitted = admissions.enter({ client, group: client.toLowerCase(), bytes: 1 });
     if (admitted) await admitted;
     trace += client;
   };
@@ -41,4 +41,18 @@ it('L79: refuses a client beyond its share, and all beyond the limit, until ther
   expect(codes).toEqual(['started', 'SERVER_BUSY', 'started', 'SERVER_BUSY']);
   await start('ae');
   expect(admissions.isCrowded).toBe(false);
+});
+
+it('L79: starts the clients who ask the same one after another', async () => {
+  const { start, trace } = open();
+  await start('xxxabcABC');
+  expect(trace()).toBe('xxx aAb BcC');
+});
+
+it('L79: keeps turns short while sockets arrive, but not for ever', async () => {
+  const { admissions, start, trace } = open();
+  const started = start('xxxa');
+  for (; !trace().endsWith('a'); await new Promise(setImmediate)) admissions.socketOpened();
+  await started;
+  expect(trace()).toMatch(/^xxx {8,}a$/);
 });

@@ -1,6 +1,8 @@
 /** A server that more members ask for than it can serve at once, or hold. */
+
 import { expect, it, vi } from 'vitest';
 import { Turns } from '../../../replica/environment/turns.ts';
+import { waitingBytesOf } from '../../../server/subscriptions/admissions.ts';
 import { upsert } from '../../clients/adapters/members.ts';
 import { openServer, startServer } from '../../servers/tideline.ts';
 import { as, clubSite, connect, foundClub } from '../compression/club.ts';
@@ -11,10 +13,11 @@ const write = (id: string) =>
 
 it('L79: takes writes while subscriptions wait, and tells further clients to come back', async () => {
   const turns = new Turns({ elapsed: () => 0, next: setImmediate, milliseconds: 1 });
-  await using server = await openServer(clubSite, { turns, waitingSubscriptions: 4 });
+  await using server = await openServer(clubSite, { turns, waitingBytes: 4 * waitingBytesOf(0) });
   await foundClub(server, 'ann', 'bob', 'cy');
   using ann = await connect(server, 'ann');
   using bob = await connect(server, 'bob');
+  const others = await Promise.all(['dan', 'eve', 'flo'].map((user) => connect(server, user)));
   let release = () => {};
   const held = new Promise<void>((resolve) => {
     release = resolve;
@@ -32,6 +35,8 @@ it('L79: takes writes while subscriptions wait, and tells further clients to com
   isOver.mockRestore();
   ann.send('write', write('behind her subscription'));
   expect(await (await connect(server, 'cy')).closed).toBe(1013);
+  for (const other of others) other.send('waits', board);
+  expect(await Promise.race(others.map(({ closed }) => closed))).toBe(1013);
   expect((await server.ask(write('meanwhile'), {}, await as('cy'))).errors).toEqual([]);
 
   release();
