@@ -100,7 +100,8 @@ export function anyOf(filters: readonly RuleFilter[]): RuleFilter {
 function joined(kind: 'and' | 'or', filters: readonly RuleFilter[], none: RuleFilter): RuleFilter {
   const [only, ...others] = filters;
   if (only === undefined) return none;
-  return others.length === 0 ? only : { kind, filters };
+  // Each principal keeps their rules, and a copy has no spare capacity.
+  return others.length === 0 ? only : { kind, filters: [...filters] };
 }
 
 /** Undefined if the comparison is never certain to have that truth: a claim is missing or not of the field's kind. */

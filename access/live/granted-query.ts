@@ -11,7 +11,7 @@ import type { Crowd, Follower, Viewer } from '../audiences/viewers.ts';
 import type { Rights } from '../rights.ts';
 import type { SightRules } from '../rule-filter.ts';
 import { sightRules } from '../sight.ts';
-import { textOf } from '../text.ts';
+import { shortHash, textOf } from '../text.ts';
 import { afterEvent, type Following, following } from './joined-live.ts';
 
 export interface LiveListener<Change> {
@@ -22,19 +22,22 @@ export interface LiveListener<Change> {
 export interface GrantedOptions<Change> extends LiveListener<Change> {
   readonly router: Router;
   readonly rights: Rights;
-  readonly definition: Watched;
+  /** May be replaced by an equal one, which takes no memory of its own. */
+  definition: Watched;
   open(rules: SightRules, listener: LiveListener<Change>): OpenLiveQuery<Change>;
 }
 
 interface SharedQuery<Change> {
   readonly name: string;
   readonly signature: string;
+  readonly definition: Watched;
   readonly live: OpenLiveQuery<Change>;
   readonly readers: Set<LiveListener<Change>>;
 }
 
 const openIn = memoized((_: Crowd) => new Map<string, unknown>());
-const nameOf = ({ signature }: Viewer, definition: Watched) => signature + textOf(definition);
+const spelt = memoized((definition: Watched) => shortHash(textOf(definition)));
+const nameOf = ({ signature }: Viewer, definition: Watched) => signature + spelt(definition);
 
 /** Whether a viewer with the same grants has the query open. */
 export const isOpenFor = (viewer: Viewer, definition: Watched): boolean =>
@@ -142,6 +145,7 @@ export class GrantedLiveQuery<Change extends Following>
     // A name has the definition, and so the kind of its changes.
     const shared = (openIn(viewer.crowd).get(name) as SharedQuery<Change>) ?? opened(viewer, name, this.#options);
     shared.readers.add(this);
+    this.#options.definition = shared.definition;
     return shared;
   }
 
@@ -162,7 +166,7 @@ function opened<Change>(viewer: Viewer, name: string, options: GrantedOptions<Ch
       for (const reader of readers) reader.ended(error);
     },
   });
-  const shared = { name, signature: viewer.signature, live, readers };
+  const shared = { name, signature: viewer.signature, definition: options.definition, live, readers };
   openIn(viewer.crowd).set(name, shared);
   return shared;
 }

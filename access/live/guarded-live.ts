@@ -61,7 +61,7 @@ export class GuardedLiveQuery<Definition extends Watched, Change extends Followi
   implements OpenLiveQuery<Change>, GrantedOptions<Change>
 {
   readonly rights: Rights;
-  readonly definition: Definition;
+  definition: Definition;
   readonly #replica: Replica;
   readonly #kind: LiveKind<Definition, Change>;
   readonly #listener: LiveListener<Change>;

@@ -69,7 +69,8 @@ class CollectionQueries<Query extends NonNullable<unknown>> {
       this.#everywhere.add(query);
       return;
     }
-    this.#places.set(query, places);
+    // A copy has no spare capacity, which would be most of the list.
+    this.#places.set(query, [...places]);
     for (const { queries, at } of places) queries.add(at, query);
   }
 

@@ -43,6 +43,7 @@ export interface ResultKind<Definition, Result, Change> {
 
 /** A live query and its readers. */
 interface SharedQuery<Result, Change, Definition = Watched> {
+  readonly key: string;
   readonly definition: Definition;
   query: LiveQuery<Result, Change>;
   readonly readers: Set<Reader<Result, Change>>;
@@ -90,8 +91,8 @@ export class SharedResults<Definition extends Watched, Result, Change> {
     const key = this.#kind.keyOf(definition, spellFilter);
     const shared = this.#sharedByKey.get(key) ?? this.#share(key, definition, this.#readNow(definition));
     this.#readers += 1;
-    const prefer = () => this.#similar.prefer(definition, shared);
-    return new Reader(shared, changed, () => this.#left(key, definition, shared), prefer);
+    const prefer = () => this.#similar.prefer(shared.definition, shared);
+    return new Reader(shared, changed, () => this.#left(shared), prefer);
   }
 
   /**
@@ -179,7 +180,8 @@ export class SharedResults<Definition extends Watched, Result, Change> {
     return { queries: this.#sharedByKey.size, readers: this.#readers };
   }
 
-  #left(key: string, definition: Definition, shared: SharedQuery<Result, Change>): void {
+  #left(shared: SharedQuery<Result, Change, Definition>): void {
+    const { key, definition } = shared;
     this.#readers -= 1;
     if (shared.readers.size > 0) return;
     this.#sharedByKey.delete(key);
@@ -213,8 +215,12 @@ export class SharedResults<Definition extends Watched, Result, Change> {
     return this.#similar.derive(definition) ?? atOnce(this.#kind.read(definition, first));
   }
 
-  #share(key: string, definition: Definition, query: LiveQuery<Result, Change>): SharedQuery<Result, Change> {
-    const shared = { definition, query, readers: new Set<Reader<Result, Change>>() };
+  #share(
+    key: string,
+    definition: Definition,
+    query: LiveQuery<Result, Change>,
+  ): SharedQuery<Result, Change, Definition> {
+    const shared = { key, definition, query, readers: new Set<Reader<Result, Change>>() };
     this.#sharedByKey.set(key, shared);
     this.#index.add(shared, definition.collection, definition.filter);
     this.#similar.add(definition, shared);
