@@ -189,7 +189,9 @@ class LiveSelection implements OpenLiveQuery, ReadsListener<Part> {
     const listed = list ? [...inserted, ...updated].map(({ document }) => document.id) : [];
     const renewed = [rest, ...listed].flatMap((name) => slots.map((slot) => sole({ name, slot })));
     const [find, { version }] = [this.#reads.known(), this.#reads];
-    const known = (read: ReadName, place: Place) => find(read, this.#heldAt(place));
+    // An explanation tells what the reads cost, whoever else holds them.
+    const isExplained = execution.context.turns.profile?.isExplained;
+    const known = (read: ReadName, place: Place) => (isExplained ? undefined : find(read, this.#heldAt(place)));
     const recording = new Recording(execution, { known, mayShow }, renewed);
     const run = (shown: LiveEvent) => recording.run(shown, (path) => sole(placeAt(path, list, shown.change)));
     // `updated` may select what `inserted` never reads, or the reverse: an execution that nobody gets reads it.

@@ -1,4 +1,5 @@
 /** Fetches the store that SEED_FROM names: from a running peer, as a backup does, or from the newest backup. */
+import { asError } from '../../common/as-error.ts';
 import { SeedUnusableError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import { printable } from '../../common/printable.ts';
@@ -9,7 +10,7 @@ import type { Configuration } from '../config/configuration.ts';
 import type { Environment } from '../config/kinds.ts';
 import { untilAborted, wait } from '../jobs/waiting.ts';
 import { backupMediaType, saveAnswer } from './answer.ts';
-import { findBackup } from './backup-list.ts';
+import { backupsIn, findBackup } from './backup-list.ts';
 import { saveAndHash } from './hashes.ts';
 import { openPlace } from './place.ts';
 
@@ -25,6 +26,8 @@ export function seedSourceOf(
 function fromBackup(target: string, environment: Environment | undefined): FetchStore {
   return async (file, signal) => {
     using place = await openPlace(target, environment);
+    if ((await untilAborted(backupsIn(place), signal)).length === 0)
+      throw new SeedUnusableError(`${target} has no complete backup: name a place of backups, or a replica's URL`);
     const { prefix, description } = await untilAborted(findBackup(place), signal);
     const path = `${prefix}${storeFile}`;
     const bytes = await untilAborted(place.open(path), signal);
@@ -46,10 +49,16 @@ function fromPeer(peer: URL, adminSecret: string | undefined, timers: Timers): F
     do {
       using silence = new SilenceWatch(timers);
       const signal = AbortSignal.any([closed, silence.signal]);
-      const response = await untilAborted(fetch(url, { method: 'POST', headers, redirect: 'error', signal }), signal);
+      const asked = fetch(url, { method: 'POST', headers, redirect: 'error', signal }).catch((error: unknown) => {
+        signal.throwIfAborted();
+        throw new SeedUnusableError(`no replica answers at ${peer}: ${asError(error).cause ?? error}`);
+      });
+      const response = await untilAborted(asked, signal);
       if (response.status === 429) continue;
       if (response.body === null || response.headers.get('content-type') !== backupMediaType) {
-        const remedy = 'name a replica that is ready, has a DATA_DIR, and has the same ADMIN_SECRET';
+        const remedy = [401, 403].includes(response.status)
+          ? 'give both replicas the same ADMIN_SECRET'
+          : 'name a replica that is ready and has a DATA_DIR';
         throw new SeedUnusableError(`${peer} answers with status ${response.status}: ${remedy}`);
       }
       const saved = saveAnswer(silence.over(response.body), file, (preamble) => {

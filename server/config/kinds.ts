@@ -96,5 +96,5 @@ const peerAddress = webAddress(
 /** The URL of a server, or as text a place of backups. */
 export const peerOrBackups = parsedBy((text, surroundings): URL | string => {
   if (text.startsWith('s3://')) return text;
-  return (text.includes('://') ? peerAddress : anyPath).parse(text, surroundings);
+  return (/:\/\/|:\d+$/.test(text) ? peerAddress : anyPath).parse(text, surroundings);
 });

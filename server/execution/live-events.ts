@@ -50,7 +50,7 @@ export class EventExecutor {
     this.#request = { operationName, principal, variables, client: undefined };
     this.#warnings = warnings.length === 0 ? undefined : { messages: warnings };
     this.#hasToken = isTokenAsked(request);
-    this.#asked = asked && asked + warnings.join();
+    this.#asked = asksForExplain(request) ? undefined : asked && asked + warnings.join();
     this.#firstProfile = asksForExplain(request) ? request.profile : undefined;
   }
 

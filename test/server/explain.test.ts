@@ -186,6 +186,17 @@ describe('extensions.explain', () => {
     for (const next of [plain, explained]) expect((await next()).extensions).not.toHaveProperty('explain');
   });
 
+  it('A36: warns only the user who has asked for it, among those who see the same', async () => {
+    const query = 'subscription { orders(first: 1) { nodes { shop { name } } } }';
+    await using ann = connect(bearer(await tokenOf({ sub: 'ann' })));
+
+    const warnings = [];
+    for (const explain of [true, false, true])
+      warnings.push((await ann.open(query, { explain })()).extensions?.warnings);
+
+    expect(warnings.map((all) => String(all).includes('admin only'))).toEqual([true, false, true]);
+  });
+
   it('Q15: tells a user that it is for the admin, and answers the operation', async () => {
     const ann = bearer(await tokenOf({ sub: 'ann' }));
     await using socket = connect(ann);

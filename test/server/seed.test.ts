@@ -210,6 +210,7 @@ describe('P101: a new replica', { timeout: 120_000 }, () => {
     { SEED_FROM: 'backups', REDIS_URL: '' },
     { SEED_FROM: 'backups', DATA_DIR: '' },
     { SEED_FROM: 'ftp://127.0.0.1' },
+    { SEED_FROM: '127.0.0.1:4000' },
     { SEED_FROM: 'http://ann:secret@127.0.0.1' },
   ])('refuses the settings %j', (variables) => {
     expect(() => readConfiguration({ REDIS_URL: redis.url, ...variables }, 'test', '/')).toThrow(/^SEED_FROM/);
