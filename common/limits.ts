@@ -313,7 +313,7 @@ export const limits = {
   /** Subscriptions in total: about 2 kB of memory each, besides their sockets. */
   subscriptions: 100_000,
   /** L79. The share of the heap for subscriptions that wait for their start. */
-  waitingHeapShare: 0.125,
+  waitingHeapShare: 0.15,
   /** L80. New subscriptions are refused at this part of the heap at which writes are refused. */
   subscribedHeapShare: 0.8,
   /** The query and variables of one subscription together: they are kept as long as it is open. */

@@ -84,7 +84,7 @@ interface WatchedEvent extends LiveEvent {
   readonly number: number;
 }
 
-const isWatched = (event: unknown): event is WatchedEvent =>
+export const isWatched = (event: unknown): event is WatchedEvent =>
   typeof event === 'object' && event !== null && 'selection' in event && event.selection instanceof LiveSelection;
 
 /**

@@ -335,7 +335,8 @@ export class Execution {
       root === undefined || operation.runsCustomResolvers
         ? this.#eventExecutor(prepared, alike, context.warnings?.messages)
         : this.#presence.eventExecutor(prepared);
-    const asked = { key: shortHash(key), operation, source, execute, compressUnless: this.#secretsFor(prepared) };
+    const [compressUnless, showsMerged] = [this.#secretsFor(prepared), /\bmerged\b/.test(request.query)];
+    const asked = { key: shortHash(key), operation, source, execute, compressUnless, showsMerged };
     return runner.metered(request, () => this.#subscriptions.open(asked, reader));
   }
 

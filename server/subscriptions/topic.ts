@@ -3,7 +3,9 @@
  * L31. A new subscriber gets a first event of its own, and all later events from the same turn on. So it misses nothing
  * in between.
  */
+
 import type { GraphQLError } from 'graphql';
+import { isWatched } from '../../resolvers/live-selection.ts';
 import type { OpenSource, Source } from '../../resolvers/streams.ts';
 import type { Operation } from '../operation/operation-cache.ts';
 import type { SecretFinder } from '../operation/result.ts';
@@ -38,6 +40,8 @@ export interface Asked {
   readonly operation?: Operation | undefined;
   readonly source: Source<unknown>;
   readonly compressUnless?: SecretFinder | undefined;
+  /** Whether the readers may ask how many events were merged. */
+  readonly showsMerged?: boolean;
   /** Never fails. */
   execute(event: unknown): ReturnType<Render>;
 }
@@ -68,10 +72,13 @@ export class Topic implements SubscribedTopic {
   #newest: unknown;
   #ending: Subscription['ending'];
   #isClosed = false;
+  /** False while such an execution runs, so that they cannot pile up. */
+  #executesUnread: boolean;
   /** The number of events so far. */
   count = 0;
 
-  constructor({ key, operation, source, execute, compressUnless }: Asked, host: TopicHost) {
+  constructor({ key, operation, source, execute, compressUnless, showsMerged = false }: Asked, host: TopicHost) {
+    this.#executesUnread = showsMerged;
     this.compressUnless = compressUnless;
     this.key = key;
     this.operation = operation;
@@ -181,6 +188,16 @@ export class Topic implements SubscribedTopic {
     if (held) for (const subscription of this.#members) subscription.connection.hold(subscription, shared, held);
     else for (const subscription of this.#members) subscription.connection.offer(subscription, shared);
     this.#host.offered(this, shared, size);
+    if (this.#executesUnread && !held && isWatched(event)) this.#executeUnread(shared);
+  }
+
+  /** L64. Only an execution finds what to watch. Without it, a slow reader's `merged` would depend on other readers. */
+  #executeUnread({ payload }: SharedEvent): void {
+    if (!(payload instanceof Promise)) return;
+    this.#executesUnread = false;
+    void payload.then(() => {
+      this.#executesUnread = true;
+    });
   }
 
   #ended(error: Error | undefined): void {

@@ -122,7 +122,10 @@ async function play(api: Api, { definitions, asked, readers, steps }: ReturnType
 
 const seeds = Array.from({ length: scaled(20) }, (_, n) => seed + n);
 
-it.each(seeds)(
+/** A slow reader shares a topic with a fast one. */
+const slowBesideFast = [41, 123];
+
+it.each([...seeds, ...slowBesideFast])(
   'A33, A36: among others, each reader gets exactly the events that they get alone (seed %i)',
   async (one) => {
     const scenario = scenarioOf(one);

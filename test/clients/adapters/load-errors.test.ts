@@ -84,12 +84,15 @@ it('W22: has the total of a first load while pages are missing', async () => {
   await page.close();
 });
 
-it('W23: reports more matches than a live query may have', async () => {
-  const onError = vi.fn();
-  const page = new Page(device, { collection: 'notes', onError }, await memberWith(401));
+it('A35: follows more matches than a live result may have', async () => {
+  const [onError, member] = [vi.fn(), await memberWith(401)];
+  const page = new Page(device, { collection: 'notes', onError }, member);
+  await expect.poll(() => stateOf(page)).toEqual(['ready', undefined]);
 
-  await expect.poll(() => stateOf(page)).toEqual(['error', 'PAYLOAD_TOO_LARGE']);
-  expect(onError.mock.calls).toMatchObject([[{ code: 'PAYLOAD_TOO_LARGE' }]]);
+  await upsert(server, 'notes', { project: member.name });
+
+  await expect.poll(() => page.collection.size).toBe(402);
+  expect(onError).not.toHaveBeenCalled();
   expect(page.connection.status.get().loading).toBeUndefined();
   await page.close();
 });

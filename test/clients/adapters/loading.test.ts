@@ -20,7 +20,13 @@ let second: TestServer;
 let ada: Member;
 beforeAll(async () => {
   redis = await startRedis();
-  const settings = { ...closedSite, REDIS_URL: redis.url, CLIENT_COST_PER_MINUTE: `${limits.clientCostPerMinute}` };
+  // Plain answers, so that their bytes tell how many rows have travelled.
+  const settings = {
+    ...closedSite,
+    REDIS_URL: redis.url,
+    COMPRESSION: 'off',
+    CLIENT_COST_PER_MINUTE: `${limits.clientCostPerMinute}`,
+  };
   first = await openServer({ ...settings, REPLICA_ID: 'a' });
   second = await openServer({ ...settings, REPLICA_ID: 'b' });
   ada = await addMember(first, 'ada');
