@@ -43,7 +43,7 @@ it('A35: a member gains more documents than a result may have, follows them, and
   const metrics = async () => await (await fetch(`${b.url}/metrics`, { headers: bearer(adminSecret) })).text();
   const isLiveWith = async (size: number) => {
     await expect.poll(() => ids.size, { timeout }).toBe(size);
-    await expect.poll(metrics).toMatch(/^tideline_live_queries 1$/m);
+    await expect.poll(metrics).toMatch(/^tideline_subscriptions 1$/m);
   };
   await isLiveWith(0);
 

@@ -14,7 +14,7 @@ import { joinRoom } from '../../../clients/presence/presence.ts';
 import { connect, liveQueryOptions, writeOptions } from '../../../clients/react-query/react-query.ts';
 import { tokenOf } from '../../server/identity/tokens.ts';
 import { openServer, type TestServer } from '../../servers/tideline.ts';
-import { addMember, asAdmin, closedSite, type Member } from './members.ts';
+import { addMember, asAdmin, closedSite, type Member, upsert } from './members.ts';
 import { announceOffline } from './network.ts';
 import { Device, Page } from './page.ts';
 
