@@ -28,7 +28,7 @@ async function measure(compiled: Compiled, folder: string, issues: number) {
   await using redis = await startRedis({ settings: { appendfsync: 'everysec' } });
   await using page = await servePage('test/clients/adapters/loading-page.ts');
   const start = (name: string) =>
-    Tideline.start(compiled, join(folder, name), { REDIS_URL: redis.url, CORS_ORIGINS: page.url });
+    Tideline.start(compiled, join(folder, name), { REDIS_URL: redis.url, CORS_ORIGINS: page.url, COMPRESSION: 'off' });
   const visitorOf = async (adapter: string) => {
     const browser = await openBrowser();
     const visitor: Visitor = { browser, adapter, pageUrl: page.url, member: member.id, rows: member.ownIssues.length };
