@@ -310,7 +310,7 @@ export const limits = {
   addressMilliseconds: 2_000,
   /** The same for all other connections of a process. Those to Redis must open within redisSilenceMilliseconds. */
   usualAddressMilliseconds: 900,
-  /** Subscriptions in total: about 2 kB of memory each, besides their sockets. */
+  /** Subscriptions in total. One that shares its topic takes about 2 kB, besides its socket; see L80 for others. */
   subscriptions: 100_000,
   /** L79. The share of the heap for subscriptions that wait for their start. */
   waitingHeapShare: 0.15,

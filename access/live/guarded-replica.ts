@@ -1,5 +1,6 @@
 /** A replica as far as a principal may see it: its status, and the streams of its changes. */
 
+import { asError } from '../../common/as-error.ts';
 import type { ChangesPage, ChangesRequest, ReadRule } from '../../replica/changes-page.ts';
 import { converted, type Steps } from '../../replica/environment/turns.ts';
 import { readPaths } from '../../replica/query/aggregates/grouping.ts';
@@ -153,7 +154,7 @@ export class GuardedReplica {
     };
     const ended = (error: unknown) => {
       close();
-      listener.ended(error instanceof Error ? error : new Error(String(error)));
+      listener.ended(asError(error));
     };
     const stream = this.#replica.transactions(after, {
       next: (transaction) => {

@@ -3,6 +3,7 @@
  * section "Feeds".
  */
 
+import { asError } from '../../common/as-error.ts';
 import { HistoryUnavailableError, LogReplacedError, TokenUnreachableError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
 import { limits } from '../../common/limits.ts';
@@ -70,7 +71,7 @@ export class TransactionFeed {
         if (!this.#readers.delete(reader)) return;
         const unavailable = error instanceof LogReplacedError || error instanceof TokenUnreachableError;
         if (unavailable) listener.ended(new HistoryUnavailableError('the log does not reach back to the token'));
-        else listener.ended(error instanceof Error ? error : new Error(String(error)));
+        else listener.ended(asError(error));
       });
     }
     return { [Symbol.dispose]: () => this.#readers.delete(reader) };

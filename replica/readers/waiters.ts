@@ -1,4 +1,5 @@
 /** Requests that wait until this replica shows the version of their token. */
+import { asError } from '../../common/as-error.ts';
 import { ReplicaBehindError } from '../../common/errors.ts';
 import type { Timers } from '../environment/timers.ts';
 
@@ -38,7 +39,7 @@ export class Waiters {
         if (!waiter.isHere()) continue;
         waiter.resolve();
       } catch (error) {
-        waiter.reject(error instanceof Error ? error : new Error(String(error)));
+        waiter.reject(asError(error));
       }
       waiter.timer[Symbol.dispose]();
       this.#waiters.delete(waiter);

@@ -1,6 +1,8 @@
 /** Backups under a prefix of an S3-compatible bucket. */
+
 import { rm } from 'node:fs/promises';
 import { Readable } from 'node:stream';
+import { asError } from '../../common/as-error.ts';
 import { ConfigurationError } from '../../common/errors.ts';
 import type { Place } from '../../server/backup/place-port.ts';
 import type { BucketAddress } from '../../uploads/blobs/bucket-address.ts';
@@ -15,7 +17,7 @@ export async function openBucketPlace(address: BucketAddress): Promise<Place> {
   const objectAt = (path: string) => ({ Bucket, Key: `${prefix}${path}` });
   const locate = (path: string) => `s3://${Bucket}/${prefix}${path}`.replace(/\/$/, '');
   const refuse = (error: unknown): never => {
-    const { name, message } = error instanceof Error ? error : new Error(String(error));
+    const { name, message } = asError(error);
     throw new ConfigurationError([
       name === 'NoSuchBucket'
         ? `${locate('')}: the bucket ${Bucket} does not exist: create it, or name another`

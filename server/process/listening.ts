@@ -1,6 +1,8 @@
 /** Checks whether the server can listen on an address, before anything else is opened. */
+
 import { once } from 'node:events';
 import { createServer } from 'node:net';
+import { asError } from '../../common/as-error.ts';
 
 /** @returns Node's error; undefined if listening is possible */
 export async function faultOfListening({
@@ -15,7 +17,7 @@ export async function faultOfListening({
     probe.listen(port, host);
     await once(probe, 'listening');
   } catch (error) {
-    return error instanceof Error ? error : new Error(String(error));
+    return asError(error);
   }
   probe.close();
   await once(probe, 'close');

@@ -1,5 +1,6 @@
 /** The port replica/log/bucket.ts on an S3-compatible bucket: small objects, each read and written as a whole. */
 
+import { asError } from '../../common/as-error.ts';
 import { BucketUnavailableError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { Bucket, BucketObject } from '../../replica/log/bucket.ts';
@@ -103,7 +104,7 @@ const problemsByErrorName: Readonly<Record<string, string>> = {
 };
 
 function problemOf(error: unknown, permission: string): string {
-  const { name, message } = error instanceof Error ? error : new Error(String(error));
+  const { name, message } = asError(error);
   const known = problemsByErrorName[name];
   if (known !== undefined) return known;
   if (name === 'AccessDenied') return `it denies access: give the credentials the permission ${permission}`;

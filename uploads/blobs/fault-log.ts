@@ -1,4 +1,5 @@
 /** Logs the faults of a bucket or disk, each kind once in a while: a fault meets every request while it lasts. */
+import { asError } from '../../common/as-error.ts';
 import { limits } from '../../common/limits.ts';
 import type { Logger } from '../../common/logger.ts';
 
@@ -15,7 +16,7 @@ export class FaultLog {
   /** @param status that of the bucket's answer: its refusal of HEAD says nothing else */
   add(error: unknown, status?: number): void {
     // Not the whole error: a refused signature comes back with the request, which may have a session token.
-    const { name, message: problem } = error instanceof Error ? error : new Error(String(error));
+    const { name, message: problem } = asError(error);
     const code = error instanceof Error && 'code' in error ? String(error.code) : name;
     const kind = `${code} ${status}`;
     const now = performance.now();

@@ -3,9 +3,11 @@
  * a cluster that owns the slot of the site's keys. It is looked up for each connection, so after a failover or a
  * migration of the slot the next connection is to the right server. docs/internals/protocol.md, P60 to P62.
  */
+
 import { connect, Socket } from 'node:net';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { AbstractConnector, type RedisOptions } from 'ioredis';
+import { asError } from '../../../common/as-error.ts';
 import { limits } from '../../../common/limits.ts';
 import type { RedisAddress } from './address.ts';
 import { credentialOptions, type Locator, tlsOptions } from './client.ts';
@@ -97,7 +99,7 @@ function masterConnector({
         });
         return this.stream;
       } catch (error) {
-        this.firstError = error instanceof Error ? error : new Error(String(error));
+        this.firstError = asError(error);
         return closedSocket();
       }
     }
