@@ -10,6 +10,7 @@ import { getRxStorageMemory } from 'rxdb/plugins/storage-memory';
 import { wrappedValidateAjvStorage } from 'rxdb/plugins/validate-ajv';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { adminSecret, bearer, jwtSecret, tokenOf } from '../server/identity/tokens.ts';
+import { eventReader } from '../servers/event-reader.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
 
 let server: EmbeddedServer;
@@ -268,17 +269,11 @@ describe('the replication endpoint', () => {
     const where = encodeURIComponent(JSON.stringify({ path: 'age', eq: 70 }));
     const url = `${server.url}/api/v1/replication/people/stream?where=${where}`;
     const response = await fetch(url, { headers: bearer(adminSecret) });
-    const events = (response.body ?? new ReadableStream()).pipeThrough(new TextDecoderStream()).getReader();
-    const next = async () => {
-      for (;;) {
-        const { value = '', done } = await events.read();
-        if (done || value.includes('data: {"data":{"documents"')) return value;
-      }
-    };
+    await using events = eventReader(response.body);
+    const next = () => events.next('data: {"data":{"documents"');
     expect(await next()).toContain('token');
     await push([{ newDocumentState: { _id: 'old', age: 70 } }]);
     expect(await next()).toContain('token');
-    await events.cancel();
   });
 
   it('has schemas that RxDB accepts in its strictest mode, for the admin', async () => {

@@ -1,15 +1,16 @@
 /** Real proxies in front of a server, with the configurations of docs/guide/deploy.md. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { request } from 'node:http';
+import { type IncomingMessage, request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
+import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
 import { showing } from '../servers/answers.ts';
 import { type Child, startChild } from '../servers/child.ts';
+import { eventReader } from '../servers/event-reader.ts';
 import { freePort } from '../servers/free-port.ts';
 import { program } from '../servers/programs.ts';
 import { startRedis } from '../servers/redis.ts';
@@ -26,19 +27,10 @@ interface Visitor {
   readonly origin: string;
 }
 
-function post(port: number, { host, origin }: Visitor, query: string, accept = 'application/json'): Promise<string> {
+function post(port: number, { host, origin }: Visitor, query: string, accept = 'application/json') {
   const headers = { host, origin, accept, 'content-type': 'application/json' };
-  return new Promise((answered, failed) => {
-    const sent = request({ port, host: '127.0.0.1', path: '/graphql', method: 'POST', headers }, (response) => {
-      if (accept === 'application/json') text(response).then(answered, failed);
-      else {
-        response.once('data', (chunk) => {
-          answered(String(chunk));
-          response.destroy();
-        });
-        response.once('error', failed);
-      }
-    });
+  return new Promise<IncomingMessage>((answered, failed) => {
+    const sent = request({ port, host: '127.0.0.1', path: '/graphql', method: 'POST', headers }, answered);
     sent.once('error', failed).end(JSON.stringify({ query }));
   });
 }
@@ -60,12 +52,13 @@ async function firstEvent(port: number, visitor: Visitor, query: string): Promis
 
 async function expectThrough(port: number, visitor: Visitor): Promise<void> {
   const written = 'mutation { upsertPerson(person: { _id: "ada", name: "Ada" }) { person { name } } }';
-  expect(JSON.parse(await post(port, visitor, written))).toEqual(
+  expect(await json(await post(port, visitor, written))).toEqual(
     showing({ upsertPerson: { person: { name: 'Ada' } } }),
   );
   const watch = 'subscription { person(id: "ada") { person { name } } }';
   expect(await firstEvent(port, visitor, watch)).toEqual(showing({ person: { person: { name: 'Ada' } } }));
-  expect(await post(port, visitor, watch, 'text/event-stream')).toContain('event: next');
+  await using events = eventReader(await post(port, visitor, watch, 'text/event-stream'));
+  expect(await events.next()).toMatch(/^event: next\ndata: .*"Ada"/);
 }
 
 let folder: string;

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { timers } from '../../../replica/store/machine.ts';
 import { showing } from '../../servers/answers.ts';
-import { there } from '../../servers/there.ts';
+import { eventReader } from '../../servers/event-reader.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
 import { eventually } from '../../servers/wait.ts';
 import { adminSecret, bearer, jwtSecret, tokenOf } from './tokens.ts';
@@ -186,16 +186,13 @@ describe('an event stream', () => {
       body: JSON.stringify(watch('streamed')),
     });
     expect(response.status).toBe(200);
-    const events = there(response.body, 'body').pipeThrough(new TextDecoderStream()).getReader();
-    const readUntil = async (text: string) => {
-      for (let read = ''; !read.includes(text); ) read += there((await events.read()).value, 'event');
-    };
-    await readUntil('data:');
+    const events = eventReader(response.body);
+    await events.next();
     await upsert('streamed', 'meanwhile');
-    await readUntil('meanwhile');
+    await events.next('meanwhile');
 
     skippedSeconds += 60;
 
-    await expect(readUntil('never')).rejects.toThrow('terminated');
+    await expect(events.next('never')).rejects.toThrow('terminated');
   });
 });

@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { timers } from '../../../replica/store/machine.ts';
 import { admin, user, write } from '../../access/closed-site.ts';
+import { eventReader } from '../../servers/event-reader.ts';
 import type { EmbeddedServer } from '../../servers/tideline.ts';
 import { bearer, tokenOf } from '../identity/tokens.ts';
 import { addIssue, definitions, onlyChanges, Page, presence, setPresence, wholeRoom } from './page.ts';
@@ -115,10 +116,10 @@ describe('a room', () => {
       headers: { ...(await user('ann')), 'content-type': 'application/json', accept: 'text/event-stream' },
       body: JSON.stringify({ query: presence(wholeRoom), variables: { collection: 'issues', id: 'stream' } }),
     });
-    const reader = response.body?.getReader();
-    const first = Buffer.from((await reader?.read())?.value ?? []).toString();
-    await reader?.cancel();
-    expect(first).toContain(`data: {"data":{"presence":{"members":[{"key":"${key}","subject":"ann","value":1}]}}}`);
+    await using events = eventReader(response.body);
+    expect(await events.next()).toContain(
+      `data: {"data":{"presence":{"members":[{"key":"${key}","subject":"ann","value":1}]}}}`,
+    );
   });
 });
 
