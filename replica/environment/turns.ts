@@ -116,6 +116,8 @@ export interface TurnsOptions {
   readonly elapsed: () => number;
   /** Calls once in the next turn of the event loop. */
   readonly next: (call: () => void) => void;
+  /** Calls in this turn, once all that a resolved promise sets off is done. Without it, a turn resumes one request. */
+  readonly afterMicrotasks?: (call: () => void) => void;
   /** How long large work may go on in one turn. */
   readonly milliseconds: number;
 }
@@ -133,7 +135,7 @@ export class Turns {
   /** Q84. A turn of `inBackground` is so many times as long as others. */
   haste = 1;
   readonly #options: TurnsOptions;
-  /** Each call lets some work go on. One is made in each turn, in the order of its line. */
+  /** Each call lets some work go on. They are made in the order of their line. */
   readonly #waiting: Readonly<Record<Line, Set<() => void>>> = { requests: new Set(), background: new Set() };
   #lastLine: Line = 'background';
   /** Undefined until large work looks at the clock in this turn. */
@@ -207,11 +209,20 @@ export class Turns {
     const other = this.#lastLine === 'requests' ? 'background' : 'requests';
     if (this.#waiting[other].size > 0) this.#lastLine = other;
     const waiting = this.#waiting[this.#lastLine];
+    this.#endsAt = waiting.size === 0 ? undefined : this.#begin(this.#options.elapsed());
+    this.#resume(waiting, this.#lastLine === 'requests' ? waiting.size : 1);
+  }
+
+  /**
+   * L76. Requests fill their turn: an operation may pause in many small parts, and a busy server has few turns.
+   * @param most leaves out those who begin to wait in this turn
+   */
+  #resume(waiting: Set<() => void>, most: number): void {
     const [goOn] = waiting;
-    this.#endsAt = goOn && this.#begin(this.#options.elapsed());
     if (goOn === undefined) return;
     waiting.delete(goOn);
     goOn();
+    if (most > 1) this.#options.afterMicrotasks?.(() => this.isOver || this.#resume(waiting, most - 1));
   }
 }
 

@@ -14,10 +14,14 @@ export const timers: Timers = {
   },
 };
 
+/** Node runs a tick that a microtask has queued only after the last microtask. */
+export const afterMicrotasks = (call: () => void): void => queueMicrotask(() => process.nextTick(call));
+
 /** All replicas and servers of a process share its event loop, and so they share one time budget. */
 export const turns = new Turns({
   elapsed: () => performance.now(),
   next: setImmediate,
+  afterMicrotasks,
   milliseconds: limits.turnMilliseconds,
 });
 

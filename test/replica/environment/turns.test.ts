@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { each, Turns } from '../../../replica/environment/turns.ts';
+import { afterMicrotasks } from '../../../replica/store/machine.ts';
 
 /** Turns of three steps. The trace has a letter for each step, and a space between turns. */
 function setUp() {
@@ -9,7 +10,7 @@ function setUp() {
       trace += ' ';
       call();
     });
-  const turns = new Turns({ elapsed: () => trace.length, next, milliseconds: 3 });
+  const turns = new Turns({ elapsed: () => trace.length, next, afterMicrotasks, milliseconds: 3 });
   const steps = (letters: string) =>
     each(letters, (letter) => {
       trace += letter;
@@ -36,6 +37,22 @@ describe('L76: long work', () => {
     const own = ['WWW', 'XXX', 'YYY', 'ZZZ'].map((letters) => turns.inBackground(steps(letters)));
     await Promise.all([...own, turns.runLater(steps('aaaaaa'))]);
     expect(trace()).toBe('WWW aaa XXX aaa YYY ZZZ');
+  });
+
+  it('of requests fills its turn, however small its parts are', async () => {
+    const { turns, steps, trace } = setUp();
+    await Promise.all(['a', 'b', 'cccc', 'd', 'e'].map((letters) => turns.runLater(steps(letters))));
+    expect(trace()).toBe('abcc decc');
+  });
+
+  it('of a request that waits again goes on in a later turn, even if time is left', async () => {
+    const { turns, steps, trace } = setUp();
+    const twice = async (letter: string) => {
+      await turns.runLater(steps(letter));
+      await turns.runLater(steps(letter));
+    };
+    await Promise.all([twice('a'), twice('b')]);
+    expect(trace()).toBe('ab ab');
   });
 
   it('Q84: of the replica gets longer turns in haste, and that of requests does not', async () => {
