@@ -37,7 +37,10 @@ export class Secrets implements SecretFinder {
     while (unseen.length > 0) {
       const value = unseen.pop();
       if (typeof value === 'string' && pattern.test(value)) return true;
-      if (typeof value === 'object' && value !== null) for (const part of Object.values(value)) unseen.push(part);
+      if (Array.isArray(value)) for (const item of value) unseen.push(item);
+      // Typed filters and orders name fields by their keys.
+      else if (typeof value === 'object' && value !== null)
+        for (const member of Object.entries(value)) unseen.push(...member);
     }
     return false;
   }

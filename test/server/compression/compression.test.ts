@@ -43,6 +43,16 @@ const withSecrets = (id: string): [string, string, object?][] => [
   ['its former name', generic(id, 'at(path: "digits")')],
   ['its whole document', generic(id, 'value')],
   ['its path in a variable', `($p: String!) ${generic(id, 'at(path: $p)')}`, { p: 'pin' }],
+  [
+    'a filter by it in a variable',
+    '($w: LockerFilter) { lockers(where: $w) { nodes { text } } }',
+    { w: { _id: { eq: id }, and: [{ pin: { eq: '4711' } }] } },
+  ],
+  [
+    'an order by it in a variable',
+    `($o: [LockerOrder!]) { lockers(where: { _id: { eq: "${id}" } }, orderBy: $o) { nodes { text } } }`,
+    { o: [{ pin: 'ASC' }] },
+  ],
 ];
 
 async function overHttp(body: object, headers = {}, path = '/graphql', { url }: TestServer = usual) {
