@@ -1,6 +1,7 @@
 /** Builds the GraphQL schema: the generic API, the typed API of defined collections, and what custom resolvers add. */
 import type { GraphQLSchema } from 'graphql';
 import { DefinitionError } from '../common/errors.ts';
+import { handled } from '../common/handled.ts';
 import { ApiNames } from '../definitions/api-names.ts';
 import type { Definitions, Extension } from '../definitions/definitions.ts';
 import type { IssueToken } from '../definitions/extension.ts';
@@ -62,7 +63,11 @@ function withoutExtension(definitions: Definitions): GraphQLSchema {
 function extendedBy(extend: Extension, definitions: Definitions, issueToken: IssueToken): GraphQLSchema {
   try {
     const builder = createBuilder();
-    const own = runExtension(builder, (view) => extend(view, { ...extensionTools, issueToken }));
+    const tools = {
+      ...extensionTools,
+      issueToken: (...asked: Parameters<IssueToken>) => handled(issueToken(...asked)),
+    };
+    const own = runExtension(builder, (view) => extend(view, tools));
     const names = new ApiNames(definitions.collections, own.keys);
     addGenerated(builder, definitions, names);
     own.addHeldFields();

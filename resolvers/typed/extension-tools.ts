@@ -4,6 +4,7 @@
  */
 
 import type { GuardedWriter } from '../../access/guarded-writer.ts';
+import { handled } from '../../common/handled.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { atOnce } from '../../replica/environment/turns.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
@@ -42,17 +43,23 @@ function definitionOf({ definitions }: Context, collection: string): CollectionD
 const shown = (document: StoredDocument, context: Context): ResolverDocument =>
   resolverDocument({ definition: definitionOf(context, document.collection), document });
 
+async function find(
+  context: Context,
+  collection: string,
+  query: ResolverQuery = {},
+): Promise<readonly ResolverDocument[]> {
+  const request = await context.turns.run(typedReads(definitionOf(context, collection)).query(query, context));
+  const page = context.reader.page({ ...request, ...checkPage({ first: query.first, offset: query.offset }) });
+  return (await context.turns.run(page)).documents.map((document) => shown(document, context));
+}
+
 const reader = (context: Context) => ({
   get(collection: string, id: string): ResolverDocument | undefined {
     const found = typedReads(definitionOf(context, collection)).one(undefined, { id }, context);
     return found && resolverDocument(found);
   },
 
-  async find(collection: string, query: ResolverQuery = {}): Promise<readonly ResolverDocument[]> {
-    const request = await context.turns.run(typedReads(definitionOf(context, collection)).query(query, context));
-    const page = context.reader.page({ ...request, ...checkPage({ first: query.first, offset: query.offset }) });
-    return (await context.turns.run(page)).documents.map((document) => shown(document, context));
-  },
+  find: (collection: string, query?: ResolverQuery) => handled(find(context, collection, query)),
 });
 
 /** Each run of a transaction reads what it has written so far, and counts the memory of its own writes. */
@@ -99,17 +106,18 @@ function transaction(
   return 'state' in result ? shown(result, context) : result.map((document) => shown(document, context));
 }
 
-async function live(context: Context, collection: string, query: TypedLiveArguments = {}): Promise<Source<LiveResult>> {
+async function openLive(
+  context: Context,
+  collection: string,
+  query: TypedLiveArguments = {},
+): Promise<Source<LiveResult>> {
   const reading = liveBy(definitionOf(context, collection), query, context, false);
   const { definition, sources, open } = await context.turns.run(reading);
-  return openLiveBy(
-    withSelection(context.replica, { isPersonal: true }, open),
-    context,
-    definition,
-    query.after,
-    sources,
-  );
+  return openLiveBy(withSelection(context, { isPersonal: true }, open), context, definition, query.after, sources);
 }
+
+const live = (context: Context, collection: string, query?: TypedLiveArguments): Promise<Source<LiveResult>> =>
+  handled(openLive(context, collection, query));
 
 export const resolverEvent = ({ initial, change, token }: LiveResult, context: Context): ResolverEvent => ({
   initial,

@@ -1,6 +1,7 @@
 /** How jobs read and write, and the tools that their own code gets. */
 import { createHash } from 'node:crypto';
 import { anonymous, type Principal } from '../../access/principal.ts';
+import { handled } from '../../common/handled.ts';
 import { invariant } from '../../common/invariant.ts';
 import type { MaybePromise } from '../../replica/environment/turns.ts';
 import type { IdempotencyKey } from '../../replica/replica.ts';
@@ -124,7 +125,7 @@ export class JobAccess {
         return extensionTools.reader(this.#runner.contextOf(requestOf(actor.principal), view)).get(collection, id);
       },
       find: (collection, query) =>
-        this.read(actor, (context) => extensionTools.reader(context).find(collection, query)),
+        handled(this.read(actor, (context) => extensionTools.reader(context).find(collection, query))),
       transaction: (run, name) => {
         signal.throwIfAborted();
         if (name !== undefined && typeof name !== 'string') throw new Error("a transaction's name must be a string");
@@ -153,9 +154,8 @@ export class JobAccess {
 
 /** Notes whether own code uses a promise. A refusal that it forgets must neither be lost nor end the process. */
 function watched(promise: Promise<unknown>, used: () => void): Promise<unknown> {
-  promise.catch(() => undefined);
   // `await`, `then`, `catch` and `Promise.all` all read this property.
-  return Object.defineProperty(promise, 'constructor', {
+  return Object.defineProperty(handled(promise), 'constructor', {
     get() {
       used();
       return Promise;

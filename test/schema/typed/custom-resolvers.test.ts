@@ -1,6 +1,6 @@
 /** Fields, queries and mutations that a definitions file adds. */
 import { GraphQLError } from 'graphql';
-import { afterAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { anonymous, type Principal } from '../../../access/principal.ts';
 import { rightsByRules } from '../../../access/rules.ts';
 import { limits } from '../../../common/limits.ts';
@@ -58,7 +58,7 @@ const shop = defineCollections(
     ),
   },
   {
-    extend(builder, { reader, transaction, live, asAdmin }) {
+    extend(builder, { reader, transaction, live, asAdmin, issueToken }) {
       builder.objectFields('Product', (t) => ({
         isInStock: t.boolean({ resolve: ({ stock }) => stock > 0 }),
         margin: t.float({ nullable: true, resolve: ({ cost }) => cost && 2 * cost }),
@@ -97,6 +97,14 @@ const shop = defineCollections(
         broken: t.string({
           resolve: () => {
             throw new Error('a secret of the server');
+          },
+        }),
+        careless: t.boolean({
+          resolve: (_, __, context) => {
+            void reader(context).find('products', { first: -1 });
+            void live(context, 'products', { first: -1 });
+            void issueToken({ sub: '' });
+            return true;
           },
         }),
         never: t.string({ resolve: () => new Promise<string>(() => {}) }),
@@ -200,6 +208,15 @@ describe('a custom resolver', () => {
       ],
       products: { nodes: [{ isInStock: true }] },
     });
+  });
+
+  it('ends no process by a refusal of a tool that it does not await', async () => {
+    const unhandled = vi.fn();
+    process.on('unhandledRejection', unhandled);
+    onTestFinished(() => void process.off('unhandledRejection', unhandled));
+    expect(await api.run('{ careless }')).toEqual({ careless: true });
+    await new Promise(setImmediate);
+    expect(unhandled).not.toHaveBeenCalled();
   });
 
   it('takes the inputs and filters of collections', async () => {
