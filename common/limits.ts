@@ -278,6 +278,8 @@ export const limits = {
   /** WebSockets in total, subscriptions per socket, and how long a socket may wait before connection_init. */
   sockets: 20_000,
   subscriptionsPerSocket: 1_000,
+  /** L79. How long a handshake yields to further sockets that arrive. Clients give up after some tens of seconds. */
+  handshakeWaitMilliseconds: 10_000,
   connectionInitMilliseconds: 5_000,
   /** Unsent bytes of a connection at which the next response or event ends it: its client does not read. */
   socketUnsentBytes: 64 * mebibyte,
@@ -546,6 +548,8 @@ export const limits = {
   turnMilliseconds: 5,
   /** L70. Items of lists that all operations together have promised for later turns; each takes some two kilobytes. */
   promisedItems: 25_000,
+  /** L70. A small heap has fewer. An item whose reads a live query records takes about an eighth of this. */
+  heapBytesPerPromisedItem: 40 * kibibyte,
   /** Keys or records that one step reads, writes or deletes when all are walked through. */
   keysPerTurn: 2_000,
   /** Entries of the log that are encoded for the disk in one step: some hundred small ones, or one large one. */

@@ -16,7 +16,7 @@ import { formatKeypath, type Path } from '../replica/values/keypath.ts';
 import { checkPageSize, type Resuming } from './arguments.ts';
 import type { Context } from './context.ts';
 import { checkComparedPath, checkFilter, type FilterInput, type Scope, scopeOf } from './filters.ts';
-import { OpenLiveSource, preparedWith, waitForAfter } from './live.ts';
+import { OpenLiveSource, prepare, waitForAfter } from './live.ts';
 import { openCollection } from './open-collections.ts';
 import { checkSearch, type SearchArgument } from './search.ts';
 import { Source } from './streams.ts';
@@ -92,10 +92,11 @@ export const live = (
  * references
  */
 export async function openLiveAggregate(
-  { replica, turns }: Pick<Context, 'replica' | 'turns'>,
+  context: Context,
   query: AggregateQuery,
   after: string | null | undefined,
 ): Promise<Source<LiveAggregateShape>> {
+  const { replica } = context;
   await waitForAfter(replica, after);
   const { readFilter, sources = [] } = query;
   const definitionBy = (filter: Filter | undefined): LiveAggregateDefinition => ({
@@ -105,7 +106,7 @@ export async function openLiveAggregate(
     most: readFilter && limits.liveDocuments,
   });
   const definition = definitionBy(query.filter);
-  const prepared = await turns.run(preparedWith(replica, sources, replica.prepareLiveAggregate(definition)));
+  const prepared = await prepare(context, replica.prepareLiveAggregate(definition), sources);
   const shape = (event: LiveEvent<GroupsChange>, merged: number): LiveAggregateShape => ({ ...event, merged, query });
   return new Source(
     after,

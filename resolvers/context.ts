@@ -11,6 +11,12 @@ import type { OperationTurns } from './operation-turns.ts';
 import type { RequestMemory } from './request-memory.ts';
 import type { Warnings } from './warnings.ts';
 
+/** L80. The memory that is left for subscriptions. */
+export interface SubscriptionRoom {
+  /** Undefined while there is room for more. */
+  readonly refusal: Error | undefined;
+}
+
 export interface Context {
   readonly principal: Principal;
   readonly replica: GuardedReplica;
@@ -34,6 +40,7 @@ export interface Context {
   readonly isDryRun: boolean;
   /** Not guarded: use `inspectionFor`. Undefined in jobs. */
   readonly inspection?: (() => Inspection) | undefined;
+  readonly heap?: SubscriptionRoom | undefined;
   /** Undefined if warnings are off. */
   readonly warnings: Warnings | undefined;
   /** Set in events that record their reads (L64): the context for the field at a place of the response. */

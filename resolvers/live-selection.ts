@@ -5,7 +5,6 @@
  */
 
 import type { LiveListener } from '../access/live/granted-query.ts';
-import type { GuardedReplica } from '../access/live/guarded-replica.ts';
 import { afterEvent, following } from '../access/live/joined-live.ts';
 import type { Read, ReadName, Recorder } from '../access/live/recording-reader.ts';
 import type { SharedRead } from '../access/live/shared-read.ts';
@@ -16,7 +15,6 @@ import {
   type Owner,
   type ReadsListener,
   type Slot,
-  slots,
   type WatchedReads,
 } from '../access/live/watched-reads.ts';
 import { asError } from '../common/as-error.ts';
@@ -29,7 +27,9 @@ import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { LiveEvent, OpenLiveQuery } from '../replica/replica.ts';
 import { partitionPoint } from '../replica/values/binary-search.ts';
 import type { View } from '../replica/view.ts';
-import { type EventExecution, type Outcome, Recording, type ResponsePath } from './recording.ts';
+import type { Context, SubscriptionRoom } from './context.ts';
+import { EventPlaces, type Place, type ReadsAt, rest } from './event-places.ts';
+import { type EventExecution, type Outcome, Recording } from './recording.ts';
 import type { ListSelection } from './selection.ts';
 
 /** Opens a live query. @param ended is called if it cannot go on */
@@ -51,9 +51,6 @@ interface Part extends Owner {
   changedIn: number;
 }
 
-/** No `_id` is empty. */
-const rest = '';
-
 const newPart = (name: string): Part => ({
   name,
   inNodes: noReads,
@@ -61,12 +58,6 @@ const newPart = (name: string): Part => ({
   document: undefined,
   changedIn: 0,
 });
-
-/** Where in an event something is read. */
-interface Place {
-  readonly name: string;
-  readonly slot: Slot;
-}
 
 type PlacedReads = readonly [Place, HeldReads];
 
@@ -109,12 +100,9 @@ export const adoptEvent = (
 
 /** @returns a function that opens the live query, and also reports changes of what its selection reads */
 export const withSelection =
-  (replica: GuardedReplica, shown: Shown, open: OpenLive): OpenLive =>
+  ({ replica, heap }: Context, shown: Shown, open: OpenLive): OpenLive =>
   (next, ended) =>
-    new LiveSelection(replica, shown, open, { next, ended });
-
-/** Reads that begin to be watched in one step: some milliseconds. */
-const readsAtOnce = 512;
+    new LiveSelection({ replica, heap }, shown, open, { next, ended });
 
 /** By result and document. All readers of a result look for the same documents. */
 const indexesIn = memoized((_: DocumentList) => new Map<string, ResultChange['updated'][number]>());
@@ -128,11 +116,19 @@ class LiveSelection implements OpenLiveQuery, ReadsListener<Part> {
   readonly #reads: WatchedReads<Part>;
   /** For the next event. */
   #outdated: Set<Part> | undefined;
+  /** L80. Until the first reads are held: many large subscriptions may have been admitted together. */
+  #heap: SubscriptionRoom | undefined;
   #last: LiveEvent;
   #count = 0;
   #isClosed = false;
 
-  constructor(replica: GuardedReplica, shown: Shown, open: OpenLive, listener: LiveListener<ResultChange>) {
+  constructor(
+    { replica, heap }: Pick<Context, 'replica' | 'heap'>,
+    shown: Shown,
+    open: OpenLive,
+    listener: LiveListener<ResultChange>,
+  ) {
+    this.#heap = heap;
     this.#shown = shown;
     this.#listener = listener;
     this.#reads = replica.watchReads(this);
@@ -172,32 +168,33 @@ class LiveSelection implements OpenLiveQuery, ReadsListener<Part> {
     this.#live[Symbol.dispose]();
   }
 
+  /** @throws {TooManySubscriptionsError} */
   execute<Result extends Outcome>(
     event: WatchedEvent,
     execution: EventExecution<Result>,
     recorded?: (event: RecordedEvent) => void,
   ): MaybePromise<Result> {
+    const refusal = this.#heap?.refusal;
+    if (refusal !== undefined) {
+      queueMicrotask(() => this.ended(refusal));
+      throw refusal;
+    }
     const { inserted, updated } = event.change;
     const { list, mayShow, isPersonal } = this.#shown;
     if (isPersonal && execution.use) execution.use.isNoted = true;
-    const places = { inNodes: new Map<string, Place>(), inChanges: new Map<string, Place>() };
-    const sole = (place: Place) => {
-      const known = places[place.slot].get(place.name) ?? place;
-      places[place.slot].set(place.name, known);
-      return known;
-    };
+    const places = new EventPlaces();
     const listed = list ? [...inserted, ...updated].map(({ document }) => document.id) : [];
-    const renewed = [rest, ...listed].flatMap((name) => slots.map((slot) => sole({ name, slot })));
     const [find, { version }] = [this.#reads.known(), this.#reads];
     // An explanation tells what the reads cost, whoever else holds them.
     const isExplained = execution.context.turns.profile?.isExplained;
     const known = (read: ReadName, place: Place) => (isExplained ? undefined : find(read, this.#heldAt(place)));
-    const recording = new Recording(execution, { known, mayShow }, renewed);
-    const run = (shown: LiveEvent) => recording.run(shown, (path) => sole(placeAt(path, list, shown.change)));
+    const recording = new Recording(execution, { known, mayShow });
+    const run = (shown: LiveEvent) => recording.run(shown, (path) => places.at(path, list, shown.change));
     // `updated` may select what `inserted` never reads, or the reverse: an execution that nobody gets reads it.
     const rehearse = () =>
       list?.hasUnlikeChanges && listed.length > 0 ? run({ ...event, change: swapped(event.change) }) : undefined;
-    const watch = () => execution.context.turns.run(this.#watch(recording, event.number, execution.view));
+    const batches = places.inBatches(recording.reads, listed);
+    const watch = () => execution.context.turns.run(this.#watch(recording, batches, event.number, execution.view));
     return chained(run(event), (result) =>
       chained(chained(rehearse(), watch), (placed) => {
         if (placed && !recording.hasFailed) recorded?.({ author: new WeakRef(this.#reads), version, places: placed });
@@ -217,6 +214,7 @@ class LiveSelection implements OpenLiveQuery, ReadsListener<Part> {
         outdated = (outdated ?? new Set()).add(read);
       }
     this.#hold(places, number, (part, slot, reads) => this.#reads.hold(part, slot, reads, outdated));
+    this.#heap = undefined;
     return true;
   }
 
@@ -225,20 +223,26 @@ class LiveSelection implements OpenLiveQuery, ReadsListener<Part> {
   }
 
   /** @returns undefined if the subscription has ended */
-  *#watch(recording: Recording<Place, Outcome>, number: number, view: View): Steps<PlacedReads[] | undefined> {
+  *#watch(
+    { hasFailed }: Recording<Place, Outcome>,
+    batches: Iterable<readonly ReadsAt[]>,
+    number: number,
+    view: View,
+  ): Steps<PlacedReads[] | undefined> {
     const watched: PlacedReads[] = [];
     try {
-      for (const batch of inBatches(recording.reads)) {
+      for (const batch of batches) {
         if (this.#isClosed) return undefined;
         const formers = new Map<Read, HeldReads>();
         for (const [place, reads] of batch) for (const read of reads.values()) formers.set(read, this.#heldAt(place));
         const { all, outdated } = this.#reads.share(formers, view);
         const placed = batch.map(([place, reads]): PlacedReads => [place, heldAs(reads, all)]);
-        const hold = recording.hasFailed ? 'holdBeside' : 'hold';
+        const hold = hasFailed ? 'holdBeside' : 'hold';
         if (!this.#hold(placed, number, (...held) => this.#reads[hold](...held, outdated))) return undefined;
         watched.push(...placed);
         yield;
       }
+      this.#heap = undefined;
       return watched;
     } catch (error) {
       queueMicrotask(() => this.ended(error));
@@ -259,7 +263,7 @@ class LiveSelection implements OpenLiveQuery, ReadsListener<Part> {
       const part = this.owners.get(name);
       if (part !== undefined && part.changedIn <= number && part[slot].size + reads.size > 0) hold(part, slot, reads);
     }
-    const { excess } = this.#reads;
+    const excess = this.#reads.excess ?? this.#heap?.refusal;
     // A connection is taking this event, and can take nothing else before.
     if (excess ?? this.#outdated) queueMicrotask(() => (excess ? this.ended(excess) : this.changed()));
     return excess === undefined;
@@ -342,21 +346,6 @@ const swapped = (change: ResultChange): ResultChange => ({
   updated: change.inserted,
 });
 
-function* inBatches(reads: ReadonlyMap<Place, Reads>): Generator<readonly (readonly [Place, Reads])[]> {
-  let [batch, size]: [(readonly [Place, Reads])[], number] = [[], 0];
-  for (const entry of reads) {
-    if (size >= readsAtOnce) {
-      yield batch;
-      [batch, size] = [[], 0];
-    }
-    batch.push(entry);
-    size += Math.max(1, entry[1].size);
-  }
-  yield batch;
-}
-
-type Reads = ReadonlyMap<string, Read>;
-
 function placeIn(result: DocumentList, order: Shown['order'], sought: StoredDocument): ResultChange['updated'][number] {
   let found = indexesIn(result).get(sought.id);
   if (found === undefined) {
@@ -366,16 +355,4 @@ function placeIn(result: DocumentList, order: Shown['order'], sought: StoredDocu
     indexesIn(result).set(sought.id, found);
   }
   return found;
-}
-
-/** The path of a field within a document begins with the root field, a list of the event, and an index. */
-function placeAt(path: ResponsePath | undefined, list: ListSelection | undefined, change: ResultChange): Place {
-  let item = path;
-  while (item?.prev?.prev?.prev !== undefined) item = item.prev;
-  const key = item?.prev?.prev && item.prev.key;
-  const field = list?.fields.find(({ alias, name }) => (alias ?? name).value === key)?.name.value;
-  const index = Number(item?.key);
-  if (field === 'inserted' || field === 'updated')
-    return { name: change[field][index]?.document.id ?? rest, slot: 'inChanges' };
-  return { name: (field === 'nodes' && change.after.at(index)?.id) || rest, slot: 'inNodes' };
 }

@@ -8,7 +8,7 @@ import type { ReadFrom } from '../access/rule-filter.ts';
 import { QueryTag } from '../access/token-tags.ts';
 import { TokenUnreachableError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
-import type { Steps } from '../replica/environment/turns.ts';
+import { type MaybePromise, type Steps, unless } from '../replica/environment/turns.ts';
 import type { LiveQueryDefinition, ResultChange } from '../replica/query/live/result-change.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { LiveEvent, OpenLiveQuery } from '../replica/replica.ts';
@@ -63,13 +63,14 @@ export const idInView = ({ view, collection, id }: InView & { readonly id: strin
  */
 export async function openLiveBy(
   open: OpenLive,
-  { replica, turns }: Pick<Context, 'replica' | 'turns'>,
+  context: Pick<Context, 'replica' | 'turns' | 'heap'>,
   definition: LiveQueryDefinition,
   after: string | null | undefined,
   sources: readonly ReadFrom[] = [],
 ): Promise<Source<LiveResult>> {
+  const { replica } = context;
   await waitForAfter(replica, after);
-  const prepared = await turns.run(preparedWith(replica, sources, replica.prepareLive(definition)));
+  const prepared = await prepare(context, replica.prepareLive(definition), sources);
   return new Source(
     after && new QueryTag(definition).takeFrom(after),
     ({ next, ended }) => new OpenLiveSource(resultsOf(definition.collection), next, (notify) => open(notify, ended)),
@@ -82,16 +83,21 @@ const resultsOf =
   (collection: string) =>
   (event: LiveEvent, merged: number): LiveResult => ({ collection, merged, ...event });
 
-/** L67. Prepares a live result, and the live queries that watch what its filter was read from. */
-export const preparedWith = (
-  replica: GuardedReplica,
-  sources: readonly ReadFrom[],
+/**
+ * L67. Prepares a live result, and the live queries that watch what its filter was read from.
+ * @throws {TooManySubscriptionsError} the heap has filled up meanwhile (L80)
+ */
+export function prepare(
+  { replica, turns, heap }: Pick<Context, 'replica' | 'turns' | 'heap'>,
   preparing: Steps<Disposable>,
-): Steps<Disposable> =>
-  preparedTogether(function* (keep) {
+  sources: readonly ReadFrom[] = [],
+): MaybePromise<Disposable> {
+  const all = preparedTogether(function* (keep) {
     keep(yield* preparing);
     for (const source of sources) keep(yield* replica.prepareLive(watching(source)));
   });
+  return turns.run(unless(() => heap?.refusal, all));
+}
 
 /** Opens a live query as it is. */
 const opening =
@@ -113,7 +119,7 @@ export function openLiveList(
     return openCopy(context, definition, after);
   const shown = { mayShow: shownKeys(info, context.definitions), list: listSelection(info), order };
   return openLiveBy(
-    selectsOthers(info) ? withSelection(context.replica, shown, open) : open,
+    selectsOthers(info) ? withSelection(context, shown, open) : open,
     context,
     definition,
     after,
@@ -121,10 +127,11 @@ export function openLiveList(
   );
 }
 
-async function openCopy({ replica, turns }: Context, query: ReadFrom, given: string | null | undefined) {
+async function openCopy(context: Context, query: ReadFrom, given: string | null | undefined) {
+  const { replica } = context;
   await waitForAfter(replica, given);
   const after = new QueryTag(query).takeFrom(given ?? undefined);
-  const prepared = await turns.run(preparedCopy(replica, query, after));
+  const prepared = await prepare(context, preparedCopy(replica, query, after));
   return new Source<LiveResult>(after, (listener) => new CopySource(replica, query, listener), prepared);
 }
 
@@ -137,9 +144,7 @@ export function openLiveDocument(
 ): Promise<Source<LiveResult>> {
   const open = opening(context, definition);
   return openLiveBy(
-    selectsOthers(info)
-      ? withSelection(context.replica, { mayShow: shownKeys(info, context.definitions) }, open)
-      : open,
+    selectsOthers(info) ? withSelection(context, { mayShow: shownKeys(info, context.definitions) }, open) : open,
     context,
     definition,
     after,

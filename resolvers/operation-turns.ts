@@ -56,13 +56,17 @@ export class OperationTurns {
     this.#cost += items.length;
     if (this.#cost <= smallCost) return items;
     const list = new PacedList(items, this.#turns, this.#meter);
-    const admitted = isLong(items) ? this.#turns.backlog.admission(items.length) : undefined;
+    const admitted = admissionOf(items, this.#turns);
     return admitted ? admitted.then(() => list) : list;
   }
 }
 
 /** A short list is most often part of an item that the backlog counts already. */
 const isLong = (items: readonly unknown[]): boolean => items.length > smallCost;
+
+/** L70. Undefined if a list may be completed now. */
+export const admissionOf = (items: readonly unknown[], turns: Turns): Promise<void> | undefined =>
+  isLong(items) ? turns.backlog.admission(items.length) : undefined;
 
 /** A list whose items are completed in as many turns as they need. */
 export class PacedList<Item> implements Iterable<Item | Promise<Item>> {

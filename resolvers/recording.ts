@@ -49,11 +49,9 @@ export class Recording<Owner, Result extends Outcome> {
   readonly #byKey = new Map<string, Read>();
   readonly #noted = memoized((context: Context) => this.#execution.use?.of(context) ?? context);
 
-  /** @param owners are in `reads`, even if nothing is read for them */
-  constructor(execution: EventExecution<Result>, earlier: EarlierReads<Owner>, owners: readonly Owner[]) {
+  constructor(execution: EventExecution<Result>, earlier: EarlierReads<Owner>) {
     this.#execution = execution;
     this.#earlier = earlier;
-    for (const owner of owners) this.reads.set(owner, new Map());
   }
 
   /** @param ownerAt for whom a field reads (without a path: all other fields) */

@@ -72,27 +72,47 @@ export function* asLongAs<Result>(goesOn: () => boolean, steps: Steps<Result | u
   }
 }
 
+/** Throws into the steps as soon as there is an objection, which is asked for before each step but the first. */
+export function* unless<Result>(objection: () => Error | undefined, steps: Steps<Result>): Steps<Result> {
+  let step = steps.next();
+  while (!step.done) {
+    yield;
+    const error = objection();
+    step = error === undefined ? steps.next() : steps.throw(error);
+  }
+  return step.value;
+}
+
 /** Steps that several callers need: each of them does the next one, until there is none left. */
 export class SharedSteps<Result> {
   readonly #steps: Steps<Result>;
   #result: (() => Result) | undefined;
+  #callers = 0;
 
   constructor(steps: Steps<Result>) {
     this.#steps = steps;
   }
 
-  /** @throws whatever one of the steps threw */
+  /** An error that is thrown into the last caller ends the steps, too. @throws whatever one of the steps threw */
   *all(): Steps<Result> {
-    for (;;) {
-      this.#result ??= this.#next();
-      if (this.#result !== undefined) return this.#result();
-      yield;
+    this.#callers += 1;
+    try {
+      for (;;) {
+        this.#result ??= this.#next();
+        if (this.#result !== undefined) return this.#result();
+        yield;
+      }
+    } catch (error) {
+      if (this.#callers === 1) this.#result ??= this.#next({ error });
+      throw error;
+    } finally {
+      this.#callers -= 1;
     }
   }
 
-  #next(): (() => Result) | undefined {
+  #next(thrown?: { readonly error: unknown }): (() => Result) | undefined {
     try {
-      const step = this.#steps.next();
+      const step = thrown ? this.#steps.throw(thrown.error) : this.#steps.next();
       return step.done ? () => step.value : undefined;
     } catch (error) {
       return () => {
@@ -120,6 +140,8 @@ export interface TurnsOptions {
   readonly afterMicrotasks?: (call: () => void) => void;
   /** How long large work may go on in one turn. */
   readonly milliseconds: number;
+  /** The size of the backlog, if not that of `limits`. */
+  readonly promisedItems?: number;
 }
 
 /**
@@ -131,7 +153,7 @@ export type Line = 'requests' | 'background';
 
 export class Turns {
   /** The items of lists that are promised for later turns. */
-  readonly backlog = new Backlog(limits.promisedItems, () => this.later());
+  readonly backlog: Backlog;
   /** Q84. A turn of `inBackground` is so many times as long as others. */
   haste = 1;
   readonly #options: TurnsOptions;
@@ -143,6 +165,7 @@ export class Turns {
 
   constructor(options: TurnsOptions) {
     this.#options = options;
+    this.backlog = new Backlog(options.promisedItems ?? limits.promisedItems, () => this.later());
   }
 
   /** Whether large work must pause now. */

@@ -1,5 +1,6 @@
 /** The clock, event loop, randomness and memory of this machine, for replicas that run on it. */
 import { randomBytes } from 'node:crypto';
+import { heapBytes } from '../../common/heap.ts';
 import { limits } from '../../common/limits.ts';
 import type { Random } from '../environment/random.ts';
 import type { Timers } from '../environment/timers.ts';
@@ -23,13 +24,14 @@ export const turns = new Turns({
   next: setImmediate,
   afterMicrotasks,
   milliseconds: limits.turnMilliseconds,
+  promisedItems: Math.min(limits.promisedItems, heapBytes / limits.heapBytesPerPromisedItem),
 });
 
 export const random: Random = (bytes) => randomBytes(bytes);
 
 /** The share of a heap for documents that did not change since they were written to the table. */
-export function recentDocumentBytesIn(heapBytes: number): number {
-  const shareAbove = (bytes: number) => limits.recentDocumentShare * Math.max(0, heapBytes - bytes);
+export function recentDocumentBytesIn(limitBytes: number): number {
+  const shareAbove = (bytes: number) => limits.recentDocumentShare * Math.max(0, limitBytes - bytes);
   return (
     Math.min(limits.recentDocumentBytes, shareAbove(limits.fixedHeapBytes)) + shareAbove(limits.largestDefaultHeapBytes)
   );

@@ -109,6 +109,11 @@ export class Execution {
     return this.#explainer.slowest.list();
   }
 
+  /** False while the replica starts, or a new spoke waits for its documents. */
+  get isServing(): boolean {
+    return this.#options.replica.status.ready && this.#options.awaited?.() === undefined;
+  }
+
   /** Resolves once nothing but subscriptions is running. */
   settled(): Promise<void> {
     return this.#running === 0 ? Promise.resolve() : new Promise((resolve) => this.#settled.push(resolve));
@@ -331,6 +336,8 @@ export class Execution {
     if (!(source instanceof Source)) return runner.failed('errors' in source ? (source.errors ?? []) : []);
     using _ = source;
     if (!reader.isWaiting()) return {};
+    // Others may have started while this result was read.
+    this.#subscriptions.check(key, reader.connection);
     const execute =
       root === undefined || operation.runsCustomResolvers
         ? this.#eventExecutor(prepared, alike, context.warnings?.messages)

@@ -3,7 +3,8 @@ import { limits } from '../../common/limits.ts';
 import { chained, type MaybePromise } from '../../replica/environment/turns.ts';
 import { withoutTag } from '../../replica/token.ts';
 import type { Context } from '../../resolvers/context.ts';
-import { adoptEvent, executeEvent, type RecordedEvent } from '../../resolvers/live-selection.ts';
+import { adoptEvent, executeEvent, isWatched, type RecordedEvent } from '../../resolvers/live-selection.ts';
+import { admissionOf } from '../../resolvers/operation-turns.ts';
 import { PersonalUse } from '../../resolvers/personal-use.ts';
 import type { Profile } from '../../resolvers/profile.ts';
 import type { LiveResult } from '../../resolvers/streams.ts';
@@ -120,7 +121,9 @@ export class EventExecutor {
 
   #showInTurn(event: unknown, use?: PersonalUse, recorded?: (event: RecordedEvent) => void): MaybePromise<Result> {
     const { turns } = this.#services;
-    return turns.isOver ? turns.later().then(() => this.#show(event, use, recorded)) : this.#show(event, use, recorded);
+    // L80. Large first events wait before they begin, so that each finds the heap as those before it have left it.
+    const admitted = () => (isWatched(event) && event.initial ? admissionOf(event.change.inserted, turns) : undefined);
+    return chained(chained(turns.pause('requests'), admitted), () => this.#show(event, use, recorded));
   }
 
   /** The result shows at least the event's version, and has the event's own token if there is one. */

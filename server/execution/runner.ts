@@ -12,7 +12,7 @@ import type { DocumentReader } from '../../replica/query/indexes/document-reader
 import type { Replica } from '../../replica/replica.ts';
 import type { Requests } from '../../replica/transaction.ts';
 import { constraining } from '../../resolvers/constraints/constrained-writer.ts';
-import type { Context } from '../../resolvers/context.ts';
+import type { Context, SubscriptionRoom } from '../../resolvers/context.ts';
 import type { Inspection } from '../../resolvers/inspection.ts';
 import { OperationTurns } from '../../resolvers/operation-turns.ts';
 import { RequestMemory } from '../../resolvers/request-memory.ts';
@@ -42,6 +42,7 @@ export interface RunnerOptions {
   readonly warns: boolean;
   /** A function, as an inspection reads the execution that has this runner. */
   readonly inspection?: () => Inspection;
+  readonly heap?: SubscriptionRoom | undefined;
 }
 
 /** The parts of a request that an execution needs: an open subscription keeps only these. */
@@ -94,6 +95,7 @@ export class Runner {
       mustRemove: request.mustRemove,
       isDryRun: isDryRun(request),
       inspection: this.#options.inspection,
+      heap: this.#options.heap,
       warnings: warns ? new Warnings(shown, definitions) : undefined,
       asAdmin: () => this.contextOf({ ...request, principal: { ...principal, isAdmin: true } }, reader, transaction),
     };

@@ -52,7 +52,8 @@ export class Admissions {
     return this.#bytes >= this.#mostBytes;
   }
 
-  socketOpened(): void {
+  /** Called for a socket's request, and for its handshake. */
+  socketArrived(): void {
     this.#hasNewSocket = true;
   }
 

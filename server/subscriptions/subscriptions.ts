@@ -8,6 +8,7 @@ import type { GraphQLError } from 'graphql';
 import { BadUserInputError, TooManySubscriptionsError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { Replica } from '../../replica/replica.ts';
+import type { SubscriptionRoom } from '../../resolvers/context.ts';
 import { ClientShares } from '../traffic/client-shares.ts';
 import type { Connection } from './connection.ts';
 import type { Payload, SharedEvent } from './payload.ts';
@@ -28,7 +29,7 @@ export interface SubscriptionsOptions {
   /** @param change 1 when a subscription starts, -1 when it ends */
   readonly changed: (change: 1 | -1) => void;
   readonly deliveries?: DeliveryObserver | undefined;
-  readonly heap?: { readonly hasRoomForSubscription: boolean; subscribed(change: 1 | -1): void } | undefined;
+  readonly heap?: (SubscriptionRoom & { subscribed(change: 1 | -1): void }) | undefined;
   readonly maximum?: number;
 }
 
@@ -87,10 +88,8 @@ export class Subscriptions implements TopicHost {
     if (!this.#shares.hasRoom(client)) {
       throw new TooManySubscriptionsError(`you have ${maximum * limits.clientShare} subscriptions open here`);
     }
-    if (this.#options.heap?.hasRoomForSubscription === false) {
-      const problem = `this server has ${this.#size} subscriptions open, and no memory for more (--max-old-space-size)`;
-      throw new TooManySubscriptionsError(problem);
-    }
+    const refusal = this.#options.heap?.refusal;
+    if (refusal !== undefined) throw refusal;
     if (key.length > limits.subscriptionCharacters) {
       const problem = `a subscription's query and variables may have at most ${limits.subscriptionCharacters} characters`;
       throw new BadUserInputError('variables', problem);

@@ -4,8 +4,10 @@
  */
 import { constants, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
+import { TooManySubscriptionsError } from '../../common/errors.ts';
 import { heapBytes } from '../../common/heap.ts';
 import { limits } from '../../common/limits.ts';
+import type { SubscriptionRoom } from '../../resolvers/context.ts';
 
 const mebibyte = 1024 * 1024;
 /** V8's limit includes the young generation, by default three times 16 MiB, where nothing stays. */
@@ -14,7 +16,7 @@ const youngBytes = 48 * mebibyte;
 /** Keeps the first few subscriptions from being blamed for all that the heap holds. */
 const baseSubscriptions = 100;
 
-export class HeapWatch implements Disposable {
+export class HeapWatch implements SubscriptionRoom, Disposable {
   readonly #observer: PerformanceObserver;
   readonly #limitBytes = heapBytes - youngBytes;
   readonly #fullBytes = Math.min(limits.fullHeapShare * this.#limitBytes, this.#limitBytes - limits.freeHeapBytes);
@@ -45,10 +47,14 @@ export class HeapWatch implements Disposable {
   }
 
   /** L80. Between two full collections, the heap is taken to grow and shrink with the number of subscriptions. */
-  get hasRoomForSubscription(): boolean {
+  get refusal(): TooManySubscriptionsError | undefined {
     const mostBytes = limits.subscribedHeapShare * this.#fullBytes;
     const estimate = (this.#usedBytes * this.#subscriptions) / this.#measuredSubscriptions;
-    return estimate < mostBytes || getHeapStatistics().used_heap_size < mostBytes;
+    if (estimate < mostBytes || getHeapStatistics().used_heap_size < mostBytes) return undefined;
+    const open = this.#subscriptions - baseSubscriptions;
+    return new TooManySubscriptionsError(
+      `this server has ${open} subscriptions open, and no memory for more (--max-old-space-size)`,
+    );
   }
 
   [Symbol.dispose](): void {

@@ -16,7 +16,7 @@ import type { Holder } from '../identity/identity.ts';
 import { isStackOverflow, publicError, requestError } from '../operation/graphql-errors.ts';
 import { costOfText } from '../operation/operation-cost.ts';
 import { Prepared } from '../operation/request.ts';
-import type { Result, SecretFinder } from '../operation/result.ts';
+import { codeOf, type Result, type SecretFinder } from '../operation/result.ts';
 import { Connection } from '../subscriptions/connection.ts';
 import { Subscription } from '../subscriptions/subscription.ts';
 import { messageHead } from '../subscriptions/web-socket-frames.ts';
@@ -317,8 +317,7 @@ export class WebSocketSession implements Holder, Dismissible {
     this.#asked = this.#prepare(id, payload);
     if (!(this.#asked instanceof Prepared) || this.#asked.operation.definition.operation !== 'subscription')
       return false;
-    // L79. The socket has nothing to lose yet, and its client retries by itself.
-    if (this.#options.admissions.isFull && this.#connection.size === 0 && this.#executed.size === this.#opening) {
+    if (this.#options.admissions.isFull && this.#hasNothingToLose) {
       this.outlet.close(tryAgainLater, crowded);
       return true;
     }
@@ -333,6 +332,11 @@ export class WebSocketSession implements Holder, Dismissible {
     return true;
   }
 
+  /** L79. Such a socket is closed in the place of a refusal, as stock clients retry only a closed socket. */
+  get #hasNothingToLose(): boolean {
+    return this.#connection.size === 0 && this.#executed.size === this.#opening;
+  }
+
   async #open(id: string, prepared: Prepared, context: SessionContext): Promise<void> {
     const isWaiting = () => id in context.subscriptions;
     const queued = (admitted: Promise<void>) => {
@@ -340,11 +344,14 @@ export class WebSocketSession implements Holder, Dismissible {
     };
     const reader = { connection: this.#connection, id: messageHead(id), isWaiting, queued };
     this.#opening += 1;
-    const answer = await this.#options.execution.subscribe(prepared, reader);
+    const { execution } = this.#options;
+    const answer = await execution.subscribe(prepared, reader);
     this.#opening -= 1;
     this.executed(id);
     if (answer instanceof Subscription) {
       if (!answer.isOver) context.subscriptions[id] = answer;
+    } else if (codeOf(answer) === 'STORE_UNAVAILABLE' && !execution.isServing && this.#hasNothingToLose) {
+      this.outlet.close(tryAgainLater, answer.errors?.[0]?.message ?? '');
     } else if (isWaiting()) {
       delete context.subscriptions[id];
       this.outlet.send(JSON.stringify({ id, type: MessageType.Next, payload: answer }));

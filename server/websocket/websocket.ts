@@ -11,7 +11,9 @@ import type { Result } from '../operation/result.ts';
 import { ClientShares } from '../traffic/client-shares.ts';
 import { clientOf } from '../traffic/clients.ts';
 import type { Dismissals } from '../traffic/dismissals.ts';
+import { Rounds } from '../traffic/rounds.ts';
 import { withinTime } from '../traffic/within-time.ts';
+import { Handshakes } from './handshakes.ts';
 import { serviceRestart } from './outlet.ts';
 import { WebSocketSession } from './session.ts';
 import type { SessionServices, Upgraded } from './session-options.ts';
@@ -33,9 +35,9 @@ export class WebSockets {
   readonly #server: WebSocketServer;
   readonly #options: WebSocketsOptions;
   readonly #protocol: Server<WebSocketSession>;
-  readonly #sessions = new Set<WebSocketSession>();
+  readonly #sessions = new Rounds<WebSocketSession>(limits.lookMilliseconds, (session) => session.look());
   readonly #shares: ClientShares;
-  readonly #looks: NodeJS.Timeout;
+  readonly #handshakes: Handshakes;
   #declines = false;
   #isClosing = false;
 
@@ -53,6 +55,7 @@ export class WebSockets {
       allowSynchronousEvents: false,
     });
     this.#shares = new ClientShares(options.maximumSockets);
+    this.#handshakes = new Handshakes(options.elapsed);
     const { schema } = options;
     this.#protocol = makeServer<Record<string, unknown> | undefined, WebSocketSession>({
       connectionInitWaitTimeout: limits.connectionInitMilliseconds,
@@ -68,10 +71,6 @@ export class WebSockets {
       onComplete: ({ extra: session }, id) => session.executed(id),
     });
     this.#server.on('error', (err) => options.logger.error({ err }, 'the WebSocket server failed'));
-    this.#looks = setInterval(() => {
-      for (const session of this.#sessions) session.look();
-    }, limits.lookMilliseconds);
-    this.#looks.unref();
   }
 
   /** Leaves new sockets to the other replicas. */
@@ -81,22 +80,37 @@ export class WebSockets {
 
   /** Upgrades an accepted request to a WebSocket. */
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer, client: Upgraded): void {
-    if (this.#declines) {
-      // Without an answer, nginx tries its next server and avoids this one for a while. It would pass a 503 on.
-      socket.destroy();
+    const { admissions, maximumSockets, limited, audit } = this.#options;
+    const sender = clientOf(anonymous, client.address);
+    if (this.#turnsAway(socket)) return;
+    if (this.#server.clients.size + this.#handshakes.waiting >= maximumSockets) {
+      refuseUpgrade(socket, 503, 'too many connections');
       return;
     }
-    if (this.#isClosing || this.#server.clients.size >= this.#options.maximumSockets) {
-      refuseUpgrade(socket, 503, this.#isClosing ? 'this server is shutting down' : 'too many connections');
-      return;
-    }
-    if (!this.#shares.hasRoom(clientOf(anonymous, client.address))) {
-      this.#options.limited();
-      this.#options.audit?.refused({ principal: anonymous, address: client.address }, 'RATE_LIMITED');
+    if (!this.#shares.hasRoom(sender)) {
+      limited();
+      audit?.refused({ principal: anonymous, address: client.address }, 'RATE_LIMITED');
       refuseUpgrade(socket, 429, 'too many connections from this address');
       return;
     }
-    this.#server.handleUpgrade(request, socket, head, (opened) => this.#opened(opened, request, client));
+    // Node has taken its own listener away, and ws adds one only for the handshake.
+    socket.on('error', destroy);
+    this.#shares.change(sender, 1);
+    admissions.socketArrived();
+    this.#handshakes.add(() => {
+      this.#shares.change(sender, -1);
+      admissions.socketArrived();
+      if (this.#turnsAway(socket)) return;
+      this.#server.handleUpgrade(request, socket, head, (opened) => this.#opened(opened, request, client));
+    });
+  }
+
+  /** @returns whether the socket was turned away, as this server drains or shuts down */
+  #turnsAway(socket: Duplex): boolean {
+    // Without an answer, nginx tries its next server and avoids this one for a while. It would pass a 503 on.
+    if (this.#declines) socket.destroy();
+    else if (this.#isClosing) refuseUpgrade(socket, 503, 'this server is shutting down');
+    return this.#declines || this.#isClosing;
   }
 
   /**
@@ -112,7 +126,7 @@ export class WebSockets {
     for (const client of clients) client.resume();
     const { code, reason } = hasDrained ? serviceRestart : goingAway;
     for (const client of clients) client.close(code, reason);
-    clearInterval(this.#looks);
+    this.#sessions[Symbol.dispose]();
     await withinTime(new Promise<void>((resolve) => this.#server.close(() => resolve())), limits.goodbyeMilliseconds);
     for (const client of clients) client.terminate();
   }
@@ -142,7 +156,6 @@ export class WebSockets {
       session,
     );
     this.#sessions.add(session);
-    this.#options.admissions.socketOpened();
     dismissals.add(session);
     const held = identity.hold(session);
     sockets(1);
@@ -176,12 +189,16 @@ export class WebSockets {
   }
 }
 
+function destroy(this: Duplex): void {
+  this.destroy();
+}
+
 /** Answers an upgrade request with an error, and closes the connection. */
 export function refuseUpgrade(socket: Duplex, status: number, problem: string): void {
   const head = `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nConnection: close\r\nContent-Type: text/plain; charset=utf-8\r\n`;
-  socket.on('error', () => socket.destroy());
+  socket.on('error', destroy);
   // Otherwise it stays open for as long as the client likes, and Node's server does not close before.
-  socket.once('finish', () => socket.destroy());
+  socket.once('finish', destroy);
   socket.end(`${head}Content-Length: ${Buffer.byteLength(problem)}\r\n\r\n${problem}`);
 }
 

@@ -58,6 +58,7 @@ export const slowFiles: readonly string[] = [
   'test/server/sinks/together.test.ts',
   'test/server/sinks/webhooks.test.ts',
   'test/server/stored-values.test.ts',
+  'test/server/subscriptions/overload.test.ts',
   'test/server/telemetry/tracing-process.test.ts',
   'test/server/telemetry/tracing.test.ts',
   'test/simulation/attachments.test.ts',

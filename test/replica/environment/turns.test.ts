@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { each, Turns } from '../../../replica/environment/turns.ts';
+import { atOnce, each, SharedSteps, Turns, unless } from '../../../replica/environment/turns.ts';
 import { afterMicrotasks } from '../../../replica/store/machine.ts';
 
 /** Turns of three steps. The trace has a letter for each step, and a space between turns. */
@@ -69,5 +69,35 @@ describe('L76: long work', () => {
       steps(letter).next();
     }
     expect(trace()).toBe('abc de');
+  });
+});
+
+describe('L80: shared steps whose caller meets an objection', () => {
+  const full = new Error('full');
+  function share() {
+    const ends: string[] = [];
+    function* work() {
+      try {
+        yield* [undefined, undefined, undefined];
+        return 'result';
+      } finally {
+        ends.push('released');
+      }
+    }
+    return { shared: new SharedSteps(work()), ends };
+  }
+
+  it('end, if nobody else needs them', () => {
+    const { shared, ends } = share();
+    expect(() => atOnce(unless(() => full, shared.all()))).toThrow(full);
+    expect(ends).toEqual(['released']);
+  });
+
+  it('go on for another caller', () => {
+    const { shared, ends } = share();
+    const other = unless(() => undefined, shared.all());
+    other.next();
+    expect(() => atOnce(unless(() => full, shared.all()))).toThrow(full);
+    expect([[...ends], atOnce(other)]).toEqual([[], 'result']);
   });
 });

@@ -17,7 +17,16 @@ export default defineCollections(
   {
     clubs: collection('Club', { name: string() }),
     seats: collection('Seat', { club: reference('clubs', { reverse: 'seats' }), user: string() }),
-    posts: collection('Post', { club: reference('clubs'), text: string(), photo: attachment() }, { access }),
+    posts: collection(
+      'Post',
+      {
+        club: reference('clubs'),
+        text: string(),
+        photo: attachment(),
+        parent: reference('posts', { reverse: 'replies' }),
+      },
+      { access },
+    ),
     lockers: collection(
       'Locker',
       {

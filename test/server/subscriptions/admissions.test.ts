@@ -52,7 +52,7 @@ it('L79: starts the clients who ask the same one after another', async () => {
 it('L79: keeps turns short while sockets arrive, but not for ever', async () => {
   const { admissions, start, trace } = open();
   const started = start('xxxa');
-  for (; !trace().endsWith('a'); await new Promise(setImmediate)) admissions.socketOpened();
+  for (; !trace().endsWith('a'); await new Promise(setImmediate)) admissions.socketArrived();
   await started;
   expect(trace()).toMatch(/^xxx {8,}a$/);
 });

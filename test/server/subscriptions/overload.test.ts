@@ -3,7 +3,7 @@
 import { expect, it, vi } from 'vitest';
 import { Turns } from '../../../replica/environment/turns.ts';
 import { waitingBytesOf } from '../../../server/subscriptions/admissions.ts';
-import { upsert } from '../../clients/adapters/members.ts';
+import { asAdmin, upsert } from '../../clients/adapters/members.ts';
 import { openServer, startServer } from '../../servers/tideline.ts';
 import { as, clubSite, connect, foundClub } from '../compression/club.ts';
 
@@ -79,4 +79,42 @@ it('L80: refuses subscriptions before its heap is full, keeps taking writes, and
   await Promise.all(crowd.map(({ closed }) => closed));
   ann.send('again', board);
   expect((await ann.next('again')).errors).toBeUndefined();
+});
+
+it('L80: survives large subscriptions that start together, and serves or refuses each', {
+  timeout: 200_000,
+}, async () => {
+  await using server = await startServer({ ...clubSite, NODE_OPTIONS: '--max-old-space-size=192' });
+  const users = Array.from({ length: 40 }, (_, n) => `user${n}`);
+  await foundClub(server, ...users);
+  for (let batch = 0; batch < 10; batch += 1) {
+    const post = (n: number) => `p${n}: upsertPost(post: { club: "chess", text: "e4" }) { __typename }`;
+    await asAdmin(server, `mutation { ${Array.from({ length: 500 }, (_, n) => post(n)).join(' ')} }`);
+  }
+  const crowd = await Promise.all(users.map((user) => connect(server, user)));
+  const large = `subscription ($text: String) {
+    posts(where: { text: { ne: $text } }, orderBy: [{ text: ASC }]) { inserted { node { replies { totalCount } } } } }`;
+
+  for (const [n, member] of crowd.entries()) member.send('large', large, { text: `${n}` });
+  const outcomes = await Promise.all(
+    crowd.map(async ({ next, closed }) => {
+      const { data, errors } = await Promise.race([next('large'), closed]);
+      return errors?.[0].extensions.code ?? data?.posts.inserted.length;
+    }),
+  );
+
+  expect(outcomes.filter((outcome) => outcome !== 5_000 && outcome !== 'TOO_MANY_SUBSCRIPTIONS')).toEqual([]);
+  expect(outcomes).toContain('TOO_MANY_SUBSCRIPTIONS');
+  expect((await server.ask(write('still'), {}, await as('user0'))).errors).toEqual([]);
+
+  for (const member of crowd) member.socket.close();
+  await Promise.all(crowd.map(({ closed }) => closed));
+  using later = await connect(server, 'user0');
+  let attempts = 0;
+  const attempt = async () => {
+    const id = `${attempts++}`;
+    later.send(id, large, { text: '' });
+    return (await later.next(id)).data?.posts.inserted.length;
+  };
+  await expect.poll(attempt, { timeout: 100_000, interval: 250 }).toBe(5_000);
 });
