@@ -1,4 +1,4 @@
-/** For a promise that the app's code gets. That code may await it late, or never: a rejection must not end the process. */
+/** The app's code may await a promise late, or never. A rejection must not end the process meanwhile. */
 export function handled<Value>(promise: Promise<Value>): Promise<Value> {
   promise.catch(() => undefined);
   return promise;

@@ -147,6 +147,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     elapsed,
     maximumSockets: system.maximumSockets ?? limits.sockets,
     admissions,
+    turns: replica.turns,
     compressesSockets: configuration.compression === 'all',
     maximumUploadBytes,
     budget,

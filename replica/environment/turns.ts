@@ -181,6 +181,11 @@ export class Turns {
     return new Promise((resolve) => this.#waiting[line].add(resolve));
   }
 
+  /** For small work that must not wait behind long work. */
+  inNextTurn(call: () => void): void {
+    this.#options.next(call);
+  }
+
   /** For work that is not a generator: it awaits this between its steps. Waits only if this turn is over. */
   pause(line: Line): MaybePromise<void> {
     return this.isOver ? this.later(line) : undefined;

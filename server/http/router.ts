@@ -42,7 +42,7 @@ import { type Handlers, hasPath, type IdentifiedRoute, matches, notFound, type R
 
 export interface RouterOptions
   extends Omit<GraphQLHandlerOptions, 'socketBuffers'>,
-    Pick<WebSocketsOptions, 'admissions' | 'compressesSockets'>,
+    Pick<WebSocketsOptions, 'admissions' | 'compressesSockets' | 'turns'>,
     Pick<
       Handlers,
       | 'attachmentsHandler'

@@ -4,21 +4,22 @@
  *      So handshakes wait for a turn in which no socket has arrived.
  */
 import { limits } from '../../common/limits.ts';
+import type { Turns } from '../../replica/environment/turns.ts';
 
 /** More than one, so that handshakes keep up with sockets that arrive in most turns. */
 const answeredInLull = 4;
 
 export class Handshakes {
   readonly #elapsed: () => number;
-  readonly #nextTurn: (call: () => void) => void;
+  readonly #turns: Pick<Turns, 'inNextTurn'>;
   /** Each with the time of its arrival, oldest first. */
   readonly #waiting = new Map<() => void, number>();
   #hasArrival = false;
 
   /** @param elapsed a monotonic clock, in milliseconds */
-  constructor(elapsed: () => number, nextTurn: (call: () => void) => void = setImmediate) {
+  constructor(elapsed: () => number, turns: Pick<Turns, 'inNextTurn'>) {
     this.#elapsed = elapsed;
-    this.#nextTurn = nextTurn;
+    this.#turns = turns;
   }
 
   get waiting(): number {
@@ -27,7 +28,7 @@ export class Handshakes {
 
   /** @param answer is called in a later turn */
   add(answer: () => void): void {
-    if (this.#waiting.size === 0) this.#nextTurn(() => this.#answerSome());
+    if (this.#waiting.size === 0) this.#turns.inNextTurn(() => this.#answerSome());
     this.#waiting.set(answer, this.#elapsed());
     this.#hasArrival = true;
   }
@@ -42,6 +43,6 @@ export class Handshakes {
       this.#waiting.delete(answer);
       answer();
     }
-    if (this.#waiting.size > 0) this.#nextTurn(() => this.#answerSome());
+    if (this.#waiting.size > 0) this.#turns.inNextTurn(() => this.#answerSome());
   }
 }

@@ -6,6 +6,7 @@ import { CloseCode, handleProtocols, makeServer, type Server } from 'graphql-ws'
 import { type WebSocket, WebSocketServer } from 'ws';
 import { anonymous } from '../../access/principal.ts';
 import { limits } from '../../common/limits.ts';
+import type { Turns } from '../../replica/environment/turns.ts';
 import { Prepared } from '../operation/request.ts';
 import type { Result } from '../operation/result.ts';
 import { ClientShares } from '../traffic/client-shares.ts';
@@ -21,6 +22,7 @@ import type { SessionServices, Upgraded } from './session-options.ts';
 export interface WebSocketsOptions extends SessionServices {
   readonly schema: GraphQLSchema;
   readonly dismissals: Dismissals;
+  readonly turns: Turns;
   /** The maximum for all clients together. */
   readonly maximumSockets: number;
   readonly compressesSockets: boolean;
@@ -55,7 +57,7 @@ export class WebSockets {
       allowSynchronousEvents: false,
     });
     this.#shares = new ClientShares(options.maximumSockets);
-    this.#handshakes = new Handshakes(options.elapsed);
+    this.#handshakes = new Handshakes(options.elapsed, options.turns);
     const { schema } = options;
     this.#protocol = makeServer<Record<string, unknown> | undefined, WebSocketSession>({
       connectionInitWaitTimeout: limits.connectionInitMilliseconds,

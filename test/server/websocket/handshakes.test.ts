@@ -7,10 +7,7 @@ import { Handshakes } from '../../../server/websocket/handshakes.ts';
 function answersTo(arrivals: string, turnMilliseconds = 1): string[] {
   const turns: string[] = [];
   const due: (() => void)[] = [];
-  const handshakes = new Handshakes(
-    () => turns.length * turnMilliseconds,
-    (call) => due.push(call),
-  );
+  const handshakes = new Handshakes(() => turns.length * turnMilliseconds, { inNextTurn: (call) => due.push(call) });
   let answered = '';
   for (const socket of arrivals) {
     if (socket !== '.') handshakes.add(() => (answered += socket));
