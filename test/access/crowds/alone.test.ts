@@ -53,7 +53,8 @@ class Follower {
   #take({ data, errors, extensions }) {
     // The runs of a scenario differ in their positions, but not in their tags.
     this.events.push({ ...data?.rows, errors, token: data?.rows.token.split('.')[1] });
-    if (errors) return this.close();
+    // Events that were sent behind a failed one change a result which this reader never got.
+    if (errors || !this.#open) return this.close();
     const { initial, token, nodes, inserted = [], updated = [], removed = [] } = data.rows;
     expect(extensions.causality.token).toBe(token);
     this.#token = token;
