@@ -1,6 +1,6 @@
 /** The author of a write, as the log names it: a hash of the principal, so that the log has no names of people. */
 
-import { createHash } from 'node:crypto';
+import { createHash, hash } from 'node:crypto';
 import { memoized } from '../common/memoized.ts';
 import type { Principal } from './principal.ts';
 
@@ -15,3 +15,7 @@ const hashOf = memoized(({ subject, isAdmin }: Principal) =>
 /** Undefined if nobody is signed in. */
 export const authorOf = (principal: Principal): string | undefined =>
   principal.subject === undefined && !principal.isAdmin ? undefined : hashOf(principal);
+
+/** Nobody can write as a client of another principal. */
+export const clientHashOf = (principal: Principal, name: string): string =>
+  hash('sha256', JSON.stringify([authorOf(principal), name])).slice(0, digits);

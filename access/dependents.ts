@@ -4,9 +4,9 @@
  * it that are hidden. SQL does the same: foreign keys bypass row security.
  */
 
-import type { Definitions, Dependents } from '../definitions/definitions.ts';
+import type { DefinedCollections, Dependents } from '../definitions/definitions.ts';
 import { refersTo } from '../definitions/reference-paths.ts';
-import { withListsAsSets } from '../definitions/sets.ts';
+import { clearing } from '../definitions/sets.ts';
 import type { DocumentNode } from '../replica/crdt/document-node.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import type { Steps } from '../replica/environment/turns.ts';
@@ -28,7 +28,7 @@ import { nobody, ServerValues } from './server-values.ts';
  */
 export function* followRemoval(
   writer: DocumentWriter,
-  definitions: Definitions,
+  definitions: DefinedCollections,
   removed: DocumentKey,
   onWritten: (document: DocumentKey) => void,
 ): Steps<void> {
@@ -57,7 +57,7 @@ export function* followRemoval(
  */
 export function* hasUnseenDependents(
   writer: DocumentWriter,
-  definitions: Definitions,
+  definitions: DefinedCollections,
   removed: DocumentKey,
   sight: Sight,
 ): Steps<boolean> {
@@ -93,7 +93,7 @@ function* referring(writer: DocumentWriter, collection: string, path: Path, id: 
 /** Removes one dependent, or clears its reference. Its own dependents stay. */
 export function detach(
   writer: DocumentWriter,
-  definitions: Definitions,
+  definitions: DefinedCollections,
   document: StoredDocument,
   { path, onRemove }: Dependents,
   removedId: string,
@@ -116,11 +116,4 @@ export function detach(
 export function referenceAt({ state }: StoredDocument, path: Path, id: string): DocumentNode {
   const keys = isMembersPath(path) ? [...withoutMembers(path), keyOfMember(id)] : path;
   return keys.reduce((node, key) => node.map?.get(key) ?? node, state.root);
-}
-
-/** Removes a reference, or discards it from a set. */
-function clearing(document: StoredDocument, path: Path, id: string): readonly UpdateOperation[] {
-  if (!isMembersPath(path)) return [{ kind: 'remove', path }];
-  const set = withoutMembers(path);
-  return withListsAsSets([set], document, [{ kind: 'remove', path: [...set, keyOfMember(id)] }]);
 }

@@ -6,7 +6,7 @@
 
 import { AttachmentNotFoundError, AttachmentUnavailableError, DocumentNotFoundError } from '../common/errors.ts';
 import { invariant } from '../common/invariant.ts';
-import type { Definitions } from '../definitions/definitions.ts';
+import type { DefinedCollections } from '../definitions/definitions.ts';
 import { owedCollection } from '../replica/attachment-debts.ts';
 import { dividedMapsWritten } from '../replica/crdt/unsettled.ts';
 import type { Time } from '../replica/crdt/version.ts';
@@ -128,6 +128,11 @@ export class GuardedWriter extends GuardedReader {
     return !this.#writer.isRemoved(collection, id) && this.get(collection, id) !== undefined;
   }
 
+  /** Whether any document has the id, even a hidden one, or had it when this transaction began. */
+  isTaken(collection: string, id: string): boolean {
+    return this.#writer.stored(collection, id) !== undefined || this.#writer.isRemoved(collection, id);
+  }
+
   /**
    * Does nothing if the principal does not see the document: the write that follows tells so, as for a missing one.
    * @see DocumentWriter.requireUnchanged
@@ -225,7 +230,7 @@ export class GuardedWriter extends GuardedReader {
    * @throws {ForbiddenError} @throws {TransactionConflictError} this transaction has upserted it
    * @throws {PayloadTooLargeError} too many documents refer to it
    */
-  *remove(collection: string, id: string, definitions: Definitions, mayHide = true): Steps<boolean> {
+  *remove(collection: string, id: string, definitions: DefinedCollections, mayHide = true): Steps<boolean> {
     this.#touched?.add(collection, id);
     const before = this.#visible(collection, id);
     if (before === undefined) return false;

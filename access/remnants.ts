@@ -3,7 +3,7 @@
  * docs/internals/earlier-writes.md has the rules.
  */
 import { memoized } from '../common/memoized.ts';
-import type { Definitions } from '../definitions/definitions.ts';
+import type { DefinedCollections } from '../definitions/definitions.ts';
 import { expiringPaths } from '../definitions/expiry.ts';
 import { fieldLost } from '../definitions/required.ts';
 import { testedPaths } from '../definitions/rule-reach.ts';
@@ -30,7 +30,7 @@ const keep = new Error('the document stays');
  */
 export function removeNamed(
   writer: DocumentWriter,
-  definitions: Definitions,
+  definitions: DefinedCollections,
   before: StoredDocument,
   seen: Sight,
   mayHide: boolean,
@@ -57,7 +57,7 @@ export function removeNamed(
 }
 
 /** A24. Removes a document that refers to a removed one. It cannot stay, so all that was not seen becomes a remnant. */
-export function removeDependent(writer: DocumentWriter, definitions: Definitions, before: StoredDocument): void {
+export function removeDependent(writer: DocumentWriter, definitions: DefinedCollections, before: StoredDocument): void {
   const { collection, id } = before;
   writer.remove(collection, id, { endsCreation: true });
   const left = writer.get(collection, id);
@@ -71,19 +71,19 @@ export function removeDependent(writer: DocumentWriter, definitions: Definitions
 }
 
 /** The keypaths of a document's values, without those that the server sets. */
-export function givenLeaves(definitions: Definitions, { collection, state }: StoredDocument): readonly Path[] {
+export function givenLeaves(definitions: DefinedCollections, { collection, state }: StoredDocument): readonly Path[] {
   const definition = definitions.get(collection);
   const serverFields = definition ? serverFieldsOf(definition) : [];
   return leavesOf(documentValue(state)).filter((leaf) => !serverFields.some(({ path }) => overlaps(leaf, path)));
 }
 
-const testedIn = memoized((_: Definitions) => new Map<string, readonly RulePath[]>());
+const testedIn = memoized((_: DefinedCollections) => new Map<string, readonly RulePath[]>());
 
 /**
  * The values of a remnant that a rule tests, and that the document did not show: a value that had lost, or a part of a
  * count. Without these, a remnant allows nothing that the document did not allow (R1).
  */
-function turnedLeaves(definitions: Definitions, before: StoredDocument, left: StoredDocument): readonly Path[] {
+function turnedLeaves(definitions: DefinedCollections, before: StoredDocument, left: StoredDocument): readonly Path[] {
   const name = definitions.get(before.collection)?.name ?? '';
   const tested = testedIn(definitions).get(name) ?? testedPaths(definitions, name);
   testedIn(definitions).set(name, tested);
@@ -98,14 +98,14 @@ function turnedLeaves(definitions: Definitions, before: StoredDocument, left: St
   });
 }
 
-function losesExpiry(definitions: Definitions, before: StoredDocument, left: StoredDocument): boolean {
+function losesExpiry(definitions: DefinedCollections, before: StoredDocument, left: StoredDocument): boolean {
   const definition = definitions.get(before.collection);
   const expiring = definition ? expiringPaths(definition) : [];
   return expiring.some((path) => valueAt(before.state, path) != null && valueAt(left.state, path) == null);
 }
 
 /** A remnant that the remover sees has its required fields, and is less than the whole document. */
-function mayBeShown(definitions: Definitions, before: StoredDocument, left: StoredDocument): boolean {
+function mayBeShown(definitions: DefinedCollections, before: StoredDocument, left: StoredDocument): boolean {
   if (fieldLost(definitions.get(before.collection)?.required ?? [], before, left) !== undefined) return false;
   const leaves = givenLeaves(definitions, before);
   return (

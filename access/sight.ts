@@ -16,7 +16,7 @@ import { conditionsOf, isPlain, type MaskRule, pathsOf, type RuleFilter, type Si
 import { compileRule, type Referred } from './verdicts.ts';
 
 /** Rights return the same filter for each call, so it is compiled once. */
-const predicateOf = memoized((filter: RuleFilter) => compileRule(filter));
+const predicateOf = /* @__PURE__ */ memoized((filter: RuleFilter) => compileRule(filter));
 
 export function isVisible(rights: Rights, document: StoredDocument, referred: Referred): boolean {
   const visible = rights.visible(document.collection);
@@ -59,11 +59,14 @@ interface Query {
 export const both = (one: Filter | undefined, other: Filter | undefined): Filter | undefined =>
   one === undefined || other === undefined ? (one ?? other) : { kind: 'and', filters: [one, other] };
 
+/** The part of rights that a device knows, too. */
+export type HiddenFields = Pick<Rights, 'hidden'> & Partial<Pick<Rights, 'whyHiddenEverywhere'>>;
+
 /**
  * A1, A2. Neither the filter nor the order may depend on a hidden field.
  * @throws {BadUserInputError} the query names a hidden field, or one above or below it
  */
-export function checkQuery(rights: Rights, { collection, filter, order = [] }: Query): void {
+export function checkQuery(rights: HiddenFields, { collection, filter, order = [] }: Query): void {
   if (rights.hidden(collection).length === 0) return;
   if (filter !== undefined) for (const path of pathsOf(filter)) checkPath(rights, collection, path, 'where');
   for (const { path } of order) checkPath(rights, collection, path, 'orderBy');
@@ -73,13 +76,17 @@ export function checkQuery(rights: Rights, { collection, filter, order = [] }: Q
  * A5. Refuses a write to a hidden field before the attempt, because its success could reveal the field's value.
  * @throws {BadUserInputError}
  */
-export function checkOperations(rights: Rights, collection: string, operations: readonly UpdateOperation[]): void {
+export function checkOperations(
+  rights: HiddenFields,
+  collection: string,
+  operations: readonly UpdateOperation[],
+): void {
   if (rights.hidden(collection).length > 0)
     for (const { kind, path } of operations) checkPath(rights, collection, path, `${kind}.path`);
 }
 
 /** Like checkOperations, for the fields of an upsert. @throws {BadUserInputError} */
-export function checkFields(rights: Rights, collection: string, fields: ValueObject): void {
+export function checkFields(rights: HiddenFields, collection: string, fields: ValueObject): void {
   for (const path of rights.hidden(collection)) {
     let value: Value | undefined = fields;
     for (const key of path) value = isValueObject(value) ? value[key] : value;
@@ -88,11 +95,11 @@ export function checkFields(rights: Rights, collection: string, fields: ValueObj
 }
 
 /** A1. Like checkOperations, for keypaths that a query reads. @throws {BadUserInputError} */
-export function checkRead(rights: Rights, collection: string, paths: readonly Path[]): void {
+export function checkRead(rights: HiddenFields, collection: string, paths: readonly Path[]): void {
   if (rights.hidden(collection).length > 0) for (const path of paths) checkPath(rights, collection, path, 'groupBy');
 }
 
-function checkPath(rights: Rights, collection: string, path: Path, argument: string): void {
+function checkPath(rights: HiddenFields, collection: string, path: Path, argument: string): void {
   if (mergeTestAt(path) !== undefined) {
     throw new BadUserInputError(argument, 'hasConflicts tells of all fields, and you may not read some: leave it out');
   }
@@ -100,6 +107,6 @@ function checkPath(rights: Rights, collection: string, path: Path, argument: str
   throw new BadUserInputError(
     argument,
     `you may not read ${formatKeypath(storedPath(path))}, or not all of it: leave it out`,
-    { cause: rights.whyHiddenEverywhere(collection, path) },
+    { cause: rights.whyHiddenEverywhere?.(collection, path) },
   );
 }

@@ -1,5 +1,5 @@
 /** Texts and hashes by which rights are compared. */
-import { createHash } from 'node:crypto';
+import { sha256Base64Url } from '../common/sha256.ts';
 import { jsonFromValue } from '../replica/values/json.ts';
 import { AttachmentToken } from '../replica/values/value.ts';
 
@@ -10,4 +10,4 @@ export const textOf = (parts: unknown): string =>
   );
 
 /** 96 bits: too many for anybody to find another text with the same hash. */
-export const shortHash = (text: string): string => createHash('sha256').update(text).digest('base64url').slice(0, 16);
+export const shortHash = (text: string): string => sha256Base64Url(text).slice(0, 16);

@@ -1,28 +1,17 @@
 /** Every limit, with the reason for its value. Units are bytes, milliseconds or counts, as the names say. */
+import { limits as sharedLimits } from './shared-limits.ts';
 
 const kibibyte = 1024;
 const mebibyte = 1024 * kibibyte;
 
-export const limits = {
+/** Bundlers leave out an unused table only if a function computes it. */
+const computed = <const Table>(make: () => Table): Table => make();
+
+const serverLimits = /* @__PURE__ */ computed(() => ({
   // Documents, replicas and requests
 
-  /** Part of the API: `_id`s are strings of 1 to 256 bytes. */
-  idBytes: 256,
-  /** Part of the API: collection names have 1 to 100 characters. */
-  collectionCharacters: 100,
-  /** Levels of maps, arrays and whole objects in a document. Recursion over them stays far from a stack overflow. */
-  documentDepth: 64,
-  /** One document as JSON. It travels whole in one delta, and is in memory several times over. */
-  documentBytes: 16 * mebibyte,
-  /**
-   * One document in memory, as replica/crdt/memory.ts estimates it. It suffices for 16 MB of text or GeoJSON, or
-   * 150,000 objects; 16 MB of empty objects would take a gigabyte, on each replica and at each start.
-   */
-  documentMemoryBytes: 64 * mebibyte,
   /** One encoded transaction. Redis runs its append in one go, during which all other clients wait. */
   transactionBytes: 32 * mebibyte,
-  /** Documents that one transaction writes to. To put them in place takes one turn, of some tens of milliseconds. */
-  transactionDocuments: 10_000,
   /** P93, P97. The most documents that are committed or applied without a pause: some ten milliseconds. */
   appliedDocuments: 1_000,
   /**
@@ -43,16 +32,6 @@ export const limits = {
   oversizedGrowthBytes: 4 * kibibyte,
   /** A transaction decoded from bytes: twice what a replica writes, as a later version may estimate differently. */
   foreignTransactionMemoryBytes: 512 * mebibyte,
-  /**
-   * The void amounts that one counter cell keeps: a few a day, until the counter is reset. Beyond that, the oldest are
-   * merged. All replicas of a site need the same value.
-   */
-  voidsInCell: 32,
-  /**
-   * Concurrent writes of one field, beside which a write that was made earlier is refused (M34). Each write copies
-   * them, and a client that never takes a newer token would add one for ever.
-   */
-  siblings: 256,
   /** Idempotency keys: clients that were offline resend within a day. All replicas of a site need the same values. */
   keyMilliseconds: 24 * 60 * 60 * 1_000,
   /** Keys take 64 MiB at most, in blocks that are written to the disk while they fill up. */
@@ -80,10 +59,6 @@ export const limits = {
   recentWrites: 1_000,
   /** Compiled rights in the cache: enough for all principals that are active at once, at some kibibytes each. */
   rightsKept: 10_000,
-  /** A filter's conditions, its depth, and the references it follows in a row: it must not cost more than reading. */
-  filterNodes: 1_000,
-  filterDepth: 32,
-  referenceDepth: 2,
   /**
    * The result of one operation in memory, as it is estimated while it is made: a page of 10,000 documents of 25 kB.
    * Requests that need more at once would take the memory of all others.
@@ -122,33 +97,15 @@ export const limits = {
     /** Requests or answers in one transaction: far fewer documents than a hub takes. */
     batchRecords: 500,
   },
-  /** The maximum of `first` and `last`, and of what a query gathers: groups, documents behind a reference. */
-  pageSize: 10_000,
-  orderFields: 16,
   /** The most matches that an `offset` skips if no index has the order: their keys are sorted in memory. */
   sortedOffset: 100_000,
   /** The fields of one index, and the indexes in a collection's option `indexes`: each costs every write. */
   indexFields: 8,
   indexesOfCollection: 32,
-  /** Members of a list or keys of a map that a write may leave in one index: each is an entry, written in one turn. */
-  indexEntries: 1_000,
-  /** The text of a search, and its words: a long sentence. Each word is a range of the index to read. */
-  searchCharacters: 1_000,
-  searchWords: 32,
   /** Entries of its rarest word that a search gathers, at 100 bytes each. With more it reads the documents instead. */
   searchCandidates: 500_000,
-  /** Distinct words that a write may leave in one field of a text index: those of a short book, in 50 ms. */
-  searchFieldWords: 10_000,
-  /** Variants of these words that the index takes, such as `wifi`: pairs of 10,000 words could be millions. */
-  searchFieldVariants: 20_000,
-  /** Q69. The characters of ASCII that are split without a pause: some ten milliseconds. */
-  longTextEffort: 128 * kibibyte,
-  /** The words of long texts whose counts are kept: some 20 MB, enough for a document before and after a write. */
-  keptWords: 330_000,
   /** The fields of a text index: each adds a character to every key. */
   searchFields: 16,
-  /** A longer word counts as several, so that keys are short. It holds a SHA-256 in hexadecimal digits. */
-  wordCharacters: 64,
   /** In development, a scan that reads so many documents is a warning: it begins to cost more than the request. */
   scanWarningDocuments: 1_000,
   /** Clients choose the shapes of queries, so the lines about them are limited: scans in all, slow ones per window. */
@@ -160,30 +117,20 @@ export const limits = {
   loggedNameCharacters: 200,
   /** Keys under which one live query is filed. A query with more is notified of every change of its collection. */
   liveQueryKeys: 10_000,
-  /** One sort value in a cursor; of a longer one only a prefix is kept, as every edge of a page has a cursor. */
-  cursorValueCharacters: 256,
-  /**
-   * A cursor sent by a client: more than the largest can have, with all order fields at their limit and every character
-   * escaped.
-   */
-  cursorCharacters: 64 * kibibyte,
-  /** Characters of a keypath. */
-  keypathCharacters: 4 * kibibyte,
 
   /** The JSON of a GraphQL request: one document of the maximum size, escaped, plus the query. */
   requestBytes: 33 * mebibyte,
-  /**
-   * JSON values in a request, at all levels. An object takes some 64 bytes once it is parsed, and 192 as a part of a
-   * document, so a request of nothing but objects takes at most a quarter of a gigabyte. Ordinary data reaches the
-   * limit of bytes first, or nearly.
-   */
-  requestValues: 1_000_000,
-  /** Levels of JSON in a request: the deepest document and its surroundings, far from a stack overflow. */
-  requestDepth: 256,
-  /** Characters of a JSON text that is parsed without checking the two limits above: it is too short to do harm. */
-  smallJsonCharacters: 2 * kibibyte,
   /** Operations in one request: what a web page asks for at once. */
   batchedOperations: 10,
+  watchedQuery: {
+    /** Of its result as JSON: two results are compared in one turn. */
+    characters: 8 * mebibyte,
+    /** It rests so many times as long as its execution took, and at most so many milliseconds. */
+    restFactor: 3,
+    restMilliseconds: 1_000,
+    /** The first and the longest pause after an error that may pass without a write. */
+    retryMilliseconds: [1_000, 60_000],
+  },
   /** Commands in one request without GraphQL. They become fields of one mutation, which the next limits apply to. */
   commands: 500,
   /** The characters, depth and tokens of one GraphQL document: more than anyone writes by hand. */
@@ -630,7 +577,6 @@ export const limits = {
   leastSegmentCostBytes: 4 * kibibyte,
   /** The 205 segments of the largest upload are deleted in a second. */
   segmentDeletionsAtOnce: 8,
-  attachmentMetadataBytes: 16 * kibibyte,
   /**
    * The documents in which one request looks for attachments that its principal may use: a tenth of a second. If an
    * attachment is in more documents, the principal can upload the file again.
@@ -669,8 +615,6 @@ export const limits = {
   cachedImageBytes: 32 * mebibyte,
   /** What an entry of that cache counts at least, also one that says only that an image cannot be resized. */
   cachedImageEntryBytes: kibibyte,
-  filenameBytes: 255,
-  contentTypeCharacters: 127,
   /** Part of the API: `base64` returns up to 1 MiB. */
   base64Bytes: mebibyte,
 
@@ -1057,4 +1001,7 @@ export const limits = {
   /** How long a client waits for a response, and how long it retries without one: a server restarts in less. */
   clientRequestMilliseconds: 30_000,
   clientPatienceMilliseconds: 60_000,
-} as const;
+}));
+
+/** The same object as that of shared-limits.ts, so that a test can lower a limit for all code. */
+export const limits = /* @__PURE__ */ Object.assign(sharedLimits, serverLimits);

@@ -4,14 +4,13 @@
  */
 import { invariant } from '../common/invariant.ts';
 import type { CollectionDefinition } from './definitions.ts';
+import { genericRootFields, genericTypes } from './generic-names.ts';
 import {
   capitalised,
   type DerivedNames,
   derivedNames,
   enumerationsIn,
   enumerationTypes,
-  genericRootFields,
-  genericTypes,
   type Root,
   rootFields,
   typeNames,

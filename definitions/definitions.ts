@@ -226,3 +226,5 @@ export interface Definitions {
   /** Like checkDocument; `argument` names the operation and its kind: `operations.0.set`. */
   checkUpdate(collection: string, operation: UpdateOperation, argument: string): UpdateOperation;
 }
+
+export type DefinedCollections = Pick<Definitions, 'collections' | 'get' | 'otherRules'>;

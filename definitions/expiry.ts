@@ -1,8 +1,6 @@
 /** Fields with the option `expires`, after whose instant the site removes the document. */
-import { isDeepStrictEqual } from 'node:util';
 import { memoized } from '../common/memoized.ts';
 import { valueAt } from '../replica/crdt/document.ts';
-import type { IndexDefinition } from '../replica/query/indexes/index-shape.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { CollectionDefinition } from './definitions.ts';
@@ -16,22 +14,6 @@ export const expiringPaths = memoized((definition: CollectionDefinition): readon
 
 /** The keypath of such a field in its index. */
 export const instantPath = (path: Path): Path => sortedPath(path, 'dateTime');
-
-/** A compound index cannot serve: the removal reads in the order of the instant and the id. */
-export function withIndexesOfExpiry(
-  collections: readonly CollectionDefinition[],
-  others: readonly IndexDefinition[],
-): readonly IndexDefinition[] {
-  const needed = collections.flatMap((definition) =>
-    expiringPaths(definition).map(
-      (path): IndexDefinition => ({
-        collection: definition.name,
-        fields: [{ kind: 'value', path: instantPath(path) }],
-      }),
-    ),
-  );
-  return [...others, ...needed.filter((index) => !others.some((other) => isDeepStrictEqual(other, index)))];
-}
 
 /** In milliseconds since 1970; infinite if the document has no instant there. */
 export function expiryAt({ state }: StoredDocument, path: Path): number {

@@ -2,8 +2,9 @@
  * Q17. A write may not take an indexed list, map or text beyond the limit. Merges and older data may: the index has all
  * their entries, and the document takes writes that add none. Counting ends at the first entry too many.
  */
-import { limits } from '../common/limits.ts';
+
 import { memoized } from '../common/memoized.ts';
+import { limits } from '../common/shared-limits.ts';
 import { valueAt } from '../replica/crdt/document.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import { done, type Steps } from '../replica/environment/turns.ts';

@@ -1,11 +1,13 @@
 /** The indexes that definitions declare, and those that unique keys, references and rules need. */
 
+import { isDeepStrictEqual } from 'node:util';
 import { DefinitionError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
 import type { IndexField } from '../replica/query/indexes/index-fields.ts';
 import type { IndexDefinition } from '../replica/query/indexes/index-shape.ts';
 import { reported, suggestion } from './check-conditions.ts';
 import type { CollectionDefinition, FieldDefinition, FieldDefinitions } from './definitions.ts';
+import { expiringPaths, instantPath } from './expiry.ts';
 import { comparedPath, sortedPath } from './field-comparison.ts';
 import { referenceShownBy, storedKey } from './names.ts';
 import { indexOfReference } from './reference-paths.ts';
@@ -119,3 +121,19 @@ export const serves = ({ collection, fields }: IndexDefinition, needed: IndexDef
   collection === needed.collection &&
   textOf(fields.slice(0, needed.fields.length)) === textOf(needed.fields) &&
   fields.slice(needed.fields.length).every(({ kind }) => kind === 'value');
+
+/** A compound index cannot serve: the removal reads in the order of the instant and the id. */
+export function withIndexesOfExpiry(
+  collections: readonly CollectionDefinition[],
+  others: readonly IndexDefinition[],
+): readonly IndexDefinition[] {
+  const needed = collections.flatMap((definition) =>
+    expiringPaths(definition).map(
+      (path): IndexDefinition => ({
+        collection: definition.name,
+        fields: [{ kind: 'value', path: instantPath(path) }],
+      }),
+    ),
+  );
+  return [...others, ...needed.filter((index) => !others.some((other) => isDeepStrictEqual(other, index)))];
+}

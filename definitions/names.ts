@@ -1,6 +1,5 @@
-/** GraphQL names: those generated from a collection's definition, and the built-in ones. */
+/** The GraphQL names that are generated from a collection's definition. */
 
-import { testsByType } from './comparisons.ts';
 import type { CollectionDefinition, EnumerationDefinition, FieldDefinition, FieldDefinitions } from './definitions.ts';
 import { hasItems } from './values.ts';
 
@@ -163,42 +162,6 @@ export const rootFields = ({
   [`remove${type}`, 'mutation'],
 ];
 
-/** The root fields of the generic API. */
-export const genericRootFields: readonly string[] = [
-  'node',
-  'nodes',
-  'document',
-  'documents',
-  'collections',
-  'changes',
-  'aggregate',
-  'attachment',
-  'replica',
-  'viewer',
-  'upsert',
-  'upsertMany',
-  'update',
-  'updateMany',
-  'remove',
-  'removeMany',
-  'evict',
-  'evictMany',
-  'uploadAttachment',
-  'fetchAttachment',
-  'evictAttachment',
-  'endSessions',
-  'acceptLoss',
-  'takeBackCopies',
-  'forgetSpoke',
-  'applyRefusedWrites',
-  'handOverKeys',
-  'dismissRefusedWrites',
-  'transactions',
-  'attachmentFetch',
-  'presence',
-  'setPresence',
-];
-
 /** `StringFilter`, `IdFilter`: the filter of fields of a GraphQL type. */
 export function filterType(type: string): string {
   return `${type === 'ID' ? 'Id' : type}Filter`;
@@ -215,28 +178,3 @@ export function mapFilterType(type: string): string {
 
 /** The types of GraphQL itself, which no definition can take. */
 export const specifiedTypes: readonly string[] = ['String', 'Int', 'Float', 'Boolean', 'ID'];
-
-/** The types of the generic API. */
-export const genericTypes: readonly string[] = [
-  ...['Query', 'Mutation', 'Subscription'],
-  ...['Date', 'Int64', 'UInt64', 'Decimal', 'JSON', 'DateTime', 'File', 'CausalToken', 'Node', 'PageInfo', 'Direction'],
-  ...['Document', 'DocumentEdge', 'DocumentConnection', 'Collection', 'Filter', 'QueryMode', 'Order'],
-  ...['FieldType', 'FieldConflict', 'FieldVariant', 'WriteStrategy', 'StoreAs'],
-  ...['SetOperation', 'RemoveFieldOperation', 'ReplaceWithCounterOperation', 'IncrementOperation'],
-  ...['MembersOperation', 'KeepOperation'],
-  ...['SetAttachmentOperation', 'UpdateOperation', 'DocumentPayload', 'DocumentsPayload', 'IdsPayload'],
-  ...['Attachment', 'AttachmentState', 'AttachmentFetchStatus', 'AttachmentFetchEvent', 'ImageFit'],
-  ...['StorageKind', 'VersionEntry', 'Peer', 'Replica', 'Viewer'],
-  ...['LiveInsertion', 'LiveUpdate', 'LiveRemoval', 'LiveMove', 'LiveDocuments', 'LiveDocument', 'RemovalReason'],
-  ...['ChangeKind', 'Change', 'TransactionEvent', 'Changes', 'RemovedDocument'],
-  ...['Computation', 'AggregateGroup', 'Aggregate', 'LiveAggregate', 'NumberAggregate', 'DecimalAggregate'],
-  ...['Presence', 'PresenceMember'],
-  ...['ReplicaInspection', 'InspectedReplica', 'InspectedReplicaState', 'InspectedSecond', 'InspectedFinding'],
-  ...['InspectedOperation', 'InspectedRead', 'InspectedSubscription', 'InspectedIndex'],
-  ...['InspectedSink', 'InspectedSchedule'],
-  ...['UniqueKeyDecider', 'UniqueKeyDuplicate'],
-  ...['LinkState', 'HubLink', 'SpokeLink', 'SpokeCollection', 'RefusedWrite', 'RefusedWrites', 'AppliedRefusedWrites'],
-  ...['AccessRule', 'CollectionAccessRules', 'AccessRules', 'EndedSessions'],
-  ...Object.keys(testsByType).flatMap((type) => [filterType(type), listFilterType(type), mapFilterType(type)]),
-  mapFilterType('JSON'),
-];

@@ -1,8 +1,9 @@
 /** A renamed field has several names, and one key in documents. What clients give under any name goes to that key. */
-import { isDeepStrictEqual } from 'node:util';
+
 import { BadUserInputError } from '../common/errors.ts';
 import { memoized } from '../common/memoized.ts';
 import type { Path } from '../replica/values/keypath.ts';
+import { LongNumber } from '../replica/values/long-number.ts';
 import { isRecord, type Members } from './check-conditions.ts';
 import type { FieldDefinition, FieldDefinitions } from './definitions.ts';
 import { laterNames, storedKey } from './names.ts';
@@ -89,7 +90,8 @@ const copyOf = (members: Members): Record<string, unknown> => Object.assign(Obje
 function isSameJson(a: unknown, b: unknown): boolean {
   if (Array.isArray(a) && Array.isArray(b))
     return a.length === b.length && a.every((item, at) => isSameJson(item, b[at]));
-  if (!isPlain(a) || !isPlain(b)) return isDeepStrictEqual(a, b);
+  if (a instanceof LongNumber && b instanceof LongNumber) return a.digits === b.digits;
+  if (!isPlain(a) || !isPlain(b)) return Object.is(a, b);
   const keys = Object.keys(a);
   return keys.length === Object.keys(b).length && keys.every((key) => isSameJson(a[key], b[key]));
 }

@@ -5,7 +5,7 @@ import type { IndexField } from '../replica/query/indexes/index-fields.ts';
 import type { IndexDefinition } from '../replica/query/indexes/index-shape.ts';
 import { isMembersPath, withoutMembers } from '../replica/query/members.ts';
 import type { Path } from '../replica/values/keypath.ts';
-import type { CollectionDefinition, Definitions } from './definitions.ts';
+import type { CollectionDefinition, DefinedCollections } from './definitions.ts';
 import { comparedPath, sortedPath } from './field-comparison.ts';
 import { indexOfReference } from './reference-paths.ts';
 import { ClaimReference, type Comparison, type Condition, hasClaims, noRules, type RulePath } from './rules.ts';
@@ -76,7 +76,7 @@ export const collectionsBehind = (definition: CollectionDefinition): ReadonlySet
   );
 
 /** @param name of a collection; '' for those without a definition @returns the keypaths that any rule tests there */
-export function testedPaths({ collections, otherRules }: Definitions, name: string): readonly RulePath[] {
+export function testedPaths({ collections, otherRules }: DefinedCollections, name: string): readonly RulePath[] {
   return [...collections, { name: '', access: otherRules }]
     .flatMap((ruled) => reachedIn(ruled.name, ofAll(ruled)))
     .flatMap(({ collection, condition }) => {

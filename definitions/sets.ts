@@ -1,9 +1,11 @@
 /** The writes that a set needs besides those that a client names. They depend on what the document has. */
+
 import { listAt, valueAt } from '../replica/crdt/document.ts';
 import type { UpdateOperation, WriteStrategy } from '../replica/crdt/writes.ts';
+import { isMembersPath, withoutMembers } from '../replica/query/members.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Path } from '../replica/values/keypath.ts';
-import { storedSet } from '../replica/values/sets.ts';
+import { keyOfMember, storedSet } from '../replica/values/sets.ts';
 import { equalValues, isValueObject, type ValueObject } from '../replica/values/value.ts';
 import { memberAt } from './required.ts';
 
@@ -41,4 +43,11 @@ export function membersLeftOut(
     const stored = valueAt(state, set);
     return Object.keys(isValueObject(stored) ? stored : {}).flatMap((key) => (key in given ? [] : [[...set, key]]));
   });
+}
+
+/** Removes a reference, or discards it from a set. */
+export function clearing(document: StoredDocument, path: Path, id: string): readonly UpdateOperation[] {
+  if (!isMembersPath(path)) return [{ kind: 'remove', path }];
+  const set = withoutMembers(path);
+  return withListsAsSets([set], document, [{ kind: 'remove', path: [...set, keyOfMember(id)] }]);
 }

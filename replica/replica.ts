@@ -118,6 +118,23 @@ export interface Replay {
   readonly view: View;
 }
 
+export interface KeyListener {
+  /** Readers see a transaction with this key from this turn on. */
+  counted(key: string, fingerprint: string): void;
+  /** The state was replaced, and may have any other keys. */
+  lostTrack(): void;
+}
+
+/** The idempotency keys of the transactions that readers see. */
+export interface ShownKeys {
+  /** Undefined if no such transaction has the key. */
+  fingerprintOf(key: string): string | undefined;
+  /** W30. Whether no key is forgotten that was used after a stamp was taken. */
+  reachBackTo(stamp: number): boolean;
+  /** @param client see `EarlierWrite.client` */
+  watch(client: string, listener: KeyListener): Disposable;
+}
+
 export interface Replica {
   /** The replica's origin: name, a dot, eight random characters. */
   readonly id: string;
@@ -136,6 +153,11 @@ export interface Replica {
 
   /** The token of the present durable version. @throws {StoreUnavailableError} before it is ready */
   readonly token: string;
+  /** Like `token`, for a copy that shows this version: `changes` resumes from it as long as from its own tokens. */
+  readonly copyToken: string;
+  readonly keys: ShownKeys;
+  /** Rises whenever a staged transaction is taken back. */
+  readonly withdrawnCount: number;
   /** W30. Names this moment for `IdempotencyKey.since`. @throws {StoreUnavailableError} before it is ready */
   readonly idempotencyStamp: number;
   /** Opens a read view of the present durable version. @throws {StoreUnavailableError} before it is ready */

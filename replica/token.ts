@@ -2,7 +2,9 @@
  * Causality tokens: the version that a response shows, as text that is opaque to clients. docs/internals/protocol.md,
  * section "Tokens".
  */
+
 import { BadUserInputError } from '../common/errors.ts';
+import { textOfBase64Url } from '../common/utf8.ts';
 import type { LogId, Origin, Position, Time } from './crdt/version.ts';
 
 export interface TokenVersion {
@@ -90,7 +92,7 @@ export const tagOf = (token: string): string | undefined => tagged.exec(token)?.
 /** @throws {BadUserInputError} names `argument` */
 export function decodeToken(text: string, argument: string): Token {
   const [, encoded = ''] = text.length <= maximumCharacters ? (tagged.exec(text) ?? []) : [];
-  const groups = pattern.exec(Buffer.from(encoded, 'base64url').toString('latin1')) ?? [];
+  const groups = pattern.exec(textOfBase64Url(encoded)) ?? [];
   const [own, name, atHub] = [versionIn(groups, 1), groups[6], versionIn(groups, 7)];
   if (own === undefined || (name !== undefined && atHub === undefined))
     throw new BadUserInputError(argument, 'is not a causality token: pass one from a response, or none');
@@ -117,8 +119,7 @@ function versionIn(groups: Groups, first: number): TokenVersion | undefined {
 function progressIn(groups: Groups): CopyProgress | undefined {
   const [begun, time, evictions, process, position, id, since] = groups.slice(11);
   if (process === undefined) return undefined;
-  const place =
-    id === undefined ? undefined : { position: Number(position), id: Buffer.from(id, 'base64url').toString() };
+  const place = id === undefined ? undefined : { position: Number(position), id: textOfBase64Url(id) };
   return {
     place,
     since: since === undefined ? undefined : Number(since),

@@ -1,7 +1,7 @@
 /** One mutation operation as a transaction: requests that run now over a private view, and again at commit. */
 
-import { PayloadTooLargeError } from '../common/errors.ts';
-import { limits } from '../common/limits.ts';
+import { PayloadTooLargeError, TransactionConflictError } from '../common/errors.ts';
+import { limits } from '../common/shared-limits.ts';
 import type { Intent } from './crdt/delta.ts';
 import type { Time } from './crdt/version.ts';
 import type { UpdateOperation, WriteStrategy } from './crdt/writes.ts';
@@ -22,6 +22,8 @@ export type CounterPaths = (path: Path) => boolean;
 export interface EarlierWrite {
   /** What the client had seen. Undefined: all that was written up to `writtenAt`. */
   readonly basedOn: Token | undefined;
+  /** The collections that `basedOn` speaks for; undefined for all. The others are written as without it. */
+  readonly collections?: readonly string[] | undefined;
   /** A24. What its user had seen and written elsewhere. Undefined: all that was written up to `writtenAt`. */
   readonly seen?: { readonly tokens: readonly Token[]; readonly clients: readonly string[] } | undefined;
   /** Whole milliseconds since 1970. Undefined, or in the future: now. */
@@ -203,4 +205,11 @@ export function checkDocumentCount(documents: number): void {
   const remedy = 'write to fewer at once, in several operations, as `npx tideline update` does';
   const what = 'what this operation writes';
   throw new PayloadTooLargeError(what, undefined, limits.transactionDocuments, remedy, 'documents');
+}
+
+export function removedAndUpserted(collection: string, id: string): TransactionConflictError {
+  return new TransactionConflictError(
+    `document ${JSON.stringify(id)} of ${JSON.stringify(collection)} is both removed and upserted in one operation: send two`,
+    { isLasting: true },
+  );
 }

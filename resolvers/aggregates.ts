@@ -1,21 +1,19 @@
 /** Resolvers of `aggregate`: groups of documents, as a query and live. */
 
-import type { GuardedReader } from '../access/guarded-reader.ts';
-import { type Find, JoinedLiveQuery } from '../access/live/joined-live.ts';
-import type { ReadFrom } from '../access/rule-filter.ts';
+import { JoinedLiveQuery } from '../access/live/joined-live.ts';
 import { BadUserInputError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
-import type { MaybePromise, Steps } from '../replica/environment/turns.ts';
-import { type Group, type GroupingDefinition, isByMembers } from '../replica/query/aggregates/grouping.ts';
-import { formAt, storedPath } from '../replica/query/filters/fields.ts';
+import type { MaybePromise } from '../replica/environment/turns.ts';
+import type { Group, GroupingDefinition } from '../replica/query/aggregates/grouping.ts';
+import { formAt } from '../replica/query/filters/fields.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import { type GroupsChange, groupsIn, type LiveAggregateDefinition } from '../replica/query/live/live-aggregate.ts';
 import type { LiveEvent } from '../replica/replica.ts';
 import { type Json, jsonFromValue } from '../replica/values/json.ts';
-import { formatKeypath, type Path } from '../replica/values/keypath.ts';
 import { checkPageSize, type Resuming } from './arguments.ts';
 import type { Context } from './context.ts';
 import { checkComparedPath, checkFilter, type FilterInput, type Scope, scopeOf } from './filters.ts';
+import { type AggregateQuery, type AggregateShape, checkGroupPaths, grouped } from './groups.ts';
 import { OpenLiveSource, prepare, waitForAfter } from './live.ts';
 import { openCollection } from './open-collections.ts';
 import { checkSearch, type SearchArgument } from './search.ts';
@@ -32,26 +30,8 @@ export interface AggregateArguments extends SearchArgument {
   readonly first?: number | null | undefined;
 }
 
-export interface AggregateShape {
-  readonly definition: GroupingDefinition;
-  readonly groups: readonly Group[];
-  readonly groupCount: number;
-}
-
 export const aggregate = (_: unknown, args: AggregateArguments, context: Context): MaybePromise<AggregateShape> =>
   context.turns.run(grouped(context.reader, checkQuery(args, context)));
-
-export interface AggregateQuery {
-  readonly collection: string;
-  readonly filter: Filter | undefined;
-  /** Reads the filter again, if it depends on other documents. */
-  readonly readFilter?: ((find: Find) => Filter | undefined) | undefined;
-  /** The documents that the filter was read from. */
-  readonly sources?: readonly ReadFrom[];
-  readonly definition: GroupingDefinition;
-  /** The maximum number of groups that the client gets. */
-  readonly first: number | undefined;
-}
 
 function checkQuery(args: AggregateArguments, context: Context): AggregateQuery {
   const collection = openCollection(context, args.collection);
@@ -65,13 +45,6 @@ function checkQuery(args: AggregateArguments, context: Context): AggregateQuery 
     first: checkPageSize(args.first, 'first'),
   };
   return checkSearch(collection, args, context)(query);
-}
-
-/** @throws {BadUserInputError} there are too many groups, or a keypath is hidden from the principal */
-export function* grouped(reader: GuardedReader, query: AggregateQuery): Steps<AggregateShape> {
-  const { collection, filter, definition, first } = query;
-  const groups = yield* reader.groups({ collection, filter, grouping: definition });
-  return { definition, groups: groups.slice(0, first), groupCount: groups.length };
 }
 
 /** One event of a live aggregate, or several merged ones. */
@@ -141,13 +114,6 @@ function checkGrouping({ groupBy, compute }: AggregateArguments, scope: Scope): 
     groupBy: checkGroupPaths((groupBy ?? []).map((text, index) => checkComparedPath(text, `groupBy.${index}`, scope))),
     compute: (compute ?? []).map((input, index) => computationOf(input, `compute.${index}`, scope)),
   };
-}
-
-/** @throws {BadUserInputError} a document would be in the groups of all pairs of members */
-export function checkGroupPaths(paths: readonly Path[]): readonly Path[] {
-  const several = paths.filter(isByMembers).map((path) => formatKeypath(storedPath(path)));
-  if (several.length < 2) return paths;
-  throw new BadUserInputError('groupBy', `may have only one set or list: group by ${several.join(' and by ')} apart`);
 }
 
 function computationOf(input: ComputationInput, argument: string, scope: Scope): GroupingDefinition['compute'][number] {

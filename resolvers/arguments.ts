@@ -1,6 +1,8 @@
 /** Checks arguments that need no state. Each error names the argument as the client wrote it. */
+
 import { BadUserInputError, PayloadTooLargeError } from '../common/errors.ts';
-import { limits } from '../common/limits.ts';
+import { limits } from '../common/shared-limits.ts';
+import { utf8Length } from '../common/utf8.ts';
 import { isSystemCollection, systemPrefix } from '../replica/values/collections.ts';
 import { objectFromJson, type TakesDigits } from '../replica/values/json.ts';
 import { emptyObject, type Value, type ValueObject } from '../replica/values/value.ts';
@@ -28,7 +30,7 @@ export function checkId(id: Value | undefined, argument: string): string {
     throw new BadUserInputError(argument, `an id must be a string: send "${id}" instead of ${id}`);
   }
   if (typeof id !== 'string') throw new BadUserInputError(argument, 'an id must be a string');
-  const bytes = Buffer.byteLength(id);
+  const bytes = utf8Length(id);
   if (bytes === 0 || bytes > limits.idBytes) {
     throw new BadUserInputError(argument, `an id must have 1 to ${limits.idBytes} bytes, not ${bytes}`);
   }
@@ -52,7 +54,7 @@ export function checkDocument(json: unknown, argument: string, takesDigits?: Tak
 
 /** @param json a document or a part of one @throws {PayloadTooLargeError} */
 export function checkBytes(json: unknown, argument: string): void {
-  const bytes = Buffer.byteLength(JSON.stringify(json));
+  const bytes = utf8Length(JSON.stringify(json));
   if (bytes > limits.documentBytes) throw new PayloadTooLargeError(argument, bytes, limits.documentBytes);
 }
 

@@ -14,7 +14,7 @@ import { type ImageFit, imageBox } from '../uploads/records/image-box.ts';
 import type { Context } from './context.ts';
 import { checkNoDryRun } from './dry-run.ts';
 import { newestOnly, Source } from './streams.ts';
-import { transactionOf } from './writes.ts';
+import { transactionOf } from './write-requests.ts';
 
 interface AttachmentArguments {
   readonly id: string;

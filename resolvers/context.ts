@@ -1,4 +1,5 @@
 /** The context of all resolvers, one per operation or subscription event. It shows only what the principal may see. */
+
 import type { GraphQLResolveInfo } from 'graphql';
 import type { GuardedReader } from '../access/guarded-reader.ts';
 import type { GuardedTransaction } from '../access/guarded-transaction.ts';
@@ -6,6 +7,7 @@ import type { GuardedReplica } from '../access/live/guarded-replica.ts';
 import type { Principal } from '../access/principal.ts';
 import type { Definitions } from '../definitions/definitions.ts';
 import type { Attachments } from '../uploads/records/attachments.ts';
+import type { DeviceOperation } from './device-operation.ts';
 import type { Inspection } from './inspection.ts';
 import type { OperationTurns } from './operation-turns.ts';
 import type { RequestMemory } from './request-memory.ts';
@@ -36,10 +38,14 @@ export interface Context {
    * removal back: the answer to a push has no ids that would tell.
    */
   readonly mustRemove?: boolean | undefined;
+  /** Set in a mutation that a device has queued. */
+  readonly device?: DeviceOperation | undefined;
   /** A27. Whether the mutation is only tried, and will not be committed. */
   readonly isDryRun: boolean;
   /** Not guarded: use `inspectionFor`. Undefined in jobs. */
   readonly inspection?: (() => Inspection) | undefined;
+  /** W27. Says which collections the scopes of a device may read. */
+  readonly documents?: { checkScope(principal: Principal, collection: string, key: string): void } | undefined;
   readonly heap?: SubscriptionRoom | undefined;
   /** Undefined if warnings are off. */
   readonly warnings: Warnings | undefined;

@@ -4,7 +4,7 @@
  * pauses only within a long text (Q69).
  */
 
-import type { Completion, GuardedWriter } from '../access/guarded-writer.ts';
+import type { Completion } from '../access/guarded-writer.ts';
 import type { Principal } from '../access/principal.ts';
 import { givenFields, givenOperations, ServerValues } from '../access/server-values.ts';
 import { BadUserInputError } from '../common/errors.ts';
@@ -25,14 +25,14 @@ import type { Steps } from '../replica/environment/turns.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, type Path } from '../replica/values/keypath.ts';
 import type { Value, ValueObject } from '../replica/values/value.ts';
-import type { Context } from './context.ts';
 import { checkTargetsAtCommit } from './reference-targets.ts';
+import type { SharedContext, SharedWriter } from './shared-context.ts';
 import { type ArgumentOf, overfullError } from './write-size.ts';
 
 type Convert = (definition: CollectionDefinition, before: StoredDocument) => readonly UpdateOperation[];
 
 export class DefinedWriter {
-  readonly #writer: GuardedWriter;
+  readonly #writer: SharedWriter;
   readonly #collection: string;
   readonly #definition: CollectionDefinition | undefined;
   readonly #principal: Principal;
@@ -42,9 +42,9 @@ export class DefinedWriter {
 
   /** @param writer that of a request */
   constructor(
-    writer: GuardedWriter,
+    writer: SharedWriter,
     collection: string,
-    { definitions, principal }: Pick<Context, 'definitions' | 'principal'>,
+    { definitions, principal }: Pick<SharedContext, 'definitions' | 'principal'>,
   ) {
     this.#writer = writer;
     this.#collection = collection;
@@ -61,6 +61,7 @@ export class DefinedWriter {
    */
   *upsert(id: string, given: ValueObject, strategy: WriteStrategy, argumentOf: ArgumentOf): Steps<StoredDocument> {
     const definition = this.#definition;
+    this.#writer.willUpsert?.(this.#collection, id);
     const before = this.#before(id);
     const fields = definition ? givenFields(definition, this.#principal, given) : given;
     if (this.#limited.length > 0 && (before === undefined || strategy === 'MERGE' || strategy === 'UPDATE_DIFFERENT'))

@@ -4,22 +4,22 @@
  * run.
  */
 
-import type { GuardedReader } from '../access/guarded-reader.ts';
 import { BadUserInputError, DocumentNotFoundError } from '../common/errors.ts';
-import { limits } from '../common/limits.ts';
+import { limits } from '../common/shared-limits.ts';
+import { utf8Length } from '../common/utf8.ts';
 import type { FieldDefinition, FieldDefinitions } from '../definitions/definitions.ts';
 import { fieldAt } from '../definitions/values.ts';
 import type { LiveQueryDefinition } from '../replica/query/live/result-change.ts';
 import { membersOf, storedSet } from '../replica/values/sets.ts';
 import { compareValues, emptyObject, isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
 import { checkId } from './arguments.ts';
-import type { Context } from './context.ts';
 import { type DocumentName, decodeGlobalId, describeGlobalId } from './global-ids.ts';
+import type { SharedContext, SharedReader } from './shared-context.ts';
 
 /** @param text the argument `id` @throws {BadUserInputError} */
-export function checkName({ warnings }: Context, collection: string, text: string): DocumentName {
+export function checkName({ warnings }: SharedContext, collection: string, text: string): DocumentName {
   const globalId = decodeGlobalId(text);
-  if (globalId !== undefined && Buffer.byteLength(text) > limits.idBytes) {
+  if (globalId !== undefined && utf8Length(text) > limits.idBytes) {
     if (globalId.collection !== collection) throw new BadUserInputError('id', `it is ${describeGlobalId(globalId)}`);
     return { collection, id: globalId.id, globalId: undefined };
   }
@@ -31,12 +31,12 @@ export function checkName({ warnings }: Context, collection: string, text: strin
 export type HasDocument = (collection: string, id: string) => boolean;
 
 export const hasIn =
-  (reader: GuardedReader): HasDocument =>
+  (reader: SharedReader): HasDocument =>
   (collection, id) =>
     reader.get(collection, id) !== undefined;
 
 /** The `_id` of the named document, which need not exist. */
-export const namedId = (reader: GuardedReader, name: DocumentName): string => idOf(name, hasIn(reader));
+export const namedId = (reader: SharedReader, name: DocumentName): string => idOf(name, hasIn(reader));
 
 const idOf = ({ collection, id, globalId }: DocumentName, has: HasDocument): string =>
   globalId?.collection === collection && !has(collection, id) ? globalId.id : id;
@@ -65,7 +65,7 @@ export function membersWithNamedIds(fields: FieldDefinitions, members: ValueObje
  * @throws {DocumentNotFoundError} for a global id of another collection: a write alone would only say that no document
  * has it
  */
-export function writableId(reader: GuardedReader, name: DocumentName): string {
+export function writableId(reader: SharedReader, name: DocumentName): string {
   const { collection, id, globalId } = name;
   if (globalId !== undefined && globalId.collection !== collection && reader.get(collection, id) === undefined) {
     throw new DocumentNotFoundError(collection, id, `it is ${describeGlobalId(globalId)}`);

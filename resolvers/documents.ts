@@ -15,7 +15,9 @@ import { checkName, namedId } from './document-names.ts';
 import { checkFilter, checkOrder, type FilterInput, type OrderInput, scopeOf } from './filters.ts';
 import { isOpenTo, openCollection } from './open-collections.ts';
 import { checkSearch, type SearchArgument } from './search.ts';
+import type { Info } from './selection.ts';
 import { selectedFields } from './selection.ts';
+import type { SharedContext } from './shared-context.ts';
 
 export interface DocumentArguments {
   readonly collection: string;
@@ -65,24 +67,20 @@ export function page(
 const countFields: ReadonlySet<string> = new Set(['totalCount', '__typename']);
 
 /** @param info of the field that shows the page */
-export function* countedPage(
-  { reader, memory }: Context,
-  request: PageRequest,
-  info: GraphQLResolveInfo,
-): Steps<Connection> {
+export function* countedPage({ reader, memory }: SharedContext, request: PageRequest, info: Info): Steps<Connection> {
   const isCount = request.first !== 0 && [...selectedFields(info, [])].every((name) => countFields.has(name));
   const page = yield* reader.page(isCount ? { ...request, first: 0 } : request);
   memory.retainList(page.documents.length, info);
   return page;
 }
 
-export const hasNextPage = (page: Connection, _: unknown, { turns }: Context): MaybePromise<boolean> =>
+export const hasNextPage = (page: Connection, _: unknown, { turns }: SharedContext): MaybePromise<boolean> =>
   turns.run(page.hasNextPage());
 
-export const hasPreviousPage = (page: Connection, _: unknown, { turns }: Context): MaybePromise<boolean> =>
+export const hasPreviousPage = (page: Connection, _: unknown, { turns }: SharedContext): MaybePromise<boolean> =>
   turns.run(page.hasPreviousPage());
 
-export const totalCount = (page: Connection, _: unknown, { turns }: Context): MaybePromise<number> =>
+export const totalCount = (page: Connection, _: unknown, { turns }: SharedContext): MaybePromise<number> =>
   turns.run(page.totalCount());
 
 export const edges = ({ documents, order }: Connection): readonly Edge[] =>

@@ -1,7 +1,7 @@
 /** Checks `Filter` and `Order` of the generic API. */
 
 import { BadUserInputError } from '../common/errors.ts';
-import { limits } from '../common/limits.ts';
+import { limits } from '../common/shared-limits.ts';
 import { conflictsPathOf } from '../definitions/conflicts.ts';
 import type { FieldDefinition } from '../definitions/definitions.ts';
 import { comparedPath, ignoringCase, innermostKind, queriedPath } from '../definitions/field-comparison.ts';

@@ -3,7 +3,9 @@
  * encode the view, the collection and the `_id`. A document and its typed view have different ones, because client
  * caches keep one object per id. Attachments use their own ids.
  */
-import { limits } from '../common/limits.ts';
+
+import { limits } from '../common/shared-limits.ts';
+import { base64UrlOf, textOfBase64Url } from '../common/utf8.ts';
 
 export type DocumentView = 'document' | 'typed';
 
@@ -17,10 +19,10 @@ export interface GlobalId {
 const pattern = /^(document|typed)\n([^\n]+)\n(.+)$/s;
 
 export const encodeGlobalId = ({ view, collection, id }: GlobalId): string =>
-  Buffer.from(`${view}\n${collection}\n${id}`).toString('base64url');
+  base64UrlOf(`${view}\n${collection}\n${id}`);
 
 /** A view and its line break are whole groups of Base64, so each view has a fixed prefix. */
-const beginnings = ['document\n', 'typed\n'].map((view) => Buffer.from(view).toString('base64url'));
+const beginnings = ['document\n', 'typed\n'].map((view) => base64UrlOf(view));
 
 /** A character of a collection's name takes at most 4 bytes in UTF-8; Base64 takes 4 characters for 3 bytes. */
 const maximumBytes = 'document\n'.length + 4 * limits.collectionCharacters + '\n'.length + limits.idBytes;
@@ -29,9 +31,9 @@ const maximumCharacters = Math.ceil((maximumBytes * 4) / 3);
 /** Undefined if the text is not a global id of a document. */
 export function decodeGlobalId(text: string): GlobalId | undefined {
   if (text.length > maximumCharacters || !beginnings.some((beginning) => text.startsWith(beginning))) return undefined;
-  const bytes = Buffer.from(text, 'base64url');
-  if (bytes.toString('base64url') !== text) return undefined;
-  const [, view, collection, id] = pattern.exec(bytes.toString()) ?? [];
+  const decoded = textOfBase64Url(text);
+  if (base64UrlOf(decoded) !== text) return undefined;
+  const [, view, collection, id] = pattern.exec(decoded) ?? [];
   if ((view !== 'document' && view !== 'typed') || collection === undefined || id === undefined) return undefined;
   return { view, collection, id };
 }

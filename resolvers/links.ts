@@ -7,7 +7,7 @@ import { checkId } from './arguments.ts';
 import type { Context } from './context.ts';
 import { inspectionFor } from './inspection.ts';
 import { type HubLinkStatus, type SpokeLinkStatus, spokeLinksCollection } from './link-status.ts';
-import { transactionOf } from './writes.ts';
+import { transactionOf } from './write-requests.ts';
 
 /** Everybody may know whether the site is in touch with its hub. Problems and addresses are for the admin. */
 export function hub(_: unknown, __: unknown, { inspection, reader }: Context): HubLinkStatus | undefined {

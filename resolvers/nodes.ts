@@ -4,14 +4,14 @@ import type { ApiNames } from '../definitions/api-names.ts';
 import type { CollectionDefinition } from '../definitions/definitions.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { type Attachment, findAttachment, isAttachmentId } from '../uploads/records/attachments.ts';
-import type { Context } from './context.ts';
 import { decodeGlobalId } from './global-ids.ts';
 import { isOpenTo } from './open-collections.ts';
+import type { SharedContext } from './shared-context.ts';
 
 export type Node = StoredDocument | TypedDocument | Attachment;
 
 /** Undefined if nothing has the id, and also if the text is not an id. */
-export function one(_: unknown, { id }: { readonly id: string }, context: Context): Node | undefined {
+export function one(_: unknown, { id }: { readonly id: string }, context: SharedContext): Node | undefined {
   if (isAttachmentId(id)) return findAttachment(context.reader, id);
   const named = decodeGlobalId(id);
   if (named === undefined || !isOpenTo(context, named.collection)) return undefined;
@@ -22,7 +22,7 @@ export function one(_: unknown, { id }: { readonly id: string }, context: Contex
   return definition === undefined || definition.api === false ? undefined : { definition, document };
 }
 
-export const many = (_: unknown, { ids }: { readonly ids: readonly string[] }, context: Context) =>
+export const many = (_: unknown, { ids }: { readonly ids: readonly string[] }, context: SharedContext) =>
   ids.map((id) => one(undefined, { id }, context));
 
 /** The GraphQL type of a node. */

@@ -1,11 +1,12 @@
 /** D8. The generic API reaches a collection with `api: false` only for the admin. */
+
 import type { Principal } from '../access/principal.ts';
 import { ForbiddenError } from '../common/errors.ts';
-import type { Definitions } from '../definitions/definitions.ts';
 import { checkCollection } from './arguments.ts';
+import type { SharedDefinitions } from './shared-context.ts';
 
 export interface Asker {
-  readonly definitions: Definitions;
+  readonly definitions: SharedDefinitions;
   readonly principal: Principal;
 }
 

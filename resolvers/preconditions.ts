@@ -1,13 +1,14 @@
 /** The argument `ifUnchangedSince` of an update or a removal. */
-import type { GuardedWriter } from '../access/guarded-writer.ts';
+
 import { decodeToken } from '../replica/token.ts';
+import type { SharedWriter } from './shared-context.ts';
 
 export interface PreconditionArguments {
   readonly ifUnchangedSince?: string | null | undefined;
 }
 
 /** Call it in the request, before the write. @returns the id @throws {PreconditionFailedError} */
-export type Precondition = (writer: GuardedWriter, id: string) => string;
+export type Precondition = (writer: SharedWriter, id: string) => string;
 
 const none: Precondition = (_, id) => id;
 

@@ -35,7 +35,7 @@ export interface EventExecution<Result> {
   run(context: Context, event: unknown): MaybePromise<Result>;
 }
 
-interface EarlierReads<Owner> extends Pick<Recorder, 'mayShow'> {
+interface EarlierReads<Owner> extends Pick<Recorder, 'mayShow' | 'readsAnywhere'> {
   /** Finds a read of an earlier execution. */
   known(name: ReadName, owner: Owner): Read | undefined;
 }
@@ -92,6 +92,7 @@ export class Recording<Owner, Result extends Outcome> {
       memory: context.memory,
       transaction: context.transaction,
       isDryRun: context.isDryRun,
+      inspection: context.inspection,
       warnings: context.warnings,
       at,
       reader: use?.ofRecording(recording) ?? recording,
@@ -104,6 +105,7 @@ export class Recording<Owner, Result extends Outcome> {
     this.reads.set(owner, reads);
     return {
       mayShow: this.#earlier.mayShow,
+      readsAnywhere: this.#earlier.readsAnywhere,
       known: (name) => this.#byKey.get(name.key) ?? this.#earlier.known(name, owner),
       record: (read) => {
         reads.set(read.key, read);

@@ -1,6 +1,5 @@
 /** D6. `mustExist`: a reference that a write changes must lead to a document that the writer sees at the commit. */
 
-import type { GuardedWriter } from '../access/guarded-writer.ts';
 import { DocumentNotFoundError } from '../common/errors.ts';
 import { memoized } from '../common/memoized.ts';
 import type { CollectionDefinition } from '../definitions/definitions.ts';
@@ -10,6 +9,7 @@ import { definedFields, referenceIn } from '../definitions/values.ts';
 import { readAt } from '../replica/query/members.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, type Path } from '../replica/values/keypath.ts';
+import type { SharedWriter } from './shared-context.ts';
 
 interface CheckedReference {
   readonly path: Path;
@@ -30,7 +30,7 @@ const targetsOf = (document: StoredDocument | undefined, path: Path): ReadonlySe
 
 /** Waits for the commit, because the transaction may still create a target, remove it, or change the reference. */
 export function checkTargetsAtCommit(
-  writer: GuardedWriter,
+  writer: SharedWriter,
   definition: CollectionDefinition,
   { before, after }: { readonly before: StoredDocument | undefined; readonly after: StoredDocument },
   argumentOf: (path: Path) => string,

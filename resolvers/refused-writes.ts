@@ -20,7 +20,7 @@ import type { Context } from './context.ts';
 import { type Connection, countedPage } from './documents.ts';
 import { inspectionFor } from './inspection.ts';
 import type { AppliedWrites } from './link-status.ts';
-import { transactionOf } from './writes.ts';
+import { transactionOf } from './write-requests.ts';
 
 export const dismissedCollection = '__dismissedWrites';
 

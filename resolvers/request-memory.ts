@@ -3,7 +3,6 @@
  * more than its JSON. Otherwise one operation with many aliases, or long pages of large documents, could fill the
  * memory of the server.
  */
-import type { GraphQLResolveInfo } from 'graphql';
 import { PayloadTooLargeError, ServerBusyError } from '../common/errors.ts';
 import { heapBytes } from '../common/heap.ts';
 import { limits } from '../common/limits.ts';
@@ -11,7 +10,7 @@ import { sizeOfDocument, Tally } from '../replica/crdt/memory.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { memoryOf } from '../replica/values/memory-costs.ts';
 import type { Value } from '../replica/values/value.ts';
-import { countFields } from './selection.ts';
+import { countFields, type Info } from './selection.ts';
 
 /** Shorter lists are not counted: together, the fields of an operation take little more than its text. */
 const countedItems = 100;
@@ -91,7 +90,7 @@ export class RequestMemory {
   }
 
   /** Counts the objects that a list becomes. @param info of its field @throws {PayloadTooLargeError} */
-  retainList(items: number, info: GraphQLResolveInfo): void {
+  retainList(items: number, info: Info): void {
     if (items >= countedItems) this.retain(items * countFields(info) * memoryOf.key);
   }
 }

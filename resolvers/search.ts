@@ -1,13 +1,14 @@
 /** Checks the argument `search`, and adds it to a query. */
+
 import { BadUserInputError } from '../common/errors.ts';
-import { limits } from '../common/limits.ts';
+import { limits } from '../common/shared-limits.ts';
 import { idPath } from '../replica/query/filters/fields.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import type { OrderField } from '../replica/query/filters/order.ts';
 import { searchPath } from '../replica/query/text/search.ts';
 import { searchWordsOf } from '../replica/query/text/words.ts';
 import { overlaps } from '../replica/values/keypath.ts';
-import type { Context } from './context.ts';
+import type { SharedContext } from './shared-context.ts';
 
 export interface SearchArgument {
   readonly search?: string | null | undefined;
@@ -31,7 +32,7 @@ const noSearch: AddSearch = (query) => query;
 export function checkSearch(
   collection: string,
   { search }: SearchArgument,
-  { definitions, reader }: Pick<Context, 'definitions' | 'reader'>,
+  { definitions, reader }: Pick<SharedContext, 'definitions' | 'reader'>,
 ): AddSearch {
   if (search === null || search === undefined) return noSearch;
   const defined = definitions.get(collection)?.search;

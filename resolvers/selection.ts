@@ -22,7 +22,7 @@ import type { Definitions, FieldDefinition } from '../definitions/definitions.ts
 import { idField, idsField, shownNames } from '../definitions/names.ts';
 import { fieldAt } from '../definitions/values.ts';
 
-type Info = Pick<GraphQLResolveInfo, 'fieldNodes' | 'fragments' | 'variableValues'>;
+export type Info = Pick<GraphQLResolveInfo, 'fieldNodes' | 'fragments' | 'variableValues'>;
 
 /** The names of the fields that a client selects at a path below the field, in fragments too. */
 export const selectedFields = (info: Info, path: readonly string[]): ReadonlySet<string> =>
@@ -35,7 +35,7 @@ export interface ListSelection {
   readonly hasUnlikeChanges: boolean;
 }
 
-const printed = memoized((node: FieldNode) => print(node));
+const printed = /* @__PURE__ */ memoized((node: FieldNode) => print(node));
 
 export function listSelection(info: Info): ListSelection {
   const spelt = (list: string) => fieldsAt(info, [list, 'node']).map(printed).join(' ');
@@ -145,6 +145,6 @@ function fieldsBelow(nodes: readonly FieldNode[], { fragments, variableValues }:
   return fields;
 }
 
-const isSkipped = (selection: SelectionNode, variables: Info['variableValues']): boolean =>
+export const isSkipped = (selection: SelectionNode, variables: Info['variableValues']): boolean =>
   getDirectiveValues(GraphQLSkipDirective, selection, variables)?.if === true ||
   getDirectiveValues(GraphQLIncludeDirective, selection, variables)?.if === false;

@@ -77,5 +77,8 @@ export class Source<Event> implements AsyncIterable<Event>, Disposable {
   }
 }
 
+/** A source that is opened for each subscriber, even if an equal subscription is open. */
+export class PrivateSource<Event> extends Source<Event> {}
+
 /** For sources of a state: the newest event replaces all before it. */
 export const newestOnly = { since: <Event>(_missed: Event, newest: Event): Event => newest };

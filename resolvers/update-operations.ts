@@ -1,6 +1,5 @@
 /** Checks the operations of `update`. */
 
-import type { GuardedReader } from '../access/guarded-reader.ts';
 import { givenOperations } from '../access/server-values.ts';
 import { AttachmentNotFoundError, BadUserInputError, IdImmutableError } from '../common/errors.ts';
 import { invariant } from '../common/invariant.ts';
@@ -19,6 +18,7 @@ import { checkBytes } from './arguments.ts';
 import type { Context } from './context.ts';
 import { type HasDocument, hasIn, withNamedIds } from './document-names.ts';
 import { type MemberChange, memberOperations, takesChange } from './member-operations.ts';
+import type { SharedReader } from './shared-context.ts';
 import type { WriteSize } from './write-size.ts';
 
 /** Exactly one member is set, as the schema declares it @oneOf. */
@@ -166,7 +166,7 @@ export function namedAttachments(inputs: readonly UpdateOperationInput[]): reado
 /**
  * For principals with rules, the writer checks whether they may use the attachments. @throws {AttachmentNotFoundError}
  */
-export function checkAttachments(reader: GuardedReader, ids: readonly string[]): void {
+export function checkAttachments(reader: SharedReader, ids: readonly string[]): void {
   if (!reader.isUnlimited) return;
   for (const id of ids) if (findAttachment(reader, id) === undefined) throw new AttachmentNotFoundError(id);
 }

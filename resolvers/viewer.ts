@@ -6,7 +6,7 @@ import { ForbiddenError } from '../common/errors.ts';
 import { endedSessionsCollection } from '../replica/values/collections.ts';
 import { checkId } from './arguments.ts';
 import type { Context } from './context.ts';
-import { transactionOf } from './writes.ts';
+import { transactionOf } from './write-requests.ts';
 
 export const viewer = (_: unknown, __: unknown, { principal }: Context): Principal => principal;
 

@@ -2,8 +2,9 @@
  * Weighs the JSON of a write before anything is made of it. Each key of a map and each member of a set becomes an
  * operation, a node and more: on their way to the log, 7 MB of them take over 500 MB.
  */
+
 import { BadUserInputError } from '../common/errors.ts';
-import { limits } from '../common/limits.ts';
+import { limits } from '../common/shared-limits.ts';
 import { isRecord } from '../definitions/check-conditions.ts';
 import type { FieldDefinition } from '../definitions/definitions.ts';
 import { type LimitedField, limitedFields } from '../definitions/index-entries.ts';
@@ -14,7 +15,7 @@ import { asLongAs, atOnce } from '../replica/environment/turns.ts';
 import { formatKeypath, isWithin, type Path } from '../replica/values/keypath.ts';
 import { isMember } from '../replica/values/sets.ts';
 import type { Value } from '../replica/values/value.ts';
-import type { Context } from './context.ts';
+import type { SharedContext } from './shared-context.ts';
 
 /** The name of a field in the arguments of the operation. */
 export type ArgumentOf = (path: Path) => string;
@@ -35,7 +36,7 @@ const floodFactor = 10;
 const floodSteps = 100;
 
 export class WriteSize {
-  readonly #context: Context;
+  readonly #context: SharedContext;
   readonly #collection: string;
   readonly #id: unknown;
   readonly #root: FieldDefinition | undefined;
@@ -44,7 +45,7 @@ export class WriteSize {
   #documents = 1;
 
   /** @param id of the document, if the write names one */
-  constructor(context: Context, collection: string, id: unknown) {
+  constructor(context: SharedContext, collection: string, id: unknown) {
     const definition = context.definitions.get(collection);
     this.#context = context;
     this.#collection = collection;

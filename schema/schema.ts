@@ -11,10 +11,12 @@ import { builtInView, collectionsView, runExtension } from './builder/views.ts';
 import { addClientMutationIds } from './client-mutation-ids.ts';
 import { addCollection } from './collections/collection.ts';
 import { SharedTypes } from './collections/shared-types.ts';
+import { addDeviceOperations } from './device-operations.ts';
 import { prepareCustomFields } from './extension.ts';
 import { paceLists } from './paced-lists.ts';
 import { withoutPrivateCollections } from './private-collections.ts';
 import { profileFields } from './profiled-fields.ts';
+import { addSync } from './sync.ts';
 import { addAccess } from './types/access.ts';
 import { addAggregates } from './types/aggregate.ts';
 import { addAttachment } from './types/attachment.ts';
@@ -50,6 +52,7 @@ export function buildSchema(definitions: Definitions, issueToken = withoutServer
   const schema = extend === undefined ? withoutExtension(definitions) : extendedBy(extend, definitions, issueToken);
   schema.description = description;
   addClientMutationIds(schema);
+  addDeviceOperations(schema);
   profileFields(schema);
   paceLists(schema);
   return schema;
@@ -120,6 +123,7 @@ function addGeneric(builder: Builder, names: ApiNames): void {
   addLive(builder);
   addTransaction(builder);
   addChanges(builder);
+  addSync(builder);
   addAggregates(builder);
   addPresence(builder);
   addLinks(builder);

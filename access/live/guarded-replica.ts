@@ -25,11 +25,11 @@ import { type Owner, type ReadsListener, WatchedReads } from './watched-reads.ts
 
 export class GuardedReplica {
   readonly #replica: Replica;
-  readonly #rights: Rights;
+  readonly rights: Rights;
 
   constructor(replica: Replica, rights: Rights) {
     this.#replica = replica;
-    this.#rights = rights;
+    this.rights = rights;
   }
 
   /** Its count of documents is of all of them. */
@@ -40,6 +40,19 @@ export class GuardedReplica {
   /** Of the present version, as the principal gets it. */
   get token(): string {
     return this.tokenFor(this.#replica.token);
+  }
+
+  /** @see Replica.copyToken */
+  get copyToken(): string {
+    return taggedFor(this.rights, this.#replica.copyToken);
+  }
+
+  get keys(): Replica['keys'] {
+    return this.#replica.keys;
+  }
+
+  get isWhole(): boolean {
+    return this.#replica.isWhole;
   }
 
   get turns(): Replica['turns'] {
@@ -71,7 +84,7 @@ export class GuardedReplica {
 
   /** The token as the principal gets it: with a tag of the principal's rights. */
   tokenFor(token: string): string {
-    return tokenFor(this.#rights, token, this.#replica.siteFormat);
+    return tokenFor(this.rights, token, this.#replica.siteFormat);
   }
 
   /**
@@ -84,22 +97,22 @@ export class GuardedReplica {
     next: (event: LiveEvent) => void,
     ended: (error: Error) => void,
   ): OpenLiveQuery {
-    return new GuardedLiveQuery(this.#replica, this.#rights, lists, definition, { next, ended });
+    return new GuardedLiveQuery(this.#replica, this.rights, lists, definition, { next, ended });
   }
 
   /** @see Replica.prepareLive @throws {BadUserInputError} the query names a hidden field */
   prepareLive(definition: LiveQueryDefinition): Steps<Disposable> {
-    return preparedLive(this.#replica, this.#rights, lists, definition);
+    return preparedLive(this.#replica, this.rights, lists, definition);
   }
 
   /** @throws {BadUserInputError} the query names a hidden field */
   copy(query: ReadFrom, listener: CopyListener): LiveCopy {
-    checkQuery(this.#rights, query);
-    return new LiveCopy(this.#replica, this.#rights, query, listener);
+    checkQuery(this.rights, query);
+    return new LiveCopy(this.#replica, this.rights, query, listener);
   }
 
   watchReads<One extends Owner>(listener: ReadsListener<One>): WatchedReads<One> {
-    return new WatchedReads(routerOf(this.#replica.watches), this.#rights, listener);
+    return new WatchedReads(routerOf(this.#replica.watches), this.rights, listener);
   }
 
   /**
@@ -116,19 +129,19 @@ export class GuardedReplica {
       checkSize(event.change.after);
       next(event);
     };
-    checkRead(this.#rights, definition.collection, readPaths(definition.grouping));
-    return new GuardedLiveQuery(this.#replica, this.#rights, aggregates, definition, { next: checked, ended });
+    checkRead(this.rights, definition.collection, readPaths(definition.grouping));
+    return new GuardedLiveQuery(this.#replica, this.rights, aggregates, definition, { next: checked, ended });
   }
 
   /** @see Replica.prepareLiveAggregate @throws {BadUserInputError} the query names a hidden field */
   prepareLiveAggregate(definition: LiveAggregateDefinition): Steps<Disposable> {
-    checkRead(this.#rights, definition.collection, readPaths(definition.grouping));
-    return preparedLive(this.#replica, this.#rights, aggregates, definition);
+    checkRead(this.rights, definition.collection, readPaths(definition.grouping));
+    return preparedLive(this.#replica, this.rights, aggregates, definition);
   }
 
   /** @see Replica.changes @throws {BadUserInputError} `after` is not a token, or the query names a hidden field */
   *changes(request: ChangesRequest): Steps<ChangesPage> {
-    const rights = this.#rights;
+    const rights = this.rights;
     const { collection } = request;
     const after = this.known(request.after);
     const query = new GuardedQuery(rights, request, (all) => all);
@@ -146,7 +159,7 @@ export class GuardedReplica {
     shows: (collection: string) => boolean,
     listener: TransactionListener,
   ): Disposable {
-    const seen = new SeenTransactions(this.#replica, this.#rights, shows);
+    const seen = new SeenTransactions(this.#replica, this.rights, shows);
     let isBehind = after !== undefined;
     const close = () => {
       stream[Symbol.dispose]();
@@ -178,7 +191,7 @@ export class GuardedReplica {
 
   /** Undefined for a token that was given to somebody with other rights. */
   known(after: string | undefined): string | undefined {
-    return after !== undefined && isTokenOf(this.#rights, after) ? after : undefined;
+    return after !== undefined && isTokenOf(this.rights, after) ? after : undefined;
   }
 
   #tagged<Event extends { readonly token: string }>(event: Event): Event {

@@ -118,6 +118,12 @@ export class LiveCopy implements Follower, Disposable {
 
   /** L36. The change since the version of a token; undefined if the replica cannot tell (L37). */
   since(token: string): ResultChange | undefined {
+    const missed = this.editsSince(token);
+    return missed && changeOfEdits([missed.edits]);
+  }
+
+  /** Like `since`, with the former version of each document. */
+  editsSince(token: string): Pick<ViewerCopies, 'edits'> | undefined {
     const { viewer } = this.#copies;
     const changes = [...viewer.crowd.fields.keys()].map((name) => this.#replica.changesSince(name, token));
     if (!changes.every((known) => known !== undefined)) return undefined;
@@ -128,7 +134,7 @@ export class LiveCopy implements Follower, Disposable {
       own.isLost = true;
     };
     this.#router.catchUp({ viewer, interests: [{ collection, filter, take, loseTrack }] }, changes.flat());
-    return own.isLost ? undefined : changeOfEdits([own.edits]);
+    return own.isLost ? undefined : own;
   }
 
   /** Reads the present result, once for viewers with equal grants. Begin the steps in this turn, and do them all. */

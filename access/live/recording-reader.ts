@@ -1,5 +1,7 @@
 /** A reader that notes what it reads and finds, so that a live query can watch it, and need not read it again (L64). */
 import { converted, SharedSteps, type Steps } from '../../replica/environment/turns.ts';
+import type { GroupedQuery } from '../../replica/query/aggregates/group-matches.ts';
+import { type Group, readPaths } from '../../replica/query/aggregates/grouping.ts';
 import type { Filter, Predicate } from '../../replica/query/filters/filter.ts';
 import { compilePrecedes } from '../../replica/query/filters/order.ts';
 import { spellFilter } from '../../replica/query/filters/spelling.ts';
@@ -9,6 +11,7 @@ import type { Page, PageRequest } from '../../replica/query/pages/page-request.t
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { GuardedReader } from '../guarded-reader.ts';
 import type { Rights } from '../rights.ts';
+import { checkQuery, checkRead } from '../sight.ts';
 
 /** What a read found at one version. */
 export interface Found {
@@ -20,7 +23,7 @@ export interface Found {
    * which a predicate holds.
    */
   readonly dependsOn: 'number' | 'each' | Predicate;
-  /** True if the caller did not read to the end. */
+  /** True if the caller did not read to the end, or what it found is not kept. */
   readonly isPartial?: boolean;
 }
 
@@ -46,6 +49,8 @@ export interface Recorder {
   record(read: Read): void;
   /** False only if the operation shows nothing of a stored field, in any document behind a reference. */
   mayShow?: ((collection: string, key: string) => boolean) | undefined;
+  /** Called for a read that a write to any collection may change. */
+  readsAnywhere?: (() => void) | undefined;
 }
 
 /** A read that throws is not recorded: its filter may name a hidden field, whose changes no event may tell of. */
@@ -148,6 +153,32 @@ export class RecordingReader extends GuardedReader {
       if (!isPartial || documents.length > 0)
         this.#recorder.record({ key, isUnlimited: this.isUnlimited, collection, filter, found });
     }
+  }
+
+  /** The read is recorded first, as a write may take away the groups that are too many. */
+  override *groups(query: GroupedQuery): Steps<readonly Group[]> {
+    const { collection, filter, grouping } = query;
+    checkRead(this.rights, collection, readPaths(grouping));
+    checkQuery(this.rights, { collection, filter });
+    this.#depend('each', collection, filter);
+    return yield* super.groups(query);
+  }
+
+  override count(collection: string): Steps<number> {
+    this.#depend('number', collection, undefined);
+    return super.count(collection);
+  }
+
+  override collections(): Steps<readonly string[]> {
+    this.#recorder.readsAnywhere?.();
+    return super.collections();
+  }
+
+  /** Records a read that each execution makes anew. */
+  #depend(dependsOn: 'each' | 'number', collection: string, filter: Filter | undefined): void {
+    const key = this.#keyOf(dependsOn, collection, spellFilter(filter));
+    const found: Found = { documents: [], count: 0, dependsOn, isPartial: true };
+    this.#recorder.record({ key, isUnlimited: this.isUnlimited, collection, filter, found });
   }
 
   *#read(key: string, { collection, filter, after, before }: PageRequest, find: () => Steps<Found>): Steps<Found> {

@@ -11,7 +11,8 @@ import {
   isObjectType,
 } from 'graphql';
 import { otherName } from '../../definitions/api-names.ts';
-import { derivedNames, genericRootFields, idField, idsField, nestedType, rootFields } from '../../definitions/names.ts';
+import { genericRootFields } from '../../definitions/generic-names.ts';
+import { derivedNames, idField, idsField, nestedType, rootFields } from '../../definitions/names.ts';
 
 export interface ShownCollection {
   /** The root field that reads many documents. */

@@ -3,7 +3,7 @@
  * a replica that was cut off, and drop nothing else. docs/internals/data-model.md, M31 to M34.
  */
 import { TransactionConflictError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { limits } from '../../common/shared-limits.ts';
 import { formatKeypath, type Path } from '../values/keypath.ts';
 import { applyEffect } from './apply.ts';
 import { type Cell, type Counter, compareCells, counterValue } from './counter.ts';

@@ -4,7 +4,7 @@
  * which must not count. A void reset drops cells for its writer, so a later reset by that writer names no floors for
  * them. The amount of a transaction that the log went on without is void, too (M28).
  */
-import { limits } from '../../common/limits.ts';
+import { limits } from '../../common/shared-limits.ts';
 import type { Stamp } from './stamp.ts';
 import type { CellTotals, Totals } from './totals.ts';
 

@@ -1,6 +1,6 @@
 /** Why a draft refuses a write. */
 import { BadUserInputError, IdImmutableError, TypeMismatchError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { limits } from '../../common/shared-limits.ts';
 import { formatKeypath, type Path } from '../values/keypath.ts';
 import type { FieldType } from './document-node.ts';
 

@@ -6,6 +6,8 @@ export interface ObservedWrite {
   readonly number: number;
   /** Of the hybrid clock at its commit. */
   readonly time: number;
+  /** Undefined unless the log may find it void. */
+  readonly conditions?: object | undefined;
   readonly idempotency?: { readonly key: string; readonly fingerprint: string } | undefined;
 }
 

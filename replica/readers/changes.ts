@@ -74,6 +74,7 @@ export class Changes {
   /** A random name of this process, made with the first request for changes. */
   #name: string | undefined;
   #watched: WatchedPrefix;
+  #copyToken = { of: '', token: '' };
 
   constructor(state: ReplicaState, standing: Standing, random: Random, inBackground: (steps: Steps<void>) => void) {
     this.#state = state;
@@ -86,6 +87,17 @@ export class Changes {
   get #process(): string {
     this.#name ??= newSecret(this.#random);
     return this.#name;
+  }
+
+  /** @see Replica.copyToken */
+  get copyToken(): string {
+    const { token } = this.#state;
+    if (this.#copyToken.of !== token) {
+      const { journaled, evicted } = decodeToken(token, 'token');
+      // Q43. Only a page says what unlogged changes did behind references.
+      this.#copyToken = { of: token, token: journaled.size > 0 || evicted ? token : this.#lastToken() };
+    }
+    return this.#copyToken.token;
   }
 
   /** Makes the order of a collection, in steps if it is large. */

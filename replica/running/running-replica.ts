@@ -33,6 +33,7 @@ import { decodeToken } from '../token.ts';
 import type { CommitCheck, EarlierWrite, Transaction } from '../transaction.ts';
 import { isSystemCollection } from '../values/collections.ts';
 import type { View } from '../view.ts';
+import { countersOf } from './counters.ts';
 import { Participation } from './participation.ts';
 import { type Parts, putTogether } from './wiring.ts';
 
@@ -123,26 +124,7 @@ class RunningReplica implements Replica {
   }
 
   get counters(): ReplicaCounters {
-    const parts = this.#parts;
-    const { queries, readers } = parts?.readers.live.size ?? { queries: 0, readers: 0 };
-    return {
-      transactionsCommitted: parts?.transactions.committed ?? 0,
-      transactionsApplied: parts?.applier.applied ?? 0,
-      transactionsRefused: parts?.unsent.refusedCount ?? 0,
-      transactionsLate: parts?.unsent.lateCount ?? 0,
-      appends: parts?.outbox.appends ?? 0,
-      malformedMessages: this.#participation.malformedMessages,
-      gapsRepaired: parts?.follower.gapsRepaired ?? 0,
-      clocksAhead: parts?.applier.clocksAhead ?? 0,
-      snapshotsWritten: parts?.snapshotWriter?.written ?? 0,
-      snapshotBytes: parts?.snapshotWriter?.generation?.bytes ?? 0,
-      logBytes: parts?.snapshotWriter?.logBytes ?? 0,
-      queriesByIndex: parts?.state.queries.index ?? 0,
-      queriesByScan: parts?.state.queries.scan ?? 0,
-      damagedIndexes: this.#tableWriter.indexBuilder.damaged,
-      liveQueries: queries,
-      liveReaders: readers,
-    };
+    return countersOf(this.#parts, this.#participation.malformedMessages, this.#tableWriter.indexBuilder.damaged);
   }
 
   indexStatuses(collection: string): readonly IndexStatus[] {
@@ -156,6 +138,18 @@ class RunningReplica implements Replica {
 
   get token(): string {
     return this.#check().state.token;
+  }
+
+  get copyToken(): string {
+    return this.#check().changes.copyToken;
+  }
+
+  get withdrawnCount(): number {
+    return this.#check().outbox.withdrawnCount;
+  }
+
+  get keys(): Replica['keys'] {
+    return this.#check().keys;
   }
 
   get idempotencyStamp(): number {

@@ -37,6 +37,7 @@ import { SnapshotWriter } from '../sync/snapshots/snapshot-writer.ts';
 import { evictionMarks } from '../sync/start/eviction-marks.ts';
 import type { TableWriter } from '../sync/table-writer.ts';
 import { IdempotentRequests } from '../transactions/idempotent-requests.ts';
+import { KeyWatches } from '../transactions/key-watches.ts';
 import { SiteOrder } from '../transactions/site-order.ts';
 import { Transactions } from '../transactions/transactions.ts';
 
@@ -52,6 +53,7 @@ export interface Parts {
   readonly transactions: Transactions;
   readonly readers: Readers;
   readonly changes: Changes;
+  readonly keys: KeyWatches;
   readonly events: ReplicaEvents;
   readonly spokes: ConnectedSpokes;
   readonly hub: ReplicaHub;
@@ -163,6 +165,7 @@ export function putTogether(given: WiringOptions): Parts {
   });
   return {
     ...{ state, standing, waits, unsent, applier, follower, outbox, format, transactions },
+    keys: new KeyWatches(state, idempotent),
     ...{ readers, changes, events, snapshotWriter, seen, spokes, hub },
   };
 }

@@ -2,6 +2,7 @@
  * The roles that parts of a replica play for each other. A part names the roles that it needs, and running/wiring.ts
  * gives it the parts that play them.
  */
+import type { Delta } from '../crdt/delta.ts';
 import type { Head, Mark, Origin, Position } from '../crdt/version.ts';
 import type { StagedTransaction } from '../history/staged.ts';
 import type { Eviction, KnownHistory } from '../log/journal.ts';
@@ -65,6 +66,10 @@ export interface StateWatcher {
   replaced?(changes: readonly DocumentChange[]): void;
   /** A transaction of the log was applied. */
   applied?(transaction: PreparedTransaction, at: Head): void;
+  /** Readers see a transaction of the journal. */
+  journaled?(delta: Delta): void;
+  /** Another prefix is taking the place of the former. The state may not be read yet. */
+  rebased?(): void;
   /** An evicted document was written to again. Its mark may be deleted once that write is on disk. */
   shownAgain?(mark: Eviction): void;
 }

@@ -199,6 +199,7 @@ export class ReplicaState implements LogPlace, Shown {
       this.#journaled.add(transaction);
       this.#numberJournaled(transaction);
     });
+    for (const watcher of this.#watchers) watcher.journaled?.(transaction.delta);
   }
 
   #numberJournaled({ origin, number, delta }: StagedTransaction): void {
@@ -321,6 +322,7 @@ export class ReplicaState implements LogPlace, Shown {
     this.#journaled.rebase(prefix.documents, prefix.ancestry, journaled);
     this.#journaledNumbers.clear();
     for (const transaction of journaled) this.#numberJournaled(transaction);
+    for (const watcher of this.#watchers) watcher.rebased?.();
   }
 
   /** Like `evict`, but waits for the write that the mark names, if it is not here yet. */

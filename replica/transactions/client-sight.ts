@@ -50,10 +50,12 @@ export class ClientSight {
 
   /** W1. The client had seen what its token shows, and what it has written itself. */
   of(collection: string, id: string, { state, hidden }: FormerState): Sight {
-    const token = this.#token;
+    const { basedOn, collections } = this.#write;
+    const isBased = basedOn !== undefined && (collections?.includes(collection) ?? true);
+    const token = isBased ? this.#token : undefined;
     // W4. A token shows no evicted document.
     if (token === undefined || state === undefined || (hidden && token.evicted)) {
-      const has = (stamp: Stamp) => this.#isOwn(stamp) || (this.#write.basedOn === undefined && this.#isOlder(stamp));
+      const has = (stamp: Stamp) => this.#isOwn(stamp) || (!isBased && this.#isOlder(stamp));
       return { isWhole: false, has, stateThen: () => undefined };
     }
     const position = seenPosition(token, id, state);
@@ -67,13 +69,10 @@ export class ClientSight {
     };
   }
 
-  /** A24. `basedOn` alone cannot tell: it stays old while its collection is quiet, whatever else the user sees. */
+  /** A24. A write that names its `collections` has one token for them all, so its own sight decides. */
   hasUnseen(collection: string, id: string, former: FormerState, paths: readonly Path[]): boolean {
-    const { basedOn, seen, writtenAt } = this.#write;
-    const later = writtenAt && writtenAt + limits.clientClockMilliseconds;
-    this.#ofDependents ??= [...(basedOn ? [basedOn] : []), ...(seen?.tokens ?? [undefined])].map(
-      (token) => new ClientSight({ ...this.#write, basedOn: token, writtenAt: later }, this.#prefix, this.#standing),
-    );
+    const { collections, seen } = this.#write;
+    this.#ofDependents ??= collections === undefined ? this.#widened() : [this];
     const sights = this.#ofDependents.map((sight) => sight.of(collection, id, former));
     let isUnseen = false;
     const look = (stamp: Stamp) => {
@@ -81,6 +80,15 @@ export class ClientSight {
     };
     for (const node of paths.flatMap((path) => nodeAt(former.state?.root, path) ?? [])) forEachStamp(node, look);
     return isUnseen;
+  }
+
+  /** The token of one collection cannot tell: it stays old while that is quiet, whatever else the user sees. */
+  #widened(): readonly ClientSight[] {
+    const { basedOn, seen, writtenAt } = this.#write;
+    const later = writtenAt && writtenAt + limits.clientClockMilliseconds;
+    return [...(basedOn ? [basedOn] : []), ...(seen?.tokens ?? [undefined])].map(
+      (token) => new ClientSight({ ...this.#write, basedOn: token, writtenAt: later }, this.#prefix, this.#standing),
+    );
   }
 
   /** M30. Values that the server set for the client have the time of their arrival, which says nothing of its order. */

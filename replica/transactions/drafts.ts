@@ -1,5 +1,4 @@
 /** The drafts of the documents that one run of a transaction writes to. */
-import { TransactionConflictError } from '../../common/errors.ts';
 import type { DocumentOperations } from '../crdt/delta.ts';
 import type { DocumentDraft } from '../crdt/writes.ts';
 import type { Steps } from '../environment/turns.ts';
@@ -67,11 +66,4 @@ export class Drafts extends DocumentMap<Draft> {
         yield { collection, before, after };
       }
   }
-}
-
-export function removedAndUpserted(collection: string, id: string): TransactionConflictError {
-  return new TransactionConflictError(
-    `document ${JSON.stringify(id)} of ${JSON.stringify(collection)} is both removed and upserted in one operation: send two`,
-    { isLasting: true },
-  );
 }

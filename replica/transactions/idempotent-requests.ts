@@ -65,7 +65,7 @@ export class IdempotentRequests implements StateWatcher {
       const key = [asked.key, asked.otherKey].find((one) => one !== undefined && this.#isUsed(one));
       if (key === undefined) break;
       const running = this.#running.get(key);
-      const known = running ? undefined : this.#known(key);
+      const known = running ? undefined : this.known(key);
       if (known) return checked(known, asked);
       await (running ? running.ended : this.#outcome(key));
     }
@@ -122,11 +122,11 @@ export class IdempotentRequests implements StateWatcher {
   }
 
   #isUsed(key: string): boolean {
-    return this.#running.has(key) || this.#known(key) !== undefined || this.#isOpen(key);
+    return this.#running.has(key) || this.known(key) !== undefined || this.#isOpen(key);
   }
 
   /** The transaction that counts for a key, in the log or in this replica's journal. */
-  #known(key: string): KeyedTransaction | undefined {
+  known(key: string): KeyedTransaction | undefined {
     const { state } = this.#options;
     const counted = state.prefix.idempotencyKeys.find(key);
     if (counted) return counted;
@@ -144,7 +144,7 @@ export class IdempotentRequests implements StateWatcher {
   }
 
   async #outcome(key: string): Promise<void> {
-    const isSettled = () => this.#known(key) !== undefined || !this.#isOpen(key);
+    const isSettled = () => this.known(key) !== undefined || !this.#isOpen(key);
     try {
       await this.#options.waiters.wait(isSettled, limits.tokenWaitMilliseconds, () => 1);
     } catch (error) {

@@ -20,11 +20,12 @@ import type { Undecided } from '../state/undecided.ts';
 import { type FormerState, type OpenView, shown } from '../state/views.ts';
 import type { Token } from '../token.ts';
 import type { CommitCheck, CounterPaths, DocumentWriter, Errand, RemoveOptions } from '../transaction.ts';
+import { removedAndUpserted } from '../transaction.ts';
 import { isSystemCollection } from '../values/collections.ts';
 import type { Path } from '../values/keypath.ts';
 import type { ValueObject } from '../values/value.ts';
 import type { ClientSight } from './client-sight.ts';
-import { type Draft, Drafts, removedAndUpserted } from './drafts.ts';
+import { type Draft, Drafts } from './drafts.ts';
 import type { LoggedState } from './logged-state.ts';
 
 /** C10. The undecided transactions beside staging, and whether documents that are required show their writes. */

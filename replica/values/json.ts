@@ -1,6 +1,6 @@
 /** Converts values to JSON and back, in the spelling that the schema documents for its scalar JSON. */
 import { BadUserInputError, PayloadTooLargeError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { limits } from '../../common/shared-limits.ts';
 import { isBareKey } from './keypath.ts';
 import { LongNumber } from './long-number.ts';
 import { memoryOf, memoryOfKey } from './memory-costs.ts';

@@ -3,7 +3,7 @@
  * bare; any key may be written as a JSON string in brackets.
  */
 import { BadUserInputError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { limits } from '../../common/shared-limits.ts';
 import { isWellFormed } from './value.ts';
 
 const bareKey = /^[^.[\]"]+$/;

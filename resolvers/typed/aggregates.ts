@@ -1,6 +1,5 @@
 /** Resolvers of a defined collection's aggregates, translated into those of the generic API. */
 
-import type { GraphQLResolveInfo } from 'graphql';
 import type { CollectionDefinition, FieldDefinition } from '../../definitions/definitions.ts';
 import { innermostKind, sortedPath } from '../../definitions/field-comparison.ts';
 import { shownNames } from '../../definitions/names.ts';
@@ -11,21 +10,13 @@ import type { Filter } from '../../replica/query/filters/filter.ts';
 import { membersPath } from '../../replica/query/members.ts';
 import type { Path } from '../../replica/values/keypath.ts';
 import type { Value } from '../../replica/values/value.ts';
-import {
-  type AggregateQuery,
-  type AggregateShape,
-  checkGroupPaths,
-  grouped,
-  type LiveAggregateShape,
-  openLiveAggregate,
-} from '../aggregates.ts';
-import { checkPageSize, type Resuming } from '../arguments.ts';
-import type { Context } from '../context.ts';
+import { checkPageSize } from '../arguments.ts';
+import { type AggregateQuery, type AggregateShape, checkGroupPaths, grouped } from '../groups.ts';
 import { checkSearch, type SearchArgument } from '../search.ts';
+import type { Info } from '../selection.ts';
 import { isSelected, selectedFields } from '../selection.ts';
-import type { Source } from '../streams.ts';
+import type { SharedContext } from '../shared-context.ts';
 import { type TypedInput, typedFilter } from './filters.ts';
-import { followedFilter } from './followed-filter.ts';
 
 const exactKinds: readonly string[] = ['int64', 'uint64', 'decimal'];
 const numericKinds: readonly string[] = ['int', 'float', 'counter', ...exactKinds];
@@ -66,7 +57,7 @@ export function typedAggregates(definition: CollectionDefinition) {
   /** @param lists the fields in which the client gets groups */
   const queryOf = (
     { groupBy, first }: TypedAggregateArguments,
-    info: GraphQLResolveInfo,
+    info: Info,
     lists: readonly string[],
     filter: Filter | undefined,
   ): AggregateQuery => ({
@@ -80,39 +71,16 @@ export function typedAggregates(definition: CollectionDefinition) {
       compute: computationsIn(definition, info, lists),
     },
   });
-  function* groupsOf(args: TypedAggregateArguments, context: Context, info: GraphQLResolveInfo): Steps<AggregateShape> {
+  function* groupsOf(args: TypedAggregateArguments, context: SharedContext, info: Info): Steps<AggregateShape> {
     const addSearch = checkSearch(definition.name, args, context);
     const filter = yield* typedFilter(definition, args.where, context);
     return yield* grouped(context.reader, addSearch(queryOf(args, info, ['groups'], filter)));
   }
   return {
-    query(
-      _: unknown,
-      args: TypedAggregateArguments,
-      context: Context,
-      info: GraphQLResolveInfo,
-    ): MaybePromise<AggregateShape> {
-      return context.turns.run(groupsOf(args, context, info));
-    },
+    queryOf,
 
-    async live(
-      _: unknown,
-      args: Resuming<TypedAggregateArguments>,
-      context: Context,
-      info: GraphQLResolveInfo,
-    ): Promise<Source<LiveAggregateShape>> {
-      const addSearch = checkSearch(definition.name, args, context);
-      const { readFilter, ...followed } = await context.turns.run(followedFilter(definition, args.where, context));
-      const query = queryOf(args, info, ['groups', 'changed', 'removed'], followed.filter);
-      return openLiveAggregate(
-        context,
-        {
-          ...query,
-          ...addSearch(followed),
-          readFilter: readFilter && ((find) => addSearch({ filter: readFilter(find) }).filter),
-        },
-        args.after,
-      );
+    query(_: unknown, args: TypedAggregateArguments, context: SharedContext, info: Info): MaybePromise<AggregateShape> {
+      return context.turns.run(groupsOf(args, context, info));
     },
   };
 }
@@ -122,7 +90,7 @@ const computations = ['sum', 'avg', 'min', 'max'] as const;
 /** Only what the client selects: a live aggregate keeps many numbers for the least and the greatest. */
 function computationsIn(
   { fields }: CollectionDefinition,
-  info: GraphQLResolveInfo,
+  info: Info,
   lists: readonly string[],
 ): readonly Computation[] {
   const selected = new Set(lists.flatMap((list) => [...selectedFields(info, [list])]));

@@ -5,21 +5,18 @@
 
 import type { GuardedWriter } from '../../access/guarded-writer.ts';
 import { handled } from '../../common/handled.ts';
-import type { CollectionDefinition } from '../../definitions/definitions.ts';
-import { atOnce } from '../../replica/environment/turns.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { checkPage } from '../arguments.ts';
 import type { Context } from '../context.ts';
-import { checkName, namedId, writableId } from '../document-names.ts';
+import { type NewId, seeded } from '../device-operation.ts';
 import { openLiveBy } from '../live.ts';
 import { withSelection } from '../live-selection.ts';
-import { checkPrecondition, type PreconditionArguments } from '../preconditions.ts';
 import { RequestMemory } from '../request-memory.ts';
 import type { LiveResult, Source } from '../streams.ts';
-import { liveBy, type TypedLiveArguments, type TypedQueryArguments, typedReads } from './documents.ts';
-import type { TypedInput } from './filters.ts';
-import { ResolverDocument, resolverDocument } from './resolver-documents.ts';
-import { checkChanges, checkUpsert, type TypedChanges } from './writes.ts';
+import { type TypedLiveArguments, type TypedQueryArguments, typedReads } from './documents.ts';
+import { ResolverDocument } from './resolver-documents.ts';
+import { definitionOf, getDocument, shown, writerIn } from './resolver-writer.ts';
+import { liveBy } from './subscriptions.ts';
 
 /** An event of a live query, as a custom resolver sees it. */
 interface ResolverEvent {
@@ -33,16 +30,6 @@ export interface ResolverQuery extends TypedQueryArguments {
   readonly offset?: number | null | undefined;
 }
 
-function definitionOf({ definitions }: Context, collection: string): CollectionDefinition {
-  const definition = definitions.get(collection);
-  if (definition === undefined)
-    throw new Error(`a custom resolver names the collection ${collection}, which is not defined`);
-  return definition;
-}
-
-const shown = (document: StoredDocument, context: Context): ResolverDocument =>
-  resolverDocument({ definition: definitionOf(context, document.collection), document });
-
 async function find(
   context: Context,
   collection: string,
@@ -54,41 +41,13 @@ async function find(
 }
 
 const reader = (context: Context) => ({
-  get(collection: string, id: string): ResolverDocument | undefined {
-    const found = typedReads(definitionOf(context, collection)).one(undefined, { id }, context);
-    return found && resolverDocument(found);
-  },
-
+  get: (collection: string, id: string) => getDocument(context, collection, id),
   find: (collection: string, query?: ResolverQuery) => handled(find(context, collection, query)),
 });
 
 /** Each run of a transaction reads what it has written so far, and counts the memory of its own writes. */
-export const writerOf = (context: Context, writer: GuardedWriter, newId: () => string) =>
+export const writerOf = (context: Context, writer: GuardedWriter, newId: NewId) =>
   writerIn({ ...context, reader: writer, memory: new RequestMemory() }, writer, newId);
-
-/** Own code may catch the error of a write, so each is atomic. */
-const writerIn = (context: Context, writer: GuardedWriter, newId: () => string) => ({
-  get: reader(context).get,
-
-  upsert(collection: string, document: TypedInput): ResolverDocument {
-    const upsert = checkUpsert(definitionOf(context, collection), document, 'document', 'MERGE', context);
-    return writer.atomically(() => shown(atOnce(upsert(writer, newId)), context));
-  },
-
-  update(collection: string, id: string, changes: TypedChanges & PreconditionArguments): ResolverDocument {
-    const update = checkChanges(definitionOf(context, collection), changes, context, id)(writer);
-    const named = writableId(writer, checkName(context, collection, id));
-    return writer.atomically(() =>
-      shown(atOnce(update(checkPrecondition(collection, changes)(writer, named))), context),
-    );
-  },
-
-  remove(collection: string, id: string, options: PreconditionArguments = {}): boolean {
-    const named = namedId(writer, checkName(context, collection, id));
-    const unchanged = checkPrecondition(collection, options)(writer, named);
-    return writer.atomically(() => atOnce(writer.remove(collection, unchanged, context.definitions)));
-  },
-});
 
 function transaction(
   context: Context,
@@ -96,13 +55,15 @@ function transaction(
 ): ResolverDocument | readonly ResolverDocument[] {
   if (context.transaction === undefined) throw new Error('custom resolvers can write in mutations only');
   const stored = (own: ResolverDocument): StoredDocument => ResolverDocument.typed(own).document;
-  const write = (writer: GuardedWriter, newId: () => string): StoredDocument | readonly StoredDocument[] => {
+  const write = (writer: GuardedWriter, newId: NewId): StoredDocument | readonly StoredDocument[] => {
     const written = run(writerOf(context, writer, newId));
     if (written instanceof ResolverDocument) return stored(written);
     if (Array.isArray(written)) return written.map(stored);
     throw new Error('the function of a transaction must return a document or a list of documents, and no promise');
   };
-  const result = context.transaction.request((writer, newId) => writer.atomically(() => write(writer, newId)));
+  const result = context.transaction.request(
+    seeded(context.device, (writer, newId) => writer.atomically(() => write(writer, newId))),
+  );
   return 'state' in result ? shown(result, context) : result.map((document) => shown(document, context));
 }
 

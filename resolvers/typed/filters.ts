@@ -3,10 +3,9 @@
 import type { ReadFrom } from '../../access/rule-filter.ts';
 import { BadUserInputError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
-import { limits } from '../../common/limits.ts';
+import { limits } from '../../common/shared-limits.ts';
 import type {
   CollectionDefinition,
-  Definitions,
   FieldDefinition,
   ReferenceDefinition,
   ReverseReference,
@@ -25,6 +24,7 @@ import { formatKeypath, type Path, parseKeypath } from '../../replica/values/key
 import { inAnySpelling } from '../defined-comparisons.ts';
 import type { HasDocument } from '../document-names.ts';
 import { allOf, checkOrderLength, FilterBudget, filled, present } from '../filters.ts';
+import type { SharedDefinitions } from '../shared-context.ts';
 
 /** An input object that GraphQL has validated against its type. */
 export type TypedInput = Readonly<Record<string, unknown>>;
@@ -36,10 +36,15 @@ type Fields = Readonly<Record<string, FieldDefinition>>;
 
 /** What a filter needs to follow references: the version that it is about. */
 export interface Sight {
-  readonly definitions: Definitions;
+  readonly definitions: SharedDefinitions;
   readonly reader: { matching(collection: string, filter: Filter | undefined): Iterable<readonly StoredDocument[]> };
   /** Learns which documents the filter is read from. */
   readonly followed?: (source: ReadFrom) => void;
+  /**
+   * Gives a filter in place of the ids that would be read behind a reference.
+   * @param target what must hold for the document at the keypath; undefined for a reverse field
+   */
+  readonly join?: (path: Path, target?: ReadFrom) => Filter;
 }
 
 interface Place {
@@ -154,7 +159,9 @@ function memberComparisons(member: FieldDefinition, { key, ...conditions }: Type
 function* referenceFilter({ to }: ReferenceDefinition, { is, exists }: TypedInput, place: Place): Steps<Filter[]> {
   const { path, argument } = place;
   const filters: Filter[] = [];
-  if (is !== undefined) {
+  const { join } = place.sight;
+  if (is !== undefined && join) filters.push(join(path, yield* sourceBehind(to, is, within(place, 'is'))));
+  else if (is !== undefined) {
     const values = (yield* matchesBehind(to, is, within(place, 'is'))).map(({ id }) => id);
     filters.push({ kind: 'in', path, values });
   }
@@ -169,14 +176,13 @@ function* reverseFilter({ collection, path }: ReverseReference, conditions: Type
   for (const [kind, condition] of Object.entries(conditions)) {
     const matches = yield* matchesBehind(collection, condition, within(place, kind));
     const values = [...new Set(matches.flatMap((match) => idsIn(path, read(match))))];
-    const some: Filter = { kind: 'in', path: ['_id'], values };
+    const some: Filter = place.sight.join?.(['_id']) ?? { kind: 'in', path: ['_id'], values };
     filters.push(kind === 'none' ? { kind: 'not', filter: some } : some);
   }
   return filters;
 }
 
-/** The documents behind a reference for which a condition holds. An empty condition holds for all. */
-function* matchesBehind(collection: string, condition: unknown, place: Place): Steps<readonly StoredDocument[]> {
+function* sourceBehind(collection: string, condition: unknown, place: Place): Steps<ReadFrom> {
   const { sight, argument } = place;
   const references = place.references + 1;
   if (references > limits.referenceDepth)
@@ -184,6 +190,13 @@ function* matchesBehind(collection: string, condition: unknown, place: Place): S
   const definition = sight.definitions.get(collection);
   invariant(definition !== undefined, 'references lead to defined collections');
   const filter = yield* documentFilter(definition, inputOf(condition, argument), { ...place, path: [], references });
+  return { collection, filter };
+}
+
+/** The documents behind a reference for which a condition holds. An empty condition holds for all. */
+function* matchesBehind(collection: string, condition: unknown, place: Place): Steps<readonly StoredDocument[]> {
+  const { sight, argument } = place;
+  const { filter } = yield* sourceBehind(collection, condition, place);
   sight.followed?.({ collection, filter });
   const found: StoredDocument[] = [];
   for (const documents of sight.reader.matching(collection, filter)) {

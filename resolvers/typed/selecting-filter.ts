@@ -3,13 +3,14 @@
  * L66. Other commits wait for the run at commit. So that run looks behind a reference only at the documents that the
  *      first run found there, and at what changed since.
  */
-import type { GuardedReader } from '../../access/guarded-reader.ts';
-import type { CollectionDefinition, Definitions } from '../../definitions/definitions.ts';
+
+import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import { sameFilter } from '../../replica/query/filters/spelling.ts';
 import { asEmptyBatches } from '../../replica/query/plans/matching.ts';
 import type { FilterOfMany } from '../../replica/transaction.ts';
 import { allOf, checkSelection } from '../filters.ts';
+import type { SharedDefinitions, SharedReader } from '../shared-context.ts';
 import { type TypedInput, typedFilter } from './filters.ts';
 
 /** Documents that match `where`, or all of the collection. */
@@ -26,14 +27,19 @@ interface Search {
   readonly ids: string[];
 }
 
+const among = (ids: readonly string[], filter: Filter | undefined): Filter | undefined =>
+  allOf([{ kind: 'in', path: ['_id'], values: [...new Set(ids)] }, ...(filter ? [filter] : [])]);
+
+/** @param matched the only ids that the filter may select */
 export function selectingFilter(
   definition: CollectionDefinition,
   { where, all }: TypedSelection,
-  definitions: Definitions,
-): FilterOfMany<GuardedReader> {
+  definitions: SharedDefinitions,
+  matched?: readonly string[],
+): FilterOfMany<SharedReader> {
   const searches: Search[] = [];
 
-  function* searchFirst(reader: GuardedReader, collection: string, filter: Filter | undefined) {
+  function* searchFirst(reader: SharedReader, collection: string, filter: Filter | undefined) {
     const ids: string[] = [];
     for (const documents of reader.matching(collection, filter)) {
       for (const { id } of documents) ids.push(id);
@@ -44,7 +50,7 @@ export function selectingFilter(
   }
 
   function* searchAgain(
-    reader: GuardedReader,
+    reader: SharedReader,
     collection: string,
     filter: Filter | undefined,
     changed: readonly string[],
@@ -52,8 +58,7 @@ export function selectingFilter(
     const visibleFilter = yield* asEmptyBatches(reader.visibleFilter(collection, filter));
     const first = searches.find((one) => one.collection === collection && sameFilter(one.visibleFilter, visibleFilter));
     if (first === undefined) return yield* reader.matching(collection, filter);
-    const among: Filter = { kind: 'in', path: ['_id'], values: [...new Set([...first.ids, ...changed])] };
-    return yield* reader.matching(collection, allOf(filter ? [among, filter] : [among]));
+    return yield* reader.matching(collection, among([...first.ids, ...changed], filter));
   }
 
   return function* (reader, changedIds) {
@@ -61,6 +66,7 @@ export function selectingFilter(
       changedIds
         ? searchAgain(reader, collection, filter, changedIds(collection))
         : searchFirst(reader, collection, filter);
-    return checkSelection(yield* typedFilter(definition, where, { definitions, reader: { matching } }), all);
+    const filter = checkSelection(yield* typedFilter(definition, where, { definitions, reader: { matching } }), all);
+    return matched ? among(matched, filter) : filter;
   };
 }

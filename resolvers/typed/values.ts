@@ -1,4 +1,5 @@
 /** Values in the typed view: null stands for a value that does not fit the type of its field. */
+
 import type { FieldDefinition } from '../../definitions/definitions.ts';
 import { readStored } from '../../definitions/kinds.ts';
 import { definedValueAt } from '../../definitions/stray-values.ts';
@@ -8,9 +9,9 @@ import { jsonFromValue } from '../../replica/values/json.ts';
 import { memoryOf } from '../../replica/values/memory-costs.ts';
 import { AttachmentToken, isValueObject, type Value, type ValueObject } from '../../replica/values/value.ts';
 import { attachmentIn } from '../../uploads/records/attachments.ts';
-import type { Context } from '../context.ts';
 import { type ConflictShape, conflictsIn } from '../document.ts';
 import type { TypedDocument } from '../nodes.ts';
+import type { SharedContext } from '../shared-context.ts';
 
 export const documentField = ({ definition, document }: TypedDocument, name: string): Value | undefined =>
   definedValueAt(definition, document, [name]);
@@ -33,7 +34,7 @@ export function shownValue(
   field: FieldDefinition,
   stored: Value | undefined,
   document: StoredDocument,
-  context: Context,
+  context: SharedContext,
 ): unknown {
   if (stored === undefined) return field.kind === 'counter' ? 0 : field.kind === 'setOf' ? [] : null;
   const value = readStored(field, stored) ?? null;
@@ -68,7 +69,7 @@ export function shownValue(
 export const shownText = (value: Value | undefined): string | null => (typeof value === 'string' ? value : null);
 
 /** Null if the document does not exist, or the principal does not see it. */
-function documentOf(collection: string, id: string, { definitions, reader }: Context): TypedDocument | null {
+function documentOf(collection: string, id: string, { definitions, reader }: SharedContext): TypedDocument | null {
   const definition = definitions.get(collection);
   const document = reader.target(collection, id);
   return definition === undefined || document === undefined ? null : { definition, document };

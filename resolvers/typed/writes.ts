@@ -10,11 +10,10 @@ import type { MaybePromise } from '../../replica/environment/turns.ts';
 import { converted } from '../../replica/environment/turns.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
-import type { Context } from '../context.ts';
 import { checkName, hasIn } from '../document-names.ts';
 import type { TypedDocument } from '../nodes.ts';
 import type { PreconditionArguments } from '../preconditions.ts';
-import { WriteSize } from '../write-size.ts';
+import type { SharedContext } from '../shared-context.ts';
 import {
   checkDefined,
   type IdsPayload,
@@ -29,7 +28,8 @@ import {
   upsertOf,
   type Write,
   writeOne,
-} from '../writes.ts';
+} from '../write-requests.ts';
+import { WriteSize } from '../write-size.ts';
 import { isTypedInput, type TypedInput } from './filters.ts';
 import { incrementOperations, typedJson, typedMemberOperations } from './inputs.ts';
 import { selectingFilter, type TypedSelection } from './selecting-filter.ts';
@@ -61,40 +61,52 @@ export function typedWrites(definition: CollectionDefinition) {
   // The upsert's argument is named after the singular field.
   const argument = singularField(type);
   const typed = (document: StoredDocument): TypedDocument => ({ definition, document });
-  const selectionIn = (selection: TypedSelection, { definitions }: Context): Selection => ({
+  const selectionIn = (selection: TypedSelection, { definitions, device }: SharedContext): Selection => ({
     collection,
-    filterIn: selectingFilter(definition, selection, definitions),
+    filterIn: selectingFilter(definition, selection, definitions, device?.matched),
   });
   return {
-    upsert(_: unknown, args: { readonly strategy: WriteStrategy }, context: Context): MaybePromise<TypedDocument> {
+    upsert(
+      _: unknown,
+      args: { readonly strategy: WriteStrategy },
+      context: SharedContext,
+    ): MaybePromise<TypedDocument> {
       const input: unknown = Reflect.get(args, argument);
       const upsert = checkUpsert(definition, isTypedInput(input) ? input : {}, argument, args.strategy, context);
       return writeOne(context, upsert, typed);
     },
 
-    upsertMany(_: unknown, args: TypedUpsertManyArguments, context: Context): MaybePromise<readonly TypedDocument[]> {
+    upsertMany(
+      _: unknown,
+      args: TypedUpsertManyArguments,
+      context: SharedContext,
+    ): MaybePromise<readonly TypedDocument[]> {
       const check = (input: TypedInput, argument: string) =>
         checkUpsert(definition, input, argument, args.strategy, context);
       const upserted = upsertAll(args.documents, context, check);
       return context.turns.run(converted(upserted, (documents) => documents.map(typed)));
     },
 
-    update(_: unknown, args: TypedUpdateArguments, context: Context): MaybePromise<TypedDocument> {
+    update(_: unknown, args: TypedUpdateArguments, context: SharedContext): MaybePromise<TypedDocument> {
       const name = checkName(context, collection, args.id);
       const updater = checkChanges(definition, args, context, name.id);
       return writeOne(context, updateOf(name, updater, args), typed);
     },
 
-    updateMany(_: unknown, args: TypedUpdateManyArguments, context: Context): MaybePromise<readonly TypedDocument[]> {
+    updateMany(
+      _: unknown,
+      args: TypedUpdateManyArguments,
+      context: SharedContext,
+    ): MaybePromise<readonly TypedDocument[]> {
       const selection = selectionIn(args, context);
       const updater = checkChanges(definition, args, context);
       return updateSelected(context, selection, updater, (documents) => documents.map(typed));
     },
 
-    remove: (_: unknown, args: TypedRemoveArguments, context: Context): MaybePromise<IdsPayload> =>
+    remove: (_: unknown, args: TypedRemoveArguments, context: SharedContext): MaybePromise<IdsPayload> =>
       takeAway('remove', checkName(context, collection, args.id), 'typed', context, args),
 
-    removeMany: (_: unknown, args: TypedSelection, context: Context): MaybePromise<IdsPayload> =>
+    removeMany: (_: unknown, args: TypedSelection, context: SharedContext): MaybePromise<IdsPayload> =>
       takeAwayMany('remove', selectionIn(args, context), 'typed', context),
   };
 }
@@ -105,7 +117,7 @@ export function checkUpsert(
   input: TypedInput,
   argument: string,
   strategy: WriteStrategy,
-  context: Context,
+  context: SharedContext,
 ): Write {
   const { json, attachments } = typedJson(fields, input);
   return upsertOf(context, collection, json, argument, strategy, attachments);
@@ -115,7 +127,7 @@ export function checkUpsert(
 export function checkChanges(
   definition: CollectionDefinition,
   args: TypedChanges,
-  context: Context,
+  context: SharedContext,
   id?: string,
 ): Updater {
   const { json, attachments } = typedJson(definition.fields, args.set ?? {});
@@ -143,7 +155,7 @@ function removals(
   { fields }: CollectionDefinition,
   names: readonly string[],
   set: TypedInput,
-  { principal }: Context,
+  { principal }: SharedContext,
 ): readonly UpdateOperation[] {
   return names.map((name, index) => {
     const key = storedKey(fields, name);
@@ -158,7 +170,7 @@ function removals(
 function replacements(
   { name: collection }: CollectionDefinition,
   set: TypedInput,
-  context: Context,
+  context: SharedContext,
 ): readonly UpdateOperation[] {
   if (Object.hasOwn(set, '_id')) {
     throw new BadUserInputError('set._id', "a document's _id never changes: leave it out");

@@ -21,7 +21,8 @@ import type { LiveMoveShape, LiveRemovalShape } from '../../resolvers/live.ts';
 import type { Node } from '../../resolvers/nodes.ts';
 import type { FieldOfGroup } from '../../resolvers/typed/aggregates.ts';
 import type { UpdateOperationInput } from '../../resolvers/update-operations.ts';
-import type { DocumentPayload, DocumentsPayload, IdsPayload } from '../../resolvers/writes.ts';
+import type { IdsPayload } from '../../resolvers/write-requests.ts';
+import type { DocumentPayload, DocumentsPayload } from '../../resolvers/writes.ts';
 import type { Attachment, AttachmentState, FetchEvent, UploadedFile } from '../../uploads/records/attachments.ts';
 import type { ImageFit } from '../../uploads/records/image-box.ts';
 

@@ -4,7 +4,8 @@
  */
 import { type FieldMap, MutationRef, QueryRef, SubscriptionRef } from '@pothos/core';
 import { type ApiNames, fieldKey, nameKey } from '../../definitions/api-names.ts';
-import { genericTypes, type Root } from '../../definitions/names.ts';
+import { genericTypes } from '../../definitions/generic-names.ts';
+import type { Root } from '../../definitions/names.ts';
 import type { Builder } from './builder.ts';
 
 type Store = Builder['configStore'];

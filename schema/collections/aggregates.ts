@@ -1,4 +1,5 @@
 /** Adds `notesAggregate` and its types. */
+
 import type { CollectionDefinition, FieldDefinition } from '../../definitions/definitions.ts';
 import { shownNames } from '../../definitions/names.ts';
 import {
@@ -11,6 +12,7 @@ import {
   typedAggregates,
   typedGroups,
 } from '../../resolvers/typed/aggregates.ts';
+import { typedSubscriptions } from '../../resolvers/typed/subscriptions.ts';
 import { type Arguments, resumeArgument } from '../builder/arguments.ts';
 import type { Builder } from '../builder/builder.ts';
 import { addAggregate, addLiveAggregate, aggregateDescriptions } from '../types/aggregate.ts';
@@ -43,13 +45,12 @@ export function addTypedAggregates(builder: Builder, definition: CollectionDefin
     }),
   );
 
-  const resolvers = typedAggregates(definition);
   builder.queryFields((t) => ({
     [names.aggregateField]: t.field({
       type: all,
       description: `Counts and numbers of the documents of \`${name}\` that match, by groups.`,
       args: args(t.arg),
-      resolve: resolvers.query,
+      resolve: typedAggregates(definition).query,
     }),
   }));
   builder.subscriptionFields((t) => ({
@@ -57,7 +58,7 @@ export function addTypedAggregates(builder: Builder, definition: CollectionDefin
       type: live,
       description: aggregateDescriptions.live,
       args: { ...args(t.arg), after: resumeArgument(t.arg) },
-      subscribe: resolvers.live,
+      subscribe: typedSubscriptions(definition).liveAggregate,
       resolve: (event) => event,
     }),
   }));

@@ -1,7 +1,9 @@
 /** Adds a defined collection to the schema: its types and its root fields. */
+
 import type { CollectionDefinition, Definitions } from '../../definitions/definitions.ts';
 import { liveCollectionType, singularField } from '../../definitions/names.ts';
 import { typedReads } from '../../resolvers/typed/documents.ts';
+import { typedSubscriptions } from '../../resolvers/typed/subscriptions.ts';
 import { documentIdArgument, liveArguments, pageArguments, resumeArgument } from '../builder/arguments.ts';
 import type { Builder } from '../builder/builder.ts';
 import { afterDescription } from '../types/live.ts';
@@ -56,6 +58,7 @@ export function addCollection(
   addMutations(builder, definition, fieldEnum, types);
   addTypedAggregates(builder, definition, types);
 
+  const subscriptions = typedSubscriptions(definition);
   const changes = addListChanges(builder, own.shown, `Live${type}`);
   const liveList = addLiveList(builder, own.shown, liveCollectionType(definition), changes);
   const liveOne = addLiveDocument(builder, own.shown, `Live${type}`, singular);
@@ -64,7 +67,7 @@ export function addCollection(
       type: liveOne,
       description: `Watches one document of the collection \`${name}\`.`,
       args: { id: documentIdArgument(t.arg), after: resumeArgument(t.arg) },
-      subscribe: reads.liveOne,
+      subscribe: subscriptions.liveOne,
       resolve: (event) => event,
     }),
     [plural]: t.field({
@@ -74,7 +77,7 @@ export function addCollection(
         ...queryArguments(t.arg, own),
         ...liveArguments(t.arg),
       },
-      subscribe: reads.live,
+      subscribe: subscriptions.live,
       resolve: (event) => event,
     }),
   }));

@@ -1,7 +1,9 @@
 /** Adds `aggregate` to the schema: counts, sums and other numbers of groups of documents. */
+
 import type { FieldMap, OutputRefShape } from '@pothos/core';
 import type { Group, GroupingDefinition } from '../../replica/query/aggregates/grouping.ts';
 import * as aggregates from '../../resolvers/aggregates.ts';
+import type { AggregateShape } from '../../resolvers/groups.ts';
 import { computed, decimalOf, floatOf } from '../../resolvers/typed/aggregates.ts';
 import {
   type Arguments,
@@ -136,7 +138,7 @@ interface ShownGroups {
 }
 
 export const addAggregate = (builder: Builder, { type, of }: ShownGroups, name: string, description: string) =>
-  builder.objectRef<aggregates.AggregateShape>(name).implement({
+  builder.objectRef<AggregateShape>(name).implement({
     description,
     fields: (t) => ({
       groups: t.field({

@@ -1,4 +1,5 @@
 /** Adds the mutations of documents to the schema, with their inputs and payloads. */
+import { deletedIds } from '../../resolvers/write-requests.ts';
 import * as writes from '../../resolvers/writes.ts';
 import {
   allArgument,
@@ -115,7 +116,7 @@ export function addWriting(builder: Builder): void {
       ids: t.exposeIDList('ids', { description: 'Their `_id`s.' }),
       deletedIds: t.idList({
         description: 'The global ids of what went, as `id` gave them: for caches.',
-        resolve: writes.deletedIds,
+        resolve: deletedIds,
       }),
     }),
   });

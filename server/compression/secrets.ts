@@ -25,7 +25,7 @@ export class Secrets implements SecretFinder {
   constructor({ collections }: Pick<Definitions, 'collections'>) {
     const names = [...new Set(collections.flatMap((one) => definedFields(one)).flatMap(guardedNames))].map(escaped);
     this.#inRequest = names.length > 0 ? new RegExp(`(?<!\\w)(?:${names.join('|')})(?:Ids?)?(?!\\w)`) : undefined;
-    this.#inJson = new RegExp([...credentials.map(escaped), ...names.map((name) => `[".]${name}[".]`)].join('|'));
+    this.#inJson = new RegExp([...credentials.map(escaped), ...names.map((name) => `["./]${name}["./]`)].join('|'));
   }
 
   /** Whether the result may have a secret that its text does not reveal: from the app's code, or under an alias. */

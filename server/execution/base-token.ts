@@ -6,8 +6,8 @@ import { ReplicaBehindError, TokenUnreachableError } from '../../common/errors.t
 import { limits } from '../../common/limits.ts';
 import type { MaybePromise } from '../../replica/environment/turns.ts';
 import type { Replica } from '../../replica/replica.ts';
-import { encodeToken, type Token } from '../../replica/token.ts';
-import { nothingSeen } from '../operation/earlier.ts';
+import { encodeToken } from '../../replica/token.ts';
+import { type EarlierRequest, nothingSeen } from '../operation/earlier.ts';
 import { codeOf, type Result } from '../operation/result.ts';
 
 /** Refusals that a document may cause which the client has seen, and the replica lacks. */
@@ -21,9 +21,13 @@ const causedByLack: ReadonlySet<string | undefined> = new Set([
 /** @throws {ReplicaBehindError} a replica that is cut off, or a spoke, has refused the write, and may take it later */
 export async function runAfterBase(
   replica: Replica,
-  basedOn: Token,
+  { basedOn = nothingSeen, after = nothingSeen }: EarlierRequest,
   mutate: () => MaybePromise<Result>,
 ): Promise<Result> {
+  const lacksCause = after === nothingSeen ? undefined : await waitFor(replica, encodeToken(after));
+  if (lacksCause) throw lacksCause;
+  // A device has left behind a `basedOn` that `after` does not include, so nothing waits for it.
+  if (after !== nothingSeen) return await mutate();
   const behind = basedOn === nothingSeen ? undefined : await waitFor(replica, encodeToken(basedOn));
   const result = await mutate();
   if (behind === undefined || !causedByLack.has(codeOf(result))) return result;

@@ -12,7 +12,7 @@ import { limits } from '../../common/limits.ts';
 import type { MaybePromise } from '../../replica/environment/turns.ts';
 import type { Presence } from '../../replica/presence/presence.ts';
 import type { SlowOperation } from '../../resolvers/inspection.ts';
-import { Source } from '../../resolvers/streams.ts';
+import { PrivateSource, Source } from '../../resolvers/streams.ts';
 import type { Secrets } from '../compression/secrets.ts';
 import type { AuditLog } from '../operation/audit-log.ts';
 import { tokensOf } from '../operation/causality.ts';
@@ -37,6 +37,7 @@ import { Mutations } from './mutations.ts';
 import { PresenceOperations } from './presence-operations.ts';
 import { Runner, type RunnerOptions } from './runner.ts';
 import { asTried, shownAsTried, type TrialOptions } from './trials.ts';
+import { type Events, WatchedQueries } from './watched-queries.ts';
 
 /** Observes executions, for metrics. */
 export interface ExecutionObserver {
@@ -79,8 +80,9 @@ export class Execution {
   readonly #presence: PresenceOperations;
   readonly #explainer: Explainer;
   readonly #subscriptions: Subscriptions;
+  readonly #watched: WatchedQueries;
   #running = 0;
-  #explainedSubscriptions = 0;
+  #privateTopics = 0;
   /** Resolves the callers that wait until nothing is running. */
   readonly #settled: (() => void)[] = [];
 
@@ -91,6 +93,7 @@ export class Execution {
     this.#mutations = new Mutations(options, this.#runner);
     this.#presence = new PresenceOperations(options, this.#runner);
     this.#explainer = new Explainer(options);
+    this.#watched = new WatchedQueries({ ...options, runner: this.#runner }, this.#explainer);
     this.#subscriptions = new Subscriptions({
       replica: options.replica,
       token: () => options.replica.token,
@@ -112,6 +115,11 @@ export class Execution {
   /** False while the replica starts, or a new spoke waits for its documents. */
   get isServing(): boolean {
     return this.#options.replica.status.ready && this.#options.awaited?.() === undefined;
+  }
+
+  /** Between the operations of a batch. @see Turns.pause */
+  pause(): MaybePromise<void> {
+    return this.#options.turns.pause('requests');
   }
 
   /** Resolves once nothing but subscriptions is running. */
@@ -160,8 +168,8 @@ export class Execution {
   }
 
   /**
-   * Opens a subscription, whose events are then sent over the reader's connection. Returns the error if that fails.
-   * Never rejects.
+   * Opens a subscription or a watched query, whose events are then sent over the reader's connection. Returns the error
+   * if that fails. Never rejects.
    */
   subscribe({ operation, request: asked }: Prepared, reader: Reader): Promise<Result | Subscription> {
     const trace = this.#options.tracer?.begin(operation, asked);
@@ -255,8 +263,7 @@ export class Execution {
       this.#runner.metered(request, () =>
         isMutation ? this.#mutations.run(operation, request, write) : this.#query(operation, request),
       );
-    const basedOn = earlier?.basedOn;
-    const based = basedOn === undefined ? work : () => runAfterBase(this.#options.replica, basedOn, work);
+    const based = earlier?.basedOn || earlier?.after ? () => runAfterBase(this.#options.replica, earlier, work) : work;
     const tokens = operation.isIntrospection ? [] : this.#awaitedBy(request);
     return tokens.length === 0 ? based() : this.#waitFor(tokens).then(based);
   }
@@ -310,16 +317,15 @@ export class Execution {
 
   async #subscribe(prepared: Prepared, reader: Reader): Promise<Result | Subscription> {
     const { operation, request } = prepared;
-    const { replica, rightsOf, spending, admissions } = this.#options;
+    const { rightsOf, spending, admissions } = this.#options;
     const runner = this.#runner;
     this.#checkServing(operation);
     spending?.admit(operation, request);
-    const shared = sharingKey(operation, request, rightsOf(request.principal));
-    // Its first event is for no other reader.
-    const key = asksForExplain(request) ? `${shared} ${this.#explainedSubscriptions++}` : shared;
+    const key = sharingKey(operation, request, rightsOf(request.principal));
     this.#subscriptions.check(key, reader.connection);
     const tokens = this.#awaitedBy(request);
     if (tokens.length > 0) await this.#waitFor(tokens);
+    if (request.extensions?.afterLive === true) await this.#watched.caughtUp(reader);
     const alike = executionKey(operation, request, rightsOf(request.principal));
     const bytes = waitingBytesOf(key.length + JSON.stringify(request.extensions ?? null).length);
     const admitted = admissions?.enter({ client: request.client, group: alike ?? key, bytes });
@@ -329,22 +335,37 @@ export class Execution {
       if (!reader.isWaiting()) return {};
       this.#subscriptions.check(key, reader.connection);
     }
-    using view = replica.read();
+    const events = await (operation.definition.operation === 'query'
+      ? this.#watched.open(prepared, this.#topicOf(key, request))
+      : this.#eventsOf(prepared, key, alike));
+    if (!('source' in events)) return events;
+    using _ = events.source;
+    if (!reader.isWaiting()) return {};
+    // Others may have started while this result was read.
+    this.#subscriptions.check(key, reader.connection);
+    const [compressUnless, showsMerged] = [this.#secretsFor(prepared), /\bmerged\b/.test(request.query)];
+    const asked = { operation, compressUnless, showsMerged, ...events };
+    return runner.metered(request, () => this.#subscriptions.open(asked, reader));
+  }
+
+  async #eventsOf(prepared: Prepared, key: string, alike: string | undefined): Promise<Events | Result> {
+    const { operation, request } = prepared;
+    const runner = this.#runner;
+    using view = this.#options.replica.read();
     const context = runner.contextOf(request, view);
     const root = this.#presence.has(operation) ? this.#options.presence : undefined;
     const source = await runner.metered(request, () => runner.openSource(operation, request, context, root));
     if (!(source instanceof Source)) return runner.failed('errors' in source ? (source.errors ?? []) : []);
-    using _ = source;
-    if (!reader.isWaiting()) return {};
-    // Others may have started while this result was read.
-    this.#subscriptions.check(key, reader.connection);
     const execute =
       root === undefined || operation.runsCustomResolvers
         ? this.#eventExecutor(prepared, alike, context.warnings?.messages)
         : this.#presence.eventExecutor(prepared);
-    const [compressUnless, showsMerged] = [this.#secretsFor(prepared), /\bmerged\b/.test(request.query)];
-    const asked = { key: shortHash(key), operation, source, execute, compressUnless, showsMerged };
-    return runner.metered(request, () => this.#subscriptions.open(asked, reader));
+    return { key: this.#topicOf(key, request, source instanceof PrivateSource), source, execute };
+  }
+
+  /** An explained first event is for no other reader. */
+  #topicOf(key: string, request: OperationRequest, isPrivate = false): string {
+    return shortHash(isPrivate || asksForExplain(request) ? `${key} ${this.#privateTopics++}` : key);
   }
 
   #eventExecutor(

@@ -8,6 +8,7 @@ import { admissionOf } from '../../resolvers/operation-turns.ts';
 import { PersonalUse } from '../../resolvers/personal-use.ts';
 import type { Profile } from '../../resolvers/profile.ts';
 import type { LiveResult } from '../../resolvers/streams.ts';
+import type { SyncEvent } from '../../resolvers/sync/sync-source.ts';
 import type { Warnings } from '../../resolvers/warnings.ts';
 import { isTokenAsked } from '../operation/causality.ts';
 import type { Operation } from '../operation/operation-cache.ts';
@@ -18,6 +19,7 @@ import { jsonText } from '../traffic/json-pieces.ts';
 import { asksForExplain, type Explainer } from './explainer.ts';
 import type { Runner, RunnerOptions } from './runner.ts';
 import { findExecution, offer, type SharedExecution, tokenGap, withTokenGaps } from './shared-executions.ts';
+import { filled, isSmallSyncEvent, piecesOf, withGaps } from './sync-frames.ts';
 
 export interface EventServices extends Pick<RunnerOptions, 'replica' | 'rightsOf' | 'turns'> {
   readonly runner: Runner;
@@ -35,6 +37,7 @@ export class EventExecutor {
   readonly #warnings: Pick<Warnings, 'messages'> | undefined;
   readonly #hasToken: boolean;
   readonly #asked: string | undefined;
+  #syncPieces: readonly string[] | undefined;
   #firstProfile: Profile | undefined;
   /** Stays until the next event, so that colleagues who open the same can find it. */
   first: SharedExecution | undefined;
@@ -57,6 +60,7 @@ export class EventExecutor {
 
   /** Never fails. */
   execute(event: unknown): MaybePromise<Result | Payload> {
+    if (isSmallSyncEvent(event) && !this.#operation.runsCustomResolvers) return this.#filled(event);
     if (!isLiveResult(event)) return this.#alone(event);
     if (event.loading !== undefined) {
       return event.loading.then(
@@ -66,6 +70,18 @@ export class EventExecutor {
     }
     this.first = undefined;
     return this.#asked === undefined ? this.#alone(event) : this.#shared(this.#asked, event, 0);
+  }
+
+  #filled(event: SyncEvent): MaybePromise<Result | Payload> {
+    if (this.#syncPieces !== undefined) {
+      event.source.taken(event);
+      return new Payload({}, filled(this.#syncPieces, event));
+    }
+    return chained(this.#showInTurn(withGaps(event)), (result) => {
+      if (result.errors !== undefined) return this.#alone(event);
+      this.#syncPieces = piecesOf(result);
+      return this.#filled(event);
+    });
   }
 
   #alone(event: unknown): MaybePromise<Result | Payload> {

@@ -3,16 +3,17 @@ import { authorOf } from '../../access/author.ts';
 import { GuardedReader } from '../../access/guarded-reader.ts';
 import { replayedTransaction } from '../../access/replayed-transaction.ts';
 import { tokenFor } from '../../access/token-tags.ts';
-import { IdempotencyExpiredError, IdempotencyMismatchError } from '../../common/errors.ts';
+import { IdempotencyExpiredError, IdempotencyMismatchError, StoreUnavailableError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
 import type { StagingObserver } from '../../replica/environment/write-observer.ts';
 import type { Committed, IdempotencyKey, Replay } from '../../replica/replica.ts';
 import type { EarlierWrite, Transaction } from '../../replica/transaction.ts';
 import { commitCheck } from '../../resolvers/typed/commit-check.ts';
 import type { Warnings } from '../../resolvers/warnings.ts';
+import { isFromDevice } from '../operation/device.ts';
 import { idempotencyKeyOf } from '../operation/idempotency.ts';
 import type { Operation } from '../operation/operation-cache.ts';
-import { isDryRun, type OperationRequest } from '../operation/request.ts';
+import { isDryRun, type MutationChain, type OperationRequest } from '../operation/request.ts';
 import { type Causality, type Result, wrote } from '../operation/result.ts';
 import type { Runner, RunnerOptions } from './runner.ts';
 
@@ -35,7 +36,8 @@ export class Mutations {
     const key = idempotencyKeyOf(request);
     if (key !== undefined) return this.#runOnce(key, earlier, operation, request);
     const { replica } = this.#options;
-    if (!operation.repetition.isPlanned) return this.#runIn(replica.begin(earlier), operation, request);
+    if (!operation.repetition.isPlanned || isFromDevice(request))
+      return this.#runIn(replica.begin(earlier), operation, request);
     const transaction = replica.begin(earlier);
     const context = this.#runner.contextOf(request, transaction.reader, transaction);
     const data = operation.repetition.execute(request.variables, context, undefined);
@@ -90,19 +92,42 @@ export class Mutations {
     warnings: Warnings | undefined,
   ): Promise<Result> {
     const { replica, definitions } = this.#options;
-    const { principal, trace } = request;
+    const { principal, trace, chain } = request;
+    if (chain) this.#follow(chain, transaction);
     const commit = (observer?: StagingObserver) =>
       replica.commit(
         transaction,
         authorOf(principal),
         commitCheck(definitions, principal),
         principal.subject,
-        observer,
+        chain ? this.#observerOf(chain, observer) : observer,
       );
     return (trace ? trace.commit(commit) : commit()).then(
       (committed) => this.#answer(committed, first, operation, request, warnings),
       (error: unknown) => this.#undone(error),
     );
+  }
+
+  /** V5. Refuses the commit if a former mutation of the chain may have been taken back. */
+  #follow({ withdrawn }: MutationChain, transaction: Transaction): void {
+    if (withdrawn === undefined) return;
+    const check = () => {
+      if (withdrawn !== this.#options.replica.withdrawnCount)
+        throw new StoreUnavailableError('an earlier write of this batch may have failed');
+    };
+    transaction.request((writer) => {
+      writer.atCommit(check);
+      return [];
+    });
+  }
+
+  #observerOf(chain: MutationChain, traced: StagingObserver | undefined): StagingObserver {
+    return (write) => {
+      traced?.(write);
+      if (write.conditions !== undefined) return;
+      chain.withdrawn ??= this.#options.replica.withdrawnCount;
+      chain.staged();
+    };
   }
 
   #answer(

@@ -20,6 +20,7 @@ import { Warnings } from '../../resolvers/warnings.ts';
 import { openSourceStream } from '../../schema/graphql-versions.ts';
 import type { Attachments } from '../../uploads/records/attachments.ts';
 import { Asker } from '../deciders/asker.ts';
+import { deviceOperationOf } from '../operation/device.ts';
 import { publicError } from '../operation/graphql-errors.ts';
 import type { Operation } from '../operation/operation-cache.ts';
 import { actsAsAdmin, isDryRun, type OperationRequest } from '../operation/request.ts';
@@ -42,6 +43,7 @@ export interface RunnerOptions {
   readonly warns: boolean;
   /** A function, as an inspection reads the execution that has this runner. */
   readonly inspection?: () => Inspection;
+  readonly documents?: Context['documents'];
   readonly heap?: SubscriptionRoom | undefined;
 }
 
@@ -75,7 +77,12 @@ export class Runner {
     return value;
   }
 
-  contextOf(request: RunRequest, reader: DocumentReader, transaction?: Requests): Context {
+  contextOf(
+    request: RunRequest,
+    reader: DocumentReader,
+    transaction?: Requests,
+    device = transaction && deviceOperationOf(request),
+  ): Context {
     const { touched, trace } = request;
     const { replica, definitions, attachments, rightsOf, warns } = this.#options;
     const rights = rightsOf(request.principal);
@@ -92,12 +99,15 @@ export class Runner {
       transaction:
         transaction &&
         new GuardedTransaction(this.#constrained(transaction), rights, principal.subject, touched, trace),
-      mustRemove: request.mustRemove,
+      device,
+      mustRemove: request.mustRemove || device !== undefined,
       isDryRun: isDryRun(request),
       inspection: this.#options.inspection,
+      documents: this.#options.documents,
       heap: this.#options.heap,
       warnings: warns ? new Warnings(shown, definitions) : undefined,
-      asAdmin: () => this.contextOf({ ...request, principal: { ...principal, isAdmin: true } }, reader, transaction),
+      asAdmin: () =>
+        this.contextOf({ ...request, principal: { ...principal, isAdmin: true } }, reader, transaction, device),
     };
   }
 

@@ -2,15 +2,18 @@
 import type { GraphQLParams } from 'graphql-yoga';
 import { limits } from '../../common/limits.ts';
 import type { Execution } from '../execution/execution.ts';
+import { isFromDevice } from '../operation/device.ts';
 import { requestError } from '../operation/graphql-errors.ts';
-import type { OperationRequest } from '../operation/request.ts';
+import type { MutationChain, OperationRequest } from '../operation/request.ts';
 import type { Answer } from '../operation/result.ts';
 import { runJsonPost } from './json-post.ts';
 
 /** @throws {GraphQLError} with code BAD_REQUEST if the batch is empty or too large */
 export function checkBatch(operations: readonly unknown[]): void {
-  if (operations.length > 0 && operations.length <= limits.batchedOperations) return;
-  const problem = `a batch must have 1 to ${limits.batchedOperations} operations, not ${operations.length}`;
+  const isQueued = operations.length > 0 && operations.every(isFromDevice);
+  const most = isQueued ? limits.sync.batchedOperations : limits.batchedOperations;
+  if (operations.length > 0 && operations.length <= most) return;
+  const problem = `a batch must have 1 to ${most} operations, not ${operations.length}`;
   throw requestError(problem, 'BAD_REQUEST');
 }
 
@@ -20,12 +23,21 @@ export async function runBatch(
   batch: readonly GraphQLParams[],
   requestOf: (parameters: GraphQLParams, place: number) => OperationRequest,
 ): Promise<readonly Answer[]> {
-  const answers: Answer[] = [];
+  const chain: MutationChain | undefined = batch.every(isFromDevice)
+    ? { withdrawn: undefined, staged() {} }
+    : undefined;
+  const answers: Promise<Answer>[] = [];
   for (const [place, parameters] of batch.entries()) {
-    const answer = await runJsonPost(execution, requestOf(parameters, place), parameters);
-    answers.push(answer ?? { result: { errors: [notBatched] }, token: undefined });
+    if (chain) await execution.pause();
+    const staged = new Promise<void>((resolve) => chain && Object.assign(chain, { staged: resolve }));
+    const running = runJsonPost(execution, { chain, ...requestOf(parameters, place) }, parameters);
+    const answered = Promise.resolve(running ?? { result: { errors: [notBatched] }, token: undefined });
+    answers.push(answered);
+    const answer = await Promise.race([answered, staged]);
+    // V5. A device's later operations may build on this one.
+    if (chain && answer && !answer.hasWritten) break;
   }
-  return answers;
+  return await Promise.all(answers);
 }
 
 const notBatched = requestError(

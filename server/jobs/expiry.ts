@@ -17,7 +17,7 @@ import { readPage } from '../../replica/query/pages/page.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
-import { transactionOf } from '../../resolvers/writes.ts';
+import { transactionOf } from '../../resolvers/write-requests.ts';
 import { actorOf, type JobAccess } from './tools.ts';
 import { wait } from './waiting.ts';
 

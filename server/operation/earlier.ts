@@ -1,6 +1,5 @@
 /** What a mutation says about when it was made, and by which client. docs/guide/offline-writes.md */
-import { hash } from 'node:crypto';
-import { authorOf } from '../../access/author.ts';
+import { authorOf, clientHashOf } from '../../access/author.ts';
 import type { Principal } from '../../access/principal.ts';
 import { BadUserInputError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
@@ -9,6 +8,9 @@ import type { EarlierWrite } from '../../replica/transaction.ts';
 
 export interface EarlierRequest {
   readonly basedOn: Token | undefined;
+  /** V9. The write is not made before the replica has this version. */
+  readonly after?: Token | undefined;
+  readonly collections?: EarlierWrite['collections'];
   readonly seen?: EarlierWrite['seen'];
   /** Milliseconds since 1970. */
   readonly writtenAt: number | undefined;
@@ -21,8 +23,6 @@ const leastMilliseconds = 1e11;
 /** No site has this log, so the write covers only what its own client wrote (W4). */
 export const nothingSeen: Token = { log: '', position: 0, mark: '', journaled: new Map(), evicted: false };
 
-const clientDigits = 16;
-
 /**
  * Undefined for an ordinary write.
  * @param argument the name of `causality` in errors
@@ -32,22 +32,28 @@ export function earlierIn(causality: unknown, argument: string): EarlierRequest 
   if (typeof causality !== 'object' || causality === null) return undefined;
   const given: Readonly<Record<string, unknown>> = { ...causality };
   const basedOn = given.basedOn == null ? undefined : checkedBase(given.basedOn, `${argument}.basedOn`);
+  const after = given.after == null ? undefined : checkedBase(given.after, `${argument}.after`);
   const seen = given.seen == null ? undefined : checkedSeen(given.seen, `${argument}.seen`);
   const writtenAt = given.writtenAt == null ? undefined : checkedTime(given.writtenAt, `${argument}.writtenAt`);
   const client = given.client == null ? undefined : checkedClient(given.client, `${argument}.client`);
-  return basedOn === undefined && writtenAt === undefined ? undefined : { basedOn, seen, writtenAt, client };
+  const collections =
+    given.collections == null ? undefined : checkedNames(given.collections, `${argument}.collections`);
+  return basedOn === undefined && writtenAt === undefined
+    ? undefined
+    : { basedOn, after, collections, seen, writtenAt, client };
 }
 
-/** Nobody can write as a client of another principal. Without a name, only a subject is a client. */
+/** Without a name, only a subject is a client. */
 export function earlierWriteOf(
-  { basedOn, seen, writtenAt, client }: EarlierRequest,
+  { basedOn, collections, seen, writtenAt, client }: EarlierRequest,
   principal: Principal,
 ): EarlierWrite {
   const author = authorOf(principal);
   const ofSubject = principal.subject === undefined || principal.isAdmin ? undefined : author;
-  const hashOf = (name: string) => hash('sha256', JSON.stringify([author, name])).slice(0, clientDigits);
+  const hashOf = (name: string) => clientHashOf(principal, name);
   return {
     basedOn,
+    collections,
     seen: seen && { ...seen, clients: seen.clients.map(hashOf) },
     writtenAt,
     client: client === undefined ? ofSubject : hashOf(client),
@@ -71,6 +77,12 @@ function checkedTime(time: unknown, argument: string): number {
 function checkedClient(client: unknown, argument: string): string {
   if (typeof client === 'string' && client !== '' && client.length <= limits.clientNameCharacters) return client;
   throw new BadUserInputError(argument, `must be a string of 1 to ${limits.clientNameCharacters} characters`);
+}
+
+function checkedNames(names: unknown, argument: string): readonly string[] {
+  if (Array.isArray(names) && names.length <= limits.sync.scopes && names.every((name) => typeof name === 'string'))
+    return names;
+  throw new BadUserInputError(argument, `must be a list of at most ${limits.sync.scopes} names of collections`);
 }
 
 function checkedSeen(seen: unknown, argument: string): EarlierWrite['seen'] {

@@ -1,14 +1,10 @@
 /** Idempotency keys of requests. docs/guide/retries.md */
-import { createHash } from 'node:crypto';
-import { authorOf } from '../../access/author.ts';
+import { fingerprintOf, storedKeyOf } from '../../access/operation-keys.ts';
 import { BadUserInputError } from '../../common/errors.ts';
 import type { IdempotencyKey } from '../../replica/replica.ts';
-import { canonicalJson } from '../../replica/values/canonical-json.ts';
 import type { OperationRequest } from './request.ts';
 
 const allowed = /^[ -~]{1,128}$/;
-const keyDigits = 32;
-const fingerprintDigits = 8;
 
 /** The key of a mutation, if it has one. That of its body comes before the header's. @throws {BadUserInputError} */
 export function idempotencyKeyOf(request: OperationRequest): IdempotencyKey | undefined {
@@ -24,13 +20,12 @@ export function idempotencyKeyOf(request: OperationRequest): IdempotencyKey | un
     throw new BadUserInputError(argument, 'must have 1 to 128 printable ASCII characters');
   }
   const place = inBody === undefined ? inHeader?.place : undefined;
-  // Nobody meets the key of another principal. Requests without a token share their keys.
-  const keyOf = (spelling: string) => hashOf([authorOf(principal) ?? null, spelling, place ?? 0]).slice(0, keyDigits);
+  const keyOf = (spelling: string) => storedKeyOf(principal, spelling, place);
   return {
     // As it is spelt, which is how replicas of every version store it and look for it.
     key: keyOf(text),
     otherKey: keyOf(unquoted(text) ?? JSON.stringify(text)),
-    fingerprint: hashOf([query, operationName ?? null, variables ?? {}]).slice(0, fingerprintDigits),
+    fingerprint: fingerprintOf(query, operationName, variables),
     since,
   };
 }
@@ -51,5 +46,3 @@ function stampOf({ extensions, idempotencySince: inHeader }: OperationRequest): 
  */
 const unquoted = (text: string): string | undefined =>
   /^"((?:[^"\\]|\\["\\])+)"$/.exec(text)?.[1]?.replace(/\\(.)/g, '$1');
-
-const hashOf = (json: unknown): string => createHash('sha256').update(canonicalJson(json)).digest('hex');

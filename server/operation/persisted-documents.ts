@@ -4,9 +4,11 @@
  * Sources: GraphQL over HTTP, appendix "Persisted Documents"; Apollo's automatic persisted queries.
  */
 import { createHash } from 'node:crypto';
+import { parse, stripIgnoredCharacters } from 'graphql';
 import { limits } from '../../common/limits.ts';
+import { fenceDocument, syncDocument } from '../../common/sync-documents.ts';
 import { adapterCollectionDocuments, adapterProbes } from './adapter-documents.ts';
-import { requestError } from './graphql-errors.ts';
+import { clientError, requestError } from './graphql-errors.ts';
 import type { OperationRequest } from './request.ts';
 import { StoredQueries } from './stored-queries.ts';
 
@@ -29,6 +31,7 @@ export interface PersistedDocumentsOptions {
 export class PersistedDocuments {
   readonly #options: PersistedDocumentsOptions;
   readonly #stored = new StoredQueries();
+  #trustedBySpelling: ReadonlyMap<string, string> | undefined;
 
   constructor(options: PersistedDocumentsOptions) {
     this.#options = options;
@@ -46,6 +49,7 @@ export class PersistedDocuments {
     const { trusted } = this.#options;
     const trustedOnly = this.#options.trustedOnly && !principal.isAdmin;
     if (documentId == null && persisted === undefined) {
+      if (trustedOnly && extensions?.trusted) return this.#trustedText(query, extensions.trusted);
       if (trustedOnly) this.#checkIsOfAdapter(request);
       return query;
     }
@@ -60,15 +64,38 @@ export class PersistedDocuments {
     return this.#storedText(withoutPrefix(id), request);
   }
 
+  /** W27. Only the resolver of `sync` knows which references a scope follows. @throws {GraphQLError} */
+  checkScope({ isAdmin }: OperationRequest['principal'], collection: string, key: string): void {
+    if (this.#options.trustedOnly && !isAdmin) this.#checkCollection(collection, key);
+  }
+
+  /** A device runs documents itself, so it has their texts, and perhaps no ids. @throws {GraphQLError} */
+  #trustedText(query: string, id: unknown): string {
+    const { trusted } = this.#options;
+    this.#trustedBySpelling ??= new Map(Array.from(trusted.values(), (text) => [spellingOf(text), text]));
+    const text =
+      this.#trustedBySpelling.get(spellingOf(query)) ?? (typeof id === 'string' && trusted.get(withoutPrefix(id)));
+    if (text) return text;
+    throw untrusted(`${trustedOnlyProblem}: add this one to a manifest that TRUSTED_DOCUMENTS names`);
+  }
+
   /** W27. @throws {GraphQLError} */
   #checkIsOfAdapter({ query, variables, replicated }: OperationRequest): void {
-    if (adapterProbes.has(query)) return;
+    if (adapterProbes.has(query) || query === fenceDocument || query === syncDocument) return;
     const collection = replicated ?? (adapterCollectionDocuments.has(query) ? variables?.collection : undefined);
-    const problem = 'this server runs trusted documents only';
+    this.#checkCollection(collection);
+  }
+
+  /** @param scope the key of a device's scope @throws {GraphQLError} */
+  #checkCollection(collection: unknown, scope?: string): void {
+    const problem = trustedOnlyProblem;
     if (typeof collection !== 'string') throw untrusted(`${problem}: send the documentId of one`);
     if (this.#options.collections?.includes(collection)) return;
     const name = JSON.stringify(collection.slice(0, limits.collectionCharacters));
-    throw untrusted(`${problem}: to let the adapters use ${name}, add it to the setting TRUSTED_COLLECTIONS`);
+    const extensions = { code: 'UNTRUSTED_DOCUMENT', ...(scope && { scope }) };
+    throw clientError(`${problem}: to let the adapters use ${name}, add it to the setting TRUSTED_COLLECTIONS`, {
+      extensions,
+    });
   }
 
   #storedText(hash: string, { query, principal, address = '' }: OperationRequest): string {
@@ -86,6 +113,22 @@ export class PersistedDocuments {
     }
     this.#stored.store(hash, query, principal.subject ?? address);
     return query;
+  }
+}
+
+const trustedOnlyProblem = 'this server runs trusted documents only';
+
+/** Equal for texts that differ only in their layout, comments, and the order of their definitions. */
+function spellingOf(text: string): string {
+  try {
+    if (text.length > limits.queryCharacters) return text;
+    const { definitions } = parse(text, { maxTokens: limits.queryTokens });
+    return definitions
+      .map(({ loc }) => stripIgnoredCharacters(text.slice(loc?.start, loc?.end)).replace(/^query\{/, '{'))
+      .sort()
+      .join('\n');
+  } catch {
+    return text;
   }
 }
 

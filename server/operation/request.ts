@@ -36,6 +36,8 @@ export interface OperationRequest {
   readonly visitor?: (() => Visitor) | undefined;
   /** @see Context.mustRemove */
   readonly mustRemove?: boolean | undefined;
+  /** Set in the batch of a device. */
+  readonly chain?: MutationChain | undefined;
   /** Set while a mutation runs, if there is an audit log or a debug log. */
   readonly touched?: TouchedDocuments | undefined;
   /** Set while the operation runs. */
@@ -53,6 +55,14 @@ export const actsAsAdmin = ({ extensions }: Pick<OperationRequest, 'extensions'>
 
 /** A27. Only the admin's requests get here with it. */
 export const isDryRun = ({ extensions }: Pick<OperationRequest, 'extensions'>): boolean => extensions?.dryRun === true;
+
+/** V5. Mutations that each begin once the former is staged, so that they share appends to the log. */
+export interface MutationChain {
+  /** The replica's `withdrawnCount` when the first was staged. */
+  withdrawn: number | undefined;
+  /** The present mutation counts unless the replica takes it back. */
+  staged(): void;
+}
 
 /** An idempotency key that may be for several operations: those of a batch. */
 export interface KeyInHeader {

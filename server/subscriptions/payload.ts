@@ -50,6 +50,13 @@ export class Payload {
   }
 }
 
+/** Is never compressed. */
+export class PlainPayload extends Payload {
+  override deflatedFrames(): WebSocketFrames {
+    return this.webSocketFrames;
+  }
+}
+
 /** Executes an event. A large one, or one that topics share, may have its JSON already. */
 export type Render = () => Result | Payload | Promise<Result | Payload>;
 

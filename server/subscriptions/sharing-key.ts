@@ -22,13 +22,16 @@ import { actsAsAdmin, type OperationRequest } from '../operation/request.ts';
 const signedUrl = /\burl\b/;
 /** L58. Matches queries that may ask for the writes of their reader. */
 const ownWrites = /\bwrites\b/;
+/** Matches watched queries that may ask who their reader is. */
+const viewer = /\bviewer\b/;
 
 /** @param rights the rights of the subscriber */
 export function sharingKey(operation: Operation, request: OperationRequest, rights: Rights): string {
   const { query, principal } = request;
-  const isPersonal =
-    operation.runsCustomResolvers || (!rights.isUnlimited && signedUrl.test(query)) || ownWrites.test(query);
-  const person = operation.runsCustomResolvers ? principal : (principal.subject ?? null);
+  const readsPrincipal =
+    operation.runsCustomResolvers || (operation.definition.operation === 'query' && viewer.test(query));
+  const isPersonal = readsPrincipal || (!rights.isUnlimited && signedUrl.test(query)) || ownWrites.test(query);
+  const person = readsPrincipal ? principal : (principal.subject ?? null);
   const readers = isPersonal ? [rights.key, person] : rights.key;
   return keyOf(readers, operation, request, rights);
 }
@@ -69,7 +72,9 @@ const tokenVariableOf = memoized(({ definition, document }: Operation): { readon
   return name !== undefined && usesOf(name, [definition, ...fragmentsOf(document).values()]) === 1 ? { name } : {};
 });
 
-function variableOf({ selectionSet }: OperationDefinitionNode): string | undefined {
+function variableOf({ operation, selectionSet }: OperationDefinitionNode): string | undefined {
+  // In a query, `after` is a cursor.
+  if (operation !== 'subscription') return undefined;
   const [field] = selectionSet.selections.filter((selection): selection is FieldNode => selection.kind === Kind.FIELD);
   const value = field?.arguments?.find((argument) => argument.name.value === 'after')?.value;
   return value?.kind === Kind.VARIABLE ? value.name.value : undefined;

@@ -25,6 +25,7 @@ export interface SubscriberConnection {
 
 /** Executes the events of all equal subscriptions. */
 export interface SubscribedTopic {
+  readonly key: string;
   /** Whether several events can be merged into one. */
   readonly isMerged: boolean;
   /** Undefined if its events must not be compressed. */

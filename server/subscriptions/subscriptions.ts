@@ -42,6 +42,8 @@ export interface Reader {
   isWaiting(): boolean;
   /** L79. Called if its subscription must wait for its start. */
   queued?(admitted: Promise<void>): void;
+  /** The open subscriptions of its connection. */
+  others?(): readonly Subscription[];
 }
 
 interface FirstEvent {

@@ -4,6 +4,10 @@ import { MessageType, parseMessage } from 'graphql-ws';
 export const namesDocument = (message: string): boolean =>
   message.includes('"documentId"') || message.includes('"persistedQuery"');
 
+/** A cheap test: a message without one of these words has no events, unless it names a persisted document. */
+export const mayHaveEvents = (message: string): boolean =>
+  message.includes('subscription') || message.includes('"live"');
+
 /** Gives an operation without a query an empty one, as graphql-ws refuses it otherwise. */
 export const withQuery = (message: string): string =>
   message.includes('"query"') ? message : message.replace(/"payload"\s*:\s*\{/, '$&"query":"",');

@@ -12,6 +12,7 @@ import { StoreUnavailableError, UnauthenticatedError } from '../../common/errors
 import { limits } from '../../common/limits.ts';
 import type { Visitor } from '../../replica/presence/visitor.ts';
 import { checkIntegers, hasManyDigits, jsonProblem, keepDigits } from '../../replica/values/json-text.ts';
+import { hasEvents } from '../execution/watched-queries.ts';
 import type { Holder } from '../identity/identity.ts';
 import { isStackOverflow, publicError, requestError } from '../operation/graphql-errors.ts';
 import { costOfText } from '../operation/operation-cost.ts';
@@ -26,6 +27,7 @@ import {
   answeredId,
   authorizationIn,
   isOfServers,
+  mayHaveEvents,
   messageIn,
   namesDocument,
   subscribedId,
@@ -128,10 +130,13 @@ export class WebSocketSession implements Holder, Dismissible {
   async dismiss(): Promise<void> {
     const connection = this.#connection;
     this.#isDismissed = true;
-    for (const open of Object.values(this.context?.subscriptions ?? {}))
-      if (open instanceof Subscription) connection.renewToken(open);
+    for (const open of this.#subscriptions()) connection.renewToken(open);
     await untilIdle(() => this.outlet.isOpen && (this.#executed.size > 0 || connection.hasWaiting));
     this.outlet.close(serviceRestart.code, serviceRestart.reason);
+  }
+
+  #subscriptions(): readonly Subscription[] {
+    return Object.values(this.context?.subscriptions ?? {}).filter((open) => open instanceof Subscription);
   }
 
   /** Handles a message. @param message the raw text, not yet validated */
@@ -148,8 +153,7 @@ export class WebSocketSession implements Holder, Dismissible {
     this.#asked = undefined;
     const isPersisted = namesDocument(message);
     const text = isPersisted ? withQuery(message) : message;
-    // A cheap pre-check: only a message that contains the word, or names a persisted document, can be a subscription.
-    if ((isPersisted || message.includes('subscription')) && this.#hasBegun(text)) return Promise.resolve();
+    if ((isPersisted || mayHaveEvents(message)) && this.#hasBegun(text)) return Promise.resolve();
     return this.handle?.(text) ?? Promise.resolve();
   }
 
@@ -315,8 +319,7 @@ export class WebSocketSession implements Holder, Dismissible {
       return false;
     const { id, payload } = message;
     this.#asked = this.#prepare(id, payload);
-    if (!(this.#asked instanceof Prepared) || this.#asked.operation.definition.operation !== 'subscription')
-      return false;
+    if (!(this.#asked instanceof Prepared) || !hasEvents(this.#asked)) return false;
     if (this.#options.admissions.isFull && this.#hasNothingToLose) {
       this.outlet.close(tryAgainLater, crowded);
       return true;
@@ -342,7 +345,8 @@ export class WebSocketSession implements Holder, Dismissible {
     const queued = (admitted: Promise<void>) => {
       this.#admitted = admitted;
     };
-    const reader = { connection: this.#connection, id: messageHead(id), isWaiting, queued };
+    const others = () => this.#subscriptions();
+    const reader = { connection: this.#connection, id: messageHead(id), isWaiting, queued, others };
     this.#opening += 1;
     const { execution } = this.#options;
     const answer = await execution.subscribe(prepared, reader);

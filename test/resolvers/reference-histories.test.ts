@@ -21,8 +21,8 @@ import { type LiveAggregateShape, openLiveAggregate } from '../../resolvers/aggr
 import { openLiveBy } from '../../resolvers/live.ts';
 import { OperationTurns } from '../../resolvers/operation-turns.ts';
 import type { LiveResult } from '../../resolvers/streams.ts';
-import { liveBy } from '../../resolvers/typed/documents.ts';
 import { followedFilter } from '../../resolvers/typed/followed-filter.ts';
+import { liveBy } from '../../resolvers/typed/subscriptions.ts';
 import { person } from '../access/rights.ts';
 import { asClient, expectSame } from '../replica/query/clients.ts';
 import { asClientOfGroups, groupsOf, spelt } from '../replica/query/groups.ts';

@@ -31,6 +31,15 @@ export function replicaOf(state: ReplicaState, live: LiveQueries): Replica {
     get token() {
       return state.token;
     },
+    get copyToken() {
+      return missing();
+    },
+    get keys() {
+      return missing();
+    },
+    get withdrawnCount() {
+      return missing();
+    },
     get idempotencyStamp() {
       return missing();
     },

@@ -20,8 +20,9 @@ import {
 } from 'graphql';
 import { describe, expect, it } from 'vitest';
 import { checkDefinitions } from '../../definitions/check.ts';
+import { genericRootFields, genericTypes } from '../../definitions/generic-names.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
-import { genericRootFields, genericTypes, specifiedTypes } from '../../definitions/names.ts';
+import { specifiedTypes } from '../../definitions/names.ts';
 import { buildSchema } from '../../schema/schema.ts';
 
 const contractFile = (name: string) => readFileSync(new URL(`./contract/${name}.graphql`, import.meta.url), 'utf8');

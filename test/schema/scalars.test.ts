@@ -1,6 +1,6 @@
 import { GraphQLError, parseValue } from 'graphql';
 import { describe, expect, it } from 'vitest';
-import { jsonFromLiteral } from '../../schema/types/scalars.ts';
+import { jsonFromLiteral } from '../../resolvers/scalars.ts';
 
 const read = (literal: string, variables?: Readonly<Record<string, unknown>>): unknown =>
   jsonFromLiteral(parseValue(literal), variables);

@@ -1,14 +1,16 @@
 /**
  * Attachments: records in the system collection `__attachments`, and the port to their bytes for resolvers and HTTP.
  */
-import { createHash } from 'node:crypto';
+
 import type { Readable } from 'node:stream';
 import type { AttachmentAccess } from '../../access/attachments.ts';
 import type { GuardedReader } from '../../access/guarded-reader.ts';
 import type { GuardedTransaction } from '../../access/guarded-transaction.ts';
 import type { Principal } from '../../access/principal.ts';
 import { BadUserInputError, PayloadTooLargeError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { sha256Hex } from '../../common/sha256.ts';
+import { limits } from '../../common/shared-limits.ts';
+import { utf8Length } from '../../common/utf8.ts';
 import { documentValue } from '../../replica/crdt/document.ts';
 import type { DocumentKey, DocumentReader } from '../../replica/query/indexes/document-reader.ts';
 import { matching } from '../../replica/query/plans/matching.ts';
@@ -78,18 +80,20 @@ export function isAttachmentId(id: string): boolean {
   return idPattern.test(id);
 }
 
+export type AttachmentReader = Pick<GuardedReader, 'accessTo' | 'system' | 'awaits'>;
+
 /**
  * An attachment by its id; undefined if this replica does not know it, or if the principal may not use it.
  * @param through the document that must contain it; undefined for any
  */
-export function findAttachment(reader: GuardedReader, id: string, through?: DocumentKey): Attachment | undefined {
+export function findAttachment(reader: AttachmentReader, id: string, through?: DocumentKey): Attachment | undefined {
   const access = reader.accessTo(id, through);
   return access && attachmentIn(reader, id, access.through);
 }
 
 /** An attachment that a document names. @param document which the principal sees */
 export function attachmentIn(
-  reader: GuardedReader,
+  reader: AttachmentReader,
   id: string,
   document: DocumentKey | undefined,
 ): Attachment | undefined {
@@ -138,7 +142,7 @@ export function attachmentRecord(document: StoredDocument): AttachmentRecord | u
 export function attachmentOf(file: UploadedFile, metadata: Json): { record: AttachmentRecord; fields: ValueObject } {
   const canonical = jsonFromValue(valueFromJson(metadata ?? {}, 'metadata'));
   const metadataText = canonicalJson(canonical);
-  const metadataBytes = Buffer.byteLength(metadataText);
+  const metadataBytes = utf8Length(metadataText);
   if (metadataBytes > limits.attachmentMetadataBytes) {
     throw new PayloadTooLargeError('metadata', metadataBytes, limits.attachmentMetadataBytes);
   }
@@ -162,7 +166,6 @@ export function addUpload(transaction: GuardedTransaction, file: UploadedFile, m
 
 /** Hashes each part after its length, so that no two attachments hash the same text. */
 export function idOf(content: Omit<AttachmentRecord, 'id'>): string {
-  const hash = createHash('sha256');
   const parts = [
     'tideline attachment 1',
     content.sha256,
@@ -171,12 +174,12 @@ export function idOf(content: Omit<AttachmentRecord, 'id'>): string {
     content.contentType,
     canonicalJson(content.metadata),
   ];
-  for (const part of parts) hash.update(`${Buffer.byteLength(part)}:${part}`);
-  return `attachment_${hash.digest('hex')}`;
+  const text = parts.map((part) => `${utf8Length(part)}:${part}`).join('');
+  return `attachment_${sha256Hex(text)}`;
 }
 
 function parsedMetadata(text: string): Json | undefined {
-  if (Buffer.byteLength(text) > limits.attachmentMetadataBytes) return undefined;
+  if (utf8Length(text) > limits.attachmentMetadataBytes) return undefined;
   try {
     return jsonFromValue(valueFromJson(JSON.parse(text), 'metadata'));
   } catch (error) {

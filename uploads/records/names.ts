@@ -1,6 +1,8 @@
 /** Checks filenames and media types from uploads: they go into response headers and into other people's folders. */
+
 import { BadUserInputError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { limits } from '../../common/shared-limits.ts';
+import { utf8Length } from '../../common/utf8.ts';
 
 const controlCharacters = /[\p{Cc}\p{Cs}]/u;
 const contentTypePattern = /^[!#$%&'*+.^_`|~0-9a-z-]+\/[!#$%&'*+.^_`|~0-9a-z-]+$/;
@@ -14,7 +16,7 @@ export function isFilename(name: string): boolean {
     name !== '' &&
     name !== '.' &&
     name !== '..' &&
-    Buffer.byteLength(name) <= limits.filenameBytes &&
+    utf8Length(name) <= limits.filenameBytes &&
     !pathSeparators.test(name) &&
     !controlCharacters.test(name)
   );

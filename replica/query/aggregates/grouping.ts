@@ -4,7 +4,7 @@
  */
 
 import { BadUserInputError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { limits } from '../../../common/shared-limits.ts';
 import { canonicalJson } from '../../values/canonical-json.ts';
 import { inForm } from '../../values/forms.ts';
 import { jsonFromValue } from '../../values/json.ts';

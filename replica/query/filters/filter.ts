@@ -146,7 +146,7 @@ export function ifSettled(filter: Filter | undefined): Filter | undefined {
   return filters.every((member, place) => member === filter.filters[place]) ? filter : { ...filter, filters };
 }
 
-function compileComparison(filter: Comparison): Test {
+export function compileComparison(filter: Comparison): Test {
   switch (filter.kind) {
     case 'eq': {
       const { value } = filter;

@@ -103,7 +103,7 @@ export const shapeOfPath = (path: Path): IndexShape => new IndexShape([{ kind: '
 export const shapeOfOption = (option: IndexOption): IndexShape =>
   'fields' in option ? new IndexShape(option.fields) : shapeOfPath(option.path);
 
-export const idShape = shapeOfPath(idPath);
+export const idShape = /* @__PURE__ */ shapeOfPath(idPath);
 
 export function tupleOf(keys: readonly Key[]): readonly Value[] {
   const tuple = Array<Value>(keys.length);

@@ -11,7 +11,7 @@ import { memoized } from '../../../common/memoized.ts';
 import type { Steps } from '../../environment/turns.ts';
 import { compileFilter, type Predicate } from '../filters/filter.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
-import { checkCount } from '../pages/page.ts';
+import { checkCount } from '../pages/page-request.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { DocumentList } from './document-list.ts';
 import { Matches } from './matches.ts';

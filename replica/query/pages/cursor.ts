@@ -7,9 +7,12 @@
  *      documents that the prefix cannot distinguish from it count as beyond the cursor, in both directions: they may be
  *      repeated, but are never skipped.
  */
-import { createHash } from 'node:crypto';
+
 import { BadUserInputError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { memoized } from '../../../common/memoized.ts';
+import { sha256Base64Url } from '../../../common/sha256.ts';
+import { limits } from '../../../common/shared-limits.ts';
+import { base64UrlOf, textOfBase64Url } from '../../../common/utf8.ts';
 import { jsonFromValue, objectFromJson, valueFromJson } from '../../values/json.ts';
 import type { Path } from '../../values/keypath.ts';
 import { AttachmentToken, compareValues, isValueObject, type Value } from '../../values/value.ts';
@@ -41,7 +44,7 @@ export interface Cursor {
  */
 export function cursorOf(document: StoredDocument, order: readonly OrderField[]): string {
   const keys = compileKeys(order)(document).map(encodeKey);
-  return Buffer.from(JSON.stringify([markOf(order), document.id, keys])).toString('base64url');
+  return base64UrlOf(JSON.stringify([markOf(order), document.id, keys]));
 }
 
 /**
@@ -160,17 +163,14 @@ function charactersLeft(value: Value, characters: number): number {
 }
 
 function digestOf(value: Value): string {
-  return createHash('sha256')
-    .update(JSON.stringify(jsonFromValue(value)))
-    .digest('base64url')
-    .slice(0, 22);
+  return sha256Base64Url(JSON.stringify(jsonFromValue(value))).slice(0, 22);
 }
 
 /** Distinguishes orders; not a protection against forgery. */
-function markOf(order: readonly OrderField[]): string {
+const markOf = memoized((order: readonly OrderField[]): string => {
   const text = JSON.stringify(order.map(({ path, direction }) => [markedPath(path), direction]));
-  return createHash('sha256').update(text).digest('base64url').slice(0, 8);
-}
+  return sha256Base64Url(text).slice(0, 8);
+});
 
 /** Clients keep cursors from one release to the next, so a mark follows neither variants nor the names of forms. */
 function markedPath(path: Path): Path {
@@ -181,7 +181,7 @@ function markedPath(path: Path): Path {
 function parse(text: string, argument: string): unknown {
   if (text.length > limits.cursorCharacters || !/^[\w-]+$/.test(text)) throw noCursor(argument);
   try {
-    return JSON.parse(Buffer.from(text, 'base64url').toString());
+    return JSON.parse(textOfBase64Url(text));
   } catch (cause) {
     throw noCursor(argument, cause);
   }

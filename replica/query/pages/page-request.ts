@@ -1,10 +1,11 @@
 /** Page requests and pages: the arguments of a paginated query, and its result. */
 
+import { BadUserInputError } from '../../../common/errors.ts';
 import type { Steps } from '../../environment/turns.ts';
 import type { Filter, Mask } from '../filters/filter.ts';
 import type { OrderField } from '../filters/order.ts';
 import type { StoredDocument } from '../stored-document.ts';
-import type { Cursor } from './cursor.ts';
+import { type Cursor, completeCursor, decodeCursor } from './cursor.ts';
 
 export interface PageRequest {
   readonly collection: string;
@@ -41,4 +42,39 @@ export interface PageCut {
 /** Reads a page to learn one thing about it. */
 export function* answer(page: Steps<Page>, question: 'hasNextPage' | 'hasPreviousPage'): Steps<boolean> {
   return yield* (yield* page)[question]();
+}
+
+/** @throws {BadUserInputError} */
+export function cutOf(request: PageRequest, documentOf: DocumentOf): PageCut {
+  const { first, last, offset = 0 } = request;
+  checkCount(first, 'first');
+  checkCount(last, 'last');
+  checkOffset(offset, last);
+  const after = cursorGiven(documentOf, request, 'after');
+  const before = cursorGiven(documentOf, request, 'before');
+  return { first, last, after, before, offset };
+}
+
+/** @throws {BadUserInputError} */
+export function checkCount(count: number | undefined, argument: 'first' | 'last' | 'offset'): void {
+  if (count !== undefined && count < 0) throw new BadUserInputError(argument, `must be 0 or more, not ${count}`);
+}
+
+function checkOffset(offset: number, last: number | undefined): void {
+  checkCount(offset, 'offset');
+  if (!Number.isSafeInteger(offset)) throw new BadUserInputError('offset', `must be a whole number, not ${offset}`);
+  if (offset > 0 && last !== undefined)
+    throw new BadUserInputError(
+      'offset',
+      'counts from the start: give `first` instead of `last`, or reverse the order',
+    );
+}
+
+export type DocumentOf = (id: string) => StoredDocument | undefined;
+
+function cursorGiven(documentOf: DocumentOf, request: PageRequest, argument: 'after' | 'before'): Cursor | undefined {
+  const text = request[argument];
+  if (text === undefined) return undefined;
+  const cursor = decodeCursor(text, request.order, argument);
+  return completeCursor(cursor, documentOf(cursor.id), request.order);
 }

@@ -8,18 +8,15 @@
  * Q25. `offset` leaves out matches after the cursors have cut them, and before `first` does.
  */
 
-import { BadUserInputError } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
 import type { Steps } from '../../environment/turns.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
 import { countMatches } from '../plans/matching.ts';
 import { orderedPlan } from '../plans/ordered-plan.ts';
 import { plannerFor } from '../plans/searching-planner.ts';
-import type { StoredDocument } from '../stored-document.ts';
 import { collectedPage } from './collected-page.ts';
-import { type Cursor, completeCursor, decodeCursor } from './cursor.ts';
 import { orderedPage } from './ordered-page.ts';
-import { answer, type Page, type PageCut, type PageRequest } from './page-request.ts';
+import { answer, cutOf, type DocumentOf, type Page, type PageCut, type PageRequest } from './page-request.ts';
 
 /**
  * @param documentOf finds the document of a cursor; undefined if the reader of the page may not know its values
@@ -31,14 +28,8 @@ export function* readPage(
   request: PageRequest,
   documentOf: DocumentOf = (id) => reader.get(request.collection, id),
 ): Steps<Page> {
-  const { first, last, offset = 0 } = request;
-  checkCount(first, 'first');
-  checkCount(last, 'last');
-  checkOffset(offset, last);
-  const after = cursorGiven(documentOf, request, 'after');
-  const before = cursorGiven(documentOf, request, 'before');
-  const cut = { first, last, after, before, offset };
-  return (first ?? last) === 0 ? emptyPage(reader, request, cut) : yield* plannedPage(reader, request, cut);
+  const cut = cutOf(request, documentOf);
+  return (cut.first ?? cut.last) === 0 ? emptyPage(reader, request, cut) : yield* plannedPage(reader, request, cut);
 }
 
 function* plannedPage(reader: DocumentReader, request: PageRequest, cut: PageCut): Steps<Page> {
@@ -59,28 +50,4 @@ function emptyPage(reader: DocumentReader, request: PageRequest, cut: PageCut): 
     hasPreviousPage: () => answer(plannedPage(reader, request, cut), 'hasPreviousPage'),
     totalCount: () => countMatches(reader, request.collection, request.filter),
   };
-}
-
-/** @throws {BadUserInputError} */
-export function checkCount(count: number | undefined, argument: 'first' | 'last' | 'offset'): void {
-  if (count !== undefined && count < 0) throw new BadUserInputError(argument, `must be 0 or more, not ${count}`);
-}
-
-function checkOffset(offset: number, last: number | undefined): void {
-  checkCount(offset, 'offset');
-  if (!Number.isSafeInteger(offset)) throw new BadUserInputError('offset', `must be a whole number, not ${offset}`);
-  if (offset > 0 && last !== undefined)
-    throw new BadUserInputError(
-      'offset',
-      'counts from the start: give `first` instead of `last`, or reverse the order',
-    );
-}
-
-type DocumentOf = (id: string) => StoredDocument | undefined;
-
-function cursorGiven(documentOf: DocumentOf, request: PageRequest, argument: 'after' | 'before'): Cursor | undefined {
-  const text = request[argument];
-  if (text === undefined) return undefined;
-  const cursor = decodeCursor(text, request.order, argument);
-  return completeCursor(cursor, documentOf(cursor.id), request.order);
 }

@@ -54,7 +54,7 @@ function ofComparison(filter: Extract<Filter, { readonly path: Path }>): Conditi
 }
 
 /** A boolean if it holds for all documents, or none. All queries of an operation share the long lists of a rule. */
-const ofLargerFilter = memoized((filter: Filter): Condition | boolean => {
+const ofLargerFilter = /* @__PURE__ */ memoized((filter: Filter): Condition | boolean => {
   if ('path' in filter) return ofComparison(filter);
   const keys = keysOfFilter(filter, () => Number.POSITIVE_INFINITY);
   if (keys.kind !== 'some') return keys.kind === 'all';

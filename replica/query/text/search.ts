@@ -8,8 +8,8 @@
  *      last word is whole, then how often the words occur.
  */
 
-import { limits } from '../../../common/limits.ts';
 import { memoized } from '../../../common/memoized.ts';
+import { limits } from '../../../common/shared-limits.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import { formatKeypath, type Path, parseKeypath } from '../../values/keypath.ts';
 import type { StoredDocument } from '../stored-document.ts';

@@ -3,8 +3,9 @@
  * Q69. A long text is split in steps, and its counts are kept for a while. So whatever cannot pause, such as the change
  *      of an index or of a live result, finds the counts that were made in earlier turns.
  */
-import { createHash } from 'node:crypto';
-import { limits } from '../../../common/limits.ts';
+
+import { sha256Base64Url } from '../../../common/sha256.ts';
+import { limits } from '../../../common/shared-limits.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import { atOnce, type Steps } from '../../environment/turns.ts';
 import { isAscii } from '../../values/case.ts';
@@ -65,7 +66,7 @@ function listed(texts: readonly string[]): string[] | undefined {
 /** @param most the count ends as soon as there are more distinct words */
 export function* countWords(texts: readonly string[], most = Number.POSITIVE_INFINITY): Steps<WordCounts> {
   if (!isLong(texts)) return yield* split(texts, most);
-  const digest = createHash('sha256').update(texts.join(' '), 'utf16le').digest('base64');
+  const digest = sha256Base64Url(texts.join(' '));
   // A word is a slice of its text, and would keep all of that in memory: the clone has strings of its own.
   const counts = kept.get(digest) ?? structuredClone(yield* split(texts, most));
   if (counts.distinct <= most) keep(digest, counts);

@@ -4,7 +4,7 @@
  *      does `Intl.Segmenter` within scripts that have no spaces. The time is linear in the length of the text.
  * Q68. A text is also found by the variants of its words: `wifi` for Wi-Fi, and `c++` beside `c`.
  */
-import { limits } from '../../../common/limits.ts';
+import { limits } from '../../../common/shared-limits.ts';
 import { isAscii } from '../../values/case.ts';
 import { fold, withWholeLetters } from './folding.ts';
 

@@ -3,6 +3,7 @@ import { assertObjectType, findBreakingChanges, type GraphQLSchema, validateSche
 import { describe, expect, it } from 'vitest';
 import { definitionChanges } from '../../../cli/check/definition-changes.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
+import { genericRootFields, genericTypes } from '../../../definitions/generic-names.ts';
 import {
   collection,
   defineCollections,
@@ -12,7 +13,6 @@ import {
   reference,
   string,
 } from '../../../definitions/language.ts';
-import { genericRootFields, genericTypes } from '../../../definitions/names.ts';
 import { buildSchema } from '../../../schema/schema.ts';
 import { openApi, textAt } from '../api.ts';
 

@@ -1,0 +1,54 @@
+/** V3. Tells devices which of their operations readers see. */
+import type { Delta } from '../crdt/delta.ts';
+import type { KeyListener, ShownKeys } from '../replica.ts';
+import type { PreparedTransaction } from '../state/prefix/prefix.ts';
+import type { StateWatcher } from '../state/roles.ts';
+import type { ReplicaState } from '../state/state.ts';
+import type { IdempotentRequests } from './idempotent-requests.ts';
+
+export class KeyWatches implements ShownKeys, StateWatcher {
+  readonly #state: ReplicaState;
+  readonly #requests: IdempotentRequests;
+  readonly #byClient = new Map<string | undefined, Set<KeyListener>>();
+
+  constructor(state: ReplicaState, requests: IdempotentRequests) {
+    this.#state = state;
+    this.#requests = requests;
+    state.watch(this);
+  }
+
+  fingerprintOf(key: string): string | undefined {
+    return this.#requests.known(key)?.fingerprint;
+  }
+
+  reachBackTo(stamp: number): boolean {
+    return this.#state.prefix.idempotencyKeys.reachBackTo(stamp);
+  }
+
+  watch(client: string, listener: KeyListener): Disposable {
+    const listeners = this.#byClient.get(client) ?? new Set();
+    this.#byClient.set(client, listeners.add(listener));
+    return {
+      [Symbol.dispose]: () => {
+        if (listeners.delete(listener) && listeners.size === 0) this.#byClient.delete(client);
+      },
+    };
+  }
+
+  applied({ delta, isVoid }: PreparedTransaction): void {
+    if (!isVoid) this.#tell(delta, delta.idempotency?.fingerprint);
+  }
+
+  journaled(delta: Delta): void {
+    if (delta.idempotency) this.#tell(delta, this.fingerprintOf(delta.idempotency.key));
+  }
+
+  rebased(): void {
+    for (const listeners of this.#byClient.values()) for (const listener of listeners) listener.lostTrack();
+  }
+
+  #tell({ idempotency, earlier }: Delta, fingerprint: string | undefined): void {
+    if (idempotency === undefined || fingerprint === undefined) return;
+    for (const listener of this.#byClient.get(earlier?.client) ?? []) listener.counted(idempotency.key, fingerprint);
+  }
+}

@@ -1,0 +1,43 @@
+/** What the generic and the typed aggregates share. */
+
+import type { Find } from '../access/live/joined-live.ts';
+import type { ReadFrom } from '../access/rule-filter.ts';
+import { BadUserInputError } from '../common/errors.ts';
+import type { Steps } from '../replica/environment/turns.ts';
+import { type Group, type GroupingDefinition, isByMembers } from '../replica/query/aggregates/grouping.ts';
+import { storedPath } from '../replica/query/filters/fields.ts';
+import type { Filter } from '../replica/query/filters/filter.ts';
+import { formatKeypath, type Path } from '../replica/values/keypath.ts';
+import type { SharedReader } from './shared-context.ts';
+
+export interface AggregateShape {
+  readonly definition: GroupingDefinition;
+  readonly groups: readonly Group[];
+  readonly groupCount: number;
+}
+
+export interface AggregateQuery {
+  readonly collection: string;
+  readonly filter: Filter | undefined;
+  /** Reads the filter again, if it depends on other documents. */
+  readonly readFilter?: ((find: Find) => Filter | undefined) | undefined;
+  /** The documents that the filter was read from. */
+  readonly sources?: readonly ReadFrom[];
+  readonly definition: GroupingDefinition;
+  /** The maximum number of groups that the client gets. */
+  readonly first: number | undefined;
+}
+
+/** @throws {BadUserInputError} there are too many groups, or a keypath is hidden from the principal */
+export function* grouped(reader: SharedReader, query: AggregateQuery): Steps<AggregateShape> {
+  const { collection, filter, definition, first } = query;
+  const groups = yield* reader.groups({ collection, filter, grouping: definition });
+  return { definition, groups: groups.slice(0, first), groupCount: groups.length };
+}
+
+/** @throws {BadUserInputError} a document would be in the groups of all pairs of members */
+export function checkGroupPaths(paths: readonly Path[]): readonly Path[] {
+  const several = paths.filter(isByMembers).map((path) => formatKeypath(storedPath(path)));
+  if (several.length < 2) return paths;
+  throw new BadUserInputError('groupBy', `may have only one set or list: group by ${several.join(' and by ')} apart`);
+}

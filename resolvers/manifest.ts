@@ -1,0 +1,65 @@
+/** What a device knows of the API, as plain JSON. The server and the device share this file. */
+import type { CollectionDefinition, FieldDefinition } from '../definitions/definitions.ts';
+import type { DerivedNames } from '../definitions/names.ts';
+import type { Json } from '../replica/values/json.ts';
+import type { Path } from '../replica/values/keypath.ts';
+
+type ByName<Member> = Readonly<Record<string, Member>>;
+
+/** A type as GraphQL spells it, such as `[ID!]`, and perhaps a default value. */
+export type ManifestInput = string | readonly [type: string, defaultValue: unknown];
+
+export type ManifestOutput = string | readonly [type: string, args: ByName<ManifestInput>];
+
+/** The type of the members of inputs that only the server can read. */
+export const serverOnlyType = '_ServerOnly';
+
+export type ManifestType =
+  /** The name that the scalar has unless a definition takes it; empty for a custom one. */
+  | { readonly scalar: string }
+  /** A type of a custom mutation whose members the device does not learn. */
+  | { readonly opaque: true }
+  | { readonly values: ByName<unknown> }
+  | { readonly members: readonly string[] }
+  | { readonly inputs: ByName<ManifestInput>; readonly isOneOf?: true }
+  | {
+      readonly fields: ByName<ManifestOutput>;
+      readonly serverOnly?: readonly string[];
+      readonly is?: 'interface' | 'node' | 'custom';
+    };
+
+/** A field's definition. The members that JSON cannot hold stand apart. */
+export interface ManifestField {
+  readonly kind: FieldDefinition['kind'];
+  readonly of?: ManifestField;
+  readonly fields?: ByName<ManifestField>;
+  /** `default`, `min` and `max`. */
+  readonly json?: ByName<Json>;
+  readonly pattern?: readonly [source: string, flags: string];
+}
+
+export interface ManifestCollection
+  extends Pick<
+    CollectionDefinition,
+    'name' | 'plural' | 'type' | 'indexes' | 'search' | 'strict' | 'required' | 'referencedBy' | 'dependents'
+  > {
+  readonly fields: ByName<ManifestField>;
+  readonly names: Pick<DerivedNames, 'upsertMany' | 'updateMany' | 'removeMany' | 'aggregateField'>;
+  /** The fields that the user may read in no document. */
+  readonly hidden: readonly Path[];
+}
+
+export interface Manifest {
+  readonly types: ByName<ManifestType>;
+  /** The names in this schema of what is built in. */
+  readonly names: Readonly<Record<'Node' | 'node' | 'nodes' | 'viewer', string>>;
+  readonly collections: readonly ManifestCollection[];
+  /** The custom mutations that the device may queue. */
+  readonly mutations: readonly string[];
+  readonly subject: string | null;
+  readonly isAdmin: boolean;
+  /** Whether no rule limits the user. */
+  readonly isUnlimited: boolean;
+  /** Only those that `onCreate` and `onWrite` take. */
+  readonly claims: Json;
+}

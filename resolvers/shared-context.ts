@@ -1,0 +1,49 @@
+/** What the resolvers that also run on a device need of their context. The server's `Context` has all of it. */
+import type { GuardedReader } from '../access/guarded-reader.ts';
+import type { GuardedWriter } from '../access/guarded-writer.ts';
+import type { Principal } from '../access/principal.ts';
+import type { DefinedCollections, Definitions } from '../definitions/definitions.ts';
+import type { Steps } from '../replica/environment/turns.ts';
+import type { StoredDocument } from '../replica/query/stored-document.ts';
+import type { FilterOfMany, RequestOfMany, RequestResult } from '../replica/transaction.ts';
+import type { AttachmentReader } from '../uploads/records/attachments.ts';
+import type { DeviceOperation, NewId } from './device-operation.ts';
+import type { OperationTurns } from './operation-turns.ts';
+import type { RequestMemory } from './request-memory.ts';
+import type { Warnings } from './warnings.ts';
+
+export type SharedDefinitions = DefinedCollections & Pick<Definitions, 'isCounter' | 'checkDocument'>;
+
+export type SharedReader = AttachmentReader &
+  Pick<GuardedReader, 'isUnlimited' | 'get' | 'target' | 'hidden' | 'page' | 'matching' | 'groups' | 'visibleFilter'>;
+
+export interface SharedWriter
+  extends SharedReader,
+    Pick<GuardedWriter, 'upsert' | 'update' | 'remove' | 'evict' | 'has' | 'isTaken' | 'asIfWon'>,
+    Pick<GuardedWriter, 'time' | 'atomically' | 'atCommit' | 'require' | 'requireUnchanged'> {
+  /** Comes before the reads of an upsert. A device then takes a document that it does not know for absent. */
+  willUpsert?(collection: string, id: string): void;
+}
+
+export interface SharedTransaction {
+  requestInSteps<Result extends RequestResult>(
+    run: (writer: SharedWriter, newId: NewId) => Steps<Result>,
+  ): Steps<Result>;
+  requestMany<Item extends StoredDocument | string>(
+    collection: string,
+    filterIn: FilterOfMany<SharedReader>,
+    run: RequestOfMany<Item, SharedWriter>,
+  ): Steps<readonly Item[]>;
+}
+
+export interface SharedContext {
+  readonly principal: Principal;
+  readonly definitions: SharedDefinitions;
+  readonly reader: SharedReader;
+  readonly turns: Pick<OperationTurns, 'run' | 'runNow'>;
+  readonly memory: Omit<RequestMemory, 'share'>;
+  readonly transaction?: SharedTransaction | undefined;
+  readonly device?: DeviceOperation | undefined;
+  readonly mustRemove?: boolean | undefined;
+  readonly warnings?: Pick<Warnings, 'name'> | undefined;
+}

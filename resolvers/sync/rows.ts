@@ -1,0 +1,28 @@
+/** Documents as `sync` sends them, and their changes. The server and the device share this file. */
+import type { Patch } from '../../common/json-patch.ts';
+import type { Json } from '../../replica/values/json.ts';
+import type { ConflictShape } from '../document.ts';
+
+export interface SyncRow {
+  /** As `Document.value`, with `_id`. */
+  readonly value: Readonly<Record<string, Json>>;
+  /** Left out if there are none. */
+  readonly conflicts?: readonly ConflictShape[];
+}
+
+export interface RowPatch extends Pick<SyncRow, 'conflicts'> {
+  readonly _id: string;
+  /** Of `value`. */
+  readonly patch: Patch;
+}
+
+/** What an event does to one scope. Empty members are left out. */
+export interface ScopeChange {
+  /** The scope's key. */
+  readonly scope: string;
+  /** The scope begins anew: the device drops its rows first. */
+  readonly initial?: true;
+  readonly rows?: readonly SyncRow[];
+  readonly patches?: readonly RowPatch[];
+  readonly removed?: readonly string[];
+}

@@ -1,0 +1,120 @@
+/** Resolver of the subscription `sync`: many scopes with one token, for devices. docs/internals/device-sync.md */
+import { authorOf, clientHashOf } from '../../access/author.ts';
+import { storedKeyOf } from '../../access/operation-keys.ts';
+import { shortHash, textOf } from '../../access/text.ts';
+import { asError } from '../../common/as-error.ts';
+import { BadUserInputError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
+import type { CollectionDefinition } from '../../definitions/definitions.ts';
+import { each } from '../../replica/environment/turns.ts';
+import { decodeToken } from '../../replica/token.ts';
+import type { Context } from '../context.ts';
+import { prepare, waitForAfter } from '../live.ts';
+import { PrivateSource } from '../streams.ts';
+import type { TypedInput } from '../typed/filters.ts';
+import { liveBy } from '../typed/subscriptions.ts';
+import { scopeError } from './scope-error.ts';
+import { type SyncEvent, SyncSource } from './sync-source.ts';
+import { decodeSyncToken, type SyncToken, scopeHashCharacters } from './sync-token.ts';
+
+type Optional<Value> = Value | null | undefined;
+
+export interface ScopeInput {
+  readonly key: string;
+  readonly collection: string;
+  readonly where?: unknown;
+}
+
+export interface SentOperationInput {
+  readonly key: string;
+  readonly since?: Optional<string>;
+}
+
+export interface SyncArguments {
+  readonly scopes: readonly ScopeInput[];
+  readonly after?: Optional<string>;
+  readonly atLeast?: Optional<string>;
+  readonly client?: Optional<string>;
+  readonly sent?: Optional<readonly SentOperationInput[]>;
+  readonly mutations?: Optional<readonly string[]>;
+}
+
+/** What only the schema knows. */
+export interface SyncSchema {
+  /** @throws {BadUserInputError} */
+  typedWhere(definition: CollectionDefinition, where: unknown): TypedInput | undefined;
+  /** Undefined if the device has it, or does not ask. */
+  manifest(): object | undefined;
+}
+
+/** A key that is found takes a fraction of a millisecond. */
+const keysAtOnce = 8;
+
+/** @throws {BadUserInputError} @throws {ReplicaBehindError} */
+export async function openSync(args: SyncArguments, context: Context, schema: SyncSchema) {
+  const { principal, replica, turns } = context;
+  checkArguments(args);
+  const after = args.after == null ? undefined : decodeSyncToken(args.after);
+  await waitForAfter(replica, after?.version);
+  await waitForAfter(replica, args.atLeast);
+  const client = args.client == null ? undefined : clientHashOf(principal, args.client);
+  const source = new SyncSource(context, client, { keySalt: authorOf(principal), manifest: schema.manifest() });
+  const unlessOpened = { [Symbol.dispose]: () => void (source.isOpen || source[Symbol.dispose]()) };
+  try {
+    for (const scope of args.scopes) await addScope(source, scope, after, context, schema);
+    const lookUp = ({ key, since }: SentOperationInput) =>
+      source.lookUp(storedKeyOf(principal, key), since == null ? undefined : Number(since));
+    await turns.run(each(args.sent ?? [], lookUp, keysAtOnce));
+  } catch (error) {
+    source[Symbol.dispose]();
+    throw error;
+  }
+  return new PrivateSource<SyncEvent>(undefined, (listener) => source.open(listener), unlessOpened);
+}
+
+function checkArguments({ scopes, sent, mutations, atLeast }: SyncArguments): void {
+  const checkLength = (name: string, list: Optional<readonly unknown[]>, most: number) => {
+    if (list && list.length > most) throw new BadUserInputError(name, `may have at most ${most} members`);
+  };
+  checkLength('scopes', scopes, limits.sync.scopes);
+  checkLength('sent', sent, limits.sync.operations);
+  checkLength('mutations', mutations, limits.sync.customMutations);
+  const keys = new Set(scopes.map(({ key }) => key).filter((key) => /^[\w-]{1,64}$/.test(key)));
+  if (keys.size < scopes.length)
+    throw new BadUserInputError('scopes', 'give each scope a key of its own, of 1 to 64 letters and digits');
+  if (sent?.some(({ since }) => since != null && !/^\d{1,15}$/.test(since)))
+    throw new BadUserInputError(
+      'sent',
+      'has a `since` that is no stamp: pass the one that the operation was sent with',
+    );
+  if (atLeast != null) decodeToken(atLeast, 'atLeast');
+}
+
+async function addScope(
+  source: SyncSource,
+  { key, collection, where }: ScopeInput,
+  after: SyncToken | undefined,
+  context: Context,
+  schema: SyncSchema,
+): Promise<void> {
+  const checkTrusted = (name: string) => context.documents?.checkScope(context.principal, name, key);
+  try {
+    checkTrusted(collection);
+    const definition = context.definitions.get(collection);
+    if (definition === undefined || definition.api === false) {
+      const name = JSON.stringify(collection.slice(0, limits.collectionCharacters));
+      throw new BadUserInputError('collection', `the typed API has no collection ${name}: name a defined one`);
+    }
+    const live = await context.turns.run(
+      liveBy(definition, { where: schema.typedWhere(definition, where) }, context, false),
+    );
+    for (const followed of live.sources) checkTrusted(followed.collection);
+    const isJoined = live.sources.length > 0;
+    using _ = isJoined ? await prepare(context, context.replica.prepareLive(live.definition), live.sources) : undefined;
+    const hash = shortHash(textOf([key, collection, where])).slice(0, scopeHashCharacters);
+    const [filter, openList] = isJoined ? [undefined, live.open] : [live.definition.filter, undefined];
+    source.add({ key, hash, definition, filter, openList }, after);
+  } catch (error) {
+    throw scopeError(asError(error), key);
+  }
+}

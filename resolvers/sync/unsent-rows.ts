@@ -1,0 +1,73 @@
+/** The documents of a scope that a device lacks, each once, however often they change meanwhile. */
+import { patchBetween } from '../../common/json-patch.ts';
+import { memoized } from '../../common/memoized.ts';
+import type { CollectionDefinition } from '../../definitions/definitions.ts';
+import { sizeOfDocument } from '../../replica/crdt/memory.ts';
+import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import { documentJson } from '../../replica/store/documents.ts';
+import { conflictsIn } from '../document.ts';
+import type { RowPatch, ScopeChange, SyncRow } from './rows.ts';
+
+export interface RowEdit {
+  readonly id: string;
+  /** Undefined if the device lacks the document, or may have any version of it. */
+  readonly was?: StoredDocument | undefined;
+  readonly is?: StoredDocument | undefined;
+}
+
+export type UnsentRows = Map<string, RowEdit>;
+
+/** How many more bytes of memory the rows of an event may take. */
+export interface Room {
+  bytes: number;
+}
+
+/** What an id costs in an event. */
+const removalBytes = 128;
+
+export function addEdit(unsent: UnsentRows, edit: RowEdit): void {
+  const former = unsent.get(edit.id);
+  unsent.set(edit.id, former ? { id: edit.id, was: former.was, is: edit.is } : edit);
+}
+
+interface Encoded {
+  readonly bytes: number;
+  readonly sent: SyncRow | RowPatch | string;
+}
+
+function encoded({ id, was, is }: RowEdit, definition: CollectionDefinition): Encoded {
+  if (is === undefined) return { bytes: removalBytes, sent: id };
+  const [value, conflicts] = [documentJson(is), conflictsIn(is, definition)];
+  const row = was ? { _id: id, patch: patchBetween(documentJson(was), value) } : { value };
+  return { bytes: sizeOfDocument(is.state).memoryBytes, sent: conflicts.length > 0 ? { ...row, conflicts } : row };
+}
+
+/** Viewers who see the same get the same edit (A35), so a team pays for one patch. */
+const encoderOf = memoized((definition: CollectionDefinition) =>
+  memoized((edit: RowEdit) => encoded(edit, definition)),
+);
+
+/** Takes rows out until the room is used up. @param isExact whether the device has each edit's `was` */
+export function takeRows(
+  unsent: UnsentRows,
+  definition: CollectionDefinition,
+  room: Room,
+  isExact: boolean,
+): Omit<ScopeChange, 'scope'> {
+  const taken: { rows?: SyncRow[]; patches?: RowPatch[]; removed?: string[] } = {};
+  for (const [id, edit] of unsent) {
+    if (room.bytes <= 0) break;
+    unsent.delete(id);
+    const { bytes, sent } = isExact ? encoderOf(definition)(edit) : encoded({ id, is: edit.is }, definition);
+    room.bytes -= bytes;
+    if (typeof sent === 'string') taken.removed = appended(taken.removed, sent);
+    else if ('patch' in sent) taken.patches = appended(taken.patches, sent);
+    else taken.rows = appended(taken.rows, sent);
+  }
+  return taken;
+}
+
+function appended<Item>(items: Item[] | undefined, item: Item): Item[] {
+  items?.push(item);
+  return items ?? [item];
+}

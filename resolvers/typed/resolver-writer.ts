@@ -1,0 +1,53 @@
+/** The helpers of `transaction` in a custom resolver, which an optimistic function gets on a device. */
+
+import type { CollectionDefinition } from '../../definitions/definitions.ts';
+import { atOnce } from '../../replica/environment/turns.ts';
+import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import type { NewId } from '../device-operation.ts';
+import { checkName, namedId, writableId } from '../document-names.ts';
+import { checkPrecondition, type PreconditionArguments } from '../preconditions.ts';
+import type { SharedContext, SharedWriter } from '../shared-context.ts';
+import { removeDocument } from '../write-requests.ts';
+import { typedReads } from './documents.ts';
+import type { TypedInput } from './filters.ts';
+import { type ResolverDocument, resolverDocument } from './resolver-documents.ts';
+import { checkChanges, checkUpsert, type TypedChanges } from './writes.ts';
+
+export function definitionOf({ definitions }: SharedContext, collection: string): CollectionDefinition {
+  const definition = definitions.get(collection);
+  if (definition === undefined)
+    throw new Error(`a custom resolver names the collection ${collection}, which is not defined`);
+  return definition;
+}
+
+export const shown = (document: StoredDocument, context: SharedContext): ResolverDocument =>
+  resolverDocument({ definition: definitionOf(context, document.collection), document });
+
+export function getDocument(context: SharedContext, collection: string, id: string): ResolverDocument | undefined {
+  const found = typedReads(definitionOf(context, collection)).one(undefined, { id }, context);
+  return found && resolverDocument(found);
+}
+
+/** Own code may catch the error of a write, so each is atomic. */
+export const writerIn = (context: SharedContext, writer: SharedWriter, newId: NewId) => ({
+  get: (collection: string, id: string) => getDocument(context, collection, id),
+
+  upsert(collection: string, document: TypedInput): ResolverDocument {
+    const upsert = checkUpsert(definitionOf(context, collection), document, 'document', 'MERGE', context);
+    return writer.atomically(() => shown(atOnce(upsert(writer, newId)), context));
+  },
+
+  update(collection: string, id: string, changes: TypedChanges & PreconditionArguments): ResolverDocument {
+    const update = checkChanges(definitionOf(context, collection), changes, context, id)(writer);
+    const named = writableId(writer, checkName(context, collection, id));
+    return writer.atomically(() =>
+      shown(atOnce(update(checkPrecondition(collection, changes)(writer, named))), context),
+    );
+  },
+
+  remove(collection: string, id: string, options: PreconditionArguments = {}): boolean {
+    const named = namedId(writer, checkName(context, collection, id));
+    const unchanged = checkPrecondition(collection, options)(writer, named);
+    return writer.atomically(() => atOnce(removeDocument(writer, collection, unchanged, context)));
+  },
+});

@@ -1,0 +1,97 @@
+/** Resolvers of a defined collection's subscriptions. */
+
+import type { GraphQLResolveInfo } from 'graphql';
+import { type Find, type JoinedDefinition, JoinedLiveQuery } from '../../access/live/joined-live.ts';
+import { limits } from '../../common/limits.ts';
+import type { CollectionDefinition } from '../../definitions/definitions.ts';
+import type { Steps } from '../../replica/environment/turns.ts';
+import type { LiveQueryDefinition } from '../../replica/query/live/result-change.ts';
+import type { LiveEvent } from '../../replica/replica.ts';
+import { type LiveAggregateShape, openLiveAggregate } from '../aggregates.ts';
+import { checkPageSize, type Resuming } from '../arguments.ts';
+import type { Context } from '../context.ts';
+import { checkName, liveQueryOf } from '../document-names.ts';
+import { asksForTotal, openLiveDocument, openLiveList } from '../live.ts';
+import type { OpenLive } from '../live-selection.ts';
+import { checkSearch } from '../search.ts';
+import type { LiveResult, Source } from '../streams.ts';
+import { type TypedAggregateArguments, typedAggregates } from './aggregates.ts';
+import type { TypedLiveArguments } from './documents.ts';
+import { typedOrder } from './filters.ts';
+import { followedFilter } from './followed-filter.ts';
+
+export function typedSubscriptions(definition: CollectionDefinition) {
+  const { name: collection } = definition;
+  const { queryOf } = typedAggregates(definition);
+  return {
+    async live(
+      _: unknown,
+      args: TypedLiveArguments,
+      context: Context,
+      info: GraphQLResolveInfo,
+    ): Promise<Source<LiveResult>> {
+      const query = await context.turns.run(liveBy(definition, args, context, asksForTotal(info)));
+      return openLiveList(query.open, context, query, args.after, info);
+    },
+
+    liveOne(
+      _: unknown,
+      args: Resuming<{ readonly id: string }>,
+      context: Context,
+      info: GraphQLResolveInfo,
+    ): Promise<Source<LiveResult>> {
+      return openLiveDocument(context, liveQueryOf(checkName(context, collection, args.id)), args.after, info);
+    },
+
+    async liveAggregate(
+      _: unknown,
+      args: Resuming<TypedAggregateArguments>,
+      context: Context,
+      info: GraphQLResolveInfo,
+    ): Promise<Source<LiveAggregateShape>> {
+      const addSearch = checkSearch(definition.name, args, context);
+      const { readFilter, ...followed } = await context.turns.run(followedFilter(definition, args.where, context));
+      const query = queryOf(args, info, ['groups', 'changed', 'removed'], followed.filter);
+      return openLiveAggregate(
+        context,
+        {
+          ...query,
+          ...addSearch(followed),
+          readFilter: readFilter && ((find) => addSearch({ filter: readFilter(find) }).filter),
+        },
+        args.after,
+      );
+    },
+  };
+}
+
+/**
+ * @param isCounted whether the events have the number of all matches
+ * @returns the live query as of now, and a function that opens it as of then
+ */
+export function* liveBy(
+  definition: CollectionDefinition,
+  args: TypedLiveArguments,
+  context: Pick<Context, 'definitions' | 'replica' | 'reader'>,
+  isCounted: boolean,
+): Steps<JoinedDefinition<LiveQueryDefinition> & { readonly open: OpenLive }> {
+  const rest = {
+    collection: definition.name,
+    order: typedOrder(definition, args.orderBy),
+    first: checkPageSize(args.first, 'first'),
+    isCounted,
+  };
+  const { replica } = context;
+  const addSearch = checkSearch(definition.name, args, context);
+  const { readFilter, filter, sources } = yield* followedFilter(definition, args.where, context);
+  const most = readFilter && limits.liveDocuments;
+  const present = { definition: addSearch({ ...rest, filter, most }), sources };
+  const open: OpenLive = (next, ended) => {
+    if (readFilter === undefined) return replica.live(present.definition, next, ended);
+    const openNow = (query: LiveQueryDefinition, changed: (event: LiveEvent) => void) =>
+      replica.live(query, changed, ended);
+    const read = (find: Find) => addSearch({ ...rest, filter: readFilter(find), most });
+    return new JoinedLiveQuery({ read, open: openNow, watch: openNow, next, ended });
+  };
+  return { ...present, open };
+}

@@ -1,0 +1,118 @@
+/** V14. The manifest of a user's device: the part of the schema and of the definitions that the user may know. */
+import type { GraphQLSchema } from 'graphql';
+import { LRUCache } from 'lru-cache';
+import type { Principal } from '../access/principal.ts';
+import type { Rights } from '../access/rights.ts';
+import { isGranted } from '../access/rule-list.ts';
+import { invariant } from '../common/invariant.ts';
+import { memoized } from '../common/memoized.ts';
+import { sha256Hex } from '../common/sha256.ts';
+import { ApiNames } from '../definitions/api-names.ts';
+import { claimAt } from '../definitions/claims.ts';
+import type { CollectionDefinition, Definitions } from '../definitions/definitions.ts';
+import { noRules } from '../definitions/rules.ts';
+import { type Json, jsonFromValue } from '../replica/values/json.ts';
+import type { Path } from '../replica/values/keypath.ts';
+import type { Value } from '../replica/values/value.ts';
+import type { Manifest } from '../resolvers/manifest.ts';
+import { isCustomField } from './extension.ts';
+import { claimsUsedBy, manifestCollection, type SeenCollection } from './manifest-collections.ts';
+import { manifestTypes } from './manifest-types.ts';
+
+export interface ManifestOptions {
+  readonly schema: GraphQLSchema;
+  readonly definitions: Definitions;
+  readonly principal: Principal;
+  readonly rights: Rights;
+  /** Those of the device's scopes. */
+  readonly collections: Iterable<string>;
+  /** The names in the device's `optimistic`. */
+  readonly mutations: Iterable<string>;
+}
+
+/** What users with the same roles have in common. */
+interface SharedPart {
+  readonly members: Pick<Manifest, 'types' | 'names' | 'collections' | 'mutations'>;
+  readonly claims: readonly Path[];
+  readonly hash: string;
+}
+
+/** An app has a few combinations of roles and releases, but clients can ask for any number. */
+const partsOf = memoized((_: GraphQLSchema) => new LRUCache<string, SharedPart>({ max: 64 }));
+
+export function manifestOf(options: ManifestOptions): { readonly manifest: Manifest; readonly hash: string } {
+  const { principal, rights } = options;
+  const { members, claims, hash } = sharedPart(options);
+  const own = {
+    subject: principal.subject ?? null,
+    isAdmin: principal.isAdmin,
+    isUnlimited: rights.isUnlimited,
+    claims: claimsAt(principal.claims, claims),
+  };
+  return { manifest: { ...members, ...own }, hash: sha256Hex(hash + JSON.stringify(own)).slice(0, 32) };
+}
+
+function sharedPart(options: ManifestOptions): SharedPart {
+  const { schema, definitions, principal, rights } = options;
+  const [scoped, asked] = [new Set(options.collections), new Set(options.mutations)];
+  const seen = definitions.collections
+    .filter((one) => one.api !== false && (rights.isUnlimited || scoped.has(one.name) || hasRuleFor(one, principal)))
+    .map((definition) => ({
+      definition,
+      hidden: rights.hidden(definition.name),
+      masked: rights.masks(definition.name).flatMap(({ paths }) => paths),
+    }));
+  const mutations = Object.values(schema.getMutationType()?.getFields() ?? {})
+    .filter((field) => asked.has(field.name) && isCustomField(field))
+    .map(({ name }) => name);
+  const key = JSON.stringify([
+    mutations,
+    seen.map(({ definition, hidden, masked }) => [definition.name, hidden, masked]),
+  ]);
+  const part = partsOf(schema).get(key) ?? newPart(options, seen, mutations);
+  partsOf(schema).set(key, part);
+  return part;
+}
+
+function hasRuleFor({ access = noRules }: CollectionDefinition, { subject, roles }: Principal): boolean {
+  const holder = { isSignedIn: subject !== undefined, roles };
+  const { read, create, update, remove } = access;
+  return [...read, ...create, ...update, ...remove].some(({ grantee }) => isGranted(grantee, holder));
+}
+
+function newPart(
+  { schema, definitions }: ManifestOptions,
+  seen: readonly SeenCollection[],
+  mutations: readonly string[],
+): SharedPart {
+  const { names } = schema.extensions;
+  invariant(names instanceof ApiNames, 'a schema has its names');
+  const known = new Set(seen.map(({ definition }) => definition.name));
+  const api = {
+    names: {
+      Node: names.builtIn('Node'),
+      node: names.builtIn('node', 'query'),
+      nodes: names.builtIn('nodes', 'query'),
+      viewer: names.builtIn('viewer', 'query'),
+    },
+    collections: seen.map((one) => manifestCollection(one, known, names)),
+    mutations,
+  };
+  const omitted = definitions.collections.filter(({ name }) => !known.has(name));
+  const members: SharedPart['members'] = { ...api, types: manifestTypes(schema, names, api, omitted) };
+  // The round trip drops undefined members.
+  const text = JSON.stringify(members);
+  return { members: JSON.parse(text), claims: seen.flatMap(claimsUsedBy), hash: sha256Hex(text) };
+}
+
+/** The claims without all that is not at one of the keypaths. */
+function claimsAt(claims: Value, paths: readonly Path[]): Json {
+  if (paths.some(({ length }) => length === 0)) return jsonFromValue(claims);
+  return Object.fromEntries(
+    paths.flatMap(([key = '']) => {
+      const claim = claimAt(claims, [key]);
+      const below = paths.flatMap(([first, ...rest]) => (first === key ? [rest] : []));
+      return claim === undefined ? [] : [[key, claimsAt(claim, below)]];
+    }),
+  );
+}

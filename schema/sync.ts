@@ -1,0 +1,109 @@
+/** Adds the subscription `sync` to the schema. */
+import { type GraphQLResolveInfo, getVariableValues, Kind, parseType } from 'graphql';
+import { BadUserInputError } from '../common/errors.ts';
+import type { CollectionDefinition } from '../definitions/definitions.ts';
+import type { Json } from '../replica/values/json.ts';
+import { selectedFields } from '../resolvers/selection.ts';
+import { openSync, type ScopeInput, type SentOperationInput } from '../resolvers/sync/sync.ts';
+import type { SyncEvent } from '../resolvers/sync/sync-source.ts';
+import type { TypedInput } from '../resolvers/typed/filters.ts';
+import type { Builder } from './builder/builder.ts';
+import { manifestOf } from './manifest.ts';
+
+/** Changes and manifests are JSON, but their interfaces have no index signatures. */
+const asJson = (value: object | undefined) => value as Json;
+
+export function addSync(builder: Builder): void {
+  const scope = builder.inputRef<ScopeInput>('SyncScope').implement({
+    description: 'The documents of a defined collection that a device keeps.',
+    fields: (t) => ({
+      key: t.id({ required: true, description: 'Names the scope in events. With a new key, it begins anew.' }),
+      collection: t.string({ required: true, description: 'The name of the collection.' }),
+      where: t.field({ type: 'JSON', description: "A value of the collection's typed filter." }),
+    }),
+  });
+
+  const sent = builder.inputRef<SentOperationInput>('SyncOperation').implement({
+    description: 'A mutation that may have arrived.',
+    fields: (t) => ({
+      key: t.string({ required: true, description: 'Its idempotency key.' }),
+      since: t.string({ description: 'Its idempotency stamp.' }),
+    }),
+  });
+
+  const event = builder.objectRef<SyncEvent>('SyncEvent').implement({
+    description: 'Changes of scopes. Collect them while `hasMore` is true, and then show them together.',
+    fields: (t) => ({
+      changes: t.field({
+        type: 'JSON',
+        description: 'A list of `{ scope, initial, rows, patches, removed }`, to apply in order.',
+        resolve: ({ changes }) => asJson(changes),
+      }),
+      hasMore: t.exposeBoolean('hasMore', { description: 'False once all scopes show one version.' }),
+      token: t.exposeString('syncToken', { description: 'Pass the last one as `after` to resume.' }),
+      version: t.expose('token', { type: 'CausalToken', description: 'What the scopes show, for `basedOn`.' }),
+      included: t.exposeStringList('included', {
+        nullable: true,
+        description: 'The digests of the keys of the mutations of `client` and `sent` that this version adds.',
+      }),
+      expired: t.exposeStringList('expired', {
+        nullable: true,
+        description: 'The digests of the keys of `sent` that the site may have forgotten.',
+      }),
+      keySalt: t.string({
+        nullable: true,
+        description: "In the first event. A key's digest is 32 hex digits of the SHA-256 of `[keySalt,key,0]` as JSON.",
+        resolve: ({ opening }) => opening?.keySalt,
+      }),
+      manifest: t.field({
+        type: 'JSON',
+        nullable: true,
+        description: 'In the first event, for `tideline/client`: the types and definitions that this user may name.',
+        resolve: ({ opening }) => asJson(opening?.manifest),
+      }),
+    }),
+  });
+
+  builder.subscriptionFields((t) => ({
+    sync: t.field({
+      type: event,
+      description: 'Keeps many scopes on a device, with one token. Their changes come as whole transactions.',
+      args: {
+        scopes: t.arg({ type: [scope], required: true, description: 'All that the device keeps.' }),
+        after: t.arg.string({ description: 'The `token` of the last event.' }),
+        atLeast: t.arg({ type: 'CausalToken', description: 'A version to wait for, such as that of a write.' }),
+        client: t.arg.string({ description: "The `causality.client` of the device's mutations." }),
+        sent: t.arg({ type: [sent], description: 'The mutations that were sent, and that no event has included.' }),
+        manifest: t.arg.string({ description: 'The hash of the manifest that the device has.' }),
+        mutations: t.arg.stringList({ description: 'The custom mutations that the manifest should describe.' }),
+      },
+      subscribe: (_, args, context, info) =>
+        openSync(args, context, {
+          typedWhere: (definition, where) => typedWhere(definition, where, info),
+          manifest() {
+            if (!selectedFields(info, []).has('manifest')) return undefined;
+            const { definitions, principal, replica } = context;
+            const named = { collections: args.scopes.map((one) => one.collection), mutations: args.mutations ?? [] };
+            const made = manifestOf({ schema: info.schema, definitions, principal, rights: replica.rights, ...named });
+            return made.hash === args.manifest ? undefined : made;
+          },
+        }),
+      resolve(made) {
+        made.source.taken(made);
+        return made;
+      },
+    }),
+  }));
+}
+
+/** Reads JSON as GraphQL reads a variable of the collection's filter. @throws {BadUserInputError} */
+function typedWhere({ type }: CollectionDefinition, where: unknown, info: GraphQLResolveInfo): TypedInput | undefined {
+  if (where == null) return undefined;
+  const variable = { kind: Kind.VARIABLE, name: { kind: Kind.NAME, value: 'where' } } as const;
+  const declared = { kind: Kind.VARIABLE_DEFINITION, variable, type: parseType(`${type}Filter`) } as const;
+  const read = getVariableValues(info.schema, [declared], { where }, { maxErrors: 1 });
+  const [error] = read.errors ?? [];
+  if (error !== undefined) throw new BadUserInputError('where', error.message.replace('Variable "$where" ', ''));
+  // Version 17 of graphql-js nests the values.
+  return (Reflect.get(read, 'variableValues') ?? read).coerced.where;
+}
