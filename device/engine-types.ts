@@ -1,0 +1,75 @@
+/** What the device client and its engine say to each other. */
+import type { DocumentNode, FormattedExecutionResult } from 'graphql';
+import type { SyncRow } from '../resolvers/sync/rows.ts';
+
+export type Variables = Readonly<Record<string, unknown>>;
+
+export interface LocalRequest {
+  /** The same object for the same text, so that it is validated once. */
+  readonly document: DocumentNode;
+  readonly operationName?: string | undefined;
+  readonly variables: Variables;
+}
+
+/** A scope of which the device has all rows. */
+export interface LoadedScope {
+  readonly collection: string;
+  /** The typed filter, as JSON. */
+  readonly where?: Variables | undefined;
+}
+
+/** By the response key of a write by filter: the ids that the device matched. */
+export type Matched = Readonly<Record<string, readonly string[]>>;
+
+export interface QueuedOperation extends LocalRequest {
+  /** For `DeviceOperation`. */
+  readonly seed: string;
+  /** In milliseconds since 1970. */
+  readonly writtenAt: number;
+  readonly basedOn?: string | undefined;
+  readonly matched?: Matched | undefined;
+}
+
+export type RowUpdate = readonly [collection: string, id: string, row: SyncRow | undefined];
+
+/** Members that are left out stay as they are. */
+export interface EngineUpdate {
+  readonly scopes?: readonly LoadedScope[];
+  /** Changes of the confirmed rows. */
+  readonly rows?: Iterable<RowUpdate>;
+  /** The whole outbox, in order. An operation that stays is the same object. */
+  readonly operations?: readonly QueuedOperation[];
+}
+
+/** The device cannot answer. `offline` has the errors to give if the server cannot either: mostly `NOT_SYNCED`. */
+export interface Uncovered {
+  readonly kind: 'uncovered';
+  readonly offline: FormattedExecutionResult;
+}
+
+export type LocalAnswer = { readonly kind: 'answered'; readonly result: FormattedExecutionResult } | Uncovered;
+
+/** What a mutation would do on top of what is shown. */
+export interface Trial {
+  /**
+   * - `answered`: the result stands. Without errors, the mutation is to be queued.
+   * - `uncovered`: only the server knows the result. Offline, `result` is given, and queued unless it has errors.
+   * - `direct`: the mutation is never queued. `result` has the errors to give offline.
+   */
+  readonly kind: 'answered' | 'uncovered' | 'direct';
+  readonly result: FormattedExecutionResult;
+  /** W9. That of a queued operation whose value it replaces: what has arrived beneath that value was never shown. */
+  readonly basedOn?: string;
+  readonly matched?: Matched | undefined;
+}
+
+/** Implemented by `new Engine(manifest, optimistic)` in engine.ts. No method throws. */
+export interface LocalEngine {
+  /** Shows the confirmed rows with the operations replayed, in one step, and then calls the watches that changed. */
+  update(update: EngineUpdate): void;
+  query(request: LocalRequest): LocalAnswer;
+  /** Changes nothing. */
+  attempt(operation: QueuedOperation): Trial;
+  /** For a query or subscription. Calls the listener at once, and then with each other answer. @returns its end */
+  watch(request: LocalRequest, listener: (answer: LocalAnswer) => void): () => void;
+}

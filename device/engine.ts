@@ -1,0 +1,110 @@
+/** V10. Runs the typed GraphQL API over the rows of a device. docs/internals/device-engine.md. */
+import type { DocumentNode, FormattedExecutionResult } from 'graphql';
+import { memoized } from '../common/memoized.ts';
+import type { Manifest } from '../resolvers/manifest.ts';
+import { apiOf } from './api.ts';
+import { bindResolvers } from './bindings.ts';
+import { Coverage } from './coverage.ts';
+import type {
+  EngineUpdate,
+  LoadedScope,
+  LocalAnswer,
+  LocalEngine,
+  LocalRequest,
+  QueuedOperation,
+  Trial,
+} from './engine-types.ts';
+import { ByDocument } from './keyed.ts';
+import type { Version } from './layer.ts';
+import { type OptimisticFunctions as Functions, MutationRun } from './mutation.ts';
+import { Plan, planOf } from './plan.ts';
+import type { Ground } from './reader.ts';
+import { Reads } from './reads.ts';
+import { needsServer, notSynced, sameJson } from './results.ts';
+import { type Effect, Store } from './store.ts';
+import { errorsIn } from './validation.ts';
+import { Watch } from './watch.ts';
+
+export type OptimisticFunctions = Functions;
+
+type Listener = (answer: LocalAnswer) => void;
+
+export class Engine implements LocalEngine {
+  readonly #optimistic: OptimisticFunctions;
+  readonly #store = new Store((operation, over) => this.#replay(operation, over));
+  readonly #watches = new Map<Watch, Listener>();
+  readonly #faultsOf = memoized((document: DocumentNode) => errorsIn(document, this.#ground.api));
+  #scopes: readonly LoadedScope[] = [];
+  #ground: Ground;
+
+  constructor(manifest: Manifest, optimistic: OptimisticFunctions = {}) {
+    const api = apiOf(manifest);
+    bindResolvers(api);
+    this.#optimistic = optimistic;
+    this.#ground = { api, coverage: new Coverage(api, []), version: this.#store };
+  }
+
+  update(update: EngineUpdate): void {
+    const scopes = update.scopes?.map(({ collection, where }) => ({ collection, where })) ?? this.#scopes;
+    const hasOtherScopes = !sameJson(scopes, this.#scopes);
+    if (hasOtherScopes) this.#ground = { ...this.#ground, coverage: new Coverage(this.#ground.api, scopes) };
+    this.#scopes = scopes;
+    const changes = this.#store.update(update, hasOtherScopes);
+    if (changes.isEmpty) return;
+    // All watches learn of the changes first, as a listener may cause further ones.
+    for (const watch of this.#watches.keys()) watch.notice(changes);
+    for (const [watch, listener] of this.#watches) this.#tell(watch, listener);
+    this.#store.sweep(this.#watches.keys());
+  }
+
+  query(request: LocalRequest): LocalAnswer {
+    this.#store.sweep(this.#watches.keys());
+    return new Watch(this.#planOf(request)).answer(this.#ground);
+  }
+
+  attempt(operation: QueuedOperation): Trial {
+    const run = this.#runOf(operation, this.#store);
+    if (!(run instanceof MutationRun)) return { kind: 'direct', result: run };
+    const trial = run.trial();
+    const basedOn = this.#store.hiderOf(run.replaced)?.basedOn;
+    return basedOn === undefined ? trial : { ...trial, basedOn };
+  }
+
+  watch(request: LocalRequest, listener: Listener): () => void {
+    const watch = new Watch(this.#planOf(request));
+    this.#watches.set(watch, listener);
+    this.#tell(watch, listener);
+    this.#store.sweep(this.#watches.keys());
+    return () => void this.#watches.delete(watch);
+  }
+
+  #tell(watch: Watch, listener: Listener): void {
+    const answer = watch.next(this.#ground);
+    try {
+      if (answer) listener(answer);
+    } catch (error) {
+      // The host reports the error, and the other watches still get their answers.
+      void Promise.reject(error);
+    }
+  }
+
+  #planOf(request: LocalRequest): Plan | FormattedExecutionResult {
+    try {
+      return planOf(this.#ground.api.schema, request, this.#faultsOf(request.document));
+    } catch (error) {
+      return notSynced(error);
+    }
+  }
+
+  #runOf(operation: QueuedOperation, version: Version): MutationRun | FormattedExecutionResult {
+    const plan = this.#planOf(operation);
+    if (!(plan instanceof Plan)) return plan;
+    if (plan.root !== 'Mutation') return notSynced(needsServer('this operation'));
+    return new MutationRun({ ...this.#ground, version }, plan, operation, this.#optimistic);
+  }
+
+  #replay(operation: QueuedOperation, over: Version): Effect {
+    const run = this.#runOf(operation, over);
+    return run instanceof MutationRun ? run.replay() : { reads: new Reads(), writes: new ByDocument() };
+  }
+}

@@ -1,0 +1,158 @@
+/** An operation with its variables, as a tree of the fields to resolve. */
+import {
+  type FieldNode,
+  type FormattedExecutionResult,
+  type GraphQLError,
+  type GraphQLLeafType,
+  type GraphQLObjectType,
+  type GraphQLOutputType,
+  type GraphQLSchema,
+  GraphQLString,
+  getArgumentValues,
+  getOperationAST,
+  getVariableValues,
+  isAbstractType,
+  isLeafType,
+  isListType,
+  isNonNullType,
+  Kind,
+  type SelectionSetNode,
+  typeFromAST,
+} from 'graphql';
+import { type Info, isSkipped } from '../resolvers/selection.ts';
+import { type Resolver, resolvers } from './bindings.ts';
+import type { LocalRequest, Variables } from './engine-types.ts';
+import { needsServer, plainError } from './results.ts';
+
+export interface SelectedField {
+  readonly key: string;
+  readonly name: string;
+  readonly type: GraphQLOutputType;
+  readonly args: Variables;
+  readonly info: Info;
+  readonly resolve: Resolver | undefined;
+}
+
+export interface PlannedField extends SelectedField {
+  readonly resolve: Resolver;
+  readonly shape: Shape;
+}
+
+export type Shape = { readonly isRequired: boolean } & (
+  | { readonly kind: 'leaf'; readonly type: GraphQLLeafType }
+  | { readonly kind: 'list'; readonly item: Shape }
+  | { readonly kind: 'abstract'; readonly types: ReadonlyMap<unknown, Shape> }
+  | { readonly kind: 'object' | 'document'; readonly name: string; readonly fields: readonly PlannedField[] }
+);
+
+/**
+ * @param faults what the validation of the document has found
+ * @returns the errors if the request is invalid @throws {NotSyncedError}
+ */
+export function planOf(
+  schema: GraphQLSchema,
+  request: LocalRequest,
+  faults: readonly GraphQLError[],
+): Plan | FormattedExecutionResult {
+  const { document, operationName, variables } = request;
+  if (faults.length > 0) return { errors: faults.map((fault) => plainError(fault, 'GRAPHQL_VALIDATION_FAILED')) };
+  const operation = getOperationAST(document, operationName);
+  const root = operation && schema.getRootType(operation.operation);
+  if (!root)
+    return {
+      errors: [
+        plainError(new Error('operationName must name one operation of the document'), 'OPERATION_RESOLUTION_FAILURE'),
+      ],
+    };
+  const { variableDefinitions = [] } = operation;
+  for (const { type, variable } of variableDefinitions)
+    if (!typeFromAST(schema, type)) throw needsServer(`the type of $${variable.name.value}`);
+  const values = getVariableValues(schema, variableDefinitions, variables);
+  if (values.errors) return { errors: values.errors.map((error) => plainError(error)) };
+  const fragments = document.definitions.flatMap((one) =>
+    one.kind === Kind.FRAGMENT_DEFINITION ? [[one.name.value, one] as const] : [],
+  );
+  // graphql-js 17 has another name and form for the values, which its own functions take.
+  const variableValues = values.coerced ?? Reflect.get(values, 'variableValues');
+  return new Plan(schema, root, operation.selectionSet, { fragments: Object.fromEntries(fragments), variableValues });
+}
+
+/** Each method throws NotSyncedError for a selection that only the server can answer. */
+export class Plan {
+  readonly root: string;
+  readonly fields: readonly SelectedField[];
+  readonly #schema: GraphQLSchema;
+  readonly #scope: Omit<Info, 'fieldNodes'>;
+
+  constructor(
+    schema: GraphQLSchema,
+    root: GraphQLObjectType,
+    selection: SelectionSetNode,
+    scope: Omit<Info, 'fieldNodes'>,
+  ) {
+    this.#schema = schema;
+    this.#scope = scope;
+    this.root = root.name;
+    this.fields = this.#selected(root, [selection]);
+  }
+
+  /** With all that is selected below the field. */
+  planned(field: SelectedField): PlannedField {
+    const { key, name, type, args, info, resolve } = field;
+    if (resolve === undefined) throw needsServer(`the field ${name}`);
+    return { key, name, type, args, info, resolve, shape: this.#shapeOf(type, info.fieldNodes) };
+  }
+
+  #shapeOf(type: GraphQLOutputType, nodes: readonly FieldNode[], isRequired = false): Shape {
+    if (isNonNullType(type)) return this.#shapeOf(type.ofType, nodes, true);
+    if (isListType(type)) return { kind: 'list', isRequired, item: this.#shapeOf(type.ofType, nodes) };
+    if (type.extensions.isOpaque) throw needsServer(`the type ${type}`);
+    if (isLeafType(type)) return { kind: 'leaf', isRequired, type };
+    if (isAbstractType(type)) {
+      const types = this.#schema.getPossibleTypes(type).map((one) => [one.name, this.#shapeOf(one, nodes)] as const);
+      return { kind: 'abstract', isRequired, types: new Map(types) };
+    }
+    const fields = this.#selected(
+      type,
+      nodes.map(({ selectionSet }) => selectionSet),
+    ).map((field) => this.planned(field));
+    return { kind: type.getInterfaces().length > 0 ? 'document' : 'object', isRequired, name: type.name, fields };
+  }
+
+  /** Source: the GraphQL specification, CollectFields. */
+  #selected(type: GraphQLObjectType, sets: readonly (SelectionSetNode | undefined)[]): readonly SelectedField[] {
+    const { fragments, variableValues } = this.#scope;
+    const byKey = new Map<string, [FieldNode, ...FieldNode[]]>();
+    const seen = new Set<SelectionSetNode>();
+    const collect = (set: SelectionSetNode | undefined): void => {
+      if (set === undefined || seen.has(set)) return;
+      seen.add(set);
+      for (const node of set.selections.filter((one) => !isSkipped(one, variableValues))) {
+        if (node.kind === Kind.FIELD) {
+          const { value: key } = node.alias ?? node.name;
+          if (!byKey.get(key)?.push(node)) byKey.set(key, [node]);
+          continue;
+        }
+        const fragment = node.kind === Kind.INLINE_FRAGMENT ? node : fragments[node.name.value];
+        if (this.#isA(type, fragment?.typeCondition?.name.value)) collect(fragment?.selectionSet);
+      }
+    };
+    sets.forEach(collect);
+    return Array.from(byKey, ([key, fieldNodes]) => {
+      // An assignment to this key would set the result's prototype.
+      if (key === '__proto__') throw needsServer(`the alias ${key}`);
+      const [name, info] = [fieldNodes[0].name.value, { fieldNodes, fragments, variableValues }];
+      if (name === '__typename') return { key, name, info, type: GraphQLString, args: {}, resolve: () => type.name };
+      const field = type.getFields()[name];
+      if (field === undefined) throw needsServer(`the field ${name}`);
+      const args = getArgumentValues(field, fieldNodes[0], variableValues);
+      return { key, name, info, type: field.type, args, resolve: resolvers.get(field) };
+    });
+  }
+
+  #isA(type: GraphQLObjectType, name = type.name): boolean {
+    const condition = this.#schema.getType(name);
+    if (!condition || condition.extensions.isOpaque) throw needsServer(`the type ${name}`);
+    return condition === type || (isAbstractType(condition) && this.#schema.isSubType(condition, type));
+  }
+}

@@ -1,0 +1,145 @@
+/** Reads rows for the shared resolvers, and notes what it reads. A read that is not covered throws NotSyncedError. */
+import { checkQuery, checkRead } from '../access/sight.ts';
+import { atOnce, done, type Steps } from '../replica/environment/turns.ts';
+import type { GroupedQuery } from '../replica/query/aggregates/group-matches.ts';
+import { type Group, readPaths } from '../replica/query/aggregates/grouping.ts';
+import { idPath } from '../replica/query/filters/fields.ts';
+import type { Filter } from '../replica/query/filters/filter.ts';
+import { cutOf, type Page, type PageRequest } from '../replica/query/pages/page-request.ts';
+import type { Path } from '../replica/values/keypath.ts';
+import type { SharedContext, SharedReader } from '../resolvers/shared-context.ts';
+import type { Api } from './api.ts';
+import type { Coverage, Evidence } from './coverage.ts';
+import type { Version } from './layer.ts';
+import { Reads } from './reads.ts';
+import { type NotSyncedError, needsServer } from './results.ts';
+import type { Row, Slot } from './row.ts';
+import { GroupedView, SortedView, type View, type ViewClass } from './views.ts';
+
+/** All that an operation runs on. */
+export interface Ground {
+  readonly api: Api;
+  readonly coverage: Coverage;
+  readonly version: Version;
+}
+
+const turns = { run: atOnce, runNow: atOnce };
+const uncounted = (): void => {};
+/** The limits of memory protect a server from its clients. */
+const memory = {
+  retain: uncounted,
+  retainValue: uncounted,
+  retainWritten: uncounted,
+  retainBehindSet: uncounted,
+  retainList: uncounted,
+};
+
+export const hasId = (id: string): Filter => ({ kind: 'eq', path: idPath, value: id });
+
+export class LocalReader implements SharedReader, Evidence {
+  readonly context: SharedContext;
+  readonly isUnlimited: boolean;
+  reads = new Reads();
+  /** How many reads were refused. The app's own code may catch their errors. */
+  misses = 0;
+  protected readonly ground: Ground;
+
+  constructor(ground: Ground) {
+    const { principal, definitions, manifest } = ground.api;
+    this.ground = ground;
+    this.isUnlimited = manifest.isUnlimited;
+    this.context = { principal, definitions, reader: this, turns, memory };
+  }
+
+  slot(collection: string, id: string): Slot {
+    this.reads.ids.push({ collection, id });
+    return this.ground.version.rows(collection).get(id);
+  }
+
+  confirmed(collection: string, id: string): Slot {
+    this.reads.ids.push({ collection, id });
+    return this.ground.version.confirmed(collection, id);
+  }
+
+  get(collection: string, id: string): Row | undefined {
+    const slot = this.slot(collection, id);
+    if (slot === undefined) this.cover(collection, hasId(id));
+    return slot ?? undefined;
+  }
+
+  target(collection: string, id: string): Row | undefined {
+    return this.get(collection, id);
+  }
+
+  hidden(collection: string): readonly Path[] {
+    return this.ground.api.definitions.get(collection)?.hidden ?? [];
+  }
+
+  page(request: PageRequest): Steps<Page> {
+    const { collection, filter, order } = request;
+    checkQuery(this, request);
+    const cut = cutOf(request, (id) => this.slot(collection, id) ?? undefined);
+    // L11. The server would complete a shortened cursor from its document.
+    for (const cursor of [cut.after, cut.before])
+      if (cursor?.keys.some(({ shortened }) => shortened)) this.get(collection, cursor.id);
+    this.cover(collection, filter);
+    return done(this.#view(collection, SortedView, filter, order).page(cut));
+  }
+
+  *matching(collection: string, filter: Filter | undefined): Generator<readonly Row[], void, undefined> {
+    checkQuery(this, { collection, filter });
+    this.cover(collection, filter);
+    yield this.present(collection, filter);
+  }
+
+  groups({ collection, filter, grouping }: GroupedQuery): Steps<readonly Group[]> {
+    checkRead(this, collection, readPaths(grouping));
+    checkQuery(this, { collection, filter });
+    this.cover(collection, filter);
+    return done(this.#view(collection, GroupedView, filter, grouping).groups());
+  }
+
+  /** The server has applied the read rules to the rows. */
+  visibleFilter(collection: string, filter: Filter | undefined): Steps<Filter | undefined> {
+    checkQuery(this, { collection, filter });
+    return done(filter);
+  }
+
+  accessTo(): never {
+    return this.miss(needsServer('an attachment'));
+  }
+
+  system(): never {
+    return this.accessTo();
+  }
+
+  awaits(): never {
+    return this.accessTo();
+  }
+
+  /** The matches that the device has, by id. */
+  present(collection: string, filter: Filter | undefined): readonly Row[] {
+    return this.#view(collection, SortedView, filter, []).all();
+  }
+
+  cover(collection: string, filter: Filter | undefined): void {
+    const { coverage } = this.ground;
+    if (!coverage.covers(collection, filter, this)) this.miss(coverage.missing(collection, filter));
+  }
+
+  miss(error: NotSyncedError): never {
+    this.misses += 1;
+    throw error;
+  }
+
+  #view<Kind extends View, Detail>(
+    collection: string,
+    kind: ViewClass<Kind, Detail>,
+    filter: Filter | undefined,
+    detail: Detail,
+  ): Kind {
+    const view = this.ground.version.rows(collection).view(kind, filter, detail);
+    this.reads.scans.push({ collection, isMatch: view.matches.isMatch });
+    return view;
+  }
+}

@@ -1,0 +1,89 @@
+/** The types of a manifest as a schema of graphql-js. bindings.ts adds the resolvers. */
+import {
+  assertInputType,
+  assertInterfaceType,
+  assertNullableType,
+  assertObjectType,
+  assertOutputType,
+  GraphQLEnumType,
+  GraphQLInputObjectType,
+  GraphQLInterfaceType,
+  GraphQLList,
+  type GraphQLNamedType,
+  GraphQLNonNull,
+  GraphQLObjectType,
+  GraphQLScalarType,
+  GraphQLSchema,
+  type GraphQLType,
+  GraphQLUnionType,
+  specifiedScalarTypes,
+} from 'graphql';
+import {
+  type Manifest,
+  type ManifestInput,
+  type ManifestOutput,
+  type ManifestType,
+  serverOnlyType,
+} from '../resolvers/manifest.ts';
+import { scalars } from '../resolvers/scalars.ts';
+import { needsServer } from './results.ts';
+
+export const mapMembers = <Member, Other>(
+  members: Readonly<Record<string, Member>>,
+  convert: (member: Member, name: string) => Other,
+): Record<string, Other> =>
+  Object.fromEntries(Object.entries(members).map(([name, member]) => [name, convert(member, name)]));
+
+const serverOnly = new GraphQLScalarType({
+  name: serverOnlyType,
+  parseValue() {
+    throw needsServer('this filter');
+  },
+});
+
+export function schemaOf(manifest: Manifest): GraphQLSchema {
+  const types = new Map<string, GraphQLNamedType>(specifiedScalarTypes.map((type) => [type.name, type]));
+  const objectType = (name: string) => assertObjectType(types.get(name));
+
+  function typeOf(text: string): GraphQLType {
+    if (text.endsWith('!')) return new GraphQLNonNull(assertNullableType(typeOf(text.slice(0, -1))));
+    return text.endsWith(']') ? new GraphQLList(typeOf(text.slice(1, -1))) : (types.get(text) ?? serverOnly);
+  }
+
+  function inputOf(input: ManifestInput) {
+    const [type, defaultValue] = typeof input === 'string' ? [input] : input;
+    return { type: assertInputType(typeOf(type)), defaultValue };
+  }
+
+  function outputOf(output: ManifestOutput) {
+    const [type, args = {}] = typeof output === 'string' ? [output] : output;
+    return { type: assertOutputType(typeOf(type)), args: mapMembers(args, inputOf) };
+  }
+
+  function namedType(name: string, type: ManifestType): GraphQLNamedType {
+    if ('opaque' in type) return new GraphQLScalarType({ name, extensions: { isOpaque: true } });
+    if ('scalar' in type)
+      return new GraphQLScalarType<unknown>({ name, ...new Map(Object.entries(scalars)).get(type.scalar) });
+    if ('values' in type) return new GraphQLEnumType({ name, values: mapMembers(type.values, (value) => ({ value })) });
+    if ('members' in type) return new GraphQLUnionType({ name, types: () => type.members.map(objectType) });
+    if ('inputs' in type)
+      return new GraphQLInputObjectType({
+        name,
+        isOneOf: type.isOneOf,
+        fields: () => mapMembers(type.inputs, inputOf),
+      });
+    const fields = () => mapMembers(type.fields, outputOf);
+    if (type.is === 'interface') return new GraphQLInterfaceType({ name, fields });
+    const interfaces = () => (type.is === 'node' ? [assertInterfaceType(types.get(manifest.names.Node))] : []);
+    return new GraphQLObjectType({ name, fields, interfaces });
+  }
+
+  for (const [name, type] of Object.entries(manifest.types)) types.set(name, namedType(name, type));
+  return new GraphQLSchema({
+    query: objectType('Query'),
+    mutation: objectType('Mutation'),
+    subscription: objectType('Subscription'),
+    types: [...types.values()],
+    assumeValid: true,
+  });
+}

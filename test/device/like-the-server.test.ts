@@ -1,0 +1,174 @@
+/** Random operations run on a device and on a real server. */
+import { expect, it } from 'vitest';
+import type { LocalAnswer } from '../../device/engine-types.ts';
+import { Subscription } from '../../server/subscriptions/subscription.ts';
+import { operator } from '../access/rights.ts';
+import { scaled, seed } from '../seed.ts';
+import { TestReader } from '../server/subscriptions/test-reader.ts';
+import { Random } from '../simulation/random.ts';
+import { ann, asJson, Device, operation, outcomeOf, resultOf, type Site, type TestOperation } from './device.ts';
+import { ownFields, World } from './world.ts';
+
+interface Scene {
+  readonly random: Random;
+  readonly world: World;
+  readonly site: Site;
+  readonly device: Device;
+}
+
+/** @param play says for each operation whether the device had data for it @returns the share of these */
+async function inWorlds(play: (scene: Scene) => AsyncIterable<boolean>): Promise<number> {
+  const outcomes: boolean[] = [];
+  for (let round = 0; round < scaled(6); round++) {
+    const random = new Random(seed * 1_000 + round);
+    const world = new World(random);
+    await using site = await world.open();
+    const device = new Device(site, world.scopes);
+    await device.sync();
+    for await (const isLocal of play({ random, world, site, device })) outcomes.push(isLocal);
+  }
+  return outcomes.filter(Boolean).length / outcomes.length;
+}
+
+const about = ({ text, variables }: TestOperation, { scopes }: Device) =>
+  `${text} ${JSON.stringify({ variables, scopes })}`;
+
+async function compare(query: TestOperation, { site, device }: Scene): Promise<LocalAnswer> {
+  const answer = device.engine.query(query);
+  if (answer.kind === 'answered') expect(answer.result, about(query, device)).toStrictEqual(await site.send(query));
+  else expect(answer.offline.errors?.[0]?.message, about(query, device)).toContain('add the scope');
+  return answer;
+}
+
+it('V10: answers a query as the server does, or not at all', async () => {
+  const share = await inWorlds(async function* (scene) {
+    for (let count = 0; count < 40; count++) {
+      const query = scene.world.query();
+      const answer = await compare(query, scene);
+      const cursors = JSON.stringify(answer).match(/(?<="cursor":")[^"]+/g);
+      if (cursors) await compare(scene.world.page(query, cursors), scene);
+      yield outcomeOf(answer) === 'answered';
+    }
+  });
+
+  expect(share).toBeGreaterThan(0.4);
+});
+
+it('V10: answers a mutation as the server does, and shows what the server then has', async () => {
+  const share = await inWorlds(async function* ({ world, site, device }) {
+    for (let count = 0; count < 20; count++) {
+      const mutation = world.mutation();
+      const { _id = 'none' } = Object(mutation.variables.task);
+      const stored = await site.send(operation(`{ task(id: "${_id}") { _id } }`), operator);
+      // The device takes such a document for new.
+      if (mutation.text.includes('upsert') && stored.data?.task && !device.has('tasks', _id)) continue;
+
+      const trial = device.mutate(mutation);
+      const sent = await site.send({ ...mutation, matched: trial.matched });
+
+      if (trial.kind !== 'answered' && trial.result.errors)
+        expect(trial.result.errors?.[0]?.message, about(mutation, device)).toContain('add the scope');
+      else if (sent.errors?.[0]?.extensions?.code !== 'FORBIDDEN') {
+        expect(trial.result, about(mutation, device)).toStrictEqual(sent);
+        const all: { _id: string }[] = Object((await site.send(operation(`{ tasks { nodes { ${ownFields} } } }`))).data)
+          .tasks.nodes;
+        const nodes = all.filter((task) => device.has('tasks', task._id));
+        const text = `query($ids: [ID!]) { tasks(where: { _id: { in: $ids } }) { nodes { ${ownFields} } } }`;
+        const shown = device.engine.query(operation(text, { ids: nodes.map((task) => task._id) }));
+        expect(resultOf(shown), about(mutation, device)).toEqual({ data: { tasks: { nodes } } });
+      }
+      device.outbox = [];
+      await device.sync();
+      yield outcomeOf(trial) === 'answered';
+    }
+  });
+
+  expect(share).toBeGreaterThan(0.3);
+});
+
+it('V10: begins a subscription with the event that the server sends', async () => {
+  const share = await inWorlds(async function* ({ world, site, device }) {
+    for (let count = 0; count < 12; count++) {
+      const subscription = world.subscription();
+      const answer = device.engine.query(subscription);
+      yield outcomeOf(answer) === 'answered';
+      if (answer.kind === 'uncovered') continue;
+
+      const reader = new TestReader();
+      const opened = await site.api.as(ann).open(subscription.text, subscription.variables, reader);
+      const first = opened instanceof Subscription ? await reader.next() : asJson(opened);
+      if (opened instanceof Subscription) opened.leave();
+
+      expect(answer.result, about(subscription, device)).toEqual({ data: first?.data, errors: first?.errors });
+    }
+  });
+
+  expect(share).toBeGreaterThan(0.4);
+});
+
+interface ListEvent {
+  readonly initial: boolean;
+  readonly nodes: readonly unknown[];
+  readonly inserted: readonly { index: number; node: unknown }[];
+  readonly updated: readonly { index: number; node: unknown }[];
+  readonly removed: readonly { index: number }[];
+  readonly moved: readonly { from: number; to: number }[];
+}
+
+/** As the schema tells clients to. */
+function edited(before: readonly unknown[], { inserted, updated, removed, moved }: ListEvent): readonly unknown[] {
+  const gone = [...removed.map(({ index }) => index), ...moved.map(({ from }) => from)];
+  const nodes = before.filter((_, index) => !gone.includes(index));
+  const placed = [...inserted, ...moved.map(({ from, to }) => ({ index: to, node: before[from] }))];
+  for (const { index, node } of placed.sort((a, b) => a.index - b.index)) nodes.splice(index, 0, node);
+  for (const { index, node } of updated) nodes[index] = node;
+  return nodes;
+}
+
+const withoutEdits = (answer: unknown): unknown =>
+  JSON.parse(JSON.stringify(answer), (key, value) =>
+    /^(initial|inserted|updated|removed|moved|changed)$/.test(key) ? undefined : value,
+  );
+
+it('V12, V13: keeps each watch equal to the answer of a restarted engine, whatever happens to rows and outbox', async () => {
+  const share = await inWorlds(async function* ({ random, world, site, device }) {
+    const watches = Array.from({ length: 12 }, (_, place) => {
+      const [request, answers] = [place % 3 ? world.query() : world.subscription(), [] as LocalAnswer[]];
+      device.engine.watch(request, (answer) => answers.push(answer));
+      return { request, answers };
+    });
+    for (let count = 0; count < 24; count++) {
+      const step = random.pick(['write', 'write', 'write', 'write', 'confirm', 'refuse', 'other', 'other'] as const);
+      const leaving =
+        step === 'confirm'
+          ? device.outbox[0]
+          : step === 'refuse'
+            ? device.outbox.find(() => random.chance(0.4))
+            : undefined;
+      if (step === 'confirm' && leaving) await site.send(leaving);
+      if (step === 'other') await site.send(world.mutation(), operator);
+      if (step === 'other' && random.chance(0.15)) world.chooseScopes();
+      device.scopes = world.scopes;
+      device.outbox = device.outbox.filter((queued) => queued !== leaving);
+      if (step === 'write') device.mutate(world.mutation());
+      else await device.sync();
+
+      const restarted = device.restarted();
+      for (const { request, answers } of watches) {
+        const fresh = restarted.query(request);
+        expect(withoutEdits(answers.at(-1)), about(request, device)).toEqual(withoutEdits(fresh));
+        yield outcomeOf(fresh) === 'answered';
+      }
+    }
+    for (const { request, answers } of watches) {
+      const events: (ListEvent | undefined)[] = answers.map((answer) => Object(resultOf(answer).data).live);
+      for (const [place, event] of events.entries()) {
+        if (event?.nodes)
+          expect(edited((!event.initial && events[place - 1]?.nodes) || [], event)).toEqual(event.nodes);
+        if (!request.text.startsWith('subscription')) expect(answers[place]).not.toEqual(answers[place - 1]);
+      }
+    }
+  });
+
+  expect(share).toBeGreaterThan(0.3);
+});
