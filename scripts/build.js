@@ -28,7 +28,19 @@ const withLibraries = ({ target, inputs, make }) => ({
   },
 });
 const server = withLibraries(compiled('tsconfig.build.json', 'dist'));
-const clients = compiled('tsconfig.clients.json', 'dist/clients');
+const clients = {
+  ...compiled('tsconfig.clients.json', 'dist/clients'),
+  // The compiler also emits the engine that the device client imports, which dist/ has already.
+  make(folder) {
+    const all = `${folder}-all`;
+    try {
+      compile('tsconfig.clients.json', all);
+      renameSync(join(all, 'clients'), folder);
+    } finally {
+      rmSync(all, { recursive: true, force: true });
+    }
+  },
+};
 const adminConsole = { target: join(root, 'console/dist'), inputs: consoleSources, make: bundleConsole };
 const stampOf = (folder) => join(folder, '.stamp');
 

@@ -73,6 +73,7 @@ export class Connection {
         this.#rateLimit.lift();
         void this.#subscriptions.closeSocket();
       },
+      steady: (claims) => this.#subscriptions.useClaims(claims),
     });
     this.#subscriptions = new Subscriptions({
       endpoint: this.#endpoint,
@@ -102,10 +103,10 @@ export class Connection {
    * Looks who is signed in. If that is another user than before, the adapters change over before it resolves.
    * @returns undefined if that is not known after so many milliseconds
    */
-  user(milliseconds = longestLook): Promise<User | undefined> {
+  user(milliseconds = longestLook, failed?: (error: unknown) => void): Promise<User | undefined> {
     return new Promise((resolve) => {
       const timer = setTimeout(() => resolve(undefined), milliseconds);
-      const looked = this.#users.look().catch(() => undefined);
+      const looked = this.#users.look().catch((error: unknown) => void failed?.(error));
       void looked.then((signedIn) => resolve(signedIn?.user)).finally(() => clearTimeout(timer));
     });
   }
@@ -131,7 +132,8 @@ export class Connection {
    */
   async post<Data>(path: string, json: object | (() => object), options: RequestOptions = {}): Promise<Answer<Data>> {
     const { idempotencyKey = newKey(), signal, member, waiting, ready, failed } = options;
-    const textOf = (fields: object) => JSON.stringify(jsonFieldsOf(fields, []));
+    const textOf = (fields: object) =>
+      JSON.stringify(Array.isArray(fields) ? fields.map((one) => jsonFieldsOf(one, [])) : jsonFieldsOf(fields, []));
     const fixed = typeof json === 'function' ? undefined : textOf(json);
     const refusals = new Refusals(this.#rateLimit, waiting);
     let { user } = options;

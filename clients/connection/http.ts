@@ -119,7 +119,7 @@ export function failureOf(url: URL, { ok, status, headers }: Response, body: Bod
     const isTurnedAway = ({ path, extensions }: GraphQLAnswerError) =>
       admissionCodes.has(extensions?.code) && path === undefined && extensions?.argument === undefined;
     const isBlocked = status === 401 || (!ok && body?.data === undefined && errors.every(isTurnedAway));
-    if (!isBlocked) return new RequestError(errors, retryAfter);
+    if (!isBlocked) return Object.assign(new RequestError(errors, retryAfter), { answer: body });
     return errors[0]?.extensions?.code === 'NOT_FOUND' ? notReached(url, 'answers 404') : new BlockedError(errors);
   }
   const answered = `answers ${status} (${headers.get('content-type') ?? 'no content'})`;

@@ -15,6 +15,9 @@ export class RequestError extends Error {
   /** How long the server asks the client to wait. */
   readonly retryAfterSeconds: number | undefined;
 
+  /** The whole answer that had the errors, if it came over HTTP. */
+  answer?: unknown;
+
   /** @param errors at least one @param retryAfterSeconds as the header says */
   constructor(errors: readonly GraphQLAnswerError[], retryAfterSeconds?: number) {
     super(errors.map(({ message }) => message).join('\n'));

@@ -1,4 +1,5 @@
 /** The WebSocket of one user. The server keeps the identity that opened it, so the next user gets another. */
+import type { FormattedExecutionResult } from 'graphql';
 import { type Client, CloseCode, createClient } from 'graphql-ws/client';
 import { authorizationOf } from './http.ts';
 import type { Reachability } from './reachability.ts';
@@ -16,6 +17,15 @@ export interface SocketOptions {
 export interface Operation {
   readonly query: string;
   readonly variables: Record<string, unknown>;
+}
+
+export interface ReadOptions {
+  /** Whether the variables have a token from pages of `changes`, which are read anew for each attempt. */
+  readonly readsPages?: boolean | undefined;
+  /** Takes each whole result in the place of `next`. Errors beside `data` then do not end the subscription. */
+  readonly results?: ((result: FormattedExecutionResult<unknown, unknown>) => void) | undefined;
+  /** Is called if the server ends the subscription without an error. */
+  readonly completed?: (() => void) | undefined;
 }
 
 /** A WebSocket counts as lost after this many milliseconds of silence. The server pings every 12 seconds. */
@@ -53,6 +63,7 @@ export class Socket {
     };
     let used: URL | undefined;
     let unwatch = () => {};
+    const implementation = webSocketImpl ?? globalThis.WebSocket;
     this.#client = createClient({
       url: () => {
         this.hasOpened = this.#wasAcknowledged = false;
@@ -60,7 +71,7 @@ export class Socket {
         return used.href.replace(/^http/, 'ws');
       },
       connectionParams: () => authorizationOf(accessToken()),
-      webSocketImpl: isClass(webSocketImpl) ? hearingErrors(webSocketImpl) : webSocketImpl,
+      webSocketImpl: isClass(implementation) ? hearingErrors(implementation) : implementation,
       // The connection subscribes again, as it has to ask for the variables first.
       retryAttempts: 0,
       on: {
@@ -101,7 +112,7 @@ export class Socket {
     operation: Operation,
     next: (data: Data) => void,
     signal: AbortSignal,
-    readsPages = false,
+    { readsPages, results, completed }: ReadOptions = {},
   ): Promise<RequestError | undefined> {
     if (signal.aborted) return undefined;
     let end = () => {};
@@ -109,15 +120,18 @@ export class Socket {
       let isEnded = false;
       const fail = (errors: readonly GraphQLAnswerError[]) => {
         const error = new RequestError(errors);
+        isEnded = true;
         // A35. A reader gets its next token from the pages that it reads before each attempt.
         if (error.isTemporary || (readsPages && errors[0]?.extensions?.resumeFrom === 'changes')) resolve(error);
         else reject(error);
       };
       const leave = this.#client.subscribe<Data>(operation, {
-        next({ data, errors }) {
+        next(result) {
           if (isEnded) return;
+          const { data, errors } = result;
           try {
-            if (errors) fail(errors);
+            if (results && (data !== undefined || !errors)) results(result);
+            else if (errors) fail(errors);
             else if (data) next(data);
           } catch (error) {
             reject(error);
@@ -131,7 +145,10 @@ export class Socket {
             reject(new BlockedError(finalErrors('UNAUTHENTICATED', error.reason)));
           } else resolve(undefined);
         },
-        complete: () => resolve(undefined),
+        complete() {
+          if (!isEnded) completed?.();
+          resolve(undefined);
+        },
       });
       end = () => {
         isEnded = true;
@@ -168,7 +185,10 @@ export class Socket {
   async dispose(): Promise<void> {
     for (const end of this.#ends) end();
     try {
-      await this.#client.dispose();
+      const disposed = this.#client.dispose();
+      // It awaits the handshake, which a silent network never ends.
+      if (!this.#isAcknowledged) this.#client.terminate();
+      await disposed;
     } catch {
       // It was about to connect.
     }
@@ -183,7 +203,8 @@ const hearingErrors = (Base: typeof WebSocket): typeof WebSocket =>
   class extends Base {
     constructor(...parameters: ConstructorParameters<typeof WebSocket>) {
       super(...parameters);
-      this.addEventListener('error', () => {});
+      // graphql-ws also takes a class that has only the `on…` properties.
+      this.addEventListener?.('error', () => {});
     }
   };
 

@@ -5,11 +5,11 @@ import type { Endpoint, Waiting } from './endpoint.ts';
 import { jsonFieldsOf } from './json.ts';
 import { pause } from './pause.ts';
 import type { Reachability } from './reachability.ts';
-import { BlockedError, notSignedIn, raise } from './request-error.ts';
+import { BlockedError, notSignedIn, type RequestError, raise } from './request-error.ts';
 import { type RateLimit, Refusals } from './retry-after.ts';
 import { anySignal } from './signals.ts';
-import { Socket } from './socket.ts';
-import type { User, Users } from './users.ts';
+import { type ReadOptions, Socket } from './socket.ts';
+import { claimsOf, type User, type Users } from './users.ts';
 
 export interface Patient {
   /** Waits until this user is signed in. By default, a request belongs to the first user whom it meets. */
@@ -22,13 +22,13 @@ export interface Patient {
   readonly waiting?: Waiting | undefined;
 }
 
-export interface FollowOptions extends Patient {
-  /** Is called when the subscription has ended, and will be made again. */
-  readonly lost?: () => void;
+export interface FollowOptions extends Patient, ReadOptions {
+  /** Is called when the subscription has ended, and will be made again. @param refusal if the server gave one */
+  readonly lost?: (refusal?: RequestError) => void;
   /** Is asked before each pause between two attempts. The signal ends the pause. */
   readonly hurry?: () => AbortSignal;
-  /** Whether the variables have a token from pages of `changes`, which are read anew for each attempt. */
-  readonly readsPages?: boolean;
+  /** Further members of the request, such as `extensions`. Is called for each attempt, after the variables. */
+  readonly members?: () => object;
 }
 
 export interface SubscriptionsOptions {
@@ -50,6 +50,8 @@ export class Subscriptions {
   readonly #endpoint: Endpoint;
   readonly #users: Users;
   #socket: Socket | undefined;
+  /** Of the token that the socket has sent last. */
+  #claims: string | undefined;
   readonly #followers = new Set<Follower>();
 
   constructor(options: SubscriptionsOptions) {
@@ -81,13 +83,9 @@ export class Subscriptions {
         };
       });
     };
-    const received = (data: Data) => {
-      next(data);
-      started();
-    };
-    const lost = () => {
+    const lost = (refusal?: RequestError) => {
       start();
-      options.lost?.();
+      options.lost?.(refusal);
     };
     const ended = new AbortController();
     // Only an app that is watched can be seen to have another user.
@@ -95,7 +93,7 @@ export class Subscriptions {
     this.#followers.add(follower);
     start();
     try {
-      await this.#run(query, variables, received, signal, { ...options, lost });
+      await this.#run(query, variables, next, signal, { ...options, lost }, () => started());
     } finally {
       ended.abort();
       this.#followers.delete(follower);
@@ -139,9 +137,14 @@ export class Subscriptions {
     return await this.#socket?.send<Data>({ query, variables: jsonFieldsOf(variables, ['variables']) }, signal);
   }
 
+  /** W28. The server keeps the claims that opened a WebSocket, so other claims need another. */
+  useClaims(claims: string | undefined): void {
+    if (this.#claims !== undefined && this.#claims !== claims) void this.closeSocket();
+  }
+
   async closeSocket(): Promise<void> {
     const socket = this.#socket;
-    this.#socket = undefined;
+    this.#socket = this.#claims = undefined;
     await socket?.dispose();
   }
 
@@ -150,18 +153,24 @@ export class Subscriptions {
     variables: () => object | Promise<object>,
     next: (data: Data) => void,
     signal: AbortSignal,
-    { user, waiting, lost, hurry, readsPages }: FollowOptions = {},
+    { user, waiting, lost, hurry, readsPages, results, completed, members }: FollowOptions = {},
+    received?: () => void,
   ): Promise<void> {
     let attempt = 0;
     const refusals = new Refusals(this.#options.rateLimit, waiting);
-    const received = (data: Data) => {
-      attempt = 0;
-      refusals.end();
-      next(data);
-    };
+    const noting =
+      <Value>(take: (value: Value) => void) =>
+      (value: Value) => {
+        attempt = 0;
+        refusals.end();
+        take(value);
+        received?.();
+      };
+    const reading = { readsPages, completed, results: results && noting(results) };
     const diagnose = this.#endpoint.diagnosis('opens no WebSocket, though it answers requests', waiting, signal);
     while (!signal.aborted) {
       let renewed: AbortSignal | undefined;
+      let refusal: RequestError | undefined;
       await refusals.passed(attempt, signal);
       try {
         const signedIn = await this.#users.look().catch(ifBlocked);
@@ -171,7 +180,8 @@ export class Subscriptions {
         else {
           const operation = { ...naming(query), variables: jsonFieldsOf({ ...(await variables()) }, ['variables']) };
           const socket = signedIn.user === this.#users.latest?.user ? this.#currentSocket() : undefined;
-          const refusal = await socket?.subscribe(operation, received, signal, readsPages);
+          refusal = await socket?.subscribe({ ...operation, ...members?.() }, noting(next), signal, reading);
+          if (refusal?.code === 'REPLICA_BEHIND') this.#endpoint.leave(this.#endpoint.address);
           if (refusal !== undefined) refusals.met(refusal);
           if (socket?.hasOpened === false && socket === this.#socket) {
             renewed = undefined;
@@ -183,7 +193,7 @@ export class Subscriptions {
         if (!signal.aborted) (waiting ?? raise)(error, attempt);
       }
       if (signal.aborted) return;
-      lost?.();
+      lost?.(refusal);
       await pause(attempt, signal, renewed, hurry?.());
       attempt += 1;
     }
@@ -194,7 +204,11 @@ export class Subscriptions {
     this.#socket ??= new Socket({
       address: () => this.#endpoint.address,
       lost: (address) => this.#endpoint.leave(address),
-      accessToken: () => (this.#users.latest?.user === latest?.user ? this.#users.latest : latest)?.accessToken,
+      accessToken: () => {
+        const { accessToken } = (this.#users.latest?.user === latest?.user ? this.#users.latest : latest) ?? {};
+        this.#claims = claimsOf(accessToken);
+        return accessToken;
+      },
       reachability: this.#options.reachability,
       webSocketImpl: this.#options.webSocketImpl,
     });

@@ -23,6 +23,8 @@ export interface UsersOptions {
   identify(accessToken: string): Promise<User>;
   /** Called before the listeners. */
   changed(): void;
+  /** Two looks in a row have found these claims. Claims that are new at each look would reopen sockets for ever. */
+  steady(claims: string | undefined): void;
 }
 
 /** Milliseconds between looks at the token. A slow function is called less often, to take a hundredth of the time. */
@@ -86,7 +88,7 @@ export class Users {
     if (user !== former?.user) {
       this.#options.changed();
       this.#wake();
-    }
+    } else if (claimsOf(accessToken) === claimsOf(former.accessToken)) this.#options.steady(claimsOf(accessToken));
     for (const [listener, told] of this.#listeners) {
       if (told === user) continue;
       this.#listeners.set(listener, user);
@@ -120,7 +122,8 @@ export class Users {
         accessToken = await this.token();
         // The server is asked about a token once.
         const isPlain = accessToken === undefined || userIn(accessToken) !== undefined;
-        if (isPlain || accessToken !== known) await this.#saw(number, accessToken);
+        if (isPlain || accessToken !== known || accessToken === this.#latest?.accessToken)
+          await this.#saw(number, accessToken);
       } catch {
         // Requests meet the same failure.
       }
@@ -134,16 +137,27 @@ export class Users {
   }
 }
 
-/** The user that a JSON Web Token names. The server checks the signature. @returns undefined for other tokens */
+/** The user that a JSON Web Token names. @returns undefined for other tokens */
 function userIn(accessToken: string): User | undefined {
+  const { sub } = payloadOf(accessToken) ?? {};
+  return typeof sub === 'string' ? userOf(sub) : undefined;
+}
+
+/** What decides the rights of a token. A mere renewal does not change it, unless the token is opaque. */
+export function claimsOf(accessToken: string | undefined): string | undefined {
+  const payload = accessToken && payloadOf(accessToken);
+  return payload ? JSON.stringify({ ...payload, exp: 0, iat: 0, nbf: 0, jti: 0 }) : accessToken;
+}
+
+/** Of a JSON Web Token. The server checks the signature. */
+function payloadOf(accessToken: string): Readonly<Record<string, unknown>> | undefined {
   const [, payload = '', ...rest] = accessToken.split('.');
   if (rest.length !== 1) return undefined;
   try {
     const bytes = Uint8Array.from(atob(payload.replaceAll('-', '+').replaceAll('_', '/')), (byte) =>
       byte.charCodeAt(0),
     );
-    const { sub } = JSON.parse(new TextDecoder().decode(bytes));
-    return typeof sub === 'string' ? userOf(sub) : undefined;
+    return Object(JSON.parse(new TextDecoder().decode(bytes)));
   } catch {
     return undefined;
   }

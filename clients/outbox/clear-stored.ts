@@ -13,7 +13,7 @@ export async function clearStored(offline: string): Promise<void> {
   const isNamed = (place: string) => place.slice(place.indexOf(' ') + 1) === offline;
   forgetNotes(isNamed);
   clearParked(offline);
-  const own = (await databaseNames()).filter((name) => isNamed(placeOf(name)));
+  const own = (await databaseNames()).filter((name) => name === offline || isNamed(placeOf(name)));
   await Promise.all(own.map((name) => deleteDB(fullNameOf(name))));
   clearSharedMarks(isNamed);
 }

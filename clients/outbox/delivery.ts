@@ -5,15 +5,26 @@
  * given up, a _fence_ uses it for a request that changes nothing. Either the fence counts, and no attempt can any more,
  * or an attempt has counted. A tab that finds its key fenced goes on under the next key.
  */
+import { fenceDocument } from '../../common/sync-documents.ts';
 import type { Connection } from '../connection/connection.ts';
 import type { Waiting } from '../connection/endpoint.ts';
-import { BlockedError, RequestError } from '../connection/request-error.ts';
+import { BlockedError, isServerFault, RequestError } from '../connection/request-error.ts';
 import { anySignal } from '../connection/signals.ts';
 import type { SiteClock } from '../connection/site-clock.ts';
-import { type Causality, nothingSeen, type OutboxWrite, pushRequest, type WriteRequest } from './outbox-write.ts';
+import {
+  type Causality,
+  idempotencyKeyOf,
+  isOperation,
+  nothingSeen,
+  type OutboxWrite,
+  operationRequest,
+  pushRequest,
+  type WriteRequest,
+} from './outbox-write.ts';
 import {
   type Attempt,
   deferralOf,
+  endsOperation,
   isKeyTaken,
   isReplicaBehind,
   isSeenUnknown,
@@ -37,6 +48,8 @@ export interface DeliveryOptions {
   readonly waiting: Waiting;
   /** A24. Notes the client of an attempt. @returns its `causality.seen` */
   seen(client: string): object | undefined;
+  /** @see WriteSource.after */
+  readonly after?: (() => string) | undefined;
   /** Is called before each attempt. @returns undefined if the turn is over */
   claim(attempt: Attempt): Promise<Claim | undefined>;
   /** @returns undefined to try again */
@@ -99,7 +112,10 @@ export class Delivery {
 
   /** @param otherwise stands if the server takes no fence from this user */
   async #fence(otherwise: Verdict): Promise<'fenced' | Verdict | undefined> {
-    const answer = await this.#post(pushRequest(this.#write.collection, { rows: [emptyRow] }));
+    const { request, collection } = this.#write;
+    const answer = await this.#post(
+      isOperation(request) ? operationRequest({ query: fenceDocument }) : pushRequest(collection, { rows: [emptyRow] }),
+    );
     if (answer instanceof RequestError) {
       const refusal = { kind: 'refused', error: answer } as const;
       if (isKeyTaken(answer)) return counted;
@@ -109,14 +125,15 @@ export class Delivery {
   }
 
   /** @returns a final error of the server as it is; undefined if the turn is over */
-  async #post({ path, member, body, causality, mayRepeat }: WriteRequest): Promise<Verdict | RequestError | undefined> {
+  async #post(request: WriteRequest): Promise<Verdict | RequestError | undefined> {
+    const { path, member, causality, mayRepeat } = request;
     const [options, late, generation] = [this.#options, this.#late, this.#generation];
     const { connection, clock } = options;
     const { key, user: owner } = late ?? this.#write;
     const ended = new AbortController();
     const [signal, user] = [anySignal([options.signal, ended.signal]), owner ?? undefined];
-    let [client, timesBehind] = ['', 0];
-    let verdict: Verdict | undefined;
+    let [client, timesBehind, faults] = ['', 0, 0];
+    let verdict: Verdict | RequestError | undefined;
     const waiting: Waiting = (error, attempt) => {
       late?.waiting(error, attempt);
       options.waiting(error, attempt);
@@ -124,7 +141,9 @@ export class Delivery {
     const ready = async () => {
       signal.throwIfAborted();
       // W18. A write gets its stamp only once it can arrive, so a write that waits offline never expires.
-      const fresh = await clock.read({ user, signal, waiting });
+      // Behind a round robin with a dead replica, a probe before each retry would take the living one each time.
+      const isRetry = isOperation(request) && client !== '';
+      const fresh = isRetry ? undefined : await clock.read({ user, signal, waiting });
       const since = mayRepeat ? undefined : (this.#since ?? fresh);
       const claim = await options.claim({ since, generation });
       if (claim === undefined) return void ended.abort();
@@ -136,19 +155,31 @@ export class Delivery {
       if (isReplicaBehind(error)) timesBehind += 1;
       if (deferralOf(error) !== 'unavailable') clock.doubt();
       this.#isInDoubt ||= deferralOf(error) !== 'fault';
-      verdict = options.failed(error);
+      const isOwnFault = isOperation(request) && causality !== undefined && error instanceof RequestError;
+      if (isOwnFault && isServerFault(error)) faults += 1;
+      if (isOwnFault && endsOperation(error, faults)) verdict = error;
+      // No operation passes another, so a deferral only serves to tell why the replica waits.
+      else if (!isOperation(request) || deferralOf(error) === 'unavailable') verdict = options.failed(error);
       if (verdict !== undefined) ended.abort();
       signal.throwIfAborted();
     };
     const seen = () => (this.#sendsSeen ? options.seen(client) : undefined);
-    const json = () => ({ ...body, causality: causality && { ...basisOf(causality, clock), client, seen: seen() } });
+    const json = () => bodyOf(request, clock, { client, seen: causality && seen(), after: options.after?.() });
     try {
       const keyed = {
-        idempotencyKey: generation > 0 ? `${key}-${generation}` : key,
+        idempotencyKey: idempotencyKeyOf({ key, generation }),
         idempotencySince: () => this.#since,
       };
-      const { token } = await connection.post(path, json, { ...keyed, member, user, signal, waiting, ready, failed });
-      return { kind: 'accepted', token };
+      const { token, data: answer } = await connection.post(path, json, {
+        ...keyed,
+        member,
+        user,
+        signal,
+        waiting,
+        ready,
+        failed,
+      });
+      return { kind: 'accepted', token, answer };
     } catch (error) {
       if (signal.aborted) return verdict;
       if (!(error instanceof RequestError) || error instanceof BlockedError || error.isTemporary) throw error;
@@ -157,6 +188,14 @@ export class Delivery {
       ended.abort();
     }
   }
+}
+
+/** @param writer further members of `causality` @param extensions further ones of an operation */
+export function bodyOf(request: WriteRequest, clock: SiteClock, writer: object, extensions?: object): object {
+  const { body, causality: made } = request;
+  const causality = made && { ...basisOf(made, clock), collections: made.collections, ...writer };
+  if (!isOperation(request)) return { ...body, causality };
+  return { ...body, extensions: { ...Reflect.get(body, 'extensions'), causality, ...extensions } };
 }
 
 function basisOf({ basedOn, writtenAt }: Causality, clock: SiteClock): object {

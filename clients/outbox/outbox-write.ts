@@ -15,6 +15,8 @@ export const nothingSeen = '';
 export interface Causality {
   /** A token of what the user had seen. Undefined if that is not known: the write then replaces all that is older. */
   readonly basedOn: string | undefined;
+  /** The collections that `basedOn` speaks for; by default, all. */
+  readonly collections?: readonly string[];
   /** By the device's clock, in milliseconds. */
   readonly writtenAt: number;
   /** W10. Names a writer who has seen all that it wrote before. By default, all writes of a store share a name. */
@@ -69,8 +71,11 @@ export interface OutboxWrite {
   readonly seen?: readonly string[] | undefined;
   /** Whether only its source can send it. */
   readonly needsSource?: boolean;
-  /** `sent`: an attempt has begun, and its outcome is not known. A write that the server takes is deleted. */
-  readonly state: 'queued' | 'sent' | 'deferred' | 'refused';
+  /**
+   * `sent`: an attempt has begun, and its outcome is not known. A write that the server takes is deleted,
+   * but an operation stays `accepted` until the device's rows include it.
+   */
+  readonly state: 'queued' | 'sent' | 'deferred' | 'refused' | 'accepted';
   /** Keeps other tabs from sending it. Two that do so anyway use the same key. */
   readonly lease?: Lease | undefined;
   /** W36. How many of its idempotency keys are fenced. */
@@ -81,6 +86,22 @@ export interface OutboxWrite {
   readonly deferral?: Deferral | undefined;
   readonly errors?: readonly GraphQLAnswerError[] | undefined;
 }
+
+/** Whether the server has given its last word on a write. */
+export const isJudged = ({ state }: OutboxWrite): boolean => state === 'refused' || state === 'accepted';
+
+/** Whether a request is a GraphQL operation of the device client. */
+export const isOperation = (request: WriteRequest | undefined): boolean => request?.path === '';
+
+export const operationRequest = <Body extends object>(body: Body, causality?: Causality): WriteRequest<Body> => ({
+  path: '',
+  member: 'data',
+  body,
+  causality,
+});
+
+export const idempotencyKeyOf = ({ key, generation = 0 }: Pick<OutboxWrite, 'key' | 'generation'>): string =>
+  generation > 0 ? `${key}-${generation}` : key;
 
 /** A request to the replication endpoint. */
 export const pushRequest = <Body extends object>(

@@ -11,7 +11,7 @@ import { SiteClock } from '../connection/site-clock.ts';
 import { statusOf } from '../connection/status.ts';
 import { isSomebody, type User } from '../connection/users.ts';
 import type { Claim } from './delivery.ts';
-import type { OutboxWrite } from './outbox-write.ts';
+import { isJudged, isOperation, type OutboxWrite } from './outbox-write.ts';
 import { forgetNotes, isNote, notedWrites } from './released-notes.ts';
 import { Sender, type SenderHost } from './sender.ts';
 import { type Attempt, claimed, judged, type Verdict } from './transitions.ts';
@@ -78,6 +78,17 @@ export class Outbox implements SenderHost {
     const opened = this.#stores.open(name);
     this.#ownStores.add(opened.store);
     return opened;
+  }
+
+  /** Sends the writes of a source's own store, until the signal ends. */
+  add(store: WriteStore, ended: AbortSignal): void {
+    for (const stores of [this.#ownStores, this.#stores.given]) stores.add(store);
+    const leave = store.subscribe((changes) => this.#route(store, changes));
+    ended.addEventListener('abort', () => {
+      leave();
+      for (const stores of [this.#ownStores, this.#stores.given]) stores.delete(store);
+      this.#route(store, new Map(Array.from(store.writes.keys(), (key) => [key, undefined])));
+    });
   }
 
   attach(source: WriteSource, ended: AbortSignal): void {
@@ -171,16 +182,19 @@ export class Outbox implements SenderHost {
     return store && write && { since: write.since, client: store.client, token, isOwnToken };
   }
 
-  /** A24. A removal that was made online names nothing: tokens stay old while their collections are quiet. */
-  seen({ seen: tokens, made }: OutboxWrite, client: string): object | undefined {
+  /**
+   * A24. An adapter's removal that was made online names nothing: tokens stay old while their collections are quiet.
+   * An operation has one token for all, and names only the other clients of its page.
+   */
+  seen({ seen: tokens, made, request }: OutboxWrite, client: string): object | undefined {
     this.#clients.add(client);
-    return tokens && made.last < this.#connectedAt
-      ? { tokens, clients: [...this.#clients].slice(-mostSeen) }
-      : undefined;
+    const isNeeded = isOperation(request) ? this.#clients.size > 1 : made.last < this.#connectedAt;
+    return tokens && isNeeded ? { tokens, clients: [...this.#clients].slice(-mostSeen) } : undefined;
   }
 
-  accepted({ source }: OutboxWrite, token: string | undefined): void {
+  accepted({ source }: Pick<OutboxWrite, 'source'>, token: string | undefined): LastAnswer | undefined {
     if (token !== undefined) this.#answer = { source, token, address: this.connection.lastAddress, at: this.now() };
+    return this.#answer;
   }
 
   async record({ key }: OutboxWrite, verdict: Verdict): Promise<void> {
@@ -250,7 +264,7 @@ export class Outbox implements SenderHost {
     for (const [key, write] of changes) {
       if (write === undefined) this.#storeByKey.delete(key);
       else this.#storeByKey.set(key, store);
-      const waits = write !== undefined && write.state !== 'refused' && !isAbandoned(write);
+      const waits = write !== undefined && !isJudged(write) && !isAbandoned(write);
       const own = waits && (this.#ownStores.has(store) || isForSite(write)) ? write : undefined;
       for (const [user, sender] of this.#senders) sender.set(key, own?.user === user ? own : undefined);
       this.#time = Math.max(this.#time, own?.made.last ?? 0, store.answer?.at ?? 0);

@@ -3,7 +3,7 @@
  * when it is left, as the browser drops waiting transactions, and while its storage fails, as it may be killed.
  */
 import { newKey } from '../connection/connection.ts';
-import { localItems, setLocalItem } from '../storage/local-items.ts';
+import { flashLocalItem, localItems, setLocalItem } from '../storage/local-items.ts';
 import { exclusively, hasLocks, onLeaving } from '../storage/tabs.ts';
 import type { OutboxWrite } from './outbox-write.ts';
 import type { StoreOptions, WriteStore } from './write-store.ts';
@@ -36,8 +36,7 @@ export function clearParked(store: string): void {
   globalThis.dispatchEvent?.(new Event(clearedEvent(store)));
   parkedIn(store).forEach(unpark);
   // Only the other tabs hear of this item, so this tab's next writes are safe.
-  setLocalItem(clearedEvent(store), {});
-  setLocalItem(clearedEvent(store), undefined);
+  flashLocalItem(clearedEvent(store), {});
 }
 
 export class ParkedWrites {

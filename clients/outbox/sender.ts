@@ -6,7 +6,7 @@ import { sleep } from '../connection/retry-after.ts';
 import type { SiteClock } from '../connection/site-clock.ts';
 import type { User } from '../connection/users.ts';
 import { type Claim, Delivery, type DeliveryOptions } from './delivery.ts';
-import type { OutboxWrite } from './outbox-write.ts';
+import { isOperation, type OutboxWrite } from './outbox-write.ts';
 import {
   type Attempt,
   deferralOf,
@@ -39,6 +39,8 @@ export interface SenderHost {
  */
 const patience = { open: 20_000, other: 5_000 };
 
+const graceMilliseconds = 2_000;
+
 /** Deferred writes have already waited through the shorter pauses. */
 const firstRound = 3;
 
@@ -53,6 +55,7 @@ export class Sender {
   readonly #passed = new Set<string>();
   /** Of the oldest write that has ended since the last attempt began. */
   #endedTime = Number.POSITIVE_INFINITY;
+  #endedCount = 0;
   /** Ends the present step if a change has made it pointless. */
   #review = () => {};
   #state: 'resting' | 'running' | 'held' = 'held';
@@ -79,6 +82,7 @@ export class Sender {
     this.#passed.delete(former.source);
     if (write?.state === 'deferred') this.#pause(write);
     if (write !== undefined) return;
+    this.#endedCount += 1;
     this.#endedTime = Math.min(this.#endedTime, former.made.first);
     this.#pauses.get(key)?.ended.abort();
     for (const part of [this.#failures, this.#pauses]) part.delete(key);
@@ -115,9 +119,17 @@ export class Sender {
     const [host, ended] = [this.#host, new AbortController()];
     const [canSend, leased] = [host.canSend(write), leasedFor(write, host.tab, Date.now())];
     const isSending = canSend && leased === 0;
+    let endedCount = this.#endedCount;
+    let grace: ReturnType<typeof setTimeout> | undefined;
     this.#review = () => {
       const isOver = isSending ? this.#queue.get(write.key) === undefined : this.#next !== write;
-      if (isOver || host.canSend(write) !== canSend) ended.abort();
+      // The sync confirms operations before their request is answered. That answer is lost only once they stop coming.
+      if (isOver && isSending && isOperation(write.request) && this.#endedCount !== endedCount) {
+        endedCount = this.#endedCount;
+        clearTimeout(grace);
+        grace = setTimeout(() => ended.abort(), graceMilliseconds);
+      }
+      if ((isOver && grace === undefined) || host.canSend(write) !== canSend) ended.abort();
     };
     try {
       if (isSending) await this.#send(write, ended.signal);
@@ -127,6 +139,7 @@ export class Sender {
       if (!ended.signal.aborted) console.error(`a write to ${write.collection} could not be sent:`, error);
       await pause(Number.POSITIVE_INFINITY, ended.signal);
     }
+    clearTimeout(grace);
     this.#review = () => {};
   }
 
@@ -144,9 +157,11 @@ export class Sender {
     const source = [...host.sources].find((one) => one.name === write.source && (one.isReady?.() ?? true));
     const turn: Turn = {
       write,
+      signal,
       due: (most) => this.#runOf(write, most),
       post: async (late, isJoined) => {
-        const verdict = await new Delivery(write, late, this.#deliveryOptions(write, signal)).run(isJoined);
+        const options = { ...this.#deliveryOptions(write, signal), after: source?.after };
+        const verdict = await new Delivery(write, late, options).run(isJoined);
         if (verdict?.kind === 'refused' && (await this.#findsOlder(write))) return undefined;
         if (verdict?.kind !== 'accepted') return verdict;
         host.accepted(write, verdict.token);

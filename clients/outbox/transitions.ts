@@ -11,10 +11,10 @@
  * W17. A write that this replica cannot take now lets others pass, and keeps its key.
  */
 import { isServerFault, notSignedIn, RequestError } from '../connection/request-error.ts';
-import type { Deferral, OutboxWrite } from './outbox-write.ts';
+import { type Deferral, isJudged, isOperation, type OutboxWrite } from './outbox-write.ts';
 
 export type Verdict =
-  | { readonly kind: 'accepted'; readonly token: string | undefined }
+  | { readonly kind: 'accepted'; readonly token: string | undefined; readonly answer?: unknown }
   | { readonly kind: 'deferred'; readonly deferral: Deferral; readonly error: RequestError | undefined }
   | { readonly kind: 'refused'; readonly error: RequestError };
 
@@ -23,6 +23,9 @@ const leaseMilliseconds = 2_000;
 
 /** After so many failures, which may be at several replicas, a write stops holding up the others. */
 const failuresInFront = { fault: 3, unavailable: 3, unanswered: 10 };
+
+/** With the pauses between them, a resolver's passing fault has about 10 seconds to end. */
+const operationFaults = 7;
 
 /** Refusals that no other write can have caused. */
 const ownFaults: ReadonlySet<string> = new Set(['BAD_USER_INPUT', 'IDEMPOTENCY_EXPIRED', 'PAYLOAD_TOO_LARGE']);
@@ -38,8 +41,7 @@ export type Attempt = Pick<OutboxWrite, 'since' | 'generation'>;
 /** @returns undefined if this tab may not send the write now */
 export function claimed(write: OutboxWrite, tab: string, now: number, attempt: Attempt = {}): OutboxWrite | undefined {
   const { since, generation = 0 } = attempt;
-  if (write.state === 'refused' || leasedFor(write, tab, now) > 0 || generation < (write.generation ?? 0))
-    return undefined;
+  if (isJudged(write) || leasedFor(write, tab, now) > 0 || generation < (write.generation ?? 0)) return undefined;
   return {
     ...write,
     state: 'sent',
@@ -54,8 +56,9 @@ export function judged(write: OutboxWrite, verdict: Verdict): OutboxWrite | unde
   // The source of a placeholder knows whether further edits wait, and keeps refusals itself.
   if (write.request === undefined && verdict.kind !== 'deferred')
     return { ...write, state: 'queued', deferral: undefined, errors: undefined };
-  if (verdict.kind === 'accepted') return undefined;
-  if (write.state === 'refused') return write;
+  if (verdict.kind === 'accepted')
+    return isOperation(write.request) ? { ...write, state: 'accepted', errors: undefined } : undefined;
+  if (isJudged(write)) return write;
   const deferral = verdict.kind === 'deferred' ? verdict.deferral : undefined;
   return { ...write, state: verdict.kind, lease: undefined, deferral, errors: verdict.error?.errors };
 }
@@ -98,6 +101,13 @@ export const mayHaveCounted = (verdict: Verdict): boolean =>
   verdict.kind === 'deferred'
     ? verdict.deferral === 'unavailable' || verdict.deferral === 'unanswered'
     : verdict.kind === 'accepted' || verdict.error.code === 'IDEMPOTENCY_EXPIRED';
+
+/**
+ * V5. No operation passes another, so one that the server keeps failing at, or does not trust, must be handed back.
+ * @param failures how often it has failed
+ */
+export const endsOperation = (error: RequestError, failures: number): boolean =>
+  error.code === 'UNTRUSTED_DOCUMENT' || (isServerFault(error) && failures >= operationFaults);
 
 export const isReplicaBehind = (error: unknown): boolean =>
   error instanceof RequestError && error.code === 'REPLICA_BEHIND';

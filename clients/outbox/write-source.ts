@@ -21,12 +21,16 @@ export interface WriteSource {
   findUnqueued?(): Promise<unknown> | undefined;
   /** Whether the app has opened this source instead of a placeholder's own, so that nothing should wait for that. */
   replaces?(placeholder: OutboxWrite): boolean;
+  /** V9. The version that a replica must have before it takes a write of this source. */
+  readonly after?: () => string;
   /** All writes of a user that are left are deferred, or wait for those. */
   rested?(): void;
 }
 
 export interface Turn {
   readonly write: OutboxWrite;
+  /** Ends with the turn. */
+  readonly signal: AbortSignal;
   /** The write, and the writes of its source that directly follow it. */
   due(most: number): readonly OutboxWrite[];
   /**

@@ -3,6 +3,8 @@
  *
  * W35. A change that the storage does not take stays in the copy, is reported, and is stored again later. So a write is
  * sent even if the device is full.
+ * W37. A tab may end right after a commit, so it announces new writes within their transaction. What the other tabs
+ * read then waits for that transaction.
  */
 import { newKey } from '../connection/connection.ts';
 import { WritableStore } from '../connection/store.ts';
@@ -30,6 +32,13 @@ interface UpdateOptions extends StoreOptions {
   readonly answer?: LastAnswer | undefined;
 }
 
+/** Entries that change along with the writes, in the transactions of `WriteStore.update`. */
+interface Companion {
+  readonly names: readonly string[];
+  /** @param found has the entries of `names` */
+  change(found: Entries): Entries;
+}
+
 const writePrefix = 'outbox write ';
 /** A receipt shows that a write was stored, even after it is gone: see `adopt`. */
 const receiptPrefix = 'outbox receipt ';
@@ -52,6 +61,7 @@ export class WriteStore {
   answer: LastAnswer | undefined;
   /** While the page is left, receipts stay: their writes may be parked. */
   keepsReceipts = false;
+  companion: Companion | undefined;
   readonly #storage: DeviceStorage;
   readonly #lack: StorageError | undefined;
   readonly #tellTabs: (keys: readonly string[]) => void;
@@ -147,14 +157,16 @@ export class WriteStore {
     const present = (found?: Entries) =>
       keys.flatMap((key) => (found && !this.#unsaved.has(key) ? writeIn(found, key) : this.#writes.get(key)) ?? []);
     let [read, changes, number]: [Entries | undefined, WriteChanges, number] = [undefined, new Map(), 0];
-    const stored = await this.#transact(keys, (found) => {
+    const { companion } = this;
+    const entriesFor = (found: Entries) => {
       [read, changes, number] = [found, change(present(found)), this.#changes];
-      // This tab may end right after the commit. What the others read now waits for this transaction.
       const added = [...changes.keys()].filter((key) => !this.#writes.has(key));
       if (added.length > 0) this.#tellTabs(added);
       const entries = entriesOf(changes).set(clientKey, found.get(clientKey) ?? this.client);
-      return answer ? entries.set(answerKey, answer) : entries;
-    }).catch(() => undefined);
+      if (answer) entries.set(answerKey, answer);
+      return companion && changes.size > 0 ? new Map([...entries, ...companion.change(found)]) : entries;
+    };
+    const stored = await this.#transact(keys, entriesFor, companion?.names).catch(() => undefined);
     if (stored !== undefined) {
       this.#markSaved([...changes.keys()], number);
       this.#take([...keys, ...changes.keys()], stored);
@@ -177,6 +189,35 @@ export class WriteStore {
   }
 
   /**
+   * Changes writes together with other entries of the storage, or not at all.
+   * @param along gets the entries of `names`. It returns its changes, or undefined to change nothing.
+   * @returns whether anything was changed @throws {StorageError}
+   */
+  async commit(
+    changes: WriteChanges,
+    names: readonly string[] = [],
+    along: (found: Entries) => Entries | undefined = () => new Map(),
+    answer?: LastAnswer,
+  ): Promise<boolean> {
+    let [isMade, number] = [false, 0];
+    await this.#storage.update(names, (found) => {
+      const others = along(found);
+      [isMade, number] = [others !== undefined, this.#changes];
+      if (others === undefined) return new Map();
+      this.#tellTabs([...changes.keys()]);
+      const entries = new Map([...others, ...entriesOf(changes)]);
+      return this.#swept(answer ? entries.set(answerKey, answer) : entries);
+    });
+    if (!isMade) return false;
+    this.#markSaved(
+      [...changes.keys()].filter((key) => this.#unsaved.has(key)),
+      number,
+    );
+    this.#show(changes);
+    return true;
+  }
+
+  /**
    * Takes over writes from another place. A write with a receipt was here before, and may have been sent since.
    * @param release deletes the originals, once the storage has the writes
    */
@@ -187,6 +228,7 @@ export class WriteStore {
     let added = writes;
     const add = (found: Entries) => {
       added = writes.filter(({ key }) => !found.has(receiptPrefix + key) && writeIn(found, key) === undefined);
+      this.#announce(added.map(({ key }) => key));
       const entries = entriesOf(new Map(added.map((write) => [write.key, write])));
       return new Map([...entries, ...receipts.map((name) => [name, Date.now()] as const)]);
     };
@@ -223,7 +265,10 @@ export class WriteStore {
     const receipts = keys.filter((key) => this.#writes.get(key)?.request).map((key) => receiptPrefix + key);
     for (const name of receipts) entries.set(name, Date.now());
     try {
-      await this.#storage.update([], () => this.#swept(entries));
+      await this.#storage.update([], () => {
+        this.#announce(keys.filter((key) => this.#writes.has(key)));
+        return this.#swept(entries);
+      });
     } catch (error) {
       for (const key of keys) if (this.#unsaved.has(key)) this.#due.add(key);
       // The other tabs must learn that there are writes which they cannot read.
@@ -232,6 +277,11 @@ export class WriteStore {
     }
     if (!this.keepsReceipts) for (const name of receipts) this.#spentReceipts.push(name);
     this.#markSaved(keys, number);
+  }
+
+  /** While the storage fails, the other tabs must keep their placeholders of these writes. */
+  #announce(keys: readonly string[]): void {
+    if (keys.length > 0 && this.error.get() === undefined) this.#tellTabs(keys);
   }
 
   #markUnsaved(key: string): void {

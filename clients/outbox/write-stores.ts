@@ -2,7 +2,7 @@
 import { databaseNames, hasIndexedDb, noIndexedDb } from '../storage/database.ts';
 import { indexedDbStorage } from '../storage/indexed-db-storage.ts';
 import { memoryStorage } from '../storage/memory-storage.ts';
-import { joinTabs } from '../storage/tabs.ts';
+import { joinTabs, type TellTabs } from '../storage/tabs.ts';
 import type { OutboxWrite } from './outbox-write.ts';
 import { ParkedWrites } from './parked-writes.ts';
 import { WriteStore } from './write-store.ts';
@@ -39,18 +39,20 @@ export interface OpenedStore {
 
 export class WriteStores {
   readonly memory = new WriteStore(memoryStorage(), () => undefined);
+  /** Those over the app's own storage, whose sources tell the other tabs. */
+  readonly given = new Set<WriteStore>();
   readonly #byName = new Map<string, OpenedStore>();
   readonly #opened: (opened: OpenedStore) => void;
   /** By the key of a placeholder for another tab's write. */
   readonly #expiries = new Map<string, ReturnType<typeof setTimeout>>();
-  #tell: (message: TabMessage) => void = () => {};
+  #tell: TellTabs<TabMessage> = () => {};
 
   constructor(opened: (opened: OpenedStore) => void) {
     this.#opened = opened;
   }
 
   get all(): readonly WriteStore[] {
-    return [this.memory, ...Array.from(this.#byName.values(), ({ store }) => store)];
+    return [this.memory, ...this.given, ...Array.from(this.#byName.values(), ({ store }) => store)];
   }
 
   /** Reads all stores of the browser, and follows the other tabs until the signal ends. */
@@ -71,7 +73,8 @@ export class WriteStores {
     const storage = hasIndexedDb() ? indexedDbStorage(databasePrefix + name) : memoryStorage();
     const tell = (keys: readonly string[]) => {
       parked.update();
-      this.#tell({ name, keys, unsaved: keys.length === 0 ? placeholdersOf(store.unsaved) : [] });
+      if (keys.length > 0) this.#tell({ name, keys }, { mustArrive: true });
+      else this.#tell({ name, keys, unsaved: placeholdersOf(store.unsaved) });
     };
     const store: WriteStore = new WriteStore(storage, tell, hasIndexedDb() ? undefined : noIndexedDb());
     const parked = new ParkedWrites(name, store);
@@ -100,7 +103,9 @@ export class WriteStores {
       timer.unref?.();
       this.#expiries.set(write.key, timer);
     }
+    // A placeholder that comes during the refresh stays: the announced transaction has failed.
+    const replaced = keys.map(unsavedKeyOf).filter((key) => this.#expiries.has(key));
     if (keys.length > 0) await store.refresh(keys);
-    for (const key of keys) forget(unsavedKeyOf(key));
+    replaced.forEach(forget);
   }
 }

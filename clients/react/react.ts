@@ -28,7 +28,11 @@ const noStatus: SyncStatus<never> = {
 const noConflicts: readonly Conflict[] = [];
 const nobodyThere: Presence<never> = { members: noMembers, error: undefined };
 
-/** @param source a connection, the `utils` of a TanStack DB collection, an RxDB replication or a Yjs provider */
+/**
+ * @param source a client, a connection, the `utils` of a TanStack DB collection, an RxDB replication or a Yjs provider
+ */
+export function useSyncStatus<Status extends SyncStatus<unknown>>(source: { readonly status: Store<Status> }): Status;
+export function useSyncStatus<Row>(source: { readonly status: Store<SyncStatus<Row>> }): SyncStatus<Row>;
 export function useSyncStatus<Row>({ status }: { readonly status: Store<SyncStatus<Row>> }): SyncStatus<Row> {
   return useSyncExternalStore(status.subscribe, status.get, () => noStatus);
 }

@@ -11,6 +11,12 @@ export function setLocalItem(name: string, item: object | undefined): boolean {
   return orNone(() => [set()]).length > 0;
 }
 
+/** Gives the other tabs a `storage` event with the item, and leaves nothing stored. */
+export function flashLocalItem(name: string, item: object): void {
+  setLocalItem(name, item);
+  setLocalItem(name, undefined);
+}
+
 function orNone<Item>(read: () => Item[]): Item[] {
   try {
     return read();

@@ -20,16 +20,17 @@ export interface DeviceStorage {
    */
   update(keys: readonly string[], change: (found: Entries) => Entries): Promise<void>;
   onEnd(listener: (end: StorageEnd) => void): void;
+  /** Frees what the storage holds open. A later call opens it again. */
+  close?(): Promise<void>;
 }
 
 export class StorageError extends RequestError {
-  constructor(cause: unknown) {
+  constructor(cause: unknown, risk = 'New changes may be only in memory, so keep the app open until they are sent') {
     const { name, message } = Object(cause);
     // Dexie wraps the browser's error.
     const problem = `${name} ${message}`.includes('QuotaExceededError')
       ? 'its storage is full: free some space'
       : (message ?? cause);
-    const risk = 'New changes may be only in memory, so keep the app open until they are sent';
     super(temporaryErrors('STORAGE_FAILED', `the device cannot store data (${problem}). ${risk}`));
     this.cause = cause;
   }

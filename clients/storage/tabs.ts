@@ -1,24 +1,48 @@
 /** How the tabs of an app work together. Each function also works where the platform lacks its part. */
+import { flashLocalItem } from './local-items.ts';
+
+/**
+ * W37. A closing tab still commits transactions after `pagehide`, but Chromium drops its last messages on a channel.
+ * @param mustArrive sends the message of such a tab through `localStorage` too, so that it may arrive twice
+ */
+export type TellTabs<Message> = (message: Message, options?: { readonly mustArrive: boolean }) => void;
+
+let page: { isLeaving: boolean } | undefined;
 
 /** Hears the other tabs until the signal ends. @returns a function that tells them */
 export function joinTabs<Message>(
   name: string,
   hear: (message: Message) => void,
   signal: AbortSignal,
-): (message: Message) => void {
+): TellTabs<Message> {
   if (typeof BroadcastChannel === 'undefined') return () => undefined;
-  const channel = new BroadcastChannel(name);
+  page ??= watchedPage();
+  const [channel, item] = [new BroadcastChannel(name), `${name} message`];
   channel.onmessage = ({ data }) => hear(data);
+  globalThis.addEventListener?.(
+    'storage',
+    ({ key, newValue }) => key === item && newValue && hear(JSON.parse(newValue).message),
+    { signal },
+  );
   // Node may end meanwhile.
   Reflect.get(channel, 'unref')?.call(channel);
   if (signal.aborted) channel.close();
   signal.addEventListener('abort', () => channel.close());
-  return (message) => {
+  return (message, options) => {
     // Work that was under way still concerns the others.
     const open = signal.aborted ? new BroadcastChannel(name) : channel;
     open.postMessage(message);
     if (signal.aborted) open.close();
+    if (options?.mustArrive && page?.isLeaving) flashLocalItem(item, { message });
   };
+}
+
+function watchedPage(): { isLeaving: boolean } {
+  const watched = { isLeaving: false };
+  onLeaving((isLeaving) => {
+    watched.isLeaving = isLeaving;
+  });
+  return watched;
 }
 
 export const hasLocks = (): boolean => globalThis.navigator?.locks !== undefined;

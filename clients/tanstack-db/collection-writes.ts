@@ -1,4 +1,6 @@
 /** A collection's part of the outbox: it adds the app's writes, and follows those of all tabs to their end. */
+
+import { deepEquals } from '@tanstack/db';
 import { newKey } from '../connection/connection.ts';
 import type { Waiting } from '../connection/endpoint.ts';
 import type { Source } from '../connection/reader.ts';
@@ -89,7 +91,7 @@ export class CollectionWrites<Row extends Identified> implements WriteSource {
     const { connection, collection, counters, database, reports } = this.#options;
     const store = this.#store;
     const common = { source: this.name, collection, counters, address: connection.lastAddress };
-    this.loaded = Promise.all([this.loaded, database && adoptReleased(database, store, common)]);
+    this.loaded = Promise.all([this.loaded, database && adoptReleased(database, store, common, deepEquals)]);
     this.#state = 'starting';
     this.#outbox.attach(this, ended);
     void this.#outbox.awaitStored(this, this.loaded);
@@ -122,11 +124,12 @@ export class CollectionWrites<Row extends Identified> implements WriteSource {
     const { collection, counters } = this.#options;
     const [outbox, time] = [this.#outbox, this.#outbox.now()];
     const [client] = rows.flatMap(({ newDocumentState }) => this.#clients.get(newDocumentState._id) ?? []);
-    const write = rowWriteOf({
+    const draft = {
       ...{ ...outbox.queued(), key: newKey(), source: this.name, collection, user: null, where: this.#where },
       ...{ rows, counters, basis, client, made: { first: time, last: time }, writtenAt: Date.now() },
       seen: rows.some((row) => '_deleted' in row.newDocumentState) ? shownTokens(outbox.connection) : undefined,
-    });
+    };
+    const write = rowWriteOf(draft, deepEquals);
     const unsent = this.#follow(write);
     this.#given.set(write.key, rows);
     this.#subscribe();

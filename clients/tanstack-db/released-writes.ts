@@ -4,6 +4,8 @@
  * W11. The first two releases stored a write without what its user had seen, and without saying whether it was ever
  * sent. It must neither erase a newer edit nor count twice.
  */
+
+import { isMap } from '../connection/keypath.ts';
 import type { Tokens } from '../connection/reader.ts';
 import type { Refusal } from '../connection/refused-writes.ts';
 import { stampFrom } from '../connection/site-clock.ts';
@@ -11,9 +13,8 @@ import type { User } from '../connection/users.ts';
 import type { Made } from '../outbox/outbox-write.ts';
 import type { WriteStore } from '../outbox/write-store.ts';
 import type { CacheDatabase } from '../storage/cache-database.ts';
-import { changesOf } from './changes.ts';
 import { type Draft, rowWriteOf } from './row-write.ts';
-import { type Identified, noBasis, type Write } from './write.ts';
+import { type Identified, type IsSame, noBasis, type Write } from './write.ts';
 
 interface ReleasedWrite extends Write<Identified> {
   readonly id: number;
@@ -42,7 +43,12 @@ type Released = [ReleasedWrite[], ReleasedRefusal[], Client[] | undefined, Token
 type Common = Pick<Draft<Identified>, 'source' | 'collection' | 'counters' | 'address'>;
 
 /** Moves them into the outbox's store. They keep their keys, so an old tab that still sends one does no harm. */
-export async function adoptReleased(database: CacheDatabase, store: WriteStore, common: Common): Promise<void> {
+export async function adoptReleased(
+  database: Pick<CacheDatabase, 'transact'>,
+  store: WriteStore,
+  common: Common,
+  isSame?: IsSame,
+): Promise<void> {
   const found = await database.transact('readonly', (transaction): Promise<Released> => {
     const state = transaction.objectStore('state');
     const refusals = state.getAll(IDBKeyRange.bound(['refused'], ['refused', []]));
@@ -56,13 +62,16 @@ export async function adoptReleased(database: CacheDatabase, store: WriteStore, 
   if (found === undefined) return;
   const [writes, refusals] = found;
   const drafts = [...unsentIn(found, common), ...refusals.map((refusal) => refusedDraft(refusal, common))];
-  await store.adopt(drafts.map(rowWriteOf), () => {
-    void database.transact('readwrite', (transaction) =>
+  const adopted = drafts.map((draft) => rowWriteOf(draft, isSame));
+  await store.adopt(adopted, () => {
+    // If this fails, the store's receipts keep the writes from being adopted twice.
+    const removed = database.transact('readwrite', (transaction) =>
       Promise.all([
         ...writes.map(({ id }) => transaction.objectStore('writes').delete(id)),
         ...refusals.map(({ id }) => transaction.objectStore('state').delete(['refused', id])),
       ]),
     );
+    removed.catch(() => undefined);
   });
 }
 
@@ -104,4 +113,9 @@ const refusedDraft = ({ id, rows, errors, user, madeAt }: ReleasedRefusal, commo
 
 /** Only the server knows which numbers are counters. */
 const mayCount = ({ rows }: Write<Identified>): boolean =>
-  rows.some((row) => changesOf(row.assumedMasterState, row.newDocumentState).some(({ is }) => typeof is === 'number'));
+  rows.some((row) => hasNewNumber(row.assumedMasterState, row.newDocumentState));
+
+const hasNewNumber = (was: unknown, is: unknown): boolean =>
+  isMap(is)
+    ? Object.entries(is).some(([key, value]) => hasNewNumber(isMap(was) ? was[key] : undefined, value))
+    : typeof is === 'number' && is !== was;

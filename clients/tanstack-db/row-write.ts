@@ -1,7 +1,7 @@
 /** The writes of TanStack DB as the outbox stores them. */
 import { RequestError } from '../connection/request-error.ts';
 import { type OutboxWrite, pushRequest, type WriteRequest } from '../outbox/outbox-write.ts';
-import { type Basis, type ChangedRow, type Identified, noBasis, oldestOf, sendableRow } from './write.ts';
+import { type Basis, type ChangedRow, type Identified, type IsSame, noBasis, oldestOf, sendableRow } from './write.ts';
 
 interface Body<Row> {
   readonly rows: readonly ChangedRow<Row>[];
@@ -28,7 +28,7 @@ export interface Draft<Row> extends Omit<RowWrite<Row>, 'request' | 'ids'>, Body
 const idsIn = (rows: readonly ChangedRow<Identified>[]) => rows.map(({ newDocumentState }) => newDocumentState._id);
 
 /** A write whose values JSON cannot hold is refused at once. */
-export function rowWriteOf<Row extends Identified>(draft: Draft<Row>): RowWrite<Row> {
+export function rowWriteOf<Row extends Identified>(draft: Draft<Row>, isSame: IsSame = Object.is): RowWrite<Row> {
   const { rows, counters, writtenAt, client, ...write } = draft;
   const causality = { basedOn: write.basis?.token, writtenAt, client };
   const having = (kept: readonly ChangedRow<Row>[]) => ({
@@ -37,7 +37,7 @@ export function rowWriteOf<Row extends Identified>(draft: Draft<Row>): RowWrite<
     request: pushRequest(write.collection, { rows: kept, counters }, causality),
   });
   try {
-    return having(rows.map(sendableRow));
+    return having(rows.map((row) => sendableRow(row, isSame)));
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;
     const kept = rows.map(({ assumedMasterState: before, newDocumentState: after }) => ({

@@ -1,6 +1,6 @@
 /** Whose rows and writes a collection shows. When another user signs in, the session ends and a new one begins. */
 
-import type { Collection, SyncConfigRes, Transaction } from '@tanstack/db';
+import { type Collection, deepEquals, type SyncConfigRes, type Transaction } from '@tanstack/db';
 import type { Connection } from '../connection/connection.ts';
 import { withValueAt } from '../connection/keypath.ts';
 import type { Renamed } from '../connection/renamed.ts';
@@ -148,7 +148,7 @@ export class Sessions<Row extends Identified> {
       throw new RequestError(finalErrors('DOCUMENT_NOT_FOUND', `${problem}: settle a conflict that it lists`));
     }
     const settled = { assumedMasterState: row, newDocumentState: withValueAt(row, path, value), settles: [path] };
-    const unsent = this.#add([sendableRow(settled)], this.#options.seen.basisOfListed(id));
+    const unsent = this.#add([sendableRow(settled, deepEquals)], this.#options.seen.basisOfListed(id));
     this.#overlay.show(collection, [unsent]);
     await this.#options.writes.storing();
   }

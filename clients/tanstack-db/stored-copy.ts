@@ -11,7 +11,7 @@ export interface Owner {
 }
 
 /** Only released adapters add to `writes`. */
-const layout = { rows: { keyPath: '_id' }, state: {}, writes: { keyPath: 'id', autoIncrement: true } };
+export const layout = { rows: { keyPath: '_id' }, state: {}, writes: { keyPath: 'id', autoIncrement: true } };
 
 export class StoredCopy {
   readonly database: CacheDatabase;

@@ -1,5 +1,5 @@
 /** Writes as the replication endpoint takes them: two states of each document, whose difference the server merges. */
-import { deepEquals, type PendingMutation } from '@tanstack/db';
+import type { PendingMutation } from '@tanstack/db';
 import { documentJson } from '../connection/json.ts';
 import { nothingSeen } from '../outbox/outbox-write.ts';
 
@@ -64,8 +64,11 @@ export function changedRow<Row extends Identified>({
   return { assumedMasterState: withoutVirtualFields(original), newDocumentState };
 }
 
+/** Compares values that JSON cannot hold. It is an argument, as the device client runs this without TanStack DB. */
+export type IsSame = (one: unknown, other: unknown) => boolean;
+
 /** The row as the server will get it. @throws {RequestError} JSON cannot hold one of its new values */
-export function sendableRow<Row extends Identified>(row: ChangedRow<Row>): ChangedRow<Row> {
+export function sendableRow<Row extends Identified>(row: ChangedRow<Row>, isSame: IsSame): ChangedRow<Row> {
   const { assumedMasterState: before, newDocumentState: after } = row;
   const jsonOf = (fields: object) => documentJson(after._id, fields);
   const isSendable = ([name, value]: readonly [string, unknown]) => {
@@ -79,7 +82,7 @@ export function sendableRow<Row extends Identified>(row: ChangedRow<Row>): Chang
   const faulty = new Map(Object.entries(before ?? {}).filter((field) => !isSendable(field)));
   const stateOf = (state: object) => {
     const isKept = ([name, value]: readonly [string, unknown]) =>
-      !(faulty.has(name) && deepEquals(faulty.get(name), value));
+      !(faulty.has(name) && isSame(faulty.get(name), value));
     return jsonOf(Object.fromEntries(Object.entries(state).filter(isKept)));
   };
   return JSON.parse(

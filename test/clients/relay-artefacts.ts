@@ -13,6 +13,8 @@ const compiler = createRequire(import.meta.url).resolve('relay-compiler/cli.js')
 export interface Artefacts extends AsyncDisposable {
   /** The file that maps ids to texts, if the requests have ids instead of texts. */
   readonly manifest: string;
+  /** Operations and fragments, by name. */
+  readonly all: Readonly<Record<string, unknown>>;
   /** @param name the name of an operation, also of one that `@refetchable` generates */
   request(name: string): ConcreteRequest;
 }
@@ -21,6 +23,7 @@ export interface Artefacts extends AsyncDisposable {
  * @param module the prefix of all names
  * @param operations and fragments
  * @param isPersisted whether the requests have ids instead of texts
+ * @param keepsTexts whether requests with ids have their texts too
  * @throws {Error} the compiler finds a fault in the operations
  */
 export async function compileRelay(
@@ -28,6 +31,7 @@ export async function compileRelay(
   schema: string,
   operations: readonly string[],
   isPersisted = false,
+  keepsTexts = false,
 ): Promise<Artefacts> {
   const folder = await mkdtemp(join(tmpdir(), 'tideline-relay-'));
   const remove = () => rm(folder, { recursive: true, force: true });
@@ -39,7 +43,7 @@ export async function compileRelay(
       language: 'javascript',
       artifactDirectory: 'artefacts',
       eagerEsModules: true,
-      ...(isPersisted && { persistConfig: { file: 'persisted.json' } }),
+      ...(isPersisted && { persistConfig: { file: 'persisted.json', include_query_text: keepsTexts } }),
     };
     const tags = operations.map((operation) => `graphql\`${operation}\`;`);
     const files = {
@@ -54,14 +58,17 @@ export async function compileRelay(
     await promisify(execFile)(process.execPath, [compiler, 'relay.config.json'], { cwd: folder });
 
     const requests = new Map<string, ConcreteRequest>();
+    const all: Record<string, unknown> = {};
     for (const file of await readdir(join(folder, 'artefacts'))) {
       const { default: artefact }: { readonly default: unknown } = await import(
         pathToFileURL(join(folder, 'artefacts', file)).href
       );
+      all[file.replace('.graphql.js', '')] = artefact;
       if (isRequest(artefact)) requests.set(artefact.params.name, artefact);
     }
     return {
       manifest: join(folder, 'persisted.json'),
+      all,
       request(name) {
         const request = requests.get(name);
         if (request === undefined) throw new Error(`no operation is called ${name}`);

@@ -30,6 +30,7 @@ const tools = new Set([
   '@types/react-dom',
   'react-dom',
   'rxjs',
+  'wonka',
   '@gql.tada/internal',
   '@graphql-codegen/core',
 ]);
@@ -51,6 +52,5 @@ it('the pages of the clients install packages of the tests, their bindings to Re
   expect([...named].filter((name) => !(name in installed)).sort()).toEqual([
     '@graphql-codegen/cli',
     '@tanstack/react-db',
-    'react-relay',
   ]);
 });

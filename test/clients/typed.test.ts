@@ -33,6 +33,7 @@ afterAll(() => server[Symbol.asyncDispose]());
 const compilerOptions = {
   noEmit: true,
   strict: true,
+  allowImportingTsExtensions: true,
   skipLibCheck: true,
   target: 'es2023',
   module: 'esnext',
@@ -57,6 +58,15 @@ async function check(files: Readonly<Record<string, string>>): Promise<string> {
 
 const scalars = { JSON: 'unknown', DateTime: 'string', CausalToken: 'string', File: 'File' };
 const query = `query People($where: PersonFilter) { people(where: $where) { totalCount nodes { id _id name age } } }`;
+
+/** Uses the document `people` with the device client: rightly twice, and wrongly twice. */
+const onDevice = `import type { Client } from '${join(root, 'clients/client/types.ts')}';
+  declare const client: Client;
+  export const total: number | undefined = (await client.execute(people, { where: {} })).data?.people.totalCount;
+  client.watch(people, {}, ({ data }) => data?.people.totalCount.toFixed());
+  client.execute(people, { wehre: {} });
+  client.watch(people, {}, ({ data }) => data?.poeple);`;
+const errorsOnDevice = [expect.stringContaining("'wehre'"), expect.stringContaining("'poeple'")];
 
 describe('GraphQL Code Generator with its client preset', () => {
   async function generate(query: string): Promise<Record<string, string>> {
@@ -91,6 +101,11 @@ describe('GraphQL Code Generator with its client preset', () => {
     expect(await check({ ...generated, 'app.ts': app(wrong) })).toContain("'nmae'");
   });
 
+  it('generates documents that keep their types in the device client', async () => {
+    const errors = await check({ ...(await generate(query)), 'app.ts': app(onDevice) });
+    expect(errors.match(/^app\.ts.*/gm)).toEqual(errorsOnDevice);
+  });
+
   it('generates types with which the component of its page compiles', async () => {
     const block = blockOf('docs/clients/codegen.md', 'ts', 'generated');
     expect(await check({ ...(await generate(taggedIn(block).join('\n'))), 'app.ts': block.text })).toBe('');
@@ -108,7 +123,7 @@ describe('gql.tada', () => {
     expect(await check({ 'introspection.d.ts': typesOfSchema(), 'app.ts': text })).toBe('');
   });
 
-  it('infers types from the schema, and rejects an unknown field', async () => {
+  it('infers types from the schema, and rejects an unknown field, in the device client too', async () => {
     const typed = typesOfSchema();
     const app = (use: string) => `import { initGraphQLTada, type ResultOf, type VariablesOf } from 'gql.tada';
       import type { introspection } from './introspection';
@@ -120,5 +135,7 @@ describe('gql.tada', () => {
     expect(await check({ 'introspection.d.ts': typed, 'app.ts': app(uses) })).toBe('');
     const wrong = `export const nmae = (data: ResultOf<typeof people>) => data.people.nodes[0]?.nmae;`;
     expect(await check({ 'introspection.d.ts': typed, 'app.ts': app(wrong) })).toContain("'nmae'");
+    const errors = await check({ 'introspection.d.ts': typed, 'app.ts': app(onDevice) });
+    expect(errors.match(/^app\.ts.*/gm)).toEqual(errorsOnDevice);
   });
 });

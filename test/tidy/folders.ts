@@ -17,7 +17,8 @@ const inside = { packages: nothing, seenBy: ['replica/'] };
 
 /** All folders from the bottom up. A file belongs to the folder with the longest path that its own path begins with. */
 export const folders: readonly Folder[] = [
-  // Runs in browsers, so it shares no code with the server.
+  // node:v8 for the limit of the heap, a constant of the process.
+  { path: 'common/', packages: ['node:v8', '@noble/hashes'] },
   {
     path: 'clients/',
     packages: [
@@ -32,10 +33,9 @@ export const folders: readonly Folder[] = [
       'y-protocols',
       'yjs',
     ],
-    seenBy: ['console/'],
+    seenBy: ['clients/', 'console/'],
   },
-  // node:v8 for the limit of the heap, a constant of the process.
-  { path: 'common/', packages: ['node:v8'] },
+  { path: 'clients/storage/file-storage.ts', seenBy: ['clients/client/'] },
   { path: 'common/http/', seenBy: ['uploads/', 'server/', 'cli/'] },
   { path: 'replica/environment/', packages: nothing },
   { path: 'replica/values/', packages: nothing },
@@ -45,7 +45,7 @@ export const folders: readonly Folder[] = [
   {
     path: 'replica/query/structures/',
     packages: nothing,
-    seenBy: ['replica/query/', 'replica/table/', 'replica/state/'],
+    seenBy: ['replica/query/', 'replica/table/', 'replica/state/', 'device/'],
   },
   { path: 'replica/query/text/', packages: hashing },
   { path: 'replica/query/filters/', packages: nothing },
@@ -96,6 +96,13 @@ export const folders: readonly Folder[] = [
   { path: 'resolvers/constraints/', packages: hashing },
   { path: 'resolvers/', packages: ['graphql'] },
   { path: 'resolvers/typed/', packages: ['graphql'] },
+  { path: 'resolvers/sync/', packages: ['graphql'] },
+  { path: 'device/', packages: ['graphql'], seenBy: ['device/', 'clients/client/'] },
+  { path: 'clients/client/', packages: ['graphql'], seenBy: ['clients/'] },
+  { path: 'clients/libraries/', packages: ['graphql'], seenBy: ['clients/'] },
+  { path: 'clients/apollo/', seenBy: nothing },
+  { path: 'clients/urql/', seenBy: nothing },
+  { path: 'clients/relay/', seenBy: nothing },
   { path: 'schema/builder/' },
   { path: 'schema/types/' },
   { path: 'schema/collections/' },
@@ -154,7 +161,7 @@ export const circle: readonly string[] = [
 export const keptTo: Readonly<Record<string, readonly string[]>> = {
   '@opentelemetry/api': ['server/telemetry/tracing/'],
   ioredis: ['replica/redis/'],
-  lmdb: ['replica/lmdb/'],
+  lmdb: ['replica/lmdb/', 'clients/storage/file-storage.ts'],
   jose: ['server/identity/'],
   multer: ['uploads/'],
   '@pothos/core': ['schema/', 'definitions/extension.ts'],

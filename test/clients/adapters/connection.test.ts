@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buildSchema } from 'graphql';
 import { useServer } from 'graphql-ws/use/ws';
-import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
 import { Connection } from '../../../clients/connection/connection.ts';
 import { RequestError } from '../../../clients/connection/request-error.ts';
@@ -75,19 +75,29 @@ it('goes on with a live query after the server was away, with the variables of t
   await connection.dispose();
 });
 
-it('throws nothing if the device goes offline while a socket of ws connects', async () => {
+it.for([
+  ['an option', 'goes offline'],
+  ['an option', 'closes'],
+  ['a global', 'goes offline'],
+  ['a global', 'closes'],
+])('throws nothing if ws is %s, and the device %s while a socket connects', async ([place, event]) => {
   const port = await freePort();
   await using silent = createServer().listen(port, '127.0.0.1');
-  const connection = new Connection({ url: `http://127.0.0.1:${port}/graphql`, webSocketImpl: WebSocket });
+  if (place === 'a global') vi.stubGlobal('WebSocket', WebSocket);
+  onTestFinished(() => void vi.unstubAllGlobals());
+  const webSocketImpl = place === 'an option' ? WebSocket : undefined;
+  const connection = new Connection({ url: `http://127.0.0.1:${port}/graphql`, webSocketImpl });
   const ending = new AbortController();
   const uncaught = vi.fn();
   process.on('uncaughtExceptionMonitor', uncaught);
   const following = connection.follow(watch, () => ({}), vi.fn(), ending.signal);
   const [socket] = await once(silent, 'connection');
 
-  announceOffline();
+  const closed = once(socket.resume(), 'close');
+  if (event === 'closes') await connection.dispose();
+  else announceOffline();
   ending.abort();
-  await once(socket.resume(), 'close');
+  await closed;
 
   await following;
   await connection.dispose();

@@ -1,7 +1,7 @@
 /** Writes whose page is left before IndexedDB has them, in a real browser. */
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, expect, it } from 'vitest';
-import { openBrowser } from '../../browser/browser.ts';
+import { beginToClose, openBrowser } from '../../browser/browser.ts';
 import { servePage } from '../../browser/bundled-page.ts';
 import { openServer } from '../../servers/tideline.ts';
 import type { App } from './leaving-page.ts';
@@ -97,6 +97,34 @@ it('shows and sends, in a tab that is open already, the inserts of a page that i
   const stored = async () => (await server.ask('{ document(collection: "notes", id: "left") { _id } }')).data;
   await expect.poll(stored).toEqual({ document: { _id: 'left' } });
   await expect.poll(() => items(other)).toEqual([]);
+});
+
+it('W37: learns of the writes that a closing tab stores before this tab can take them over', async () => {
+  await using page = await openTab();
+  await using other = await openTab();
+  for (const tab of [page, other]) await tab.evaluate(() => app.shown());
+  // A busy tab looks for parked writes only when they are gone again.
+  await other.evaluate(() => void Object.assign(Storage.prototype, { getItem: () => null }));
+  await addWhileBusy(page, 'a', 'b');
+
+  await beginToClose(page);
+  await page.evaluate(() => app.release());
+
+  await expect.poll(() => other.evaluate(() => app.unsent())).toEqual(['a', 'b']);
+  expect(await items(page)).toEqual([]);
+});
+
+it('W37: learns of a write that a closing tab has merged', async () => {
+  await using page = await openTab();
+  await using other = await openTab();
+  for (const tab of [page, other]) await tab.evaluate(() => app.shown());
+  await page.evaluate(() => app.add(['part']).then(app.release));
+  await expect.poll(() => other.evaluate(() => app.unsent())).toEqual(['part']);
+
+  await beginToClose(page);
+  await page.evaluate(() => app.replace('part', 'whole'));
+
+  await expect.poll(() => other.evaluate(() => app.unsent())).toEqual(['whole']);
 });
 
 it('keeps a write that the app makes in its own pagehide listener', async () => {

@@ -44,6 +44,17 @@ const app = {
     const common = { source: 'test', collection: 'notes', ids: [], user: 'ann', request: pushRequest('notes', {}) };
     store.put(keys.map((key) => ({ ...common, key, state: 'queued', made: { first: 0, last: outbox.now() } })));
   },
+  /** Stores a write under another key, as the merge of a text's edits does. */
+  async replace(former: string, key: string) {
+    await store.update(
+      [former],
+      ([write]) =>
+        new Map([
+          [former, undefined],
+          [key, write && { ...write, key }],
+        ]),
+    );
+  },
   unsent: () => [...store.writes.keys()],
   stored: async () => (await read('outbox write ')).sort(inOrder).map(({ key, user }) => `${key} by ${user}`),
   /** Takes the writes out, as the server's answers do. */

@@ -41,6 +41,30 @@ export function describeStorage(name: string, create: () => () => DeviceStorage)
       expect(await all(open())).toEqual({ n: 40 });
     });
 
+    it('keeps long keys apart and in order', async () => {
+      const storage = create()();
+      const long = 'ü'.repeat(5_000);
+      const keys = [long, ...[...'abcdef'].map((last) => `${long} ${last}`)];
+      await storage.update([], () => new Map(keys.map((key, at) => [key, at])));
+      await storage.update([`${long} c`], (found) => new Map([...found.keys()].map((key) => [key, undefined])));
+      expect([...(await storage.read(`${long} `)).values()]).toEqual([1, 2, 4, 5, 6]);
+    });
+
+    it('keeps what JSON would change', async () => {
+      const open = create();
+      const values = { a: Uint8Array.of(1, 2), b: [undefined, 2n ** 62n, Infinity, '\ud800'], c: new Map([[1, 2]]) };
+      await set(open(), values);
+      expect(await all(open())).toEqual(values);
+    });
+
+    it('opens again after it was closed, and leaves other tabs open', async () => {
+      const open = create();
+      const [storage, other] = [open(), open()];
+      await all(other);
+      await Promise.all([set(storage, { a: 1 }), storage.close?.(), set(storage, { b: 2 }), storage.close?.()]);
+      expect([await all(other), await all(storage)]).toEqual(Array(2).fill({ a: 1, b: 2 }));
+    });
+
     it('goes on after a change that throws', async () => {
       const storage = create()();
       await expect(storage.update([], () => expect.unreachable('wrong'))).rejects.toThrow('wrong');

@@ -8,7 +8,15 @@ const write = (key: string): OutboxWrite => ({
   ...{ state: 'queued', made: { first: 0, last: 0 } },
 });
 
-it('learns of a merged write whose tab has ended right after the commit', async () => {
+it.each<[string, (store: WriteStore) => unknown]>([
+  ['new', (store) => store.put([write('whole')])],
+  [
+    'merged',
+    (store) => store.update(['part'], () => new Map(Object.entries({ part: undefined, whole: write('whole') }))),
+  ],
+  ['committed', (store) => store.commit(new Map([['whole', write('whole')]]))],
+  ['adopted', (store) => store.adopt([write('whole')], () => undefined)],
+])('W37: learns of a %s write whose tab has ended right after the commit', async (_, change) => {
   const storage = memoryStorage();
   const staying = new WriteStore(storage, () => undefined);
   staying.put([write('part')]);
@@ -19,7 +27,7 @@ it('learns of a merged write whose tab has ended right after the commit', async 
   );
   await ending.load();
 
-  void ending.update(['part'], () => new Map(Object.entries({ part: undefined, whole: write('whole') })));
+  void change(ending);
 
   await expect.poll(() => staying.writes.get('whole')).toEqual(write('whole'));
 });

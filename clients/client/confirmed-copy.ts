@@ -1,0 +1,199 @@
+/** What the server has confirmed to one user's device: rows, their token and the manifest, and their stored form. */
+import { patched } from '../../common/json-patch.ts';
+import type { RowUpdate } from '../../device/engine-types.ts';
+import type { ScopeChange } from '../../resolvers/sync/rows.ts';
+import { newKey } from '../connection/connection.ts';
+import type { DeviceStorage, Entries } from '../storage/storage.ts';
+import { idOf, ScopeRows } from './scope-rows.ts';
+import type { KeyedScope } from './scopes.ts';
+import type { HashedManifest, SyncBatch } from './sync-reader.ts';
+
+const stateKey = 'copy state';
+/** Changes whenever a tab sends operations. A read of `stateKey` finds it, too. */
+const sendingKey = `${stateKey} sending`;
+/** What `isBasedOn` and `noteSending` need. */
+export const basisKeys = [stateKey, sendingKey];
+const manifestKey = 'copy manifest';
+const chunkKey = (scope: string, place: number) => `copy rows ${scope} ${place} `;
+
+interface StoredState {
+  /** Names the commit. */
+  readonly version: string;
+  readonly token: string | undefined;
+  readonly basedOn: string | undefined;
+  readonly manifest: string | undefined;
+  /** `chunks` has the version of each. */
+  readonly scopes: readonly (KeyedScope & { readonly chunks: readonly string[] })[];
+}
+
+/** Only this file writes these entries. */
+const stateIn = (found: Entries) => found.get(stateKey) as StoredState | undefined;
+
+export class ConfirmedCopy {
+  token: string | undefined;
+  basedOn: string | undefined;
+  manifest: HashedManifest | undefined;
+  readonly #byKey = new Map<string, { readonly scope: KeyedScope; readonly rows: ScopeRows }>();
+  /** By collection, the ids whose changes are not shown yet. */
+  #unshown = new Map<string, Set<string>>();
+  /** The state that the storage had last. */
+  #stored: StoredState | undefined;
+  /** What `sendingKey` had at the last load. */
+  #sending: unknown;
+  /** The prefix of the values that this tab gives `sendingKey` while it knows all that other tabs have sent. */
+  readonly #ownSending = newKey();
+
+  get scopes(): readonly KeyedScope[] {
+    return Array.from(this.#byKey.values(), ({ scope }) => scope);
+  }
+
+  sizeOf(key: string): number {
+    return this.#byKey.get(key)?.rows.size ?? 0;
+  }
+
+  /** Whether no other tab has stored a copy since, or has sent operations that new rows may include. */
+  isBasedOn(found: Entries): boolean {
+    const sending = found.get(sendingKey);
+    const knowsSent = sending === this.#sending || String(sending).startsWith(this.#ownSending);
+    return knowsSent && stateIn(found)?.version === this.#stored?.version;
+  }
+
+  /** The entry after which other tabs must read the outbox before they store rows. */
+  noteSending(found: Entries): Entries {
+    return new Map([[sendingKey, (this.isBasedOn(found) ? this.#ownSending : '') + newKey()]]);
+  }
+
+  /** @throws {RangeError} a patch does not fit, and the copy is half changed */
+  apply({ scopes, changes, token, version, manifest }: SyncBatch): void {
+    this.keepOnly(({ key }) => scopes.some((scope) => scope.key === key));
+    for (const change of changes) {
+      const scope = scopes.find(({ key }) => key === change.scope);
+      if (scope !== undefined) this.#change(scope, change);
+    }
+    [this.token, this.basedOn, this.manifest] = [token, version, manifest ?? this.manifest];
+  }
+
+  keepOnly(isKept: (scope: KeyedScope) => boolean): void {
+    for (const [key, { scope, rows }] of this.#byKey) {
+      if (isKept(scope)) continue;
+      const changed = this.#unshownIn(scope);
+      for (const id of rows.ids()) changed.add(id);
+      this.#byKey.delete(key);
+    }
+  }
+
+  /** @param isAll whether the reader has no rows yet */
+  *takeChanges(isAll: boolean): Generator<RowUpdate> {
+    const [unshown, held] = [this.#unshown, [...this.#byKey.values()]];
+    this.#unshown = new Map();
+    const changed = isAll ? held.map(({ scope, rows }) => [scope.collection, rows.ids()] as const) : unshown;
+    for (const [collection, ids] of changed) {
+      const holders = held.filter(({ scope }) => scope.collection === collection);
+      for (const id of ids) yield [collection, id, holders.find(({ rows }) => rows.get(id))?.rows.get(id)];
+    }
+  }
+
+  /** The entries that bring the storage up to date. Call `saved` once it has them, and change nothing before. */
+  unsaved(version: string): { readonly entries: Entries; saved(): void } {
+    const [{ token, basedOn, manifest }, held] = [this, [...this.#byKey.values()]];
+    const entries = new Map<string, unknown>();
+    for (const { key, chunks } of this.#stored?.scopes ?? [])
+      for (let place = this.#byKey.get(key)?.rows.chunks.length ?? 0; place < chunks.length; place += 1)
+        entries.set(chunkKey(key, place), undefined);
+    const scopes = held.map(({ scope, rows }) => ({
+      ...scope,
+      chunks: rows.chunks.map((chunk, place) => {
+        if (chunk.version !== undefined) return chunk.version;
+        const text = JSON.stringify([...chunk.rows.values()]);
+        chunk.characters = text.length;
+        entries.set(chunkKey(scope.key, place), text);
+        return version;
+      }),
+    }));
+    const state: StoredState = { version, token, basedOn, manifest: manifest?.hash, scopes };
+    if (state.manifest !== this.#stored?.manifest) entries.set(manifestKey, JSON.stringify(manifest));
+    const saved = () => {
+      this.#stored = state;
+      for (const { rows } of held) for (const chunk of rows.chunks) chunk.version ??= version;
+    };
+    return { entries: entries.set(stateKey, state), saved };
+  }
+
+  /** The device has lost its storage. */
+  markUnsaved(): void {
+    this.#stored = this.#sending = undefined;
+    for (const { rows } of this.#byKey.values()) for (const chunk of rows.chunks) chunk.version = undefined;
+  }
+
+  /** Becomes what the storage has. @returns false if that is the same @throws {StorageError} nothing has changed */
+  async load(storage: DeviceStorage): Promise<boolean> {
+    let found = await storage.read(this.#stored ? stateKey : 'copy ');
+    if (this.isBasedOn(found)) return false;
+    const asked = new Set(basisKeys);
+    // Another tab may commit between two reads.
+    while (this.#stored && this.#lacking(stateIn(found)).some((key) => !asked.has(key))) {
+      for (const key of this.#lacking(stateIn(found))) asked.add(key);
+      await storage.update([...asked], (entries) => {
+        found = entries;
+        return new Map();
+      });
+    }
+    this.#take(stateIn(found), found);
+    return true;
+  }
+
+  #lacking(state: StoredState | undefined): readonly string[] {
+    const chunks = (state?.scopes ?? []).flatMap(({ key, chunks }) =>
+      chunks.flatMap((version, place) =>
+        this.#byKey.get(key)?.rows.chunks[place]?.version === version ? [] : chunkKey(key, place),
+      ),
+    );
+    return state?.manifest === this.manifest?.hash ? chunks : [manifestKey, ...chunks];
+  }
+
+  #take(state: StoredState | undefined, found: Entries): void {
+    const { scopes = [] } = state ?? {};
+    this.keepOnly(({ key }) => scopes.some((scope) => scope.key === key));
+    for (const { chunks, ...scope } of scopes) {
+      const [rows, changed] = [this.#rowsOf(scope), this.#unshownIn(scope)];
+      for (let place = 0; place < Math.max(chunks.length, rows.chunks.length); place += 1) {
+        const version = chunks[place] ?? '';
+        if (rows.chunks[place]?.version !== version)
+          rows.load(place, version, String(found.get(chunkKey(scope.key, place)) ?? '[]'), changed);
+      }
+    }
+    if (found.has(manifestKey)) this.manifest = JSON.parse(String(found.get(manifestKey)));
+    this.#sending = found.get(sendingKey);
+    [this.#stored, this.token, this.basedOn] = [state, state?.token, state?.basedOn];
+  }
+
+  #change(scope: KeyedScope, { initial, rows = [], patches = [], removed = [] }: ScopeChange): void {
+    if (initial) this.keepOnly(({ key }) => key !== scope.key);
+    const [held, changed] = [this.#rowsOf(scope), this.#unshownIn(scope)];
+    for (const id of removed) {
+      changed.add(id);
+      held.delete(id);
+    }
+    const edited = patches.map(({ _id, patch, conflicts }) => {
+      const former = held.get(_id);
+      if (former === undefined) throw new RangeError(`${scope.collection} has no row ${_id}`);
+      return { value: patched(former.value, patch), ...(conflicts && { conflicts }) };
+    });
+    for (const row of rows.concat(edited)) {
+      changed.add(idOf(row));
+      held.set(idOf(row), row);
+    }
+  }
+
+  #rowsOf(scope: KeyedScope): ScopeRows {
+    const held = this.#byKey.get(scope.key) ?? { scope, rows: new ScopeRows() };
+    this.#byKey.set(scope.key, held);
+    return held.rows;
+  }
+
+  #unshownIn({ collection }: KeyedScope): Set<string> {
+    const ids = this.#unshown.get(collection) ?? new Set();
+    this.#unshown.set(collection, ids);
+    return ids;
+  }
+}

@@ -1,0 +1,292 @@
+/** The client: it passes each call to the session of the user who is signed in. */
+
+import { memoized } from '../../common/memoized.ts';
+import { limits } from '../../common/shared-limits.ts';
+import type { OptimisticFunctions } from '../../device/engine.ts';
+import { Connection } from '../connection/connection.ts';
+import { probes } from '../connection/documents.ts';
+import { post } from '../connection/http.ts';
+import { finalErrors, RequestError, temporaryErrors } from '../connection/request-error.ts';
+import { timeoutSignal } from '../connection/signals.ts';
+import { type RefusedWrite, type Status, statusOf } from '../connection/status.ts';
+import { guarded, WritableStore } from '../connection/store.ts';
+import type { User } from '../connection/users.ts';
+import { Outbox } from '../outbox/outbox.ts';
+import { nothingSeen } from '../outbox/outbox-write.ts';
+import { memoryStorage } from '../storage/memory-storage.ts';
+import type { DeviceStorage } from '../storage/storage.ts';
+import { adoptFormerWrites } from './former-writes.ts';
+import { Mutations } from './mutations.ts';
+import { runQuery, runWatch, type Watch } from './reads.ts';
+import { badInput, failure, requestOf, resultFrom } from './requests.ts';
+import { checkedName, type ScopeName, tooManyScopes } from './scopes.ts';
+import { patienceMilliseconds } from './server-operations.ts';
+import { Session } from './session.ts';
+import type { ClientOptions, ClientStatus, OperationOptions, RefusedOperation, Result, WatchOptions } from './types.ts';
+import { clearUser, deviceNameOf, onlyUserOf } from './user-storage.ts';
+
+interface Opened {
+  readonly session: Session;
+  readonly mutations: Mutations;
+}
+
+type Options = Omit<ClientOptions, 'sync' | 'optimistic'> & {
+  readonly sync?: readonly unknown[] | undefined;
+  readonly optimistic?: OptimisticFunctions | undefined;
+};
+
+const closed = () => new RequestError(finalErrors('BAD_USER_INPUT', 'the client is closed: create another'));
+
+const cleared = temporaryErrors('NOT_SYNCED', 'the app has cleared the data of this user: reload the page');
+
+function unknownUser(cause: unknown): RequestError {
+  if (cause instanceof RequestError) return cause;
+  const problem = `the device cannot tell who is signed in${cause === undefined ? '' : ` (${String(cause)})`}`;
+  return new RequestError(temporaryErrors('NOT_SYNCED', `${problem}: go online, or check accessToken`));
+}
+
+const isOperation = (write: RefusedWrite): write is RefusedOperation => 'retry' in write;
+
+export class DeviceClient {
+  readonly connection: Connection;
+  readonly status: WritableStore<ClientStatus>;
+  readonly #storage: DeviceStorage;
+  readonly #scopes: readonly ScopeName[];
+  readonly #optimistic: OptimisticFunctions;
+  /** Loading while no session is open. */
+  readonly #opening: Status;
+  /** Each with what ends it in the present session. */
+  readonly #watches = new Map<Watch, AbortController | undefined>();
+  readonly #clearListeners: (() => void)[] = [];
+  #user: User | undefined;
+  #opened: Promise<Opened | undefined> = Promise.resolve(undefined);
+  /** Undefined while the user's session opens. */
+  #session: Session | undefined;
+  /** Keeps calls in their order while they learn who is signed in. */
+  #line: Promise<unknown> = Promise.resolve();
+  #hasLookFailed = false;
+  #userKnown = () => {};
+  readonly #hasUser = new Promise<void>((resolve) => {
+    this.#userKnown = resolve;
+  });
+  #closing: Promise<void> | undefined;
+
+  /** @throws {RequestError} an option is wrong */
+  constructor(options: Options) {
+    this.#scopes = [...new Set((options.sync ?? []).map(checkedName))];
+    if (this.#scopes.length > limits.sync.scopes) throw tooManyScopes();
+    if (options.webSocketImpl === undefined && typeof WebSocket === 'undefined')
+      throw badInput("webSocketImpl: this platform has no WebSocket: pass that of the package 'ws'");
+    if (options.accessToken !== undefined && typeof options.accessToken !== 'function')
+      throw badInput('accessToken: pass a function that returns the token');
+    this.#storage = options.storage ?? memoryStorage();
+    this.#optimistic = options.optimistic ?? {};
+    const connection = new Connection(options);
+    if (!connection.lastAddress?.startsWith('http'))
+      throw badInput('url: give the GraphQL endpoint, such as http://127.0.0.1:4000/graphql');
+    this.connection = connection;
+    this.#opening = statusOf(connection).part();
+    this.#opening.set({ loading: { loaded: 0 } });
+    this.status = new WritableStore<ClientStatus>({ ...connection.status.get(), refused: [] });
+    const operationsIn = memoized((refused: readonly RefusedWrite[]) => refused.filter(isOperation));
+    connection.status.subscribe(() => {
+      const status = connection.status.get();
+      this.status.set({ ...status, refused: operationsIn(status.refused) });
+    });
+    connection.onUser((user) => this.#switchTo(user));
+    // W6. Writes of other sources wait for the stored operations.
+    void this.#present().catch(ignore).finally(Outbox.of(connection).hold());
+    const collections = (options.sync ?? []).map((scope) => String(Object(scope).collection));
+    void adoptFormerWrites(connection, collections).finally(Outbox.of(connection).hold());
+  }
+
+  readonly execute = async (document: unknown, variables?: unknown, options?: OperationOptions): Promise<Result> => {
+    try {
+      const request = requestOf(document, variables, options);
+      if (request.kind === 'subscription')
+        throw badInput('execute runs queries and mutations: pass a subscription to watch');
+      const { session, mutations } = await this.#present();
+      if (request.kind === 'mutation') return await mutations.run(request, { basedOn: options?.basedOn });
+      await mutations.settled();
+      return await runQuery(session, request);
+    } catch (error) {
+      return failure(error);
+    }
+  };
+
+  readonly watch = (
+    document: unknown,
+    variables: unknown,
+    listener: (result: Result) => void,
+    options?: WatchOptions,
+  ) => {
+    let [watch, isStopped]: [Watch | undefined, boolean] = [undefined, false];
+    const next = (result: Result) => isStopped || guarded(() => listener(result));
+    const start = async () => {
+      const request = requestOf(document, variables, options);
+      if (request.kind === 'mutation')
+        throw badInput('watch follows queries and subscriptions: pass a mutation to execute');
+      watch = { request, next, ended: () => request.kind === 'subscription' && guarded(() => options?.onEnd?.()) };
+      this.#watches.set(watch, undefined);
+      await this.#present();
+      this.#start(watch);
+    };
+    start().catch((error: unknown) => next(failure(error)));
+    return (): void => {
+      isStopped = true;
+      if (watch === undefined) return;
+      this.#watches.get(watch)?.abort();
+      this.#watches.delete(watch);
+    };
+  };
+
+  readonly sync = (scope: unknown): { evict(): Promise<void> } => {
+    const name = checkedName(scope);
+    const set = async (isAdded: boolean) => await (await this.#onceKnown()).session.setScope(name, isAdded);
+    set(true).catch(ignore);
+    return { evict: () => set(false).catch(ignore) };
+  };
+
+  readonly synced = async (): Promise<void> => {
+    for (;;) {
+      const { session, mutations } = await this.#onceKnown();
+      const isEmpty = () => !session.store.findPending();
+      await mutations.settled();
+      await session.catchUp(undefined);
+      if (!isEmpty() && (await session.until(() => isEmpty() || session.refusal !== undefined)))
+        await session.catchUp(undefined);
+      if (session.refusal) throw session.refusal;
+      if (!session.signal.aborted && isEmpty()) return;
+    }
+  };
+
+  readonly basedOn = (): string => this.#session?.shown.basedOn ?? nothingSeen;
+
+  readonly close = (): Promise<void> => {
+    this.#closing ??= this.#close(false);
+    return this.#closing;
+  };
+
+  readonly clear = async (): Promise<void> => {
+    this.#closing ??= this.#close(true);
+    for (const listener of this.#clearListeners.splice(0)) guarded(listener);
+    await this.#closing;
+    if (this.#user !== undefined) await clearUser(this.#storage, this.#user);
+    await this.#storage.close?.();
+  };
+
+  readonly onClear = (listener: () => void): void => void this.#clearListeners.push(listener);
+
+  async #close(isCleared: boolean): Promise<void> {
+    this.#stopWatches();
+    if (isCleared) this.#emptyWatches();
+    this.#watches.clear();
+    this.#userKnown();
+    await this.#line;
+    await closeSession(await this.#opened, isCleared);
+    await this.connection.dispose();
+    await this.#storage.close?.();
+  }
+
+  /** The session of the user who is signed in now. @throws {RequestError} */
+  #present(): Promise<Opened> {
+    if (this.#closing) return Promise.reject(closed());
+    // Without a network, `accessToken` may never return.
+    let cause: unknown;
+    const look = this.connection.user(this.#hasLookFailed ? 0 : undefined, (error) => {
+      cause = error;
+    });
+    const present = this.#line.then(async () => {
+      const user = await look;
+      this.#hasLookFailed = user === undefined;
+      if (this.#user === undefined) {
+        const likely = user ?? (await this.#likelyUser());
+        this.#switchTo(this.#user ?? likely);
+      }
+      const opened = await this.#opened;
+      if (opened === undefined) this.#opening.set({ error: unknownUser(cause) });
+      if (opened === undefined || opened.session.user !== (user ?? this.#user)) throw unknownUser(cause);
+      return opened;
+    });
+    this.#line = present.catch(ignore);
+    return present;
+  }
+
+  /** Online, a slow token may be that of a new user, who must not get the former's store. */
+  async #likelyUser(): Promise<User | undefined> {
+    const { connection } = this;
+    const url = connection.lastAddress;
+    const probe = { body: JSON.stringify({ query: probes.typename }), accessToken: undefined };
+    const answer = url && (await post({ ...probe, url: new URL(url), signal: timeoutSignal(2_000) }).catch(ignore));
+    const isOnline = answer && answer.status < 500 && answer.headers.get('content-type')?.includes('json');
+    return await (isOnline ? connection.user(patienceMilliseconds) : onlyUserOf(this.#storage));
+  }
+
+  #onceKnown(): Promise<Opened> {
+    return this.#present().catch(() => this.#hasUser.then(() => this.#present()));
+  }
+
+  #switchTo(user: User | undefined): void {
+    if (user === this.#user || (this.#closing && this.#user !== undefined)) return;
+    this.#user = user;
+    this.#userKnown();
+    this.#stopWatches();
+    this.#opening.set({ loading: { loaded: 0 } });
+    this.#session?.status.close();
+    this.#session = undefined;
+    const opened: Promise<Opened | undefined> = this.#opened.then(async (former) => {
+      await closeSession(former, false);
+      if (user === undefined) return undefined;
+      const next = await this.#open(user);
+      if (this.#opened !== opened) return next;
+      this.#session = next.session;
+      this.#opening.set({ loading: undefined, error: undefined });
+      for (const watch of [...this.#watches.keys()]) this.#start(watch);
+      return next;
+    });
+    this.#opened = opened;
+    void opened.finally(Outbox.of(this.connection).hold());
+  }
+
+  async #open(user: User): Promise<Opened> {
+    const [{ connection }, storage] = [this, this.#storage];
+    const session = new Session({
+      ...{ connection, storage, user, scopes: this.#scopes, optimistic: this.#optimistic },
+      device: await deviceNameOf(storage, user),
+      // The next call opens an empty store.
+      cleared: () => {
+        if (this.#user !== user) return;
+        this.#switchTo(undefined);
+        this.#emptyWatches();
+      },
+    });
+    const mutations = new Mutations(session);
+    await session.open();
+    return { session, mutations };
+  }
+
+  #start(watch: Watch): void {
+    if (this.#session === undefined || !this.#watches.has(watch) || this.#watches.get(watch)) return;
+    const ended = new AbortController();
+    this.#watches.set(watch, ended);
+    runWatch(this.#session, watch, ended.signal);
+  }
+
+  #emptyWatches(): void {
+    for (const { next } of [...this.#watches.keys()]) next(resultFrom('device', { errors: cleared }));
+  }
+
+  #stopWatches(): void {
+    for (const [watch, ended] of this.#watches) {
+      ended?.abort();
+      this.#watches.set(watch, undefined);
+    }
+  }
+}
+
+const ignore = (): void => {};
+
+async function closeSession(opened: Opened | undefined, isCleared: boolean): Promise<void> {
+  await opened?.mutations.settled();
+  await opened?.session.close(isCleared);
+}

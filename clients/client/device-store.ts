@@ -1,0 +1,219 @@
+/**
+ * One user's rows and operations in one tab, and in the storage that all tabs share.
+ * V4. Rows, their token, and the end of the operations that they include are stored in one transaction, and shown after
+ *     it. That transaction fails if another tab has stored rows or sent operations since.
+ */
+import { newKey } from '../connection/connection.ts';
+import type { Status } from '../connection/status.ts';
+import type { OutboxWrite } from '../outbox/outbox-write.ts';
+import { type DeviceStorage, StorageError, storageErrorOf } from '../storage/storage.ts';
+import { basisKeys, ConfirmedCopy } from './confirmed-copy.ts';
+import type { OperationQueue } from './operation-queue.ts';
+import { nameOf, type ScopeName } from './scopes.ts';
+import type { ShownState } from './shown-state.ts';
+import type { HashedManifest, SyncBatch } from './sync-reader.ts';
+
+export interface DeviceStoreOptions {
+  readonly storage: DeviceStorage;
+  readonly queue: OperationQueue;
+  readonly shown: ShownState;
+  readonly status: Status;
+  readonly signal: AbortSignal;
+  /** The copy has changed other than by a batch, so the sync must begin again from it. */
+  replaced(): void;
+  /** A task has ended. */
+  changed(): void;
+}
+
+const retryMilliseconds = 2_000;
+
+/** Each commit looks at the whole outbox. So while a long one drains, batches gather for a time that grows with it. */
+const operationsPerMillisecond = 10;
+
+/** Unlike an adapter's write, an operation that is not stored is never sent. */
+const failureOf = (error: unknown) =>
+  new StorageError(storageErrorOf(error).cause, 'New changes are not saved: make them again afterwards');
+
+export class DeviceStore {
+  readonly copy = new ConfirmedCopy();
+  readonly #options: DeviceStoreOptions;
+  readonly #status: Status;
+  #tasks: Promise<unknown> = Promise.resolve();
+  readonly #batches: SyncBatch[] = [];
+  /** The keys of operations that the copy includes, and that the storage still has. */
+  readonly #included = new Set<string>();
+  /** The operations that are shown while they are being stored. */
+  readonly #storing = new Map<OutboxWrite, Promise<unknown>>();
+  /** The keys that other tabs have changed; undefined unless a refresh is due. */
+  #stale: Set<string> | undefined;
+  #retry: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(options: DeviceStoreOptions) {
+    this.#options = options;
+    this.#status = options.status.part();
+    options.queue.store.companion = { names: basisKeys, change: (found) => this.copy.noteSending(found) };
+    options.signal.addEventListener('abort', () => clearTimeout(this.#retry));
+  }
+
+  /** The operations that are neither refused nor included. */
+  *#pending(): Generator<OutboxWrite> {
+    for (const write of this.#options.queue.store.writes.values())
+      if (write.state !== 'refused' && !this.#included.has(write.key)) yield write;
+    yield* this.#storing.keys();
+  }
+
+  findPending(test: (write: OutboxWrite) => boolean = () => true): OutboxWrite | undefined {
+    for (const write of this.#pending()) if (test(write)) return write;
+    return undefined;
+  }
+
+  /** Resolves once all that was asked so far is done. */
+  async settled(): Promise<void> {
+    await Promise.allSettled([this.#tasks, ...this.#storing.values()]);
+  }
+
+  /** Runs a task after all earlier ones. A failure goes into the status. */
+  async inTurn(task: () => unknown): Promise<void> {
+    const { signal, changed } = this.#options;
+    const run = () => signal.aborted || task();
+    this.#tasks = this.#tasks.then(run).catch((error: unknown) => this.#failed(error));
+    await this.#tasks;
+    changed();
+  }
+
+  /** Shows an operation at once, and stores it. @throws {StorageError} the operation is taken back */
+  async add(write: OutboxWrite, replacedKey?: string): Promise<void> {
+    const { queue, shown, changed } = this.#options;
+    const changes = new Map<string, OutboxWrite | undefined>([[write.key, write]]);
+    const stored = queue.store.commit(replacedKey ? changes.set(replacedKey, undefined) : changes);
+    this.#storing.set(write, stored);
+    shown.add(write);
+    try {
+      await stored;
+    } catch (error) {
+      shown.remove(write.key);
+      this.#failed(error);
+      throw failureOf(error);
+    } finally {
+      this.#storing.delete(write);
+      changed();
+    }
+  }
+
+  /** Batches that arrive during a commit share the next. */
+  take(batch: SyncBatch): void {
+    const loaded = batch.changes.reduce((sum, { rows }) => sum + (rows?.length ?? 0), 0);
+    if (this.#options.status.get().loading) this.#status.set({ loading: { loaded } });
+    if (this.#batches.push(batch) > 1) return;
+    void this.inTurn(async () => {
+      const rest = Math.floor(this.#options.shown.operationCount / operationsPerMillisecond);
+      if (rest > 0) await new Promise((resolve) => setTimeout(resolve, rest));
+      await this.#applyBatches();
+    });
+  }
+
+  /** A new device can queue mutations while its rows load. */
+  takeFirstManifest(manifest: HashedManifest): Promise<void> {
+    return this.inTurn(async () => {
+      if (this.copy.manifest !== undefined) return;
+      this.copy.manifest = manifest;
+      await this.#save();
+    });
+  }
+
+  /** Call it in a task. */
+  async evict(name: ScopeName): Promise<void> {
+    await this.#applyBatches();
+    while (this.copy.scopes.some((scope) => nameOf(scope) === name)) {
+      this.copy.keepOnly((scope) => nameOf(scope) !== name);
+      this.#replaced();
+      await this.#save();
+    }
+  }
+
+  /** Reads what other tabs have stored. @param keys the operations that they have changed */
+  refresh(keys: readonly string[]): void {
+    const stale = this.#stale ?? new Set();
+    for (const key of keys) stale.add(key);
+    if (this.#stale !== undefined) return;
+    this.#stale = stale;
+    void this.inTurn(() => {
+      this.#stale = undefined;
+      return this.load([...stale]);
+    });
+  }
+
+  /** Reads until rows and operations are of one commit. Call it in a task. @param keys by default, all operations */
+  async load(keys?: readonly string[]): Promise<void> {
+    const { storage, queue } = this.#options;
+    await (keys ? queue.store.refresh(keys) : queue.store.load());
+    while (await this.copy.load(storage)) {
+      this.#included.clear();
+      this.#replaced();
+      await queue.store.load();
+    }
+    this.#show();
+  }
+
+  /** Stores the copy again, after the device has lost it. Call it in a task. */
+  async restore(): Promise<void> {
+    this.copy.markUnsaved();
+    await this.#save();
+  }
+
+  async #applyBatches(): Promise<void> {
+    if (this.#batches.length === 0) return;
+    try {
+      for (const batch of this.#batches.splice(0)) {
+        this.copy.apply(batch);
+        for (const key of batch.included) this.#included.add(key);
+      }
+    } catch (error) {
+      console.error('the stored rows are damaged, and are loaded again:', error);
+      this.copy.keepOnly(() => false);
+      this.#replaced();
+    }
+    await this.#save();
+    if (this.#batches.length === 0) this.#status.set({ loading: undefined });
+  }
+
+  /** A device whose storage fails goes on in memory. */
+  async #save(): Promise<void> {
+    const [{ copy }, { queue }] = [this, this.#options];
+    const { entries, saved } = copy.unsaved(newKey().slice(0, 8));
+    const ended = new Map(Array.from(this.#included, (key) => [key, undefined]));
+    try {
+      const isStored = await queue.store.commit(
+        ended,
+        basisKeys,
+        (found) => (copy.isBasedOn(found) ? entries : undefined),
+        ended.size > 0 ? queue.lastAnswer : undefined,
+      );
+      this.#status.set({ error: undefined });
+      if (!isStored) return await this.load();
+      saved();
+      this.#included.clear();
+    } catch (error) {
+      this.#failed(error);
+    }
+    this.#show();
+  }
+
+  #show(): void {
+    this.#options.shown.show(this.copy, [...this.#pending()]);
+  }
+
+  #replaced(): void {
+    this.#batches.length = 0;
+    this.#status.set({ loading: undefined });
+    this.#options.replaced();
+  }
+
+  #failed(error: unknown): void {
+    this.#status.set({ error: failureOf(error) });
+    clearTimeout(this.#retry);
+    this.#retry = setTimeout(() => void this.inTurn(() => this.#save()), retryMilliseconds);
+    // Node may end meanwhile.
+    this.#retry.unref?.();
+  }
+}

@@ -1,0 +1,103 @@
+/**
+ * V3. Learns which operations the rows include. The server tells of those that arrive while the sync is open, and looks
+ * up the earlier ones. An operation that is made and sent while the sync opens would be neither, so it waits.
+ */
+
+import { sha256Hex } from '../../common/sha256.ts';
+import { limits } from '../../common/shared-limits.ts';
+import { finalErrors, RequestError } from '../connection/request-error.ts';
+import { idempotencyKeyOf, isJudged, type OutboxWrite } from '../outbox/outbox-write.ts';
+import type { OperationQueue } from './operation-queue.ts';
+
+export interface Inclusion {
+  readonly version: string;
+  readonly included: readonly string[] | null;
+  readonly expired: readonly string[] | null;
+}
+
+/** A WebSocket that does not open must not keep writes back for longer. */
+const holdMilliseconds = 2_000;
+
+const digestOf = (salt: string | null, key: string) => sha256Hex(JSON.stringify([salt, key, 0])).slice(0, 32);
+
+const expiredProblem = 'the server no longer knows whether this write arrived: look at the data before you retry';
+
+export class Inclusions {
+  readonly #queue: OperationQueue;
+  #salt: string | null = null;
+  #digests = new WeakMap<OutboxWrite, string>();
+  #asked: ReadonlySet<string> = new Set();
+  /** The server waits for these, so its first version has them even if it has forgotten their keys. */
+  #awaited: readonly string[] = [];
+  #hold = holdMilliseconds;
+  #release = () => {};
+
+  constructor(queue: OperationQueue) {
+    this.#queue = queue;
+  }
+
+  /** The arguments of `sync` about operations. Call `opened` or `lost` next. */
+  ask(): object {
+    const { outbox, store } = this.#queue;
+    // A queued operation may have been sent while the storage failed.
+    const queued = [...store.writes.values()].filter(({ state }) => state === 'queued');
+    const sent = [...this.#sent(), ...queued].slice(0, limits.sync.operations);
+    const release = outbox.hold();
+    const timer = setTimeout(release, this.#hold);
+    this.#release = () => {
+      clearTimeout(timer);
+      release();
+    };
+    this.#asked = new Set(sent.map(idempotencyKeyOf));
+    this.#awaited = sent.filter(({ state }) => state === 'accepted').map(({ key }) => key);
+    const atLeast = this.#awaited.length > 0 ? outbox.token : undefined;
+    const keys = sent.map((write) => ({ key: idempotencyKeyOf(write), since: write.since }));
+    return { client: store.client, atLeast, sent: keys };
+  }
+
+  /** @returns false if the server may have missed an operation, so that the sync must open again */
+  opened(salt: string | null): boolean {
+    const isComplete = this.#sent().every((write) => this.#asked.has(idempotencyKeyOf(write)));
+    this.#hold = isComplete ? holdMilliseconds : 2 * this.#hold;
+    this.#salt = salt;
+    this.#digests = new WeakMap();
+    this.#release();
+    return isComplete;
+  }
+
+  /** Later operations stop waiting for a write that no replica has. */
+  startedOver(version: string): void {
+    this.#queue.outbox.accepted({ source: this.#queue.name }, version);
+  }
+
+  lost(): void {
+    this.#release();
+  }
+
+  /** @returns the keys of the operations that a whole version adds */
+  take({ included, expired, version }: Inclusion): readonly string[] {
+    const [shown, awaited] = [this.#named(included), this.#awaited];
+    this.#awaited = [];
+    for (const write of this.#named(expired)) {
+      const error = new RequestError(finalErrors('IDEMPOTENCY_EXPIRED', expiredProblem));
+      if (!isJudged(write)) this.#queue.refuse(write, error);
+    }
+    for (const write of shown) this.#queue.arrived(write, version);
+    return [...awaited, ...shown.map(({ key }) => key)];
+  }
+
+  #sent(): readonly OutboxWrite[] {
+    return [...this.#queue.store.writes.values()].filter(({ state }) => state !== 'queued' && state !== 'refused');
+  }
+
+  #named(digests: readonly string[] | null): readonly OutboxWrite[] {
+    const [wanted, found]: [Set<string>, OutboxWrite[]] = [new Set(digests), []];
+    for (const write of this.#queue.store.writes.values()) {
+      if (wanted.size === 0) break;
+      const digest = this.#digests.get(write) ?? digestOf(this.#salt, idempotencyKeyOf(write));
+      this.#digests.set(write, digest);
+      if (wanted.delete(digest)) found.push(write);
+    }
+    return found;
+  }
+}

@@ -1,0 +1,186 @@
+/** Runs a session's mutations: on the device and into the outbox, or at the server. Hands refused ones back. */
+import { limits } from '../../common/shared-limits.ts';
+import type { Trial } from '../../device/engine-types.ts';
+import { newKey } from '../connection/connection.ts';
+import { finalErrors, RequestError, temporaryErrors } from '../connection/request-error.ts';
+import { timeoutSignal } from '../connection/signals.ts';
+import type { Status } from '../connection/status.ts';
+import { isJudged, type OutboxWrite } from '../outbox/outbox-write.ts';
+import { inOrder } from '../outbox/write-queue.ts';
+import type { WriteChanges } from '../outbox/write-store.ts';
+import { operationIn } from './operation-queue.ts';
+import { badInput, type ClientRequest, failure, requestOf, resultFrom } from './requests.ts';
+import { askServer, haveArrived, isOnline, tokenIn, whileOnline } from './server-operations.ts';
+import type { Session } from './session.ts';
+import { neverSynced } from './shown-state.ts';
+import type { RefusedOperation, Result } from './types.ts';
+
+/** A mutation that the server has answered waits so long for its effects to show on the device. */
+const showMilliseconds = 3_000;
+
+const outboxFull = `the device has ${limits.sync.operations} unsent mutations, which is its limit: go online first`;
+const unanswered = 'the mutation is stored on the device and counts once, but the server has not given its result';
+
+interface Making {
+  readonly basedOn?: string | undefined;
+  /** The refused operation that this one replaces. Its seed stays, as later operations may name its new ids. */
+  readonly replaced?: OutboxWrite;
+}
+
+export class Mutations {
+  readonly #session: Session;
+  readonly #status: Status;
+  readonly #waiting = new Set<string>();
+  readonly #deferred = new Map<string, RequestError['errors']>();
+  readonly #refused = new Map<string, { readonly write: OutboxWrite; readonly entry: RefusedOperation }>();
+  /** Keeps mutations in their order while one of them asks whether the server answers. */
+  #line: Promise<unknown> = Promise.resolve();
+
+  constructor(session: Session) {
+    const { store } = session.queue;
+    this.#session = session;
+    this.#status = session.status.part();
+    store.subscribe((changes) => this.#report(changes));
+    store.error.subscribe(() => this.#report(new Map()));
+  }
+
+  /** Resolves once all mutations so far are in the store, or will not be. */
+  async settled(): Promise<void> {
+    await this.#line;
+  }
+
+  /** @throws {RequestError} */
+  async run(request: ClientRequest, making: Making): Promise<Result> {
+    const begun = this.#line.then(() => this.#begin(request, making));
+    this.#line = begun.catch(() => undefined);
+    const [result] = await begun;
+    return await result;
+  }
+
+  /** @returns the result in a list, so that the next mutation does not wait for it */
+  async #begin(request: ClientRequest, { basedOn, replaced }: Making): Promise<[Result | Promise<Result>]> {
+    const session = this.#session;
+    const { shown, queue, store } = session;
+    if (shown.engine === undefined) await whileOnline(session, () => shown.engine !== undefined || session.hasTried);
+    if (replaced && !this.#refused.has(replaced.key))
+      throw badInput('retry: this entry is retried or dismissed already');
+    const seed = replaced ? operationIn(replaced).extensions.device.seed : newKey();
+    const writtenAt = queue.outbox.now();
+    const trial = shown.engine?.attempt({ ...request, seed, writtenAt: Math.floor(writtenAt) });
+    if (trial === undefined || trial.kind === 'direct') {
+      // Only the tab that sends can hold later mutations back.
+      await session.lead();
+      return [this.#direct(request, trial, replaced)];
+    }
+    const [local, isCovered] = [resultFrom('device', trial.result), trial.kind === 'answered'];
+    // Of rows outside the scopes, the user has seen what the server showed up to now.
+    const based = shown.scopes.filter(({ where }) => !local.errors || basedOn !== undefined || where === undefined);
+    const collections = [...new Set(based.map(({ collection }) => collection))];
+    const seen = { basedOn: basedOn ?? trial.basedOn ?? shown.basedOn, collections, writtenAt };
+    if (local.errors && (isCovered || !(await isOnline(session)))) return [local];
+    if (shown.operationCount >= limits.sync.operations)
+      throw new RequestError(finalErrors('PAYLOAD_TOO_LARGE', outboxFull));
+    const { body } = request;
+    const write = queue.writeOf(
+      { ...body, extensions: { ...body.extensions, device: { seed, matched: trial.matched } } },
+      seen,
+    );
+    const stored = store.add(write, replaced?.key);
+    if (replaced) await stored;
+    return [stored.then(() => (isCovered ? local : this.#answerTo(write, local)))];
+  }
+
+  async #direct({ body }: ClientRequest, trial: Trial | undefined, replaced?: OutboxWrite): Promise<Result> {
+    const session = this.#session;
+    const { queue, connection } = session;
+    const hasEarlier = haveArrived(session);
+    const releaseLater = queue.outbox.hold(queue.outbox.now());
+    await whileOnline(session, hasEarlier);
+    const wasConnected = connection.status.get().isConnected;
+    const result = await askServer(session, body);
+    const token = result && tokenIn(result);
+    if (hasEarlier()) queue.outbox.accepted({ source: queue.name }, token);
+    releaseLater();
+    if (result === undefined) {
+      const { errors = [] } = trial?.result ?? neverSynced.offline;
+      const doubt = wasConnected ? '. The connection was lost on the way, so the mutation may have counted' : '';
+      return resultFrom('device', { errors: errors.map((error) => ({ ...error, message: error.message + doubt })) });
+    }
+    if (token === undefined) return result;
+    if (replaced) await queue.outbox.dismiss(replaced.key);
+    await this.#shown(token);
+    return result;
+  }
+
+  /** The server's result of a queued operation. @param guess stands in offline, unless it has errors */
+  async #answerTo(write: OutboxWrite, guess: Result): Promise<Result> {
+    const session = this.#session;
+    const [{ queue }, { key }] = [session, write];
+    let last = write;
+    const isOver = () => {
+      last = queue.store.writes.get(key) ?? { ...last, state: 'accepted' };
+      return isJudged(last);
+    };
+    queue.answers.set(key, undefined);
+    try {
+      const hasVerdict = await (guess.errors ? session.until(isOver) : whileOnline(session, isOver));
+      if (last.state === 'refused') {
+        // The caller gets the refusal.
+        await queue.outbox.dismiss(key);
+        return resultFrom('server', { data: null, errors: last.errors });
+      }
+      if (hasVerdict) {
+        const isShown = () =>
+          !queue.store.writes.has(key) && (queue.answers.get(key) !== undefined || !queue.isReady());
+        await session.until(isShown, timeoutSignal(showMilliseconds));
+        await this.#shown(queue.outbox.token);
+        if (queue.answers.get(key) !== undefined) return resultFrom('server', queue.answers.get(key));
+      }
+      // The answer was lost, or another tab has it. Under the same key, the server only repeats it.
+      const repeated = hasVerdict && !session.signal.aborted ? await askServer(session, queue.bodyOf(last)) : undefined;
+      if (repeated && !repeated.errors) return repeated;
+      return guess.errors ? resultFrom('device', { errors: temporaryErrors('OUTCOME_UNKNOWN', unanswered) }) : guess;
+    } finally {
+      queue.answers.delete(key);
+    }
+  }
+
+  /** Waits a while for all watches to show a version. */
+  async #shown(token: string | undefined): Promise<void> {
+    const [session, limit] = [this.#session, timeoutSignal(showMilliseconds)];
+    if (session.status.get().error) return;
+    await Promise.all([session.catchUp(token, limit), session.queue.isReady() || session.flush(token, limit)]);
+  }
+
+  /** W14, W15. */
+  #report(changes: WriteChanges): void {
+    const { shown, queue } = this.#session;
+    for (const [key, write] of changes) {
+      if (write === undefined || isJudged(write)) this.#waiting.delete(key);
+      else this.#waiting.add(key);
+      if (write?.errors && !isJudged(write)) this.#deferred.set(key, write.errors);
+      else this.#deferred.delete(key);
+      if (write?.state !== 'refused') this.#refused.delete(key);
+      else if (!this.#refused.has(key)) {
+        shown.remove(key);
+        if (!queue.answers.has(key)) this.#refused.set(key, { write, entry: this.#entryOf(write) });
+      }
+    }
+    const refused = [...this.#refused.values()].sort((one, other) => inOrder(one.write, other.write));
+    const [errors] = this.#deferred.values();
+    const error = queue.store.error.get() ?? (errors && new RequestError(errors));
+    this.#status.set({ waiting: this.#waiting.size, refused: refused.map(({ entry }) => entry), error });
+  }
+
+  #entryOf(write: OutboxWrite): RefusedOperation {
+    const { key: id, collection, errors = [] } = write;
+    const { query, operationName, variables, extensions } = operationIn(write);
+    const options = { operationName, documentId: extensions.trusted === true ? undefined : extensions.trusted };
+    const retry = async (given: unknown) => await this.run(requestOf(query, given, options), { replaced: write });
+    return {
+      ...{ id, collection, rows: [], error: new RequestError(errors), document: query, variables },
+      dismiss: () => this.#session.queue.outbox.dismiss(id),
+      retry: (given = variables) => retry(given).catch(failure),
+    };
+  }
+}

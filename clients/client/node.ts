@@ -1,0 +1,2 @@
+/** The entry `tideline/client/node`. */
+export { fileStorage } from '../storage/file-storage.ts';

@@ -1,0 +1,186 @@
+/**
+ * One user's mutations in the connection's outbox.
+ * V5. They reach the server strictly in their order, each as one transaction. Those that wait together share a request.
+ */
+import { limits } from '../../common/shared-limits.ts';
+import type { Matched } from '../../device/engine-types.ts';
+import { newKey } from '../connection/connection.ts';
+import { type RequestError, raise } from '../connection/request-error.ts';
+import type { Status } from '../connection/status.ts';
+import type { User } from '../connection/users.ts';
+import { bodyOf } from '../outbox/delivery.ts';
+import type { Outbox } from '../outbox/outbox.ts';
+import { type Causality, idempotencyKeyOf, type OutboxWrite, operationRequest } from '../outbox/outbox-write.ts';
+import { claimed, judged, type Verdict } from '../outbox/transitions.ts';
+import type { Turn, WriteSource } from '../outbox/write-source.ts';
+import type { LastAnswer, WriteStore } from '../outbox/write-store.ts';
+import type { RequestBody } from './requests.ts';
+
+export interface OperationBody extends RequestBody {
+  readonly extensions: RequestBody['extensions'] & {
+    readonly device: { readonly seed: string; readonly matched?: Matched | undefined };
+  };
+}
+
+/** The device's store has only the writes of `OperationQueue.writeOf`. */
+export const operationIn = ({ request }: OutboxWrite) => request?.body as OperationBody;
+
+/** Proxies refuse more than a megabyte by default. */
+const batchCharacters = 512 * 1024;
+
+/** After a failure. Otherwise each of many refusals would send the whole outbox again. */
+const shortBatch = 8;
+
+type BatchAnswer = { readonly extensions?: { readonly causality?: { readonly token: string } } };
+
+export interface OperationQueueOptions {
+  readonly outbox: Outbox;
+  readonly store: WriteStore;
+  readonly user: User;
+  readonly status: Status;
+  isLeader(): boolean;
+  shownVersion(): string;
+  /** `answers` has a further one. */
+  answered(): void;
+}
+
+export class OperationQueue implements WriteSource {
+  readonly name: string;
+  readonly outbox: Outbox;
+  readonly store: WriteStore;
+  readonly isReady: () => boolean;
+  readonly after: () => string;
+  /** By key. It takes the server's answers only for the keys that it has. */
+  readonly answers = new Map<string, unknown>();
+  /** To be stored when an operation leaves the outbox. */
+  lastAnswer: LastAnswer | undefined;
+  readonly #answered: () => void;
+  readonly #user: User;
+  readonly #status: Status;
+  /** The time of the last operation that is known to have arrived. */
+  #arrivedUpTo = 0;
+  /** The operation that ended the last batch. Only a request of its own gets it a verdict. */
+  #failedKey: string | undefined;
+  #batchLength: number = limits.sync.batchedOperations;
+
+  constructor({ outbox, store, user, status, isLeader, shownVersion, answered }: OperationQueueOptions) {
+    this.name = `operations of ${user}`;
+    this.outbox = outbox;
+    this.store = store;
+    this.isReady = isLeader;
+    this.after = shownVersion;
+    this.#answered = answered;
+    this.#user = user;
+    this.#status = status.part();
+  }
+
+  writeOf(body: OperationBody, causality: Causality): OutboxWrite {
+    const { writtenAt } = causality;
+    return {
+      ...{ key: newKey(), source: this.name, user: this.#user, made: { first: writtenAt, last: writtenAt } },
+      // As writes to one document, operations never pass each other.
+      ...{ collection: 'GraphQL', ids: [''], seen: [], needsSource: true, state: 'queued' },
+      request: operationRequest(body, causality),
+    };
+  }
+
+  waiting(user: User | null, error: RequestError | undefined): void {
+    if (user === this.#user) this.#status.set({ error });
+  }
+
+  /** Later operations wait for this token, whichever replica gets them. */
+  arrived(write: OutboxWrite, token: string | undefined, answer?: unknown): void {
+    if (answer !== undefined && this.answers.has(write.key)) {
+      this.answers.set(write.key, answer);
+      this.#answered();
+    }
+    if (write.state === 'accepted' || write.made.last <= this.#arrivedUpTo) return;
+    this.#arrivedUpTo = write.made.last;
+    this.lastAnswer = this.outbox.accepted(write, token);
+  }
+
+  refuse(write: OutboxWrite, error: RequestError): void {
+    this.store.put([judged(write, { kind: 'refused', error }) ?? write]);
+  }
+
+  async send(turn: Turn): Promise<Verdict | undefined> {
+    const { write, signal } = turn;
+    if (write.key !== this.#failedKey) {
+      // More operations gather while the server is away.
+      const waiting = (error: RequestError) => this.waiting(this.#user, error);
+      const since = await this.outbox.clock.read({ user: this.#user, signal, waiting });
+      const batch = this.#batchOf(turn);
+      if (batch.length > 1) return void (await this.#sendTogether(batch, since, signal));
+    }
+    const verdict = await turn.post();
+    if (verdict?.kind === 'accepted') this.arrived(write, verdict.token, verdict.answer);
+    return verdict;
+  }
+
+  /** The request of an operation, with its key. */
+  bodyOf(write: OutboxWrite): object {
+    const [{ outbox }, { client }] = [this, this.store];
+    const keyed = { idempotencyKey: idempotencyKeyOf(write), idempotencySince: write.since };
+    return write.request
+      ? bodyOf(write.request, outbox.clock, { client, seen: outbox.seen(write, client), after: this.after() }, keyed)
+      : {};
+  }
+
+  #batchOf(turn: Turn): readonly OutboxWrite[] {
+    let characters = 0;
+    return leading(turn.due(this.#batchLength), (write) => {
+      characters += JSON.stringify(write.request).length;
+      return characters <= batchCharacters && !this.outbox.isHeld(write) ? write : undefined;
+    });
+  }
+
+  /** One attempt. The server stops at the first operation that fails. */
+  async #sendTogether(batch: readonly OutboxWrite[], since: string | undefined, signal: AbortSignal): Promise<void> {
+    const { outbox, store } = this;
+    const claim = (write: OutboxWrite) => claimed(write, outbox.tab, Date.now(), { ...write, since });
+    const claims = await store.update(keysOf(batch), (writes) => byKey(leading(writes, claim)));
+    const sent = [...claims.values()].filter((write) => write !== undefined);
+    const answers = sent.length === 0 ? [] : await this.#post(sent, signal);
+    const taken = leading(sent, (write, place) => {
+      const token = answers[place]?.extensions?.causality?.token;
+      if (token !== undefined) this.arrived(write, token, answers[place]);
+      return token === undefined ? undefined : write;
+    });
+    this.#failedKey = batch[taken.length]?.key;
+    if (this.#failedKey === undefined)
+      this.#batchLength = Math.min(shortBatch * this.#batchLength, limits.sync.batchedOperations);
+    else if (batch.length > shortBatch) this.#batchLength = shortBatch;
+    const accept = (write: OutboxWrite) => judged(write, { kind: 'accepted', token: undefined });
+    await store.update(keysOf(taken), (writes) => byKey(leading(writes, accept)), { answer: this.lastAnswer });
+  }
+
+  async #post(writes: readonly OutboxWrite[], signal: AbortSignal): Promise<readonly BatchAnswer[]> {
+    const { connection, token, clock } = this.outbox;
+    const bodies = writes.map((write) => this.bodyOf(write));
+    try {
+      const options = { user: this.#user, signal, token, member: '0', failed: raise };
+      return (await connection.post<readonly BatchAnswer[]>('', bodies, options)).data;
+    } catch {
+      clock.doubt();
+      return [];
+    }
+  }
+}
+
+const keysOf = (writes: readonly OutboxWrite[]) => writes.map(({ key }) => key);
+
+const byKey = (writes: readonly OutboxWrite[]) => new Map(writes.map((write) => [write.key, write]));
+
+/** Converts writes, up to the first for which that gives nothing. */
+function leading(
+  writes: readonly OutboxWrite[],
+  convert: (write: OutboxWrite, place: number) => OutboxWrite | undefined,
+): readonly OutboxWrite[] {
+  const converted: OutboxWrite[] = [];
+  for (const write of writes) {
+    const next = convert(write, converted.length);
+    if (next === undefined) break;
+    converted.push(next);
+  }
+  return converted;
+}

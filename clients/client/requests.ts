@@ -1,0 +1,68 @@
+/** The app's documents and variables, in the forms that the engine and the server take. */
+import { type DocumentNode, GraphQLError, getOperationAST, type OperationTypeNode, parse, print } from 'graphql';
+import { memoized } from '../../common/memoized.ts';
+import type { LocalRequest, Variables } from '../../device/engine-types.ts';
+import { jsonFieldsOf } from '../connection/json.ts';
+import { finalErrors, RequestError } from '../connection/request-error.ts';
+import type { OperationOptions, Result } from './types.ts';
+
+export interface RequestBody {
+  readonly query: string;
+  readonly operationName?: string | undefined;
+  readonly variables: Variables;
+  readonly extensions: { readonly trusted: string | true };
+}
+
+export interface ClientRequest extends LocalRequest {
+  readonly kind: `${OperationTypeNode}`;
+  readonly body: RequestBody;
+}
+
+/** Apps have fewer documents, unless they put values into the text. */
+const mostParsed = 1_000;
+
+const parsedByText = new Map<string, DocumentNode>();
+
+/** @throws {GraphQLError} */
+export function documentOf(text: string): DocumentNode {
+  const document = parsedByText.get(text) ?? parse(text);
+  if (parsedByText.size >= mostParsed) parsedByText.clear();
+  parsedByText.set(text, document);
+  return document;
+}
+
+const printed = memoized((document: DocumentNode) => print(document));
+
+const isNode = (document: unknown): document is DocumentNode => Array.isArray(Object(document).definitions);
+
+/** Copies the variables, as the app may change them later. @throws {RequestError} @throws {GraphQLError} */
+export function requestOf(given: unknown, values: unknown, options: OperationOptions = {}): ClientRequest {
+  const query = isNode(given) ? printed(given) : String(given);
+  const [document, operationName] = [documentOf(query), options.operationName || undefined];
+  const kind = getOperationAST(document, operationName)?.operation;
+  if (kind === undefined) throw badInput('operationName: name one operation of the document');
+  const variables = jsonFieldsOf(Object(values), ['variables']);
+  const { __meta__, documentId } = Object(given);
+  const trusted = options.documentId ?? __meta__?.hash ?? documentId ?? true;
+  return {
+    kind,
+    document,
+    operationName,
+    variables,
+    body: { query, operationName, variables, extensions: { trusted } },
+  };
+}
+
+export const badInput = (problem: string): RequestError => new RequestError(finalErrors('BAD_USER_INPUT', problem));
+
+export const resultFrom = (source: Result['extensions']['source'], result: unknown): Result => ({
+  ...Object(result),
+  extensions: { ...Object(result).extensions, source },
+});
+
+/** The result of an operation that the device itself has ended. */
+export function failure(error: unknown): Result {
+  if (error instanceof RequestError) return resultFrom('device', { errors: error.errors });
+  const code = error instanceof GraphQLError ? 'GRAPHQL_PARSE_FAILED' : 'INTERNAL_SERVER_ERROR';
+  return resultFrom('device', { errors: finalErrors(code, String(Object(error).message ?? error)) });
+}

@@ -1,0 +1,103 @@
+/** Which scopes a device wants: those in the options of its open tabs, and those that the app has added. */
+import { limits } from '../../common/shared-limits.ts';
+import type { LoadedScope } from '../../device/engine-types.ts';
+import { canonicalJson } from '../../replica/values/canonical-json.ts';
+import { jsonFieldsOf } from '../connection/json.ts';
+import type { RequestError } from '../connection/request-error.ts';
+import type { DeviceStorage, Entries } from '../storage/storage.ts';
+import { badInput } from './requests.ts';
+
+/** A scope as canonical JSON. */
+export type ScopeName = string;
+
+export interface KeyedScope extends LoadedScope {
+  /** Names one load of the scope. After an eviction, the scope comes back under another key. */
+  readonly key: string;
+}
+
+export const nameOf = ({ collection, where }: LoadedScope): ScopeName =>
+  canonicalJson(where && Object.keys(where).length > 0 ? { collection, where } : { collection });
+
+/** @throws {RequestError} */
+export function checkedName(scope: unknown): ScopeName {
+  const { collection, where, ...others } = jsonFieldsOf(Object(scope), ['sync']);
+  const [other] = Object.keys(others);
+  if (typeof collection !== 'string') throw badInput('sync.collection: give each scope the name of a collection');
+  if (other !== undefined) throw badInput(`sync.${other}: a scope has only collection and where`);
+  if (where != null && (typeof where !== 'object' || Array.isArray(where)))
+    throw badInput(`sync.where: give ${collection} a filter, such as { status: { eq: 'OPEN' } }`);
+  return nameOf({ collection, where: Object(where) });
+}
+
+export const tooManyScopes = (): RequestError =>
+  badInput(`sync: a device may have ${limits.sync.scopes} scopes: evict some, or join them with the filter \`in\``);
+
+/** Each further attempt would load all the rows again. */
+const isTooLarge = ({ code }: RequestError) => code === 'PAYLOAD_TOO_LARGE';
+
+const addedKey = 'scopes';
+
+/** Only this file writes the entry. */
+const addedIn = (found: Entries) => (found.get(addedKey) ?? []) as readonly ScopeName[];
+
+export class WantedScopes {
+  /** In the options of this tab and of the others. */
+  readonly declared: Set<ScopeName>;
+  /** These are left out until the next connection, or until the app adds them again. */
+  readonly refused = new Map<ScopeName, RequestError>();
+  /** Whether the storage has told which scopes are added. */
+  isLoaded = false;
+  readonly #storage: DeviceStorage;
+  #added: readonly ScopeName[] = [];
+  /** The scopes that this tab was the first to add, until their first refusal. */
+  readonly #new = new Set<ScopeName>();
+
+  constructor(storage: DeviceStorage, declared: readonly ScopeName[]) {
+    this.#storage = storage;
+    this.declared = new Set(declared);
+  }
+
+  get names(): readonly ScopeName[] {
+    return [...new Set([...this.declared, ...this.#added])].filter((name) => !this.refused.has(name));
+  }
+
+  /** @throws {StorageError} */
+  async load(): Promise<void> {
+    this.#added = addedIn(await this.#storage.read(addedKey));
+    this.isLoaded = true;
+  }
+
+  assume(name: ScopeName): void {
+    if (!this.names.includes(name)) this.#added = [...this.#added, name];
+  }
+
+  /** @returns whether to drop an added scope. A scope that has loaded stays, as the next deploy may take it again. */
+  refuse(name: ScopeName, error: RequestError, hasRows: boolean): boolean {
+    this.refused.set(name, error);
+    return (this.#new.delete(name) && !hasRows) || isTooLarge(error);
+  }
+
+  /** @returns the scopes that get another try */
+  forgetRefusals(): readonly ScopeName[] {
+    const isWanted = (name: ScopeName) => this.declared.has(name) || this.#added.includes(name);
+    const names = [...this.refused].flatMap(([name, error]) => (isWanted(name) && !isTooLarge(error) ? [name] : []));
+    for (const name of names) this.refused.delete(name);
+    return names;
+  }
+
+  /** @throws {StorageError} the change holds only in memory */
+  set(name: ScopeName, isAdded: boolean): Promise<void> {
+    if (isAdded && !this.#added.includes(name)) this.#new.add(name);
+    return this.save((names) => (isAdded ? [...new Set([...names, name])] : names.filter((other) => other !== name)));
+  }
+
+  /** @throws {StorageError} */
+  async save(changed = (names: readonly ScopeName[]) => names): Promise<void> {
+    this.#added = changed(this.#added);
+    await this.#storage.update([addedKey], (found) => {
+      this.#added = changed(found.has(addedKey) ? addedIn(found) : this.#added);
+      this.isLoaded = true;
+      return new Map([[addedKey, this.#added]]);
+    });
+  }
+}

@@ -1,0 +1,58 @@
+/** The operations that the server answers for a device, once it has the device's earlier writes. */
+import { probes } from '../connection/documents.ts';
+import { RequestError, raise } from '../connection/request-error.ts';
+import { anySignal, timeoutSignal } from '../connection/signals.ts';
+import { resultFrom } from './requests.ts';
+import type { Session } from './session.ts';
+import type { Result } from './types.ts';
+
+/** For how many milliseconds an operation waits for the outbox or the sync, while the server answers. */
+export const patienceMilliseconds = 15_000;
+
+const probeMilliseconds = 1_000;
+
+/** A second attempt may reach another replica. */
+const afterSecondAttempt = (error: unknown, attempt: number) => attempt > 0 && raise(error);
+
+/** A token that the server refuses counts as no answer. */
+export async function isOnline({ connection, user }: Session): Promise<boolean> {
+  const options = { user, signal: timeoutSignal(5 * probeMilliseconds), waiting: raise, failed: afterSecondAttempt };
+  return await connection.request(probes.typename, {}, options).then(Boolean, () => false);
+}
+
+/** Waits for a condition as long as the server answers. @returns whether it holds */
+export async function whileOnline(session: Session, holds: () => boolean): Promise<boolean> {
+  for (let waited = 0; waited < patienceMilliseconds && !holds(); waited += probeMilliseconds) {
+    const isKnown = waited === 0 && session.connection.status.get().isConnected;
+    const [online, held] = [isKnown || isOnline(session), session.until(holds, timeoutSignal(probeMilliseconds))];
+    if ((await Promise.race([online, held.then(() => holds() || online)])) === false || session.signal.aborted) break;
+    await held;
+  }
+  return holds();
+}
+
+/** A test whether the server has all operations that were made up to now. */
+export function haveArrived({ store, queue }: Session): () => boolean {
+  const now = queue.outbox.now();
+  return () => !store.findPending(({ state, made }) => state !== 'accepted' && made.last <= now);
+}
+
+/** @returns undefined if the server does not answer */
+export async function askServer(session: Session, body: object): Promise<Result | undefined> {
+  const [{ connection, user, queue }, ended] = [session, new AbortController()];
+  // A slow answer and a silent network look alike, until a probe gets no answer either.
+  const probing = setInterval(async () => (await isOnline(session)) || ended.abort(), 3 * probeMilliseconds);
+  try {
+    const signal = anySignal([session.signal, ended.signal]);
+    const options = { user, signal, token: queue.outbox.token, member: 'data', waiting: raise };
+    return resultFrom('server', (await connection.post('', body, { ...options, failed: afterSecondAttempt })).data);
+  } catch (error) {
+    return error instanceof RequestError ? resultFrom('server', error.answer ?? { errors: error.errors }) : undefined;
+  } finally {
+    clearInterval(probing);
+    ended.abort();
+  }
+}
+
+export const tokenIn = ({ extensions }: { readonly extensions?: unknown }): string | undefined =>
+  Object(extensions).causality?.token;

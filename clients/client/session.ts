@@ -1,0 +1,342 @@
+/** One user's device in one tab: it wires the store, the queue, the sync and the other tabs together. */
+import type { OptimisticFunctions } from '../../device/engine.ts';
+import { type Connection, newKey } from '../connection/connection.ts';
+import { probes } from '../connection/documents.ts';
+import { type GraphQLAnswerError, RequestError } from '../connection/request-error.ts';
+import { anySignal } from '../connection/signals.ts';
+import { type Status, statusOf } from '../connection/status.ts';
+import type { User } from '../connection/users.ts';
+import { Outbox } from '../outbox/outbox.ts';
+import { WriteStore } from '../outbox/write-store.ts';
+import type { DeviceStorage } from '../storage/storage.ts';
+import { DeviceStore } from './device-store.ts';
+import { Inclusions } from './inclusions.ts';
+import { OperationQueue } from './operation-queue.ts';
+import { nameOf, type ScopeName, WantedScopes } from './scopes.ts';
+import { ShownState } from './shown-state.ts';
+import { SyncReader } from './sync-reader.ts';
+import { TabLead } from './tab-lead.ts';
+import { storageOf } from './user-storage.ts';
+
+export interface SessionOptions {
+  readonly connection: Connection;
+  readonly storage: DeviceStorage;
+  readonly user: User;
+  /** @see deviceNameOf */
+  readonly device: string;
+  readonly scopes: readonly ScopeName[];
+  readonly optimistic: OptimisticFunctions;
+  /** Another tab is deleting the user's data. */
+  cleared(): void;
+}
+
+type TabMessage =
+  | { readonly kind: 'stored'; readonly keys: readonly string[] }
+  | { readonly kind: 'scopes'; readonly declared: readonly ScopeName[]; readonly changed?: ScopeName | undefined }
+  | { readonly kind: 'refused'; readonly name: ScopeName; readonly errors: readonly GraphQLAnswerError[] }
+  | { readonly kind: 'catch up' | 'caught up'; readonly id: string; readonly token?: string | undefined }
+  | { readonly kind: 'cleared' };
+
+/** If the sync has not named an accepted operation by then, as at another linked site, it opens again to ask. */
+const inclusionMilliseconds = 5_000;
+
+export class Session {
+  readonly connection: Connection;
+  readonly user: User;
+  readonly signal: AbortSignal;
+  readonly status: Status;
+  readonly shown: ShownState;
+  readonly queue: OperationQueue;
+  readonly store: DeviceStore;
+  /** Whether the first attempt to sync has brought a manifest, or has failed. */
+  hasTried = false;
+  readonly #options: SessionOptions;
+  readonly #ended = new AbortController();
+  readonly #scopes: WantedScopes;
+  readonly #tabs: TabLead<TabMessage>;
+  readonly #waiters = new Set<() => void>();
+  /** By id, the tokens for which this tab has asked the leader to catch up. */
+  readonly #asked = new Map<string, string | undefined>();
+  /** Undefined in a tab that follows. */
+  #reader: SyncReader | undefined;
+  /** Ends the subscription by which a tab that follows knows whether it is connected. */
+  #following: AbortController | undefined;
+  #batchCount = 0;
+  /** A write that caused no event may be the reason for a refusal. A retry then needs a later token. */
+  #needsToken = false;
+
+  constructor(options: SessionOptions) {
+    const { connection, user, device } = options;
+    const [{ signal }, status, outbox] = [this.#ended, statusOf(connection).part(), Outbox.of(connection)];
+    this.#options = options;
+    this.connection = connection;
+    this.user = user;
+    this.signal = signal;
+    this.status = status;
+    const storage = storageOf(options.storage, user, device, signal);
+    const store = new WriteStore(storage, (keys) => this.#tabs.tell({ kind: 'stored', keys }, { mustArrive: true }));
+    this.shown = new ShownState(options.optimistic);
+    this.queue = new OperationQueue({
+      outbox,
+      store,
+      user,
+      status,
+      answered: () => this.#check(),
+      shownVersion: () => this.shown.basedOn,
+      isLeader: () => this.#tabs.isLeader,
+    });
+    this.#scopes = new WantedScopes(storage, options.scopes);
+    this.store = new DeviceStore({
+      ...{ storage, status, signal, queue: this.queue, shown: this.shown },
+      replaced: () => {
+        this.#closeReader();
+        // Another process may have changed the scopes.
+        void this.#followScopes();
+      },
+      changed: () => this.#check(),
+    });
+    this.#tabs = new TabLead({
+      ...{ storage, signal, name: device },
+      changed: () => void this.#leadChanged(),
+      hear: (message) => void this.#hear(message),
+    });
+    store.subscribe((changes) => {
+      for (const write of changes.values())
+        this.#needsToken ||= write?.errors?.[0]?.extensions?.code === 'PRECONDITION_FAILED';
+      this.#check();
+    });
+    storage.onEnd((end) => (end === 'deleted' ? options.cleared() : void this.store.inTurn(() => this.#restore())));
+  }
+
+  /** Why a scope, or the whole sync, is refused. */
+  get refusal(): RequestError | undefined {
+    const [error] = this.#scopes.refused.values();
+    return error ?? this.#reader?.error;
+  }
+
+  /** Resolves once the stored state is shown. */
+  async open(): Promise<void> {
+    const { queue, signal, connection } = this;
+    const { outbox } = queue;
+    this.status.set({ loading: { loaded: 0 } });
+    await this.store.inTurn(() => this.store.load());
+    outbox.add(queue.store, signal);
+    outbox.attach(queue, signal);
+    outbox.serve(this.user);
+    let [wasConnected, overdue]: [boolean, string?] = [false];
+    const leave = connection.status.subscribe(() => {
+      const { isConnected } = connection.status.get();
+      if (isConnected && !wasConnected) this.#reader?.hurry();
+      wasConnected = isConnected;
+      this.#check();
+    });
+    const timer = setInterval(() => {
+      const key = this.store.findPending(({ state }) => state === 'accepted')?.key;
+      if (key !== undefined && key === overdue && this.#reader?.isLive) this.#reader.restart();
+      overdue = key;
+    }, inclusionMilliseconds);
+    signal.addEventListener('abort', () => {
+      leave();
+      clearInterval(timer);
+    });
+    void this.#tabs.claim();
+  }
+
+  /** @param isCleared whether the other tabs must stop, too */
+  async close(isCleared = false): Promise<void> {
+    if (isCleared) this.#tabs.tell({ kind: 'cleared' });
+    this.status.close();
+    await this.store.settled();
+    this.#ended.abort();
+    this.#closeReader();
+    this.#following?.abort();
+    this.#check();
+    await Promise.all([this.store.settled(), this.queue.store.saved()]);
+  }
+
+  async lead(): Promise<void> {
+    if (!this.#tabs.isLeader) await this.#tabs.claim();
+  }
+
+  /** Adds or evicts a scope. */
+  setScope(name: ScopeName, isAdded: boolean): Promise<void> {
+    return this.store.inTurn(async () => {
+      this.#scopes.refused.delete(name);
+      try {
+        await this.#scopes.set(name, isAdded);
+      } finally {
+        if (!this.#scopes.names.includes(name)) await this.store.evict(name);
+        this.#tabs.tell({ kind: 'scopes', declared: this.#options.scopes, changed: name }, { mustArrive: true });
+        this.#playRole();
+      }
+    });
+  }
+
+  /** @returns false if the session or the signal ends before the condition holds */
+  until(holds: () => boolean, signal?: AbortSignal): Promise<boolean> {
+    return new Promise((resolve) => {
+      const check = () => {
+        const isMet = holds();
+        if (!isMet && !this.signal.aborted && !signal?.aborted) return;
+        this.#waiters.delete(check);
+        signal?.removeEventListener('abort', check);
+        resolve(isMet);
+      };
+      this.#waiters.add(check);
+      signal?.addEventListener('abort', check);
+      check();
+    });
+  }
+
+  /** Resolves once the tab shows all that its replica has now and a token's version, or the sync is refused. */
+  async catchUp(token: string | undefined, given?: AbortSignal): Promise<void> {
+    const [id, done] = [newKey(), new AbortController()];
+    const signal = anySignal([this.signal, done.signal, ...(given ? [given] : [])]);
+    this.#asked.set(id, token);
+    await this.store.settled();
+    if (!this.#tabs.isLeader) this.#tabs.tell({ kind: 'catch up', id, token });
+    while (this.#asked.has(id) && !signal.aborted) {
+      await this.until(() => !this.#asked.has(id) || this.#reader !== undefined, signal);
+      if (this.#reader && (await this.#catchUpAsLeader(this.#reader, token, signal))) break;
+    }
+    this.#asked.delete(id);
+    done.abort();
+    await this.store.settled();
+  }
+
+  /** L32. A probe's event comes behind the sync's. The server makes a further event only once that one has gone. */
+  async #catchUpAsLeader(reader: SyncReader, after: string | undefined, signal: AbortSignal): Promise<boolean> {
+    const isLive = () => this.until(() => this.#reader !== reader || reader.isLive || !!reader.error, signal);
+    reader.hurry();
+    await isLive();
+    for (let [round, count] = [0, -1]; round < 2 && count !== this.#batchCount; round += 1) {
+      count = this.#batchCount;
+      await this.flush(after, signal);
+      await isLive();
+    }
+    await this.store.settled();
+    return this.#reader === reader;
+  }
+
+  /** Resolves once this tab's socket has had all events and patches up to now, and up to a token. */
+  async flush(after: string | undefined, signal: AbortSignal): Promise<void> {
+    const seen = new AbortController();
+    await this.#probe(after, () => seen.abort(), anySignal([signal, this.signal, seen.signal]));
+    seen.abort();
+  }
+
+  async #probe(after: string | undefined, next: () => void, signal: AbortSignal): Promise<void> {
+    const members = () => ({ extensions: { afterLive: true, causality: { token: after } } });
+    const options = { user: this.user, waiting: () => undefined, members };
+    // The sync meets the same refusal, and reports it.
+    await this.connection.follow(probes.token, () => ({}), next, signal, options).catch(() => undefined);
+  }
+
+  #check(): void {
+    if (this.#needsToken && !this.store.findPending()) {
+      this.#needsToken = false;
+      this.#reader?.restart();
+    }
+    for (const check of this.#waiters) check();
+  }
+
+  async #leadChanged(): Promise<void> {
+    this.#tabs.tell({ kind: 'scopes', declared: this.#options.scopes });
+    for (const [id, token] of this.#asked) this.#tabs.tell({ kind: 'catch up', id, token });
+    void this.store.inTurn(() => Promise.all([this.store.load(), this.#scopes.load()]));
+    await this.store.inTurn(() => this.#playRole());
+  }
+
+  #followScopes(): Promise<void> {
+    return this.store.inTurn(() => this.#scopes.load().finally(() => this.#playRole()));
+  }
+
+  /** Call it in a task. */
+  #playRole(): void {
+    if (this.signal.aborted) return;
+    if (this.#tabs.isLeader) {
+      this.#following?.abort();
+      this.#following = undefined;
+      this.#reader ??= this.#newReader();
+      // A failed read must not cost the device the rows of its added scopes.
+      if (!this.#scopes.isLoaded) for (const scope of this.store.copy.scopes) this.#scopes.assume(nameOf(scope));
+      this.#reader.follow(this.#scopes.names);
+    } else if (this.#tabs.isDecided && this.#following === undefined) {
+      this.#closeReader();
+      this.#following = new AbortController();
+      void this.#probe(undefined, () => undefined, this.#following.signal);
+    }
+    const isLoading = !this.#tabs.isDecided || (!this.#tabs.isLeader && this.store.copy.token === undefined);
+    this.status.set({ error: [...this.#scopes.refused.values()][0], loading: isLoading ? { loaded: 0 } : undefined });
+    this.queue.outbox.wake();
+  }
+
+  #newReader(): SyncReader {
+    const { connection, user, status, store, queue } = this;
+    return new SyncReader({
+      ...{ connection, user, status, copy: store.copy, inclusions: new Inclusions(queue) },
+      mutations: Object.keys(this.#options.optimistic),
+      next: (batch) => {
+        this.#batchCount += 1;
+        store.take(batch);
+      },
+      answered: async (manifest) => {
+        if (manifest !== undefined) await store.takeFirstManifest(manifest);
+        this.hasTried = true;
+        this.#check();
+      },
+      refused: (name, error) => {
+        this.#tabs.tell({ kind: 'refused', name, errors: error.errors });
+        void this.#refuse(name, error);
+      },
+      interrupted: () => {
+        const names = this.#scopes.forgetRefusals();
+        for (const changed of names) this.#tabs.tell({ kind: 'scopes', declared: [], changed });
+        if (names.length > 0) void this.#followScopes();
+      },
+    });
+  }
+
+  #refuse(name: ScopeName, error: RequestError): Promise<void> {
+    const hasRows = this.store.copy.scopes.some((scope) => nameOf(scope) === name);
+    const isDropped = this.#scopes.refuse(name, error, hasRows);
+    return this.store.inTurn(async () => {
+      try {
+        if (isDropped) await this.#scopes.set(name, false);
+      } finally {
+        this.#playRole();
+      }
+    });
+  }
+
+  #closeReader(): void {
+    this.#reader?.close();
+    this.#reader = undefined;
+  }
+
+  async #hear(message: TabMessage): Promise<void> {
+    switch (message.kind) {
+      case 'stored':
+        return this.store.refresh(message.keys);
+      case 'scopes':
+        for (const name of message.declared) this.#scopes.declared.add(name);
+        this.#scopes.refused.delete(message.changed ?? '');
+        return await this.#followScopes();
+      case 'refused':
+        return await this.#refuse(message.name, new RequestError(message.errors));
+      case 'catch up':
+        if (!this.#tabs.isLeader) return;
+        await this.catchUp(message.token);
+        return this.signal.aborted ? undefined : this.#tabs.tell({ kind: 'caught up', id: message.id });
+      case 'caught up':
+        return await this.store.inTurn(() => this.#asked.delete(message.id));
+      case 'cleared':
+        return this.#options.cleared();
+    }
+  }
+
+  async #restore(): Promise<void> {
+    await this.#scopes.save();
+    await this.store.restore();
+  }
+}

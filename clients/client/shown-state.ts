@@ -1,0 +1,100 @@
+/** V4. What a tab shows: the confirmed rows, with the operations that these do not include replayed on top. */
+import { Engine, type OptimisticFunctions } from '../../device/engine.ts';
+import type { LocalAnswer, LocalEngine, LocalRequest, QueuedOperation, Uncovered } from '../../device/engine-types.ts';
+import { temporaryErrors } from '../connection/request-error.ts';
+import { nothingSeen, type OutboxWrite } from '../outbox/outbox-write.ts';
+import { inOrder } from '../outbox/write-queue.ts';
+import type { ConfirmedCopy } from './confirmed-copy.ts';
+import { operationIn } from './operation-queue.ts';
+import { documentOf } from './requests.ts';
+import type { KeyedScope } from './scopes.ts';
+import type { HashedManifest } from './sync-reader.ts';
+
+export const neverSynced: Uncovered = {
+  kind: 'uncovered',
+  offline: { errors: temporaryErrors('NOT_SYNCED', 'this device has never synced for this user: go online once') },
+};
+
+interface LocalWatch {
+  readonly request: LocalRequest;
+  readonly listener: (answer: LocalAnswer) => void;
+  stop?: (() => void) | undefined;
+}
+
+function operationOf(write: OutboxWrite): QueuedOperation {
+  const { query, operationName, variables, extensions } = operationIn(write);
+  const [writtenAt, basedOn] = [Math.floor(write.made.last), write.request?.causality?.basedOn];
+  return { document: documentOf(query), operationName, variables, writtenAt, basedOn, ...extensions.device };
+}
+
+export class ShownState {
+  /** Undefined until the device has a manifest. */
+  engine: LocalEngine | undefined;
+  /** W9. The token of the rows that are shown. */
+  basedOn: string = nothingSeen;
+  scopes: readonly KeyedScope[] = [];
+  readonly #optimistic: OptimisticFunctions;
+  readonly #watches = new Set<LocalWatch>();
+  #manifestHash: string | undefined;
+  /** By key, in order. */
+  #operations = new Map<string, QueuedOperation>();
+
+  constructor(optimistic: OptimisticFunctions) {
+    this.#optimistic = optimistic;
+  }
+
+  get operationCount(): number {
+    return this.#operations.size;
+  }
+
+  /** @param writes those that the copy does not include */
+  show(copy: ConfirmedCopy, writes: readonly OutboxWrite[]): void {
+    const known = this.#operations;
+    const sorted = [...writes].sort(inOrder);
+    this.#operations = new Map(sorted.map((write) => [write.key, known.get(write.key) ?? operationOf(write)]));
+    this.basedOn = copy.basedOn ?? nothingSeen;
+    const isNew = this.#adopt(copy.manifest);
+    const { scopes } = copy;
+    const areSame = scopes.length === this.scopes.length && scopes.every((one, at) => one.key === this.scopes[at]?.key);
+    this.scopes = scopes;
+    const operations = [...this.#operations.values()];
+    this.engine?.update({ rows: copy.takeChanges(isNew), operations, ...((isNew || !areSame) && { scopes }) });
+    if (isNew) for (const watch of [...this.#watches]) this.#start(watch);
+  }
+
+  add(write: OutboxWrite): void {
+    this.#operations.set(write.key, operationOf(write));
+    this.engine?.update({ operations: [...this.#operations.values()] });
+  }
+
+  /** For an operation that will never count. */
+  remove(key: string): void {
+    if (this.#operations.delete(key)) this.engine?.update({ operations: [...this.#operations.values()] });
+  }
+
+  /** @see LocalEngine.watch */
+  watch(request: LocalRequest, listener: (answer: LocalAnswer) => void, ended: AbortSignal): void {
+    const watch: LocalWatch = { request, listener };
+    this.#watches.add(watch);
+    ended.addEventListener('abort', () => {
+      this.#watches.delete(watch);
+      watch.stop?.();
+    });
+    if (this.engine === undefined) listener(neverSynced);
+    else this.#start(watch);
+  }
+
+  #adopt(hashed: HashedManifest | undefined): boolean {
+    if (hashed === undefined || hashed.hash === this.#manifestHash) return false;
+    this.engine = new Engine(hashed.manifest, this.#optimistic);
+    this.#manifestHash = hashed.hash;
+    return true;
+  }
+
+  #start(watch: LocalWatch): void {
+    if (!this.#watches.has(watch)) return;
+    watch.stop = this.engine?.watch(watch.request, watch.listener);
+    // The listener may have ended its own watch.
+    if (!this.#watches.has(watch)) watch.stop?.();
+  }
+}

@@ -1,0 +1,86 @@
+/** The public types of the device client. */
+import type { DocumentNode, GraphQLFormattedError } from 'graphql';
+import type { Connection, ConnectionOptions } from '../connection/connection.ts';
+import type { RefusedWrite, SyncStatus } from '../connection/status.ts';
+import type { Store } from '../connection/store.ts';
+import type { DeviceStorage } from '../storage/storage.ts';
+import type { AnyCollections, Optimistic, Scope } from './collection-types.ts';
+
+type Fields = Record<string, unknown>;
+
+/** Text, or a document as `gql`, GraphQL Code Generator and gql.tada make it. */
+export type Document<Data = Fields, Variables = Fields> = (string | DocumentNode | { toString(): string }) & {
+  readonly __apiType?: ((variables: Variables) => Data) | undefined;
+};
+
+export interface Result<Data = Fields> {
+  readonly data?: Data | null | undefined;
+  readonly errors?: readonly GraphQLFormattedError[] | undefined;
+  readonly extensions: { readonly source: 'device' | 'server'; readonly [name: string]: unknown };
+}
+
+export interface OperationOptions {
+  readonly operationName?: string | undefined;
+  /** The document's id in a manifest of trusted documents, if that has another text. */
+  readonly documentId?: string | undefined;
+  /** For a mutation: what `client.basedOn()` gave when the user began the edit. */
+  readonly basedOn?: string | undefined;
+}
+
+export interface WatchOptions extends OperationOptions {
+  /** Is called if the server ends a subscription for good. */
+  readonly onEnd?: () => void;
+}
+
+export interface RefusedOperation extends RefusedWrite {
+  readonly document: string;
+  readonly variables: Readonly<Fields>;
+  /** Queues the operation again, and dismisses this entry unless the result has errors. */
+  readonly retry: (variables?: Readonly<Fields>) => Promise<Result>;
+}
+
+export interface ClientStatus extends SyncStatus {
+  readonly refused: readonly RefusedOperation[];
+}
+
+export interface ClientOptions<Collections = AnyCollections> extends ConnectionOptions {
+  /** By default, memory. */
+  readonly storage?: DeviceStorage | undefined;
+  readonly sync?: readonly Scope<Collections>[] | undefined;
+  /** What custom mutations do on the device. Only these and the generated mutations are queued. */
+  readonly optimistic?: Optimistic<Collections> | undefined;
+}
+
+export interface Client<Collections = AnyCollections> {
+  /** For presence and Yjs. */
+  readonly connection: Connection;
+  readonly status: Store<ClientStatus>;
+  /** Runs a query or mutation. Never rejects. A mutation resolves once the device has stored it. */
+  execute<Data = Fields, Variables = Fields>(
+    document: Document<Data, Variables>,
+    variables?: NoInfer<Variables>,
+    options?: OperationOptions,
+  ): Promise<Result<Data>>;
+  /** Calls the listener with each result of a query or subscription. @returns a function that stops the watch */
+  watch<Data = Fields, Variables = Fields>(
+    document: Document<Data, Variables>,
+    variables: NoInfer<Variables> | undefined,
+    listener: (result: Result<Data>) => void,
+    options?: WatchOptions,
+  ): () => void;
+  /** Adds a scope, which stays across restarts until it is evicted. */
+  sync(scope: Scope<Collections>): { evict(): Promise<void> };
+  /** Resolves when the outbox is empty and all scopes have caught up. @throws {RequestError} a scope is refused */
+  synced(): Promise<void>;
+  /** Names what the device shows now. A value that arrives later conflicts with a mutation that is based on it. */
+  basedOn(): string;
+  /** Resolves when all is stored and closed. */
+  close(): Promise<void>;
+  /** Closes the client, and deletes all that the storage has of the present user, unsent writes too. */
+  clear(): Promise<void>;
+  /** Calls the listener when this client's `clear` begins, so that a cache can drop the user's data. */
+  onClear(listener: () => void): void;
+}
+
+/** What the adapters of GraphQL libraries need, whatever the collections are. */
+export type OperationClient = Omit<Client, 'sync'>;

@@ -1,0 +1,9 @@
+import type { OperationOptions } from '../client/types.ts';
+
+const text = (value: unknown): string | undefined => (typeof value === 'string' ? value : undefined);
+
+/** What an app says about one operation in the context that its library passes on. */
+export const optionsIn = (context: Readonly<Record<string, unknown>> | null | undefined): OperationOptions => ({
+  basedOn: text(context?.basedOn),
+  documentId: text(context?.documentId),
+});

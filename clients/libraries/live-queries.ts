@@ -1,0 +1,200 @@
+/**
+ * The device client beneath a library with a normalized cache. Such a library wants one answer to each request, and
+ * takes later changes from its cache. So each query that is in use has a watch, whose results go into the cache.
+ * All that one transaction changes reaches the library in one synchronous run.
+ */
+import type { OperationClient, Result } from '../client/types.ts';
+import { guarded } from '../connection/store.ts';
+import { cursorIn, isLocal, keyOf, Page, type Request } from './page.ts';
+
+export interface LiveQuery<Sent extends Request> {
+  readonly request: Sent;
+  pages: readonly Page<Sent>[];
+  /** What the cache is to show, page by page. Empty before the first result. */
+  shown: readonly { readonly request: Sent; readonly result: Result }[];
+  users: number;
+  /** How many pages the library is loading. It merges those itself, so the query is not written meanwhile. */
+  loading: number;
+}
+
+interface LibraryCache<Sent extends Request> {
+  show(changed: ReadonlySet<LiveQuery<Sent>>): void;
+  /** Drops all data, because they are those of another user. */
+  forget(): void;
+}
+
+type Deliver = (result: Result) => void;
+
+/** So many unused queries remember their pages, so that a list has its length when the user comes back to it. */
+const rememberedLists = 20;
+
+export class LiveQueries<Sent extends Request> {
+  readonly #client: OperationClient;
+  readonly #cache: LibraryCache<Sent>;
+  readonly #queriesByKey = new Map<string, LiveQuery<Sent>>();
+  readonly #unusedByKey = new Map<string, LiveQuery<Sent>>();
+  /** What the library is told once the cache is current. */
+  readonly #deliveries: (() => void)[] = [];
+  #isScheduled = false;
+  #hasAnswered = false;
+  #userChanges = 0;
+
+  constructor(client: OperationClient, cache: LibraryCache<Sent>) {
+    this.#client = client;
+    this.#cache = cache;
+    const userLeft = () => {
+      this.#userChanges += 1;
+      this.#forget();
+    };
+    client.onClear(userLeft);
+    client.connection.onUser((_, former) => {
+      // Until the client knows its user, it answers for the one whose data it has.
+      if (former !== undefined || this.#hasAnswered) userLeft();
+    });
+  }
+
+  get(key: string): LiveQuery<Sent> | undefined {
+    return this.#queriesByKey.get(key);
+  }
+
+  /** In the order in which to write them. The server's results lack unsent writes, so the device's come last. */
+  all(): readonly LiveQuery<Sent>[] {
+    const rank = ({ shown }: LiveQuery<Sent>) => Number(isLocal(shown[0]?.result));
+    return [...this.#queriesByKey.values()].sort((one, other) => rank(one) - rank(other));
+  }
+
+  /** Keeps a query live. @returns a function to call once, when the query is no longer used */
+  retain(key: string, request: Sent): () => void {
+    const pages = [new Page(this.#client, request, this.#schedule)];
+    const query = this.get(key) ?? this.#unusedByKey.get(key) ?? { request, pages, shown: [], users: 0, loading: 0 };
+    this.#unusedByKey.delete(key);
+    this.#queriesByKey.set(key, query);
+    if (query.users++ === 0) for (const page of query.pages) page.start();
+    return () => {
+      if (--query.users > 0) return;
+      stop(query);
+      this.#queriesByKey.delete(key);
+      if (query.pages.length > 1) this.#unusedByKey.set(key, query);
+      for (const old of [...this.#unusedByKey.keys()].slice(0, -rememberedLists)) this.#unusedByKey.delete(old);
+      this.#schedule();
+    };
+  }
+
+  /** Adds a page that the library begins to load. @returns a function to call once it has the page, or has failed */
+  addPage(query: LiveQuery<Sent>, request: Sent): (isLoaded: boolean) => void {
+    const page = new Page(this.#client, request, this.#schedule, cursorIn(query.pages, request));
+    if (!query.pages.some(({ key }) => key === keyOf(request))) {
+      query.pages = [...query.pages, page];
+      page.start();
+    }
+    query.loading += 1;
+    return (isLoaded) => {
+      query.loading -= 1;
+      if (!isLoaded) {
+        page.stop();
+        query.pages = query.pages.filter((other) => other !== page);
+      }
+      this.#schedule();
+    };
+  }
+
+  /** Answers a query once, from its watch if it has one. @returns a function that cancels */
+  query(request: Request, deliver: Deliver): () => void {
+    const key = keyOf(request);
+    const watched = () =>
+      this.all()
+        .flatMap(({ pages }) => pages)
+        .find((page) => page.key === key);
+    let isWanted = true;
+    const answer = () => {
+      if (!isWanted) return;
+      const page = watched();
+      if (page === undefined) this.#execute(request, (result, isSameUser) => (isSameUser ? deliver(result) : answer()));
+      else if (page.isPending || page.result === undefined) this.#deliveries.push(answer);
+      else deliver(page.result);
+    };
+    // An app refetches what is not live at the server, such as a custom query.
+    const page = watched();
+    if (page?.isPending === false && !isLocal(page.result)) page.start();
+    this.#deliver(answer);
+    return () => {
+      isWanted = false;
+    };
+  }
+
+  mutate(request: Request, deliver: Deliver): void {
+    this.#execute(request, (result, isSameUser) => {
+      deliver(result);
+      // The caller is owed the result, but the cache must not keep it.
+      if (!isSameUser) this.#forget();
+    });
+  }
+
+  subscribe({ document, variables, options }: Request, deliver: Deliver, end: () => void): () => void {
+    const take = (result: Result) => {
+      const userChanges = this.#userChanges;
+      this.#deliver(() => userChanges === this.#userChanges && deliver(result));
+    };
+    return this.#client.watch(document, variables, take, { ...options, onEnd: () => this.#deliver(end) });
+  }
+
+  /** Calls back once a query shows data, or is no longer used. */
+  whenShown(query: LiveQuery<Sent>, call: () => void): void {
+    if (query.users === 0 || query.shown[0]?.result.data) call();
+    else this.#deliveries.push(() => this.whenShown(query, call));
+  }
+
+  #execute({ document, variables, options }: Request, deliver: (result: Result, isSameUser: boolean) => void): void {
+    const userChanges = this.#userChanges;
+    void this.#client.execute(document, variables, options).then((result) => {
+      this.#hasAnswered = true;
+      this.#deliver(() => deliver(result, userChanges === this.#userChanges));
+    });
+  }
+
+  #forget(): void {
+    this.#unusedByKey.clear();
+    for (const query of this.all()) {
+      stop(query);
+      query.pages = query.pages.slice(0, 1);
+      query.pages[0]?.start();
+    }
+    guarded(() => this.#cache.forget());
+  }
+
+  #deliver(delivery: () => void): void {
+    this.#deliveries.push(delivery);
+    this.#schedule();
+  }
+
+  readonly #schedule = (): void => {
+    if (!this.#isScheduled) queueMicrotask(() => this.#flush());
+    this.#isScheduled = true;
+  };
+
+  #flush(): void {
+    this.#isScheduled = false;
+    const queries = this.all().filter(({ loading }) => loading === 0);
+    const pages = queries.flatMap(({ pages }) => pages);
+    for (const page of pages) page.follow();
+    // A page that has moved belongs to the same transaction, and the device is about to answer it.
+    if (pages.some(({ isPending, result }) => isPending && isLocal(result))) return;
+    const changed = new Set(queries.filter(advance));
+    this.#hasAnswered ||= changed.size > 0;
+    if (changed.size > 0) guarded(() => this.#cache.show(changed));
+    for (const delivery of this.#deliveries.splice(0)) guarded(delivery);
+  }
+}
+
+function stop(query: LiveQuery<Request>): void {
+  for (const page of query.pages) page.stop();
+  query.shown = [];
+}
+
+/** Takes the results of the pages once all have one. @returns whether they differ from those shown */
+function advance(query: LiveQuery<Request>): boolean {
+  const { pages, shown } = query;
+  if (pages.some(({ isPending }) => isPending)) return false;
+  query.shown = pages.flatMap(({ request, result }) => (result === undefined ? [] : [{ request, result }]));
+  return shown.length !== query.shown.length || shown.some(({ result }, at) => result !== query.shown[at]?.result);
+}

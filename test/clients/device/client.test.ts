@@ -1,0 +1,484 @@
+/** The client's refusals, conflicts and limits. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import type { Client, ClientOptions, Result } from '../../../clients/client/types.ts';
+import { limits } from '../../../common/limits.ts';
+import { tokenOf } from '../../server/identity/tokens.ts';
+import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
+import { root } from '../../tidy/source-files.ts';
+import { asAdmin, closedSite, upsert } from '../adapters/members.ts';
+import { Device, newMember, soon } from './site.ts';
+
+const shop = { ...closedSite, COLLECTIONS: join(root, 'test/clients/device/shop-collections.ts') };
+const sync = [{ collection: 'orders' }, { collection: 'lines' }];
+const app = { sync, optimistic: { crash: () => true, dropSync: () => true } };
+
+let server: EmbeddedServer;
+beforeAll(async () => {
+  server = await openServer(shop);
+});
+afterAll(() => server[Symbol.asyncDispose]());
+
+async function open(options: Partial<ClientOptions> = {}, at = server) {
+  const device = await Device.open(await newMember('ann'), at);
+  onTestFinished(() => device[Symbol.asyncDispose]());
+  return { device, client: await device.syncedTab({ ...app, ...options }) };
+}
+
+const addOrder = 'mutation ($code: String) { upsertOrder(order: { code: $code }) { order { _id number } } }';
+const addLine = 'mutation ($order: ID!) { upsertLine(line: { order: $order }) { __typename } }';
+const setNote = 'mutation ($id: ID!, $note: String) { updateOrder(id: $id, set: { note: $note }) { order { note } } }';
+const oneOrder = 'query ($id: ID!) { order(id: $id) { code note conflicts { retained { value } } } }';
+
+const codeOf = ({ errors }: Result) => errors?.[0]?.extensions?.code;
+const refusals = (client: Client) => client.status.get().refused.map(({ error }) => error.code);
+const orderOn = async (client: Client, id: string) => (await client.execute(oneOrder, { id })).data?.order;
+
+function lower(limit: keyof typeof limits.sync, value: number): void {
+  const former = { ...limits.sync };
+  Object.assign(limits.sync, { [limit]: value });
+  onTestFinished(() => void Object.assign(limits.sync, former));
+}
+
+describe('a refused mutation', () => {
+  it('outlasts a restart, and is retried once, with the ids that later mutations name', async () => {
+    const { device, client } = await open();
+    device.goOffline();
+    const { _id } = Object(await client.execute(addOrder, { code: 'taken' })).data.upsertOrder.order;
+    await client.execute(addLine, { order: _id });
+    await upsert(server, 'orders', { code: 'taken' });
+    device.goOnline();
+    await client.synced();
+    await client.close();
+
+    const next = await device.syncedTab(app);
+    const [order, line] = next.status.get().refused;
+    expect([order?.document, order?.variables, await orderOn(next, _id)]).toEqual([addOrder, { code: 'taken' }, null]);
+    const results = await Promise.all([order?.retry({ code: 'free' }), line?.retry(), line?.retry()]);
+    await next.synced();
+
+    expect(results.map((result) => result && codeOf(result))).toEqual([undefined, undefined, 'BAD_USER_INPUT']);
+    expect(refusals(next)).toEqual([]);
+    expect(
+      await asAdmin(server, `{ lines(where: { orderId: { eq: "${_id}" } }) { nodes { order { code } } } }`),
+    ).toEqual({
+      lines: { nodes: [{ order: { code: 'free' } }] },
+    });
+  });
+
+  it('V5: is one whose resolver keeps failing, so that later ones arrive', async () => {
+    const { client } = await open();
+
+    await client.execute('mutation { crash }');
+    await client.execute(addOrder, { code: 'after the crash' });
+
+    await soon(() => client.status.get().waiting).toBe(0);
+    expect(refusals(client)).toEqual(['INTERNAL_SERVER_ERROR']);
+  });
+
+  it('V3: is one whose answer was lost for longer than the site keeps keys', async () => {
+    const { device, client } = await open();
+    await client.execute(addOrder, { code: 'before' });
+    await client.synced();
+    device.webSocket.cut();
+    device.http.loseAnswers();
+    await client.execute(addOrder, { code: 'forgotten' });
+    const count = '{ orders(where: { code: { eq: "forgotten" } }) { totalCount } }';
+    await soon(() => asAdmin(server, count)).toEqual({ orders: { totalCount: 1 } });
+    const { keys } = server.tideline.replica;
+    using _found = vi.spyOn(keys, 'fingerprintOf').mockReturnValue(undefined);
+    using _kept = vi.spyOn(keys, 'reachBackTo').mockReturnValue(false);
+
+    device.webSocket.leadTo(0);
+    await client.synced();
+
+    expect(refusals(client)).toEqual(['IDEMPOTENCY_EXPIRED']);
+    expect((await client.execute(count)).data).toEqual({ orders: { totalCount: 1 } });
+  });
+});
+
+describe('A24: a removal that would take an unseen write is refused, and can be retried', () => {
+  const byId = 'mutation ($id: ID!) { removeOrder(id: $id) { ids } }';
+  const optimistic = { dropOrder: () => true };
+  const left = (id: string) =>
+    asAdmin(server, `{ order(id: "${id}") { _id } lines(where: { orderId: { eq: "${id}" } }) { totalCount } }`);
+
+  async function expectRefusedOnce(client: Client, id: string): Promise<void> {
+    await client.synced();
+    expect(refusals(client)).toEqual(['PRECONDITION_FAILED']);
+    expect(await left(id)).toEqual({ order: { _id: id }, lines: { totalCount: 1 } });
+
+    await client.status.get().refused[0]?.retry();
+    await client.synced();
+
+    expect([refusals(client), await left(id)]).toEqual([[], { order: null, lines: { totalCount: 0 } }]);
+  }
+
+  it.for([
+    ['by id', byId],
+    ['by filter', 'mutation ($id: ID!) { removeOrders(where: { _id: { eq: $id } }) { ids } }'],
+    ['by a custom mutation', 'mutation ($id: ID!) { dropOrder(id: $id) }'],
+  ])('%s', async ([id = '', removal = '']) => {
+    await upsert(server, 'orders', { _id: id });
+    const { device, client } = await open({ optimistic });
+    device.goOffline();
+    await soon(() => client.status.get().isConnected).toBe(false);
+    await asAdmin(server, addLine, { order: id });
+
+    await client.execute(removal, { id });
+    device.goOnline();
+
+    await expectRefusedOnce(client, id);
+  });
+
+  it('if the device is online, and the write lies outside its filter', async () => {
+    await upsert(server, 'orders', { _id: 'online' });
+    const gifts = { collection: 'lines', where: { kind: { eq: 'gift' } } };
+    const { client } = await open({ sync: [{ collection: 'orders' }, gifts] });
+    await asAdmin(server, addLine, { order: 'online' });
+
+    await client.execute(byId, { id: 'online' });
+
+    await expectRefusedOnce(client, 'online');
+  });
+
+  it('if the write came just after it, in a collection that is not synced', async () => {
+    await upsert(server, 'orders', { _id: 'overtaken' });
+    const { device, client } = await open({ sync: [{ collection: 'orders' }] });
+    device.goOffline();
+
+    await client.execute(byId, { id: 'overtaken' });
+    const removedAt = Date.now();
+    await expect.poll(Date.now).toBeGreaterThan(removedAt + 1);
+    await asAdmin(server, addLine, { order: 'overtaken' });
+    device.goOnline();
+
+    await expectRefusedOnce(client, 'overtaken');
+  });
+
+  it('if the write is to a hidden field, which causes no event', async () => {
+    await upsert(server, 'deals', { _id: 'priced', name: 'ships' });
+    const { client } = await open({ sync: [{ collection: 'deals' }] });
+    await upsert(server, 'deals', { _id: 'priced', margin: 'high' });
+    await client.execute('mutation { removeDeal(id: "priced") { ids } }');
+    await client.synced();
+    expect(refusals(client)).toEqual(['PRECONDITION_FAILED']);
+
+    await client.status.get().refused[0]?.retry();
+    await client.synced();
+
+    expect([refusals(client), await asAdmin(server, '{ deal(id: "priced") { _id } }')]).toEqual([[], { deal: null }]);
+  });
+});
+
+it('follows the claims of a new token of the same user', async () => {
+  await upsert(server, 'deals', { _id: 'secret', name: 'ships', margin: 'high' });
+  const [boss, clerk] = [await tokenOf({ sub: 'eve', roles: ['boss'] }), await tokenOf({ sub: 'eve' })];
+  let token = boss;
+  const margin = '{ deal(id: "secret") { margin } }';
+  const accessToken = () => token;
+  const [{ client }, { client: unscoped }] = [
+    await open({ accessToken, sync: [{ collection: 'deals' }] }),
+    await open({ accessToken, sync: [] }),
+  ];
+  let watched: unknown;
+  unscoped.watch(margin, {}, ({ data }) => {
+    watched = data;
+  });
+
+  for (const [next, value] of [
+    [boss, 'high'],
+    [clerk, null],
+    [boss, 'high'],
+  ] as const) {
+    token = next;
+    await client.synced();
+
+    expect((await client.execute(margin)).data).toEqual({ deal: { margin: value } });
+    await soon(() => watched).toEqual({ deal: { margin: value } });
+  }
+});
+
+it.for(['iat', 'nonce'])('keeps its WebSocket if each token has another %s', async (claim) => {
+  let count = 0;
+  const { device, client } = await open({ accessToken: () => tokenOf({ sub: 'eve', [claim]: ++count }) });
+
+  await client.execute(addOrder);
+  await client.synced();
+
+  expect(device.sockets).toHaveLength(1);
+});
+
+it('leaves the alias __proto__ to the server', async () => {
+  const { client } = await open();
+
+  expect(JSON.stringify((await client.execute('{ __proto__: order(id: "none") { _id } }')).data)).toBe(
+    '{"__proto__":null}',
+  );
+});
+
+describe('a mutation replaces what its user saw', () => {
+  it('so a value that arrives under an open form stays as a conflict', async () => {
+    await upsert(server, 'orders', { _id: 'form', note: 'first' });
+    const { client } = await open();
+    const basedOn = client.basedOn();
+    await asAdmin(server, setNote, { id: 'form', note: 'theirs' });
+    await client.synced();
+
+    await client.execute(setNote, { id: 'form', note: 'mine' }, { basedOn });
+    await client.synced();
+
+    expect(await orderOn(client, 'form')).toMatchObject({ conflicts: [{ retained: [{ value: 'theirs' }] }] });
+  });
+
+  it('and outside the scopes, all that is older', async () => {
+    const { client } = await open();
+    await upsert(server, 'syncs', { _id: 'late' });
+    await client.synced();
+
+    await client.execute('mutation { dropSync(id: "late") }');
+    await client.synced();
+
+    expect(await asAdmin(server, '{ sync(id: "late") { _id } }')).toEqual({ sync: null });
+  });
+});
+
+it("gives the server's result or refusal of a mutation outside the scopes, in any tab", async () => {
+  await upsert(server, 'orders', { _id: 'remote' });
+  const { device, client } = await open({ sync: [] });
+  const leader = await device.syncedTab({ ...app, sync: [] });
+
+  for (const tab of [client, leader]) {
+    expect(await tab.execute(setNote, { id: 'remote', note: 'new' })).toMatchObject({
+      data: { updateOrder: { order: { note: 'new' } } },
+      extensions: { source: 'server' },
+    });
+    expect(codeOf(await tab.execute(setNote, { id: 'missing' }))).toBe('DOCUMENT_NOT_FOUND');
+  }
+  device.goOffline();
+
+  expect(codeOf(await client.execute(setNote, { id: 'remote' }))).toBe('NOT_SYNCED');
+  expect(leader.status.get()).toMatchObject({ waiting: 0, refused: [] });
+});
+
+it('sends hundreds of queued mutations in a few requests', async () => {
+  await upsert(server, 'orders', { _id: 'busy' });
+  const { device, client } = await open();
+  device.goOffline();
+  for (let at = 1; at <= 300; at += 1) await client.execute(setNote, { id: 'busy', note: `note ${at}` });
+  using fetched = vi.spyOn(globalThis, 'fetch');
+
+  device.goOnline();
+  await client.synced();
+
+  expect(fetched.mock.calls.length).toBeLessThan(30);
+  expect(await orderOn(client, 'busy')).toEqual({ code: null, note: 'note 300', conflicts: [] });
+});
+
+describe('a scope that cannot be synced', () => {
+  async function refusalOf(client: Client, scope: Parameters<Client['sync']>[0]) {
+    const added = client.sync(scope);
+    const error = await client.synced().catch((thrown: unknown) => thrown);
+    expect(client.status.get().error).toBe(error);
+    await added.evict();
+    await client.synced();
+    expect(client.status.get().error).toBeUndefined();
+    return error;
+  }
+  const naming = (code: string, text: string) => ({ code, message: expect.stringContaining(text) });
+
+  it('is named with its fault', async () => {
+    const { client } = await open();
+
+    expect(await refusalOf(client, { collection: 'odrers' })).toMatchObject(naming('BAD_USER_INPUT', 'odrers'));
+    expect(await refusalOf(client, { collection: 'syncs', where: { ntoe: { eq: '' } } })).toMatchObject(
+      naming('BAD_USER_INPUT', '"ntoe" is not defined'),
+    );
+  });
+
+  it.for(['declared', 'added'])('comes back if it is %s, and one deploy has lacked its collection', async (kind) => {
+    await using lacking = await openServer({ ...closedSite });
+    await using device = await Device.open(await newMember('ann'), server, lacking);
+    const options = { optimistic: {}, sync: kind === 'declared' ? [{ collection: 'syncs' }] : [] };
+    let client = device.tab(options);
+    if (kind === 'added') client.sync({ collection: 'syncs' });
+    await client.synced();
+    device.goOnline(1);
+    await soon(() => client.status.get().error?.code).toBe('BAD_USER_INPUT');
+    if (kind === 'added') {
+      await client.close();
+      client = device.tab(options);
+      await soon(() => client.status.get().error?.errors[0]?.extensions?.scope).toEqual({ collection: 'syncs' });
+    }
+
+    device.goOnline(0);
+
+    await soon(() => client.status.get().error).toBeUndefined();
+    await client.synced();
+    expect((await client.execute('{ syncs { totalCount } }')).extensions.source).toBe('device');
+  });
+
+  it('is not stored if it has never loaded', async () => {
+    const { device, client } = await open();
+    client.sync({ collection: 'odrers' });
+    await expect(client.synced()).rejects.toMatchObject(naming('BAD_USER_INPUT', 'odrers'));
+    await client.close();
+
+    expect((await device.syncedTab(app)).status.get().error).toBeUndefined();
+  });
+
+  it('is one past the limit of scopes or rows', async () => {
+    for (const note of ['a', 'b', 'c']) await upsert(server, 'syncEvents', { note });
+    const { client } = await open({ sync: [{ collection: 'syncEvents', where: { note: { eq: 'a' } } }] });
+
+    lower('rows', 3);
+    expect(await refusalOf(client, { collection: 'syncEvents' })).toMatchObject(naming('PAYLOAD_TOO_LARGE', '3 rows'));
+    lower('scopes', 1);
+    expect(await refusalOf(client, { collection: 'syncs' })).toMatchObject(naming('BAD_USER_INPUT', '1 scopes'));
+  });
+
+  it('W27: reads a collection that is not trusted, while trusted mutations arrive and others are handed back', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'trusted-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const TRUSTED_DOCUMENTS = join(folder, 'manifest.json');
+    writeFileSync(TRUSTED_DOCUMENTS, JSON.stringify({ any: addOrder.replaceAll(' ', '\n') }));
+    const settings = { ...shop, TRUSTED_DOCUMENTS, TRUSTED_DOCUMENTS_ONLY: 'true', TRUSTED_COLLECTIONS: 'lines' };
+    const strict = await openServer(settings);
+    onTestFinished(() => strict[Symbol.asyncDispose]());
+    const { client } = await open({ sync: [{ collection: 'lines' }] }, strict);
+
+    await client.execute(addLine, { order: 'any' });
+    await client.execute(addOrder);
+    await client.synced();
+    expect(await asAdmin(strict, '{ orders { totalCount } }')).toEqual({ orders: { totalCount: 1 } });
+
+    expect(refusals(client)).toEqual(['UNTRUSTED_DOCUMENT']);
+    for (const scope of [{ collection: 'orders' }, { collection: 'lines', where: { order: { is: {} } } }])
+      expect(await refusalOf(client, scope)).toMatchObject(naming('UNTRUSTED_DOCUMENT', 'use "orders"'));
+  });
+});
+
+it('refuses a mutation past the limit of the outbox', async () => {
+  const { device, client } = await open();
+  lower('operations', 2);
+  device.goOffline();
+
+  const results = await Promise.all([1, 2, 3].map(() => client.execute(addOrder)));
+
+  expect(results.map(codeOf)).toEqual([undefined, undefined, 'PAYLOAD_TOO_LARGE']);
+});
+
+it('names a wrong option, and the reason why it knows no user', async () => {
+  const { device } = await open();
+  expect(() => device.tab({ url: '/graphql' })).toThrow(/^url: /);
+  expect(() => device.tab(Object({ accessToken: 'a token' }))).toThrow(/^accessToken: /);
+
+  const client = device.tab({ accessToken: () => 'junk' });
+
+  expect(codeOf(await client.execute(addOrder))).toBe('UNAUTHENTICATED');
+  expect(client.status.get().error?.code).toBe('UNAUTHENTICATED');
+});
+
+it('sends a mutation although every second request fails', async () => {
+  const { client } = await open();
+  const passOn = fetch;
+  let requests = 0;
+  using _ = vi
+    .spyOn(globalThis, 'fetch')
+    .mockImplementation(async (...request) =>
+      requests++ % 2 === 0 ? await passOn(...request) : new Response('', { status: 502 }),
+    );
+
+  await client.execute(addOrder);
+
+  await soon(() => client.status.get()).toMatchObject({ waiting: 0, refused: [] });
+});
+
+it('takes the rows out of its own watches when it is cleared', async () => {
+  const { client } = await open();
+  const codes: unknown[] = [];
+  client.watch('{ orders { totalCount } }', {}, (result) => codes.push(codeOf(result)));
+  await client.synced();
+
+  await client.clear();
+
+  expect(codes).toEqual([undefined, 'NOT_SYNCED']);
+});
+
+it('keeps an unseen value as a conflict if the mutation also writes outside the scopes', async () => {
+  await upsert(server, 'orders', { _id: 'mixed', note: 'first' });
+  const { device, client } = await open();
+  device.goOffline();
+  await asAdmin(server, setNote, { id: 'mixed', note: 'theirs' });
+
+  await client.execute(`mutation {
+    updateOrder(id: "mixed", set: { note: "mine" }) { __typename }
+    upsertSync(sync: { _id: "mixed" }) { __typename }
+  }`);
+  device.goOnline();
+  await client.synced();
+
+  expect(await orderOn(client, 'mixed')).toMatchObject({ conflicts: [{ retained: [{ value: expect.any(String) }] }] });
+});
+
+it('does not send the whole outbox again after each refusal', async () => {
+  await upsert(server, 'orders', { _id: 'gone' });
+  const { device, client } = await open();
+  device.goOffline();
+  await asAdmin(server, 'mutation { removeOrder(id: "gone") { ids } }');
+  for (let at = 0; at < 60; at += 1) await client.execute(setNote, { id: 'gone', note: `note ${at}` });
+  using fetched = vi.spyOn(globalThis, 'fetch');
+
+  device.goOnline();
+  await client.synced();
+
+  expect(refusals(client)).toHaveLength(60);
+  expect(fetched.mock.calls.flatMap(([, init]) => JSON.parse(String(init?.body))).length).toBeLessThan(60 * 12);
+});
+
+it('gives up a query at a network that has gone silent', async () => {
+  const { device, client } = await open();
+  device.http.loseAnswers();
+
+  expect(codeOf(await client.execute('{ syncs { totalCount } }'))).toBe('NOT_SYNCED');
+});
+
+it('W9: keeps a value as a conflict that arrived beneath an unsent edit, but not one that was shown', async () => {
+  await upsert(server, 'orders', { _id: 'typed', note: 'first' });
+  const { device, client } = await open();
+  device.http.cut();
+  await client.execute(setNote, { id: 'typed', note: 'mi' });
+  await upsert(server, 'orders', { _id: 'typed', note: 'unseen', code: 'seen' });
+  await soon(() => orderOn(client, 'typed')).toMatchObject({ note: 'mi', code: 'seen' });
+
+  await client.execute(setNote, { id: 'typed', note: 'mine' });
+  await client.execute('mutation { updateOrder(id: "typed", remove: [code]) { __typename } }');
+  device.goOnline();
+  await client.synced();
+
+  expect(await orderOn(client, 'typed')).toEqual({
+    code: null,
+    note: 'mine',
+    conflicts: [{ retained: [{ value: 'unseen' }] }],
+  });
+});
+
+it.each([[[]], [[{ collection: 'orders', where: { note: { eq: 'other' } } }]]])(
+  'V8: shows no part of a document for an upsert that leaves it outside the scopes %j',
+  async (scopes) => {
+    const id = `outside ${scopes.length}`;
+    await upsert(server, 'orders', { _id: id, code: id });
+    const { client } = await open({ sync: scopes });
+    const codes = new Set<unknown>();
+    client.watch(oneOrder, { id }, ({ data }) => codes.add(Object(data).order.code));
+    await soon(() => codes.size).toBe(1);
+
+    const { data } = await client.execute(
+      `mutation { upsertOrder(order: { _id: "${id}", note: "new" }) { order { code } } }`,
+    );
+
+    expect([data, ...codes]).toEqual([{ upsertOrder: { order: { code: id } } }, id]);
+  },
+);

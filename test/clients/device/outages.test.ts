@@ -1,0 +1,163 @@
+/** Devices at servers that are cut off from the rest. */
+import { afterAll, afterEach, expect, it, vi } from 'vitest';
+import { openHub } from '../../servers/sites.ts';
+import { asAdmin } from '../adapters/members.ts';
+import {
+  addBoard,
+  boardsSite,
+  Device,
+  expel,
+  newMember,
+  openSite,
+  replicated,
+  soon,
+  votesAt,
+  votesOn,
+} from './site.ts';
+import { allVotes, customVote, vote, votesIn } from './site-app.ts';
+
+const site = await openSite();
+afterAll(() => site[Symbol.asyncDispose]());
+afterEach(() => site.links.map((link) => link.heal()));
+const [a, b] = site.replicas;
+
+it('resumes, loads and writes at a replica that is cut off from Redis', async () => {
+  const ann = await newMember('ann');
+  const { card } = await addBoard(a, ann);
+  await using moving = await Device.open(ann, a, b);
+  await using staying = await Device.open(ann, a);
+  await using fresh = await Device.open(ann, b);
+  const [resumed, apart] = [await moving.syncedTab(), await staying.syncedTab()];
+  await replicated(site);
+  site.links[1].cut();
+
+  moving.goOnline(1);
+  await resumed.execute(vote, { card, weight: 1 });
+  await resumed.synced();
+  const loaded = await fresh.syncedTab();
+  await loaded.execute(customVote, { card, weight: 2 });
+  await apart.execute(vote, { card, weight: 4 });
+  await soon(() => votesOn(resumed)).toEqual({ [card]: 3 });
+  site.links[1].heal();
+
+  for (const client of [resumed, loaded, apart]) await soon(() => votesOn(client)).toEqual({ [card]: 7 });
+});
+
+it('shows a write once that a cut-off replica and another one both took', async () => {
+  const ann = await newMember('ann');
+  const { card } = await addBoard(a, ann);
+  await using device = await Device.open(ann, a, b);
+  const client = await device.syncedTab();
+  await client.execute(vote, { card });
+  await client.synced();
+  const shown: unknown[] = [];
+  client.watch(allVotes, {}, ({ data }) => shown.push(votesIn(data)?.[card]));
+  await soon(() => shown).toEqual([1]);
+  await replicated(site);
+  site.links[0].cut();
+
+  device.webSocket.loseAnswers();
+  device.http.loseAnswers();
+  await client.execute(vote, { card });
+  await soon(() => votesAt(a, card)).toBe(2);
+  device.goOnline(1);
+  await client.synced();
+  site.links[0].heal();
+  await replicated(site);
+  device.goOnline(0);
+  await client.synced();
+
+  expect([shown, await votesAt(a, card), await votesAt(b, card)]).toEqual([[1, 2], 2, 2]);
+});
+
+it('V9: holds a write back at a replica that lacks what the device had seen', async () => {
+  const ann = await newMember('ann');
+  const { card } = await addBoard(a, ann);
+  await using device = await Device.open(ann, a, b);
+  await replicated(site);
+  site.links[1].cut();
+  await asAdmin(a, vote, { card, weight: 1 });
+  const client = await device.syncedTab();
+  const { calls } = vi.spyOn(globalThis, 'fetch').mock;
+  const isRepeated = () => calls.filter(([, init]) => String(init?.body).includes('updateCard')).length > 1;
+
+  device.http.leadTo(1);
+  await client.execute(vote, { card, weight: 2 });
+  await soon(() => isRepeated() || client.status.get().waiting === 0).toBe(true);
+  expect(await votesAt(b, card)).toBe(0);
+  site.links[1].heal();
+  await client.synced();
+
+  expect(await votesAt(b, card)).toBe(3);
+});
+
+it('takes the older version of a replica that stays behind, and sends its write there once', async () => {
+  const ann = await newMember('ann');
+  const { card } = await addBoard(a, ann);
+  await using device = await Device.open(ann, a, b);
+  await replicated(site);
+  site.links[1].cut();
+  await asAdmin(a, vote, { card, weight: 1 });
+  const client = await device.syncedTab();
+  const { replica } = b.tideline;
+  const waitFor = replica.waitFor.bind(replica);
+
+  device.goOnline(1);
+  await client.execute(vote, { card, weight: 2 });
+  await expect.poll(() => client.status.get().error?.code, { timeout: 90_000 }).toBe('REPLICA_BEHIND');
+  expect([await votesOn(client), await votesAt(b, card)]).toEqual([{ [card]: 3 }, 0]);
+  using _impatient = vi.spyOn(replica, 'waitFor').mockImplementation((token, _, ...rest) => waitFor(token, 1, ...rest));
+  await soon(() => votesAt(b, card)).toBe(2);
+  await soon(() => votesOn(client)).toEqual({ [card]: 2 });
+  site.links[1].heal();
+
+  await soon(() => votesOn(client)).toEqual({ [card]: 3 });
+  await soon(() => votesAt(a, card)).toBe(3);
+  await soon(client.status.get).toMatchObject({ error: undefined, waiting: 0, refused: [] });
+});
+
+it('does not hand back a write whose answer was lost before its user lost access', async () => {
+  const ann = await newMember('ann');
+  const { board, card } = await addBoard(a, ann);
+  await using device = await Device.open(ann, a);
+  const client = await device.syncedTab();
+  await client.execute(vote, { card });
+  await client.synced();
+  device.webSocket.loseAnswers();
+  device.http.loseAnswers();
+  await client.execute(customVote, { card });
+  await soon(() => votesAt(a, card)).toBe(2);
+
+  await expel(a, board, ann);
+  device.http.leadTo(0);
+
+  await soon(client.status.get).toMatchObject({ waiting: 0, refused: [] });
+});
+
+it('syncs and writes at a spoke without its hub, and goes on at the hub', async () => {
+  await using hub = await openHub({ environment: boardsSite });
+  const ann = await newMember('ann');
+  const { card } = await addBoard(hub, ann);
+  await using spoke = await hub.openSpoke('shop', { system: { linkLimits: { longestRetryMilliseconds: 100 } } });
+  await using moving = await Device.open(ann, spoke, hub);
+  await using inShop = await Device.open(ann, spoke);
+  await using inOffice = await Device.open(ann, hub);
+  spoke.link.cut();
+  const [writer, reader, atHub] = [await moving.syncedTab(), await inShop.syncedTab(), await inOffice.syncedTab()];
+  const shown: unknown[] = [];
+  writer.watch(allVotes, {}, ({ data }) => shown.push(votesIn(data)?.[card]));
+  await soon(() => shown).toEqual([0]);
+
+  await writer.execute(customVote, { card, weight: 1 });
+  await atHub.execute(vote, { card, weight: 2 });
+  await writer.synced();
+  await soon(() => votesOn(reader)).toEqual({ [card]: 1 });
+  spoke.link.heal();
+  for (const client of [writer, reader, atHub]) await soon(() => votesOn(client)).toEqual({ [card]: 3 });
+  moving.goOnline(1);
+  await writer.execute(vote, { card, weight: 4 });
+  await writer.synced();
+
+  await soon(() => votesOn(reader)).toEqual({ [card]: 7 });
+  expect(shown).toEqual([0, 1, 3, 7]);
+});
