@@ -19,7 +19,7 @@ const offlineStart = VitePWA({
 export default defineConfig({
   plugins: [react(), offlineStart, tideline(server)],
   // Tideline's adapters get the app's copies of these, even if the package is a link.
-  resolve: { dedupe: ['@tanstack/db', 'graphql', 'react', 'y-protocols', 'yjs'] },
+  resolve: { dedupe: ['@urql/core', 'graphql', 'react', 'wonka', 'y-protocols', 'yjs'] },
   server: {
     proxy: { '/graphql': { target: server, ws: true }, '/attachments': server, '/api/v1': server },
   },

@@ -53,3 +53,11 @@ export async function navigateBy(page: Page, evaluate: () => Promise<unknown>): 
   };
   await Promise.all([page.waitForEvent('load'), evaluate().catch(unlessOvertaken)]);
 }
+
+/** Holds a page in the last moment of a closing tab: its scripts and storage work, but its channels deliver nothing. */
+export async function beginToClose(page: Page): Promise<void> {
+  await page.evaluate(() => {
+    dispatchEvent(new Event('pagehide'));
+    BroadcastChannel.prototype.postMessage = () => {};
+  });
+}

@@ -10,6 +10,7 @@ import { type Browser, openBrowser } from '../browser/browser.ts';
 import { jwtSecret } from '../server/identity/tokens.ts';
 import { startChild } from '../servers/child.ts';
 import { freePort } from '../servers/free-port.ts';
+import { clientOf } from '../servers/tideline.ts';
 import { root } from '../tidy/source-files.ts';
 import { type App, emptyFolder, installed, installMilliseconds, npmInstall, run } from './installed.ts';
 
@@ -41,19 +42,20 @@ describe('A new app', () => {
     await app?.[Symbol.asyncDispose]();
   });
 
-  /** What `npm run dev` starts. */
-  async function startApp(settings: Readonly<Record<string, string>>) {
-    const [port, pagePort] = [await freePort(), await freePort()];
+  /** What `npm run dev` or `npm run preview` starts. */
+  async function startApp(settings: Readonly<Record<string, string>>, command = 'dev', formerPort?: number) {
+    const [port, pagePort] = [await freePort(), formerPort ?? (await freePort())];
     const env = { ...process.env, ...settings, PORT: String(port), NO_COLOR: '1' };
-    const args = [join(app.path, 'node_modules/vite/bin/vite.js'), '--port', String(pagePort), '--strictPort'];
+    const args = [join(app.path, 'node_modules/vite/bin/vite.js'), command, '--port', String(pagePort), '--strictPort'];
     const vite = startChild(process.execPath, args, { cwd: app.path, env });
-    onTestFinished(async () => {
+    async function stop() {
       // Vite ends the server that it started.
       await vite.end('SIGTERM');
       await expect.poll(() => fetch(`http://127.0.0.1:${port}/health/live`).catch(() => 'down'), within).toBe('down');
-    });
+    }
+    onTestFinished(stop);
     await vite.said(`127.0.0.1:${port}/graphql`);
-    return async function openTab(subject?: string): Promise<Page> {
+    async function openTab(subject?: string): Promise<Page> {
       const tab = await browser.context.newPage();
       await tab.goto(`http://localhost:${pagePort}`);
       if (subject === undefined) return tab;
@@ -61,7 +63,8 @@ describe('A new app', () => {
       await signIn(tab, stdout);
       await tab.getByText(`Signed in as ${subject}`).waitFor();
       return tab;
-    };
+    }
+    return { openTab, stop, pagePort, url: `http://127.0.0.1:${port}` };
   }
   async function signIn(tab: Page, token: string): Promise<void> {
     await tab.getByText('Sign in', { exact: true }).click();
@@ -71,8 +74,10 @@ describe('A new app', () => {
   async function add(tab: Page, text: string): Promise<void> {
     await tab.getByLabel('New note').fill(text);
     await tab.getByRole('button', { name: 'Add' }).click();
+    await expect.poll(() => tab.getByLabel('New note').inputValue(), within).toBe('');
   }
   const items = (tab: Page) => expect.poll(() => tab.locator('li').allTextContents(), within);
+  const status = (tab: Page) => expect.poll(() => tab.getByRole('status').textContent(), within);
   const alert = (tab: Page) => expect.poll(() => tab.getByRole('alert').textContent(), within);
 
   it('passes its type checks, and its rules pass their test', async () => {
@@ -81,7 +86,7 @@ describe('A new app', () => {
   });
 
   it('shows a live list in two tabs', async () => {
-    const openTab = await startApp({ DATA_DIR: 'data-open' });
+    const { openTab } = await startApp({ DATA_DIR: 'data-open' });
     const [left, right] = [await openTab(), await openTab()];
 
     await add(left, 'Buy milk');
@@ -90,18 +95,45 @@ describe('A new app', () => {
     await items(left).toEqual(['Buy milk♥ 1']);
   });
 
+  it('starts without a network once it is built, and sends what was written there', { timeout: 120_000 }, async () => {
+    await run('npx', ['vite', 'build'], { cwd: app.path, env: { ...process.env, NODE_ENV: 'production' } });
+    const { openTab, stop, pagePort } = await startApp({ DATA_DIR: 'data-built' }, 'preview');
+    const first = await openTab();
+    await add(first, 'Buy milk');
+    await status(first).toBe('Online');
+    await first.evaluate('navigator.serviceWorker.ready');
+
+    await stop();
+    await first.getByRole('button', { name: 'Like Buy milk' }).click();
+    await add(first, 'Make tea');
+    await browser.restart();
+    const tab = await openTab();
+    await items(tab).toEqual(['Buy milk♥ 1', 'Make tea♥ 0']);
+    await status(tab).toBe('Offline, 2 waiting');
+
+    const { url } = await startApp({ DATA_DIR: 'data-built' }, 'preview', pagePort);
+    await status(tab).toBe('Online');
+    const { data } = await clientOf(url).ask('{ notes(orderBy: [{ text: ASC }]) { nodes { likes } } }');
+    expect(data).toEqual({ notes: { nodes: [{ likes: 1 }, { likes: 0 }] } });
+  });
+
   it('keeps its rules with tokens on, and shows each refusal', async () => {
-    const openTab = await startApp({ DATA_DIR: 'data-closed', JWT_SECRET: jwtSecret });
+    const { openTab } = await startApp({ DATA_DIR: 'data-closed', JWT_SECRET: jwtSecret });
     const [ann, bob, nobody] = [await openTab('ann'), await openTab('bob'), await openTab()];
 
     await add(ann, 'Buy milk');
     await bob.getByRole('button', { name: 'Like Buy milk' }).click();
     await bob.getByRole('checkbox').click();
-    await add(nobody, 'Make tea');
+    await nobody.getByLabel('New note').fill('Make tea');
+    await nobody.getByRole('button', { name: 'Add' }).click();
 
     await items(nobody).toEqual(['Buy milk by ann♥ 1']);
     await alert(bob).toMatch(/may not update/);
     await alert(nobody).toMatch(/may not create|token/);
+    expect(await nobody.getByLabel('New note').inputValue()).toBe('Make tea');
+    await expect.poll(() => bob.getByRole('checkbox').isChecked(), within).toBe(false);
+    await bob.getByRole('button', { name: 'Dismiss' }).click();
+    await bob.getByRole('alert').waitFor({ state: 'detached' });
     await ann.getByRole('checkbox').click();
     await expect.poll(() => nobody.getByRole('checkbox').isChecked(), within).toBe(true);
 

@@ -75,7 +75,7 @@ export const readSchemas = (release: string): readonly [ServedSchema, ...ServedS
 
 export const hasProfile = (release: string): boolean => existsSync(pathOf(release, 'browser.json.br'));
 
-export const readProfile = (release: string): StoredProfile => JSON.parse(unpacked(release, 'browser'));
+export const readProfile = (release: string, app = 'browser'): StoredProfile => JSON.parse(unpacked(release, app));
 
 /** The paths of members.ts. */
 export const readMembers = (release: string): readonly string[] => JSON.parse(unpacked(release, 'members'));

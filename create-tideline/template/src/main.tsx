@@ -1,16 +1,13 @@
-import { QueryClient, QueryClientProvider } from '@tanstack/react-query';
+import { ApolloProvider } from '@apollo/client/react';
 import { createRoot } from 'react-dom/client';
-import { connect } from 'tideline/react-query';
+import { createApolloClient } from 'tideline/apollo';
 import { App } from './App.tsx';
-import { accessToken } from './session.ts';
-
-const queries = new QueryClient();
-const connection = connect(queries, { url: '/graphql', accessToken });
+import { client } from './client.ts';
 
 const root = document.querySelector('#root');
 if (root === null) throw new Error('index.html has no element with the id root');
 createRoot(root).render(
-  <QueryClientProvider client={queries}>
-    <App connection={connection} />
-  </QueryClientProvider>,
+  <ApolloProvider client={createApolloClient(client)}>
+    <App />
+  </ApolloProvider>,
 );

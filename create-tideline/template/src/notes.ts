@@ -1,6 +1,5 @@
 /** The operations of the page. GraphQL Code Generator or gql.tada can derive their types from the schema. */
-import { parse } from 'graphql';
-import type { Connection, TypedDocument } from 'tideline/react-query';
+import { gql, type TypedDocumentNode } from '@apollo/client';
 
 export interface Note {
   readonly _id: string;
@@ -10,34 +9,34 @@ export interface Note {
   readonly author: string | null;
 }
 
-export const liveNotes: TypedDocument<{ readonly notes: { readonly nodes: readonly Note[] } }, object> = parse(`
-  subscription Notes {
+interface Notes {
+  readonly viewer: { readonly subject: string | null };
+  readonly notes: { readonly nodes: readonly Note[] };
+}
+
+export const allNotes: TypedDocumentNode<Notes, Record<string, never>> = gql`
+  query Notes {
+    viewer { subject }
     notes(orderBy: [{ createdAt: ASC }]) {
       nodes { _id text isDone likes author }
     }
   }
-`);
+`;
 
-export const addNote: TypedDocument<unknown, Pick<Note, 'text'>> = parse(`
+export const addNote: TypedDocumentNode<unknown, Pick<Note, 'text'>> = gql`
   mutation Add($text: String!) {
     upsertNote(note: { text: $text }) { note { _id } }
   }
-`);
+`;
 
-export const likeNote: TypedDocument<unknown, { readonly id: string }> = parse(`
+export const likeNote: TypedDocumentNode<unknown, { readonly id: string }> = gql`
   mutation Like($id: ID!) {
     updateNote(id: $id, increment: { likes: 1 }) { note { _id } }
   }
-`);
+`;
 
-export const finishNote: TypedDocument<unknown, { readonly id: string; readonly isDone: boolean }> = parse(`
+export const finishNote: TypedDocumentNode<unknown, { readonly id: string; readonly isDone: boolean }> = gql`
   mutation Finish($id: ID!, $isDone: Boolean!) {
     updateNote(id: $id, set: { isDone: $isDone }) { note { _id } }
   }
-`);
-
-/** Whom the server takes the user for; null if nobody is signed in. */
-export async function subjectOf(connection: Connection): Promise<string | null> {
-  type Data = { readonly viewer: { readonly subject: string | null } };
-  return (await connection.request<Data>('query Viewer { viewer { subject } }')).data.viewer.subject;
-}
+`;

@@ -100,6 +100,7 @@ export const collections = {
       updatedAt: dateTime({ onWrite: now }),
     },
     {
+      search: ['title', 'labels', 'description'],
       strict: true,
       access: {
         read: byMember,

@@ -5,9 +5,10 @@ import { MantineProvider } from '@mantine/core';
 import { Notifications } from '@mantine/notifications';
 import { StrictMode } from 'react';
 import { createRoot } from 'react-dom/client';
+import { Provider } from 'urql';
 import { App } from './App.tsx';
+import { urql } from './api/client.ts';
 import { userId } from './api/session.ts';
-import { openStore } from './api/store.ts';
 import { colors, theme } from './theme.ts';
 import { saveBeforeLeaving } from './views/common/leaving.ts';
 
@@ -15,7 +16,8 @@ const root = document.querySelector('#root');
 if (root === null) throw new Error('index.html has no element with the id root');
 
 if (userId !== undefined) {
-  openStore();
+  // Otherwise the browser may evict unsent writes. A page over plain http cannot ask.
+  navigator.storage?.persist?.().catch(() => undefined);
   void import('./api/descriptions.ts').then(({ sendStoredDescriptions }) => sendStoredDescriptions());
 }
 
@@ -24,7 +26,9 @@ createRoot(root).render(
   <StrictMode>
     <MantineProvider theme={theme} cssVariablesResolver={colors} defaultColorScheme="auto">
       <Notifications />
-      <App />
+      <Provider value={urql}>
+        <App />
+      </Provider>
     </MantineProvider>
   </StrictMode>,
 );

@@ -8,6 +8,7 @@ import {
   announced,
   button,
   card,
+  choose,
   closeDialog,
   column,
   descriptionIn,
@@ -104,6 +105,20 @@ describe('A user of the tracker who leaves while he types', { timeout: 120_000 }
     await closeDialog(bob);
   });
 
+  it('does not overwrite a title that arrived while he typed', async () => {
+    await card(bob, 'Buy a hose').click();
+    await input('Title').fill('Buy a hose ');
+    await inIssue(ann, 'Buy a hose', () => setTitle(ann, 'Buy a can'));
+    await card(bob, 'Buy a can').waitFor();
+
+    await bob.keyboard.press('Enter');
+
+    await button(bob, 'Keep Buy a can').waitFor();
+    await button(bob, 'Keep Buy a hose').click();
+    await bob.getByText('Conflict', { exact: true }).waitFor({ state: 'detached' });
+    await closeDialog(bob);
+  });
+
   it('finds his unsent comment and his new issue again', async () => {
     await typeAndGoBack('Buy a hose', input('New comment'), 'A green one');
     await button(bob, 'New issue').click();
@@ -147,6 +162,17 @@ describe('A user of the tracker without a network', { timeout: 120_000 }, () => 
     await card(ann, 'Mend the old fence').getByRole('img', { name: 'Comments: 1' }).waitFor();
     await expectAccessible(ann);
     await pictures(ann, 'tracker-offline');
+  });
+
+  it('searches and filters her board, waiting changes too', async () => {
+    await ann.getByLabel('Search issues').fill('GOAT ol');
+    await titlesIn(ann).toEqual(['Mend the old fence']);
+    await ann.getByLabel('Search issues').clear();
+    await choose(ann, 'Filter by label', 'water');
+    await titlesIn(ann).toEqual(['Buy a hose']);
+    await choose(ann, 'Filter by assignee', 'Bob');
+    await button(ann, 'Show all issues').click();
+    await column(ann, 'To do').getByText('4', { exact: true }).waitFor();
   });
 
   it('edits the new issue, and sees it get its number and reach the other user', async () => {
@@ -264,6 +290,7 @@ describe('A user of the tracker without a network', { timeout: 120_000 }, () => 
     const refused = ann.getByRole('region', { name: 'Refused changes' });
     for (const words of ['Title: Buy a long hose', 'Description: Thirty metres.', 'Comment: The green one.'])
       await refused.getByText(words).waitFor();
+    await refused.getByText('Your change to “Buy a hose” was not saved').first().waitFor();
     await titlesIn(ann).toHaveLength(3);
     await expectAccessible(ann);
     await pictures(ann, 'tracker-refused');
@@ -343,23 +370,27 @@ describe('A user of the tracker without a network', { timeout: 120_000 }, () => 
     await using tab = await ann.context().newPage();
     await tab.goto(ann.url());
     const warningIn = (page: Page) => page.getByText('This browser cannot store your changes');
-    await addIssue(ann, 'Oil the gate');
+    await button(ann, 'New issue').click();
+    await ann.getByLabel('Title').fill('Oil the gate');
+    await button(ann, 'Create issue').click();
+    await ann.getByText('That did not work').waitFor();
     await inIssue(tab, 'Plant tulips', () => typeAtEnd(tab, ' Soon.'));
     for (const page of [ann, tab]) await warningIn(page).waitFor();
     await pictures(ann, 'tracker-full');
 
     await bringAnnBack();
-    await card(bob, 'Oil the gate').waitFor();
     await inIssue(bob, 'Plant tulips', () => descriptionIn(bob).toMatch(/No purple\. Soon\.$/));
 
     await cutAnnOff();
-    await addIssue(ann, 'Sow beans');
+    expect(await card(ann, 'Oil the gate').count()).toBe(0);
     await tools?.send('Storage.overrideQuotaForOrigin', { origin });
-    await card(tab, 'Sow beans').waitFor();
+    // The dialog has kept her words.
+    await button(ann, 'Create issue').click();
+    await card(tab, 'Oil the gate').waitFor();
     await warningIn(ann).waitFor({ state: 'hidden' });
     await ann.reload();
     await bringAnnBack();
-    await card(bob, 'Sow beans').waitFor();
+    await card(bob, 'Oil the gate').waitFor();
   });
 
   it('keeps a waiting change when the browser closes and empties its databases', async () => {
@@ -395,6 +426,21 @@ describe('A user of the tracker without a network', { timeout: 120_000 }, () => 
     // A click needs the words to be in view, and not covered.
     await words.click();
     await expectAccessible(bob);
+  });
+
+  it('founds a workspace with its owner and an issue, which all wait through a restart', async () => {
+    await button(bob, 'Dismiss').click();
+    await stage.bob.network.cut();
+    await bob.getByLabel('Workspace name').fill('Shed');
+    await button(bob, 'Create workspace').click();
+    await addIssue(bob, 'Buy paint');
+    bob = await stage.bob.restart();
+    await stateOf(bob).toEqual(['Offline', '2 changes waiting']);
+    await button(bob, 'Shed').waitFor();
+
+    await stage.bob.network.mend();
+
+    await card(bob, 'Buy paint').getByText('#1').waitFor();
   });
 
   it('is warned before she signs out with a waiting change, and leaves nothing in the browser', async () => {

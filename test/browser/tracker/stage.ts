@@ -29,13 +29,20 @@ export interface Stage extends AsyncDisposable {
   readonly complaints: string[];
 }
 
-export async function openStage(): Promise<Stage> {
+/** @returns a new folder, which the caller removes */
+export async function buildTracker(): Promise<string> {
   const built = await mkdtemp(join(tmpdir(), 'tideline-tracker-'));
   await run(process.execPath, ['scripts/build.js', 'package'], { cwd: root });
-  await run(process.execPath, [vite, 'build', '--outDir', built], {
+  // Test files build side by side, each into its own folder.
+  await run(process.execPath, [vite, 'build', '--bypass-lock', '--outDir', built], {
     cwd: tracker,
     env: { ...process.env, NODE_ENV: 'production' },
   });
+  return built;
+}
+
+export async function openStage(): Promise<Stage> {
+  const built = await buildTracker();
   const site = await startSite();
   const opened: AsyncDisposable[] = [site];
   const complaints: string[] = [];

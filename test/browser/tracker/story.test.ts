@@ -230,4 +230,19 @@ describe('Two users of the tracker on two replicas', { timeout: 120_000 }, () =>
     await ann.reload();
     await titlesIn(column(ann, 'In progress')).toEqual(['Plant tulips']);
   });
+
+  it('see a long column page by page, with its whole count', async () => {
+    const [token, workspace] = await Promise.all(
+      ['token', 'workspace'].map((key) => ann.evaluate(`localStorage.getItem('tracker.${key}')`)),
+    );
+    const titles = Array.from({ length: 35 }, (_, index) => `Weed bed ${index}`);
+    const documents = titles.map((title, index) => ({ workspace, title, status: 'DONE', rank: `b${index + 10}` }));
+    const upsert = 'mutation ($documents: [IssueInput!]!) { upsertIssues(documents: $documents) { __typename } }';
+    await stage.site.replicas[1].ask(upsert, { documents }, { authorization: `Bearer ${token}` });
+
+    await titlesIn(column(ann, 'Done')).toEqual(titles.slice(0, 30));
+    await column(ann, 'Done').getByText('35', { exact: true }).waitFor();
+    await button(ann, 'Show more (5 left)').click();
+    await titlesIn(column(ann, 'Done')).toEqual(titles);
+  });
 });

@@ -1,9 +1,15 @@
-import { useLiveQuery } from '@tanstack/react-db';
-import { Connection, clearStored } from 'tideline/tanstack-db';
-import { request } from './client.ts';
+import { Connection, clearStored } from 'tideline/client';
+import { useQuery } from 'urql';
+import { client } from './client.ts';
 import { graphql, type VariablesOf } from './graphql.ts';
+import { request } from './request.ts';
 import { endSession, startSession, storageName, userId } from './session.ts';
-import { store } from './store.ts';
+
+const me = graphql(`
+  query Me($id: ID!) {
+    user(id: $id) { name email }
+  }
+`);
 
 const signUpMutation = graphql(`
   mutation SignUp($name: String!, $email: String!, $password: String!) {
@@ -28,15 +34,10 @@ export const signIn = async (account: VariablesOf<typeof signInMutation>) =>
 
 /** Removes all that the browser has stored for the user, unsent changes too. */
 export async function signOut(): Promise<void> {
-  await Promise.all(Object.values(store).map((collection) => collection.cleanup()));
+  await client.clear();
+  // Descriptions have stores of their own.
   await clearStored(storageName);
   endSession();
 }
 
-/** Undefined for a user who has left all of the reader's workspaces: the rules hide them. */
-export function useUser(id: string | null | undefined) {
-  const { state } = useLiveQuery(store.users);
-  return state.get(id ?? '');
-}
-
-export const useMe = () => useUser(userId);
+export const useMe = () => useQuery({ query: me, variables: { id: userId ?? '' } })[0].data?.user;

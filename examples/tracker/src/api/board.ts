@@ -1,9 +1,60 @@
-/** The board filters, searches and counts in the browser, so all of that works offline. */
-import { count, useLiveQuery } from '@tanstack/react-db';
-import { useMemo } from 'react';
-import { type Issue, labelsOf } from './issues.ts';
-import { byRank } from './ranks.ts';
-import { store } from './store.ts';
+/** The browser answers these queries, so filters, search and counts work offline. */
+import { useQuery } from 'urql';
+import { conflictFields } from './conflicts.ts';
+import { graphql, type ResultOf, type VariablesOf } from './graphql.ts';
+import type { Status } from './issues.ts';
+
+const column = graphql(
+  `
+  fragment Column on IssueConnection {
+    totalCount
+    nodes {
+      _id number title status rank labels
+      assignee { user { name } }
+      comments { totalCount }
+      uploads { totalCount }
+      ...Conflicts
+    }
+  }
+`,
+  [conflictFields],
+);
+
+const board = graphql(
+  `
+  query Board(
+    $where: [IssueFilter!]!, $search: String!, $order: [IssueOrder!] = [{ rank: ASC }],
+    $BACKLOG: Int!, $TODO: Int!, $IN_PROGRESS: Int!, $DONE: Int!
+  ) {
+    BACKLOG: issues(
+      where: { status: { eq: BACKLOG }, and: $where }, search: $search, orderBy: $order, first: $BACKLOG
+    ) { ...Column }
+    TODO: issues(
+      where: { status: { eq: TODO }, and: $where }, search: $search, orderBy: $order, first: $TODO
+    ) { ...Column }
+    IN_PROGRESS: issues(
+      where: { status: { eq: IN_PROGRESS }, and: $where }, search: $search, orderBy: $order, first: $IN_PROGRESS
+    ) { ...Column }
+    DONE: issues(
+      where: { status: { eq: DONE }, and: $where }, search: $search, orderBy: $order, first: $DONE
+    ) { ...Column }
+  }
+`,
+  [column],
+);
+
+const overview = graphql(`
+  query Overview($where: IssueFilter!) {
+    top: issues(where: $where, orderBy: [{ rank: ASC }], first: 1) { nodes { rank } }
+    labels: issuesAggregate(where: $where, groupBy: [labels]) { groups { key { labels } } }
+  }
+`);
+
+export type Board = ResultOf<typeof board>;
+export type Card = ResultOf<typeof column>['nodes'][number];
+
+/** How many cards to read for each column. */
+export type Lengths = Readonly<Record<Status, number>>;
 
 export interface Filter {
   readonly search: string;
@@ -12,32 +63,30 @@ export interface Filter {
   readonly assignee: string | null;
 }
 
-/** The issues that match, sorted by rank. */
-export function matching(issues: readonly Issue[], { search, label, assignee }: Filter): Issue[] {
-  const words = plain(search).split(/\s+/).filter(Boolean);
-  return issues
-    .filter((issue) => assignee === null || issue.assignee === assignee)
-    .filter((issue) => label === null || labelsOf(issue).includes(label))
-    .filter((issue) => words.every((word) => word.replace(/^#/, '') === String(issue.number) || has(issue, word)))
-    .sort(byRank);
+export function useBoard(workspace: string, { search, label, assignee }: Filter, lengths: Lengths) {
+  const where: VariablesOf<typeof board>['where'] = [{ workspaceId: { eq: workspace } }];
+  if (label !== null) where.push({ labels: { contains: label } });
+  if (assignee !== null) where.push({ assigneeId: { eq: assignee } });
+  const words: string[] = [];
+  for (const word of search.trim().split(/\s+/)) {
+    if (/^#?\d{1,9}$/.test(word)) where.push(hasNumber(word));
+    else words.push(word);
+  }
+  return useQuery({ query: board, variables: { where, search: words.join(' '), ...lengths } })[0];
 }
 
-/** Without case and accents. */
-const plain = (text: string) => text.normalize('NFKD').replaceAll(/\p{M}/gu, '').toLowerCase();
+/** `search` looks only in texts, but a number may also be the issue's own. */
+const hasNumber = (word: string) => ({
+  or: [
+    { number: { eq: Number(word.replace('#', '')) } },
+    { title: { contains: word } },
+    { description: { contains: word } },
+    { labels: { contains: word } },
+  ],
+});
 
-const has = (issue: Issue, word: string) =>
-  plain([issue.title, issue.description, ...labelsOf(issue)].join(' ')).includes(word);
-
-/** How many comments or files each issue has, by its id. */
-export type Counts = ReadonlyMap<string, number>;
-
-export function useCounts(name: 'comments' | 'uploads'): Counts {
-  const { data } = useLiveQuery({
-    query: (q) =>
-      q
-        .from({ row: store[name] })
-        .groupBy(({ row }) => row.issue)
-        .select(({ row }) => ({ issue: row.issue, total: count(row._id) })),
-  });
-  return useMemo(() => new Map(data.map(({ issue, total }) => [issue, total])), [data]);
+/** The workspace's topmost issue and all its labels, whatever the filter is. */
+export function useOverview(workspace: string) {
+  const [{ data }] = useQuery({ query: overview, variables: { where: { workspaceId: { eq: workspace } } } });
+  return { top: data?.top.nodes, labels: data?.labels.groups.flatMap(({ key }) => key.labels ?? []).sort() ?? [] };
 }

@@ -1,14 +1,17 @@
 /** Two people who change one field without seeing each other's change make a conflict. The later value is shown. */
-import { useConflicts } from 'tideline/react';
-import { store } from './store.ts';
+import { graphql, type ResultOf } from './graphql.ts';
+
+export const conflictFields = graphql(`
+  fragment Conflicts on Issue {
+    conflicts { path shown { value writtenAt } retained { value writtenAt } }
+  }
+`);
 
 /** The fields that people should decide. Of two ranks, the later one is good enough. */
 const decided = ['title', 'status', 'assignee'] as const;
 
-export type DecidedField = (typeof decided)[number];
-
-export function useIssueConflicts(id: string) {
-  const conflicts = useConflicts(store.issues.utils, id);
+/** To settle one, set its field to the chosen value. */
+export function conflictsOf({ conflicts }: ResultOf<typeof conflictFields>) {
   return decided.flatMap((field) => {
     const conflict = conflicts.find(({ path }) => path === field);
     if (conflict === undefined) return [];
@@ -17,9 +20,4 @@ export function useIssueConflicts(id: string) {
     const variants = all.filter(({ value }, index) => all.findIndex((other) => other.value === value) === index);
     return variants.length > 1 ? [{ field, variants }] : [];
   });
-}
-
-export function settle(id: string, field: DecidedField, value: unknown): void {
-  // The status lists it, if it is refused.
-  store.issues.utils.settle(id, field, value).catch(() => undefined);
 }

@@ -1,10 +1,8 @@
-/** The store knows which files an issue has. Their names and contents are only on the server. */
-import { eq, useLiveQuery } from '@tanstack/react-db';
-import { useEffect, useState } from 'react';
-import { request, UnreachableError, useStatus } from './client.ts';
-import { graphql, type ResultOf } from './graphql.ts';
+/** The browser knows which files an issue has. Their names and contents are only on the server. */
+import { useQuery } from 'urql';
+import { graphql } from './graphql.ts';
+import { execute, request, UnreachableError } from './request.ts';
 import { accessToken } from './session.ts';
-import { store } from './store.ts';
 
 const details = graphql(`
   query File($id: ID!) {
@@ -20,24 +18,14 @@ const attach = graphql(`
   }
 `);
 
-export const useUploads = (issue: string) =>
-  useLiveQuery({
-    query: (q) =>
-      q
-        .from({ upload: store.uploads })
-        .where(({ upload }) => eq(upload.issue, issue))
-        .orderBy(({ upload }) => upload.createdAt),
-  }).data;
+export const removeFile = graphql(`
+  mutation RemoveFile($id: ID!) {
+    removeUpload(id: $id) { __typename }
+  }
+`);
 
 /** Undefined until the server has answered. */
-export function useFile(id: string) {
-  const { isConnected } = useStatus();
-  const [answer, setAnswer] = useState<ResultOf<typeof details>>();
-  useEffect(() => {
-    if (isConnected) request(details, { id }).then(setAnswer, console.error);
-  }, [id, isConnected]);
-  return answer?.upload?.file;
-}
+export const useFile = (id: string) => useQuery({ query: details, variables: { id } })[0].data?.upload?.file;
 
 export async function addFile(issue: string, file: File): Promise<void> {
   const body = new FormData();
@@ -46,10 +34,8 @@ export async function addFile(issue: string, file: File): Promise<void> {
   const response = await fetch('/attachments', { method: 'POST', headers, body }).catch(() => undefined);
   if (response === undefined) throw new UnreachableError();
   if (!response.ok) throw new Error(`${file.name} was not uploaded: ${response.statusText}`);
-  await request(attach, { issue, file: (await response.json()).id });
+  await execute(attach, { issue, file: (await response.json()).id });
 }
-
-export const removeFile = (id: string) => store.uploads.delete(id);
 
 /** A signed URL expires within minutes, so each download asks for a new one. */
 export async function urlOf(id: string): Promise<string> {

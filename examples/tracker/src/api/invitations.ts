@@ -1,13 +1,20 @@
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
-import { eq, useLiveQuery } from '@tanstack/react-db';
-import { newId } from 'tideline/tanstack-db';
-import { request } from './client.ts';
+import { newId } from 'tideline/client';
+import { useQuery } from 'urql';
 import { graphql } from './graphql.ts';
 import type { Role } from './members.ts';
-import { store } from './store.ts';
+import { execute, request } from './request.ts';
 
-// Requests, and not writes of the store: a link must work when it is copied, and stop working when it is revoked.
+const invitations = graphql(`
+  query Invitations($workspace: ID!) {
+    invitations(where: { inviter: { is: { workspaceId: { eq: $workspace } } } }, orderBy: [{ until: ASC }]) {
+      nodes { _id note role until }
+    }
+  }
+`);
+
+// These are never queued: a link must work when it is copied, and stop working when it is revoked.
 const create = graphql(`
   mutation Invite($invitation: InvitationInput!) {
     upsertInvitation(invitation: $invitation) { __typename }
@@ -27,15 +34,7 @@ const accept = graphql(`
 `);
 
 export const useInvitations = (workspace: string) =>
-  useLiveQuery({
-    query: (q) =>
-      q
-        .from({ invitation: store.invitations })
-        .innerJoin({ inviter: store.memberships }, ({ invitation, inviter }) => eq(invitation.inviter, inviter._id))
-        .where(({ inviter }) => eq(inviter.workspace, workspace))
-        .orderBy(({ invitation }) => invitation.until)
-        .select(({ invitation }) => invitation),
-  }).data;
+  useQuery({ query: invitations, variables: { workspace } })[0].data?.invitations.nodes ?? [];
 
 const weekMilliseconds = 7 * 24 * 60 * 60 * 1000;
 
@@ -50,4 +49,4 @@ export async function invite(fields: { readonly inviter: string; readonly role: 
 export const revokeInvitation = (id: string) => request(revoke, { id });
 
 /** Resolves to the id of the workspace. */
-export const acceptInvitation = async (code: string) => (await request(accept, { code })).membership.workspaceId;
+export const acceptInvitation = async (code: string) => (await execute(accept, { code })).membership.workspaceId;

@@ -1,49 +1,64 @@
-import { eq, useLiveQuery } from '@tanstack/react-db';
-import { membersOf, newId, withMembers } from 'tideline/tanstack-db';
-import { userId } from './session.ts';
-import { type Row, store } from './store.ts';
+import { useQuery } from 'urql';
+import { conflictFields } from './conflicts.ts';
+import { graphql, type ResultOf } from './graphql.ts';
 
-export type Issue = Row<'issues'>;
-export type Status = Issue['status'];
+const details = graphql(
+  `
+  query Issue($where: IssueFilter!) {
+    issues(where: $where, first: 1) {
+      nodes {
+        _id number title description descriptionState status labels assigneeId createdAt updatedAt
+        authorId author { name }
+        comments(orderBy: [{ createdAt: ASC }]) { nodes { _id text createdAt authorId author { name } } }
+        uploads(orderBy: [{ createdAt: ASC }]) { nodes { _id authorId } }
+        ...Conflicts
+      }
+    }
+  }
+`,
+  [conflictFields],
+);
 
-export const useIssues = (workspace: string) =>
-  useLiveQuery({
-    query: (q) => q.from({ issue: store.issues }).where(({ issue }) => eq(issue.workspace, workspace)),
-  });
+export const createIssue = graphql(`
+  mutation CreateIssue($fields: IssueInput!) {
+    upsertIssue(issue: $fields) { __typename }
+  }
+`);
 
-/** Names an issue in an address. A new issue has no number until the server gives it one. */
-export const keyOf = ({ _id, number }: Issue) => String(number ?? _id);
-
-export const labelsOf = (issue: Issue) => membersOf(issue.labels).map(String);
-
-/** All labels that these issues have. */
-export const labelsAmong = (issues: readonly Issue[]) => [...new Set(issues.flatMap(labelsOf))].sort();
-
-/** What the page shows until the server has set these fields. */
-export const byMeNow = () => ({ author: userId, createdAt: new Date().toISOString() });
-
-export const createIssue = (fields: Pick<Issue, 'workspace' | 'title' | 'description' | 'status' | 'rank'>) =>
-  store.issues.insert({ _id: newId(), ...fields, ...byMeNow() });
-
-/** Only what changed is sent, so edits of different fields merge. */
-export const updateIssue = (id: string, fields: Partial<Pick<Issue, 'status' | 'rank' | 'assignee'>>) =>
-  store.issues.update(id, (issue) => Object.assign(issue, fields));
-
-/**
- * Call it when the user begins to type, and call its result to save. A title that somebody else saves meanwhile then
- * makes a conflict, and is not overwritten unseen.
- */
-export function beginTitle(id: string) {
-  const basedOn = store.issues.utils.basedOn(id);
-  return (title: string) =>
-    store.issues.update(id, { metadata: { basedOn } }, (issue) => Object.assign(issue, { title }));
-}
+/** Pass only the fields that changed, so that edits of different fields merge. */
+export const updateIssue = graphql(`
+  mutation UpdateIssue($id: ID!, $about: String, $fields: IssueInput!) {
+    updateIssue(id: $id, clientMutationId: $about, set: $fields) { __typename }
+  }
+`);
 
 /** Labels are a set, so those that somebody else adds meanwhile stay. */
-export function setLabels(id: string, labels: readonly string[]): void {
-  store.issues.update(id, (issue) => {
-    issue.labels = withMembers({}, labels);
-  });
-}
+export const changeLabels = graphql(`
+  mutation ChangeLabels($id: ID!, $about: String, $fields: IssueAdd, $discard: IssueDiscard) {
+    updateIssue(id: $id, clientMutationId: $about, add: $fields, discard: $discard) { __typename }
+  }
+`);
 
-export const removeIssue = (id: string) => store.issues.delete(id);
+export const removeIssue = graphql(`
+  mutation RemoveIssue($id: ID!, $about: String) {
+    removeIssue(id: $id, clientMutationId: $about) { __typename }
+  }
+`);
+
+export type Issue = ResultOf<typeof details>['issues']['nodes'][number];
+export type Status = NonNullable<Issue['status']>;
+
+/** Names an issue in a mutation. A refusal hands the title back, though the issue may be deleted by then. */
+export const targetOf = ({ _id, title }: Pick<Issue, '_id' | 'title'>) => ({ id: _id, about: title });
+
+/** Names an issue in an address. A new issue has no number until the server gives it one. */
+export const keyOf = ({ _id, number }: Pick<Issue, '_id' | 'number'>) => String(number ?? _id);
+
+export function useIssue(workspace: string, key: string) {
+  const named = /^\d{1,9}$/.test(key) ? { number: { eq: Number(key) } } : { _id: { eq: key } };
+  const where = { workspaceId: { eq: workspace }, ...named };
+  const [{ data, fetching }] = useQuery({ query: details, variables: { where } });
+  // urql keeps the former key's result until it has the next.
+  const issue = data?.issues.nodes.find((each) => each._id === key || keyOf(each) === key);
+  return { issue, isLoading: fetching || !data };
+}

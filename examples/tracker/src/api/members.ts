@@ -1,28 +1,33 @@
-import { eq, useLiveQuery } from '@tanstack/react-db';
+import { useQuery } from 'urql';
+import { graphql, type ResultOf } from './graphql.ts';
 import { userId } from './session.ts';
-import { type Row, store } from './store.ts';
 
-export type Role = Row<'memberships'>['role'];
-export type Member = ReturnType<typeof useMembers>['data'][number];
+/** Only the user's own `email` has a value: the field has a read rule of its own. */
+const members = graphql(`
+  query Members($workspace: ID!) {
+    memberships(where: { workspaceId: { eq: $workspace } }, orderBy: [{ createdAt: ASC }]) {
+      nodes { _id role userId user { name email } }
+    }
+  }
+`);
 
-/** Only the user's own row has an `email`: the field has a read rule of its own. */
+export const updateMember = graphql(`
+  mutation UpdateMember($id: ID!, $fields: MembershipInput!) {
+    updateMembership(id: $id, set: $fields) { __typename }
+  }
+`);
+
+export const removeMember = graphql(`
+  mutation RemoveMember($id: ID!) {
+    removeMembership(id: $id) { __typename }
+  }
+`);
+
+export type Member = ResultOf<typeof members>['memberships']['nodes'][number];
+export type Role = NonNullable<Member['role']>;
+
+/** Undefined until they are loaded. */
 export const useMembers = (workspace: string) =>
-  useLiveQuery({
-    query: (q) =>
-      q
-        .from({ member: store.memberships })
-        .leftJoin({ user: store.users }, ({ member, user }) => eq(member.user, user._id))
-        .where(({ member }) => eq(member.workspace, workspace))
-        .orderBy(({ member }) => member.createdAt)
-        .select(({ member, user }) => ({ _id: member._id, role: member.role, userId: member.user, user })),
-  });
+  useQuery({ query: members, variables: { workspace } })[0].data?.memberships.nodes;
 
 export const isMe = (member: Member) => member.userId === userId;
-
-export function setRole(id: string, role: Role): void {
-  store.memberships.update(id, (member) => {
-    member.role = role;
-  });
-}
-
-export const removeMember = (id: string) => store.memberships.delete(id);

@@ -4,14 +4,9 @@
  */
 import { generateKeyBetween } from 'fractional-indexing';
 
-interface Ranked {
-  readonly _id: string;
-  readonly rank: string;
+export interface Ranked {
+  readonly rank: string | null;
 }
-
-const compare = (a: string, b: string) => (a < b ? -1 : a > b ? 1 : 0);
-
-export const byRank = (a: Ranked, b: Ranked) => compare(a.rank, b.rank) || compare(a._id, b._id);
 
 /** The rank that puts a card at this index of a column. */
 export function rankAt(column: readonly Ranked[], index: number): string {

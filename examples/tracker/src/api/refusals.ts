@@ -1,28 +1,43 @@
 /** The server judges a change when it arrives, which can be days after it was made. */
-import { deepEquals } from '@tanstack/react-db';
 import type { RefusedWrite } from 'tideline/react';
-import { useStatus } from './client.ts';
-import { store } from './store.ts';
+import { useQuery } from 'urql';
+import { graphql } from './graphql.ts';
 
-export type Refusal = ReturnType<typeof refusalOf>;
+interface Written {
+  readonly issue: unknown;
+  readonly about?: unknown;
+  readonly values: Readonly<Record<string, unknown>>;
+}
 
-export const useRefusals = () => useStatus().refused.map(refusalOf);
+const titleOfIssue = graphql(`
+  query Title($id: ID!) {
+    issue(id: $id) { title }
+  }
+`);
 
-function refusalOf({ id, collection, rows, error, dismiss }: RefusedWrite) {
-  // Each write of this page has one row.
-  const [before, after]: Readonly<Record<string, unknown>>[] = [Object(rows[0]?.before), Object(rows[0]?.after)];
-  const row = { ...before, ...after };
-  const isTyped = collection === 'textUpdates';
-  const written = Object.entries(after ?? {}).filter(
-    ([field, value]) => !deepEquals(value ?? '', before?.[field] ?? ''),
+/** What the user wrote, by field, and the title of its issue if the browser still knows that. */
+export function useRefusal(refusal: RefusedWrite) {
+  const { issue, about, values } = writtenIn(refusal);
+  const [{ data }] = useQuery({ query: titleOfIssue, variables: { id: String(issue) } });
+  const title = about ?? data?.issue?.title ?? values.title;
+  return { about: String(title ?? ''), values };
+}
+
+function writtenIn(refusal: RefusedWrite): Written {
+  if ('variables' in refusal) {
+    // All mutations of this page name their variables so.
+    const { id, about, fields = {} } = Object(refusal.variables);
+    return { issue: fields.issue ?? id, about, values: fields };
+  }
+  const [row] = refusal.rows;
+  const [before, after] = [Object(row?.before), Object(row?.after)];
+  if (refusal.collection === 'textUpdates') return { issue: after.text, values: { description: after.typed } };
+  // An older version of the page may have left a write of a whole row in the browser.
+  const changed = Object.entries(after).filter(
+    ([field, value]) => JSON.stringify(value) !== JSON.stringify(before[field]),
   );
-  return {
-    id,
-    /** The title of the issue, if the browser still knows it. */
-    about: String(before?.title ?? row.title ?? store.issues.get(String(isTyped ? row.text : row.issue))?.title ?? ''),
-    /** What the user wrote, by field. */
-    values: new Map(isTyped ? [['description', row.typed]] : written),
-    error,
-    dismiss,
-  };
+  const values = Object.fromEntries(changed);
+  // A row has each label as a key that begins with a colon.
+  if (values.labels) values.labels = Object.keys(values.labels).map((key) => key.slice(1));
+  return { issue: after.issue ?? row?._id, about: before.title, values };
 }

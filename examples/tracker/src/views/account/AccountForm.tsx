@@ -1,7 +1,7 @@
 import { Alert, Button, PasswordInput, Stack, TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { signIn, signUp } from '../../api/account.ts';
-import { codeOf } from '../../api/client.ts';
+import { codeOf } from '../../api/request.ts';
 import { needsText, submitted } from '../common/form.ts';
 import { useAction } from '../common/useAction.ts';
 

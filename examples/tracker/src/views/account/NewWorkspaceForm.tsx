@@ -1,17 +1,21 @@
 import { Button, TextInput } from '@mantine/core';
+import { newId } from 'tideline/client';
 import { useLocation } from 'wouter';
 import { createWorkspace } from '../../api/workspaces.ts';
 import { needsText, submitted } from '../common/form.ts';
-import { useAction } from '../common/useAction.ts';
+import { useWrite } from '../common/useWrite.ts';
 
 export function NewWorkspaceForm() {
   const [, navigate] = useLocation();
-  const { run, isRunning } = useAction();
-  const submit = submitted((field) => run(async () => navigate(`~/w/${await createWorkspace(field('name').trim())}`)));
+  const [create, isSaving] = useWrite(createWorkspace);
+  const submit = submitted(async (field) => {
+    const id = newId();
+    if (await create({ id, fields: { _id: id, name: field('name').trim() } })) navigate(`~/w/${id}`);
+  });
   return (
     <form onSubmit={submit}>
       <TextInput name="name" label="Workspace name" maxLength={100} data-autofocus {...needsText} />
-      <Button type="submit" mt="md" fullWidth loading={isRunning}>
+      <Button type="submit" mt="md" fullWidth loading={isSaving}>
         Create workspace
       </Button>
     </form>

@@ -8,8 +8,8 @@ import { Welcome } from './Welcome.tsx';
 
 /** Opens the workspace that the user had open last, or offers to create one. */
 export function StartPage() {
-  const { data: workspaces, isReady } = useWorkspaces();
-  if (!isReady) return <Loading />;
+  const workspaces = useWorkspaces();
+  if (workspaces === undefined) return <Loading />;
   const workspace = workspaces.find(({ _id }) => _id === lastWorkspace()) ?? workspaces[0];
   if (workspace) return <Redirect to={`/w/${workspace._id}`} replace />;
   return (

@@ -3,25 +3,23 @@ import { Badge, Group, Text } from '@mantine/core';
 import { type LucideIcon, MessageSquare, Paperclip, Split } from 'lucide-react';
 import { memo } from 'react';
 import { Link } from 'wouter';
-import { useIssueConflicts } from '../../api/conflicts.ts';
-import { type Issue, keyOf, labelsOf } from '../../api/issues.ts';
+import type { Card } from '../../api/board.ts';
+import { conflictsOf } from '../../api/conflicts.ts';
+import { keyOf } from '../../api/issues.ts';
 import { Label } from '../common/Label.tsx';
 import { Face } from '../common/Person.tsx';
-import { useWorkspace } from '../shell/workspace.ts';
 import classes from './board.module.css';
 
 interface Props {
-  readonly card: Issue;
+  readonly card: Card;
   readonly index: number;
-  readonly comments: number | undefined;
-  readonly files: number | undefined;
 }
 
 /** An event replaces only the cards that changed, so `memo` spares the others. */
-export const IssueCard = memo(({ card, index, comments = 0, files = 0 }: Props) => {
-  const assignee = useWorkspace().members.find(({ _id }) => _id === card.assignee);
-  const labels = labelsOf(card);
-  const hasConflict = useIssueConflicts(card._id).length > 0;
+export const IssueCard = memo(({ card, index }: Props) => {
+  const { assignee, comments, uploads } = card;
+  const labels = card.labels ?? [];
+  const hasConflict = conflictsOf(card).length > 0;
   return (
     <Draggable draggableId={card._id} index={index}>
       {({ innerRef, draggableProps, dragHandleProps }, { isDragging }) => (
@@ -43,8 +41,8 @@ export const IssueCard = memo(({ card, index, comments = 0, files = 0 }: Props) 
                 Conflict
               </Badge>
             )}
-            <Count icon={Paperclip} noun="Files" count={files} />
-            <Count icon={MessageSquare} noun="Comments" count={comments} />
+            <Count icon={Paperclip} noun="Files" count={uploads.totalCount} />
+            <Count icon={MessageSquare} noun="Comments" count={comments.totalCount} />
             {assignee && <Face user={assignee.user} size={26} />}
           </Group>
           <Text component="h3" size="sm" fw={500} mt={2}>

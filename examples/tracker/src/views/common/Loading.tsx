@@ -5,8 +5,8 @@ import { Empty } from './Empty.tsx';
 import { useIsOffline } from './useIsOffline.ts';
 
 /** Stands for data that the browser does not have yet, and says why if it is not on its way. */
-export function Loading() {
-  const { error } = useStatus();
+export function Loading({ error: ofQuery }: { readonly error?: Error }) {
+  const error = useStatus().error ?? ofQuery;
   if (useIsOffline()) return <Empty icon={CloudOff} title="You are offline" hint="This loads once you are back." />;
   if (error) return <Empty icon={CircleAlert} title="This could not be loaded" hint={error.message} />;
   return (

@@ -1,8 +1,8 @@
 import { Avatar } from '@mantine/core';
 import { colorOf } from './colors.ts';
 
-/** A user who has left all of the reader's workspaces is hidden by the rules, and so is undefined. */
-type User = { readonly name?: string | undefined } | undefined;
+/** A user who has left all of the reader's workspaces is hidden by the rules, and so is null. */
+type User = { readonly name?: string | null } | null | undefined;
 
 export const nameOf = (user: User) => user?.name ?? 'A former member';
 

@@ -1,4 +1,3 @@
-import { membersOf } from 'tideline/tanstack-db';
 import type { Member } from '../../api/members.ts';
 import { roleNames } from '../members/RoleSelect.tsx';
 import { nameOf } from './Person.tsx';
@@ -13,12 +12,13 @@ export const fieldNames = {
   labels: 'Labels',
   text: 'Comment',
   role: 'Role',
+  name: 'Name',
 };
 
 /** A stored value as people read it. */
 export function inWords(field: string, value: unknown, members: readonly Member[]): string {
   if (field === 'assignee') return value ? nameOf(members.find(({ _id }) => _id === value)?.user) : 'Nobody';
-  if (field === 'labels') return membersOf(Object(value)).join(', ') || 'None';
+  if (field === 'labels' && Array.isArray(value)) return value.join(', ') || 'None';
   if (field === 'role') return roleNames[value === 'OWNER' ? value : 'MEMBER'];
   const text = String(value ?? '');
   return (field === 'status' && statusOf(text)?.label) || text;

@@ -1,7 +1,7 @@
 import { notifications } from '@mantine/notifications';
 import { useState } from 'react';
 
-const notify = ({ message }: Error) => notifications.show({ color: 'red', title: 'That did not work', message });
+export const notify = ({ message }: Error) => notifications.show({ color: 'red', title: 'That did not work', message });
 
 /** Runs what needs the server. It tells whether that is under way, and shows the error if it fails. */
 export function useAction(onError: (error: Error) => void = notify) {

@@ -1,21 +1,24 @@
 import { ActionIcon, Button, Group, Stack, Text, Textarea, Title } from '@mantine/core';
 import { Trash2 } from 'lucide-react';
-import { addComment, removeComment, useComments } from '../../api/comments.ts';
+import { addComment, removeComment } from '../../api/comments.ts';
+import type { Issue } from '../../api/issues.ts';
 import { Confirm } from '../common/Confirm.tsx';
 import { submitted } from '../common/form.ts';
 import { Face, nameOf } from '../common/Person.tsx';
 import { Time } from '../common/Time.tsx';
 import { useDraft } from '../common/useDraft.ts';
+import { useWrite } from '../common/useWrite.ts';
 import { useWorkspace } from '../shell/workspace.ts';
 
-export function Comments({ issueId }: { readonly issueId: string }) {
+export function Comments({ issue }: { readonly issue: Issue }) {
   const { me } = useWorkspace();
+  const [remove] = useWrite(removeComment);
   return (
     <Stack component="section" aria-label="Comments">
       <Title order={3} fz="sm" fw={600}>
         Comments
       </Title>
-      {useComments(issueId).map(({ comment: { _id: id, text, author: authorId, createdAt }, author }) => (
+      {issue.comments.nodes.map(({ _id: id, text, author, authorId, createdAt }) => (
         <Group key={id} component="article" align="start" wrap="nowrap" gap="sm">
           <Face user={author} size={32} />
           <Stack gap={2} flex={1}>
@@ -30,7 +33,7 @@ export function Comments({ issueId }: { readonly issueId: string }) {
             </Text>
           </Stack>
           {authorId === me.userId && (
-            <Confirm question="Delete this comment?" answer="Delete" action={() => removeComment(id)}>
+            <Confirm question="Delete this comment?" answer="Delete" action={() => remove({ id })}>
               <ActionIcon variant="subtle" color="gray" aria-label="Delete comment">
                 <Trash2 size={14} />
               </ActionIcon>
@@ -38,16 +41,16 @@ export function Comments({ issueId }: { readonly issueId: string }) {
           )}
         </Group>
       ))}
-      <NewComment issueId={issueId} />
+      <NewComment issueId={issue._id} />
     </Stack>
   );
 }
 
 function NewComment({ issueId }: { readonly issueId: string }) {
   const [text, setText] = useDraft(`comment ${issueId}`);
-  const submit = submitted(() => {
-    addComment(issueId, text.trim());
-    setText('');
+  const [add, isSaving] = useWrite(addComment);
+  const submit = submitted(async () => {
+    if (await add({ fields: { issue: issueId, text: text.trim() } })) setText('');
   });
   return (
     <form onSubmit={submit}>
@@ -57,11 +60,12 @@ function NewComment({ issueId }: { readonly issueId: string }) {
         autosize
         minRows={2}
         maxLength={10_000}
+        readOnly={isSaving}
         value={text}
         onChange={(event) => setText(event.currentTarget.value)}
       />
       <Group justify="end" mt="xs">
-        <Button type="submit" disabled={text.trim() === ''}>
+        <Button type="submit" disabled={isSaving || text.trim() === ''}>
           Comment
         </Button>
       </Group>

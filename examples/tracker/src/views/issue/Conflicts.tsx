@@ -1,13 +1,16 @@
 import { Alert, Button, Group, Paper, Stack, Text } from '@mantine/core';
 import { Split } from 'lucide-react';
-import { settle, useIssueConflicts } from '../../api/conflicts.ts';
+import { conflictsOf } from '../../api/conflicts.ts';
+import { type Issue, targetOf, updateIssue } from '../../api/issues.ts';
 import { fieldNames, inWords } from '../common/fields.ts';
 import { Time } from '../common/Time.tsx';
+import { useWrite } from '../common/useWrite.ts';
 import { useWorkspace } from '../shell/workspace.ts';
 
-export function Conflicts({ issueId }: { readonly issueId: string }) {
+export function Conflicts({ issue }: { readonly issue: Issue }) {
   const { members } = useWorkspace();
-  return useIssueConflicts(issueId).map(({ field, variants }) => (
+  const [update] = useWrite(updateIssue);
+  return conflictsOf(issue).map(({ field, variants }) => (
     <Alert key={field} color="orange" icon={<Split size={18} />} title={`${fieldNames[field]}: which one is right?`}>
       <Stack gap="xs">
         <Text size="sm">These edits were made without seeing each other. The latest is shown.</Text>
@@ -30,7 +33,7 @@ export function Conflicts({ issueId }: { readonly issueId: string }) {
                   variant="default"
                   flex="none"
                   aria-label={`Keep ${words}`}
-                  onClick={() => settle(issueId, field, value)}
+                  onClick={() => update({ ...targetOf(issue), fields: { [field]: value } })}
                 >
                   Keep
                 </Button>

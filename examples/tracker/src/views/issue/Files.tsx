@@ -1,22 +1,24 @@
 import { ActionIcon, Anchor, Avatar, Button, FileButton, Group, Paper, Stack, Text, Title } from '@mantine/core';
 import { FileText, Paperclip, Trash2 } from 'lucide-react';
 import { useRef } from 'react';
-import { addFile, removeFile, urlOf, useFile, useUploads } from '../../api/files.ts';
+import { addFile, removeFile, urlOf, useFile } from '../../api/files.ts';
+import type { Issue } from '../../api/issues.ts';
 import { Confirm } from '../common/Confirm.tsx';
 import { useAction } from '../common/useAction.ts';
 import { useIsOffline } from '../common/useIsOffline.ts';
+import { useWrite } from '../common/useWrite.ts';
 import { useWorkspace } from '../shell/workspace.ts';
 
 const kilobytes = new Intl.NumberFormat(undefined, { style: 'unit', unit: 'kilobyte' });
 
-export function Files({ issueId }: { readonly issueId: string }) {
+export function Files({ issue }: { readonly issue: Issue }) {
   const { me } = useWorkspace();
   const { run, isRunning } = useAction();
   const isOffline = useIsOffline();
   const reset = useRef<() => void>(null);
 
   function attach(files: readonly File[]) {
-    for (const file of files) void run(() => addFile(issueId, file));
+    for (const file of files) void run(() => addFile(issue._id, file));
     reset.current?.();
   }
 
@@ -46,8 +48,8 @@ export function Files({ issueId }: { readonly issueId: string }) {
           )}
         </FileButton>
       </Group>
-      {useUploads(issueId).map(({ _id: id, author }) => (
-        <Upload key={id} id={id} isMine={author === me.userId} />
+      {issue.uploads.nodes.map(({ _id: id, authorId }) => (
+        <Upload key={id} id={id} isMine={authorId === me.userId} />
       ))}
     </Stack>
   );
@@ -56,6 +58,7 @@ export function Files({ issueId }: { readonly issueId: string }) {
 function Upload({ id, isMine }: { readonly id: string; readonly isMine: boolean }) {
   const file = useFile(id);
   const { run } = useAction();
+  const [remove] = useWrite(removeFile);
   const name = file?.filename ?? 'File';
 
   async function download() {
@@ -75,7 +78,7 @@ function Upload({ id, isMine }: { readonly id: string; readonly isMine: boolean 
           {file && kilobytes.format(Math.ceil(file.size / 1000))}
         </Text>
         {isMine && (
-          <Confirm question={`Delete ${name}?`} answer="Delete" action={() => removeFile(id)}>
+          <Confirm question={`Delete ${name}?`} answer="Delete" action={() => remove({ id })}>
             <ActionIcon variant="subtle" color="gray" aria-label={`Delete ${name}`}>
               <Trash2 size={14} />
             </ActionIcon>

@@ -2,11 +2,11 @@ import { ActionIcon, Divider, Group, Stack, Text } from '@mantine/core';
 import { Trash2 } from 'lucide-react';
 import { lazy, Suspense } from 'react';
 import { useLocation } from 'wouter';
-import { useUser } from '../../api/account.ts';
-import { type Issue, removeIssue } from '../../api/issues.ts';
+import { type Issue, removeIssue, targetOf } from '../../api/issues.ts';
 import { Confirm } from '../common/Confirm.tsx';
 import { nameOf } from '../common/Person.tsx';
 import { Time } from '../common/Time.tsx';
+import { useWrite } from '../common/useWrite.ts';
 import { useWorkspace } from '../shell/workspace.ts';
 import { Comments } from './Comments.tsx';
 import { Conflicts } from './Conflicts.tsx';
@@ -21,12 +21,11 @@ const DescriptionEditor = lazy(() => import('./DescriptionEditor.tsx'));
 export function IssueDetails({ issue, labels }: { readonly issue: Issue; readonly labels: readonly string[] }) {
   const [, navigate] = useLocation();
   const { me } = useWorkspace();
-  const author = useUser(issue.author);
-  const id = issue._id;
+  const [write] = useWrite(removeIssue);
 
   function remove() {
     navigate('/');
-    removeIssue(id);
+    void write(targetOf(issue));
   }
 
   return (
@@ -34,7 +33,7 @@ export function IssueDetails({ issue, labels }: { readonly issue: Issue; readonl
       <div>
         <Group wrap="nowrap" align="start">
           <TitleInput issue={issue} />
-          {(me.role === 'OWNER' || me.userId === issue.author) && (
+          {(me.role === 'OWNER' || me.userId === issue.authorId) && (
             <Confirm question="Delete this issue with its comments and files?" answer="Delete" action={remove}>
               <ActionIcon variant="subtle" color="gray" mt={6} aria-label="Delete issue">
                 <Trash2 size={16} />
@@ -43,12 +42,12 @@ export function IssueDetails({ issue, labels }: { readonly issue: Issue; readonl
           )}
         </Group>
         <Text size="xs" c="dimmed">
-          Opened by {nameOf(author)} on <Time value={issue.createdAt} />
+          Opened by {nameOf(issue.author)} on <Time value={issue.createdAt} />
           {issue.updatedAt && ' · Updated '}
           <Time value={issue.updatedAt} />
         </Text>
       </div>
-      <Conflicts issueId={id} />
+      <Conflicts issue={issue} />
       <Properties issue={issue} labels={labels} />
       <div>
         <Text size="sm" fw={600} mb={4}>
@@ -64,9 +63,9 @@ export function IssueDetails({ issue, labels }: { readonly issue: Issue; readonl
           <DescriptionEditor issue={issue} />
         </Suspense>
       </div>
-      <Files issueId={id} />
+      <Files issue={issue} />
       <Divider />
-      <Comments issueId={id} />
+      <Comments issue={issue} />
     </Stack>
   );
 }

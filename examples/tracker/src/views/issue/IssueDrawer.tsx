@@ -2,24 +2,20 @@ import { Drawer, Group } from '@mantine/core';
 import { FileQuestion } from 'lucide-react';
 import { Redirect, useLocation, useRoute } from 'wouter';
 import { useStatus } from '../../api/client.ts';
-import { type Issue, keyOf } from '../../api/issues.ts';
+import { keyOf, useIssue } from '../../api/issues.ts';
 import { Empty } from '../common/Empty.tsx';
 import { Loading } from '../common/Loading.tsx';
 import { SyncState } from '../shell/SyncState.tsx';
+import { useWorkspace } from '../shell/workspace.ts';
 import { IssueDetails } from './IssueDetails.tsx';
 import { Viewers } from './Viewers.tsx';
 
-interface Props {
-  readonly issues: readonly Issue[];
-  readonly labels: readonly string[];
-}
-
 /** Shows the issue that the address names. */
-export function IssueDrawer({ issues, labels }: Props) {
+export function IssueDrawer({ labels }: { readonly labels: readonly string[] }) {
   const [, navigate] = useLocation();
   const [isOpen, parameters] = useRoute('/issues/:key');
-  const key = parameters?.key;
-  const issue = issues.find((each) => each._id === key || keyOf(each) === key);
+  const key = parameters?.key ?? '';
+  const { issue, isLoading } = useIssue(useWorkspace().id, key);
   return (
     <Drawer.Root opened={isOpen} onClose={() => navigate('/')} position="right" size={640}>
       <Drawer.Overlay />
@@ -35,14 +31,18 @@ export function IssueDrawer({ issues, labels }: Props) {
         </Drawer.Header>
         <Drawer.Body>
           {issue && keyOf(issue) !== key && <Redirect to={`/issues/${keyOf(issue)}`} replace />}
-          {issue ? <IssueDetails key={issue._id} issue={issue} labels={labels} /> : isOpen && <Missing />}
+          {issue ? (
+            <IssueDetails key={issue._id} issue={issue} labels={labels} />
+          ) : (
+            isOpen && <Missing isLoading={isLoading} />
+          )}
         </Drawer.Body>
       </Drawer.Content>
     </Drawer.Root>
   );
 }
 
-function Missing() {
-  if (useStatus().loading) return <Loading />;
+function Missing({ isLoading }: { readonly isLoading: boolean }) {
+  if (useStatus().loading || isLoading) return <Loading />;
   return <Empty icon={FileQuestion} title="There is no such issue" hint="Somebody may have deleted it." />;
 }

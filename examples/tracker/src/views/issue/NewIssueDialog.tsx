@@ -1,20 +1,22 @@
 import { Button, Group, Modal, Stack, Textarea, TextInput } from '@mantine/core';
-import { createIssue, type Issue, type Status } from '../../api/issues.ts';
-import { byRank, rankAt } from '../../api/ranks.ts';
+import { createIssue, type Status } from '../../api/issues.ts';
+import { type Ranked, rankAt } from '../../api/ranks.ts';
 import { needsText, submitted } from '../common/form.ts';
 import { useDraft } from '../common/useDraft.ts';
+import { useWrite } from '../common/useWrite.ts';
 import { useWorkspace } from '../shell/workspace.ts';
 
 interface Props {
   /** The dialog is open while it has a status. */
   readonly status: Status | undefined;
   /** The new issue goes above these. */
-  readonly issues: readonly Issue[];
+  readonly top: readonly Ranked[];
   readonly onClose: () => void;
 }
 
-export function NewIssueDialog({ status, issues, onClose }: Props) {
+export function NewIssueDialog({ status, top, onClose }: Props) {
   const { id: workspace } = useWorkspace();
+  const [create, isSaving] = useWrite(createIssue);
   const [title, setTitle] = useDraft(`title ${workspace}`);
   const [description, setDescription] = useDraft(`description ${workspace}`);
 
@@ -24,11 +26,10 @@ export function NewIssueDialog({ status, issues, onClose }: Props) {
     onClose();
   }
 
-  const submit = submitted(() => {
-    if (status === undefined) return;
-    const rank = rankAt([...issues].sort(byRank), 0);
-    createIssue({ workspace, status, rank, title: title.trim(), description });
-    clearAndClose();
+  const submit = submitted(async () => {
+    if (status === undefined || isSaving) return;
+    const fields = { workspace, status, rank: rankAt(top, 0), title: title.trim(), description };
+    if (await create({ fields })) clearAndClose();
   });
 
   return (

@@ -1,7 +1,8 @@
 import { Select, SimpleGrid, Stack, TagsInput } from '@mantine/core';
-import { type Issue, labelsOf, setLabels, updateIssue } from '../../api/issues.ts';
+import { changeLabels, type Issue, targetOf, updateIssue } from '../../api/issues.ts';
 import { savesOnBlur } from '../common/leaving.ts';
 import { statuses, statusOf } from '../common/statuses.tsx';
+import { useWrite } from '../common/useWrite.ts';
 import { memberOptions, useWorkspace } from '../shell/workspace.ts';
 
 interface Props {
@@ -12,7 +13,18 @@ interface Props {
 
 export function Properties({ issue, labels }: Props) {
   const workspace = useWorkspace();
-  const id = issue._id;
+  const [update] = useWrite(updateIssue);
+  const [change] = useWrite(changeLabels);
+  const target = targetOf(issue);
+  const own = issue.labels ?? [];
+
+  function setLabels(next: readonly string[]) {
+    const added = next.filter((label) => !own.includes(label));
+    const gone = own.filter((label) => !next.includes(label));
+    if (added.length > 0) void change({ ...target, fields: { labels: added } });
+    if (gone.length > 0) void change({ ...target, discard: { labels: gone } });
+  }
+
   return (
     <Stack gap="sm">
       <SimpleGrid cols={2} spacing="sm">
@@ -22,15 +34,15 @@ export function Properties({ issue, labels }: Props) {
           leftSection={statusOf(issue.status)?.icon}
           allowDeselect={false}
           value={issue.status}
-          onChange={(status) => status && updateIssue(id, { status })}
+          onChange={(status) => status && update({ ...target, fields: { status } })}
         />
         <Select
           label="Assignee"
           placeholder="Nobody"
           data={memberOptions(workspace.members)}
           clearable
-          value={issue.assignee ?? null}
-          onChange={(assignee) => updateIssue(id, { assignee })}
+          value={issue.assigneeId}
+          onChange={(assignee) => update({ ...target, fields: { assignee } })}
         />
       </SimpleGrid>
       <TagsInput
@@ -38,8 +50,8 @@ export function Properties({ issue, labels }: Props) {
         placeholder="Add a label"
         maxLength={30}
         data={labels}
-        value={labelsOf(issue)}
-        onChange={(next) => setLabels(id, next)}
+        value={own}
+        onChange={setLabels}
         {...savesOnBlur}
       />
     </Stack>

@@ -28,7 +28,7 @@ export function Invitations() {
                   {note}
                 </Text>
                 <Text size="xs" c="dimmed">
-                  {roleNames[role]} · Expires <Time value={until} />
+                  {role && roleNames[role]} · Expires <Time value={until} />
                 </Text>
               </Stack>
               <Button size="xs" variant="default" onClick={() => run(() => revokeInvitation(id))}>

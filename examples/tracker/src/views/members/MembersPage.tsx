@@ -1,8 +1,9 @@
 import { ActionIcon, Badge, Container, Group, Paper, Stack, Text, Title } from '@mantine/core';
 import { LogOut, UserMinus } from 'lucide-react';
-import { type Member, removeMember, setRole } from '../../api/members.ts';
+import { type Member, removeMember, updateMember } from '../../api/members.ts';
 import { Confirm } from '../common/Confirm.tsx';
 import { Face, nameOf } from '../common/Person.tsx';
+import { useWrite } from '../common/useWrite.ts';
 import { useWorkspace } from '../shell/workspace.ts';
 import { Invitations } from './Invitations.tsx';
 import { RoleSelect, roleNames } from './RoleSelect.tsx';
@@ -32,6 +33,8 @@ export function MembersPage() {
 /** It offers only what the rules of `memberships` allow. The server enforces them. */
 function MemberRow({ member: { _id: id, user, role } }: { readonly member: Member }) {
   const { me } = useWorkspace();
+  const [update] = useWrite(updateMember);
+  const [remove] = useWrite(removeMember);
   const name = nameOf(user);
   const mayManage = me.role === 'OWNER' && id !== me._id;
   const mayLeave = me.role === 'MEMBER' && id === me._id;
@@ -47,21 +50,25 @@ function MemberRow({ member: { _id: id, user, role } }: { readonly member: Membe
         </Text>
       </Stack>
       {mayManage ? (
-        <RoleSelect label={`Role of ${name}`} value={role} onChange={(next) => setRole(id, next)} />
+        <RoleSelect
+          label={`Role of ${name}`}
+          value={role}
+          onChange={(next) => update({ id, fields: { role: next } })}
+        />
       ) : (
         <Badge variant="default" tt="none" size="lg" fw={500}>
-          {roleNames[role]}
+          {role && roleNames[role]}
         </Badge>
       )}
       {mayManage && (
-        <Confirm question={`Remove ${name} from this workspace?`} answer="Remove" action={() => removeMember(id)}>
+        <Confirm question={`Remove ${name} from this workspace?`} answer="Remove" action={() => remove({ id })}>
           <ActionIcon variant="subtle" color="gray" aria-label={`Remove ${name}`}>
             <UserMinus size={16} />
           </ActionIcon>
         </Confirm>
       )}
       {mayLeave && (
-        <Confirm question="You need a new invitation to come back." answer="Leave" action={() => removeMember(id)}>
+        <Confirm question="You need a new invitation to come back." answer="Leave" action={() => remove({ id })}>
           <ActionIcon variant="subtle" color="gray" aria-label="Leave this workspace">
             <LogOut size={16} />
           </ActionIcon>

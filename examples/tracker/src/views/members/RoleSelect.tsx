@@ -7,7 +7,7 @@ const options = (['MEMBER', 'OWNER'] as const).map((value) => ({ value, label: r
 
 interface Props {
   readonly label: string;
-  readonly value: Role;
+  readonly value: Role | null;
   readonly onChange: (role: Role) => void;
 }
 

@@ -1,7 +1,9 @@
 import { Alert, Stack, Text } from '@mantine/core';
 import { CircleAlert } from 'lucide-react';
+import type { RefusedWrite } from 'tideline/react';
+import { useStatus } from '../../api/client.ts';
 import type { Member } from '../../api/members.ts';
-import { type Refusal, useRefusals } from '../../api/refusals.ts';
+import { useRefusal } from '../../api/refusals.ts';
 import { fieldNames, inWords } from '../common/fields.ts';
 
 const reasons: Readonly<Record<string, string>> = {
@@ -13,7 +15,7 @@ const reasons: Readonly<Record<string, string>> = {
 
 /** Changes that the server did not take. Each stays, with what the user wrote, until they dismiss it. */
 export function Refusals({ members }: { readonly members: readonly Member[] }) {
-  const refusals = useRefusals();
+  const refusals = useStatus().refused;
   if (refusals.length === 0) return null;
   return (
     <Stack
@@ -33,8 +35,9 @@ export function Refusals({ members }: { readonly members: readonly Member[] }) {
   );
 }
 
-function Refused({ refusal, members }: { readonly refusal: Refusal; readonly members: readonly Member[] }) {
-  const { about, values, error, dismiss } = refusal;
+function Refused({ refusal, members }: { readonly refusal: RefusedWrite; readonly members: readonly Member[] }) {
+  const { error, dismiss } = refusal;
+  const { about, values } = useRefusal(refusal);
   return (
     <Alert
       color="red"
@@ -49,9 +52,10 @@ function Refused({ refusal, members }: { readonly refusal: Refusal; readonly mem
       <Text size="sm">{reasons[error.code] ?? error.message}</Text>
       {Object.entries(fieldNames).map(
         ([field, name]) =>
-          values.has(field) && (
+          field in values &&
+          values[field] !== '' && (
             <Text key={field} size="sm" mt={4} style={{ whiteSpace: 'pre-wrap', overflowWrap: 'anywhere' }}>
-              <b>{name}:</b> {inWords(field, values.get(field), members)}
+              <b>{name}:</b> {inWords(field, values[field], members)}
             </Text>
           ),
       )}

@@ -7,7 +7,7 @@ import logo from '../../logo.svg';
 import { NewWorkspaceForm } from '../account/NewWorkspaceForm.tsx';
 
 export function WorkspaceMenu({ workspaceId }: { readonly workspaceId: string }) {
-  const { data: workspaces } = useWorkspaces();
+  const workspaces = useWorkspaces() ?? [];
   const [isCreating, creating] = useDisclosure();
   return (
     <>

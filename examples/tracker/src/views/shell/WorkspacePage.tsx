@@ -13,11 +13,11 @@ import { Refusals } from './Refusals.tsx';
 import { WorkspaceContext } from './workspace.ts';
 
 export function WorkspacePage({ workspaceId: id }: { readonly workspaceId: string }) {
-  const { data: members, isReady } = useMembers(id);
+  const members = useMembers(id);
   // The list is live, so the workspace closes at the moment when an owner removes the user.
   const workspace = useMemo(() => {
-    const me = members.find(isMe);
-    return me && { id, members, me };
+    const me = members?.find(isMe);
+    return members && me && { id, members, me };
   }, [id, members]);
   useEffect(() => rememberWorkspace(id), [id]);
 
@@ -31,7 +31,7 @@ export function WorkspacePage({ workspaceId: id }: { readonly workspaceId: strin
   return (
     <>
       <Header workspaceId={id} />
-      <Refusals members={members} />
+      <Refusals members={members ?? []} />
       <main>
         {workspace && (
           <WorkspaceContext value={workspace}>
@@ -41,7 +41,7 @@ export function WorkspacePage({ workspaceId: id }: { readonly workspaceId: strin
             </Switch>
           </WorkspaceContext>
         )}
-        {!workspace && (isReady ? closed : <Loading />)}
+        {!workspace && (members ? closed : <Loading />)}
       </main>
     </>
   );
