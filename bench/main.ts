@@ -16,6 +16,7 @@ const benches: Readonly<Record<string, Needs>> = {
   console: { programs: ['chromium'], folders: ['console'], build: 'console' },
   crdt: {},
   crowd: {},
+  device: { programs: ['chromium'], folders: ['test/clients'] },
   live: {},
   plans: {},
   presence: {},

@@ -11,6 +11,7 @@ export function median(values: readonly number[]): number {
 /** Formats a number for people: three significant digits, and separated thousands. */
 export function formatNumber(value: number): string {
   if (!Number.isFinite(value)) return '–';
+  if (value < 0) return `-${formatNumber(-value)}`;
   const digits = value >= 100 || value === 0 ? 0 : Math.max(0, 2 - Math.floor(Math.log10(value)));
   const scale = 10 ** (Math.floor(Math.log10(value)) - 2);
   const rounded = value >= 1000 ? Math.round(value / scale) * scale : value;

@@ -42,9 +42,9 @@ export async function underLoad(site: Site, teams: readonly Team[], work: () => 
   const waits = (await Promise.all(answers)).filter((wait) => wait !== undefined);
   await sleep(1_000);
   for (const member of site.online) member.heard = () => {};
-  // The token of a late event is that of a later write, of any team.
+  // The token of a late event is that of a later write, of any team. That of a device begins with it.
   const delays = arrivals.map(([team, text, at]) => {
-    const shown = positionOf(/"token":"(.+?)"/.exec(text)?.[1] ?? '');
+    const shown = positionOf(/"token":"(.+?)["~!]/.exec(text)?.[1] ?? '');
     return at - (written.get(team)?.findLast(({ position }) => position <= shown)?.due ?? 0);
   });
   return {

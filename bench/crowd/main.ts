@@ -1,7 +1,8 @@
 /**
  * `npm run bench -- crowd` measures many members online at one embedded server on default settings.
  * Options: `--teams N` (of 20 members), and `--only PART,PART` (prints, and leaves the guide alone) with the parts `writes`,
- * `zero`, `heap`, `load` and `return`.
+ * `zero`, `heap`, `load` and `return`. `--only-members KIND,KIND` chooses among `boards`, `copies` and `devices`, and
+ * `--only-online N,N` measures writes just with so many of the large team.
  */
 
 import { execFileSync } from 'node:child_process';
@@ -10,30 +11,45 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { z } from 'zod';
 import { root } from '../app/tideline.ts';
 import { Compiled } from '../children.ts';
 import { publish } from '../publish.ts';
 import { formatNumber } from '../results.ts';
 import { markdownTable } from '../table.ts';
 import { underLoad, writesPerSecond } from './load.ts';
-import type { Workload } from './member.ts';
+import { workloads as allWorkloads } from './member.ts';
 import { Site, startServer } from './site.ts';
 import { kinds, rowsOf, type Team } from './teams.ts';
 import { costsOfSends, costsOfWrites, median, rounds } from './writes.ts';
 import { costsAtZero } from './zero/zero.ts';
 
 const { values: options } = parseArgs({
-  options: { teams: { type: 'string', default: '500' }, only: { type: 'string' } },
+  options: {
+    teams: { type: 'string', default: '500' },
+    only: { type: 'string' },
+    'only-members': { type: 'string' },
+    'only-online': { type: 'string' },
+  },
 });
 const isChosen = (part: string) => options.only?.split(',').includes(part) ?? true;
 
-const workloads: readonly Workload[] = ['boards', 'copies'];
+const workloads = z.array(z.enum(allWorkloads)).parse(options['only-members']?.split(',') ?? allWorkloads);
 const teams = Array.from(
   { length: Number(options.teams) },
   (_, n): Team => ({ name: `team${n}`, members: 20, issues: 300 }),
 );
 const large: Team = { name: 'large', members: 1_000, issues: 5_000 };
 const tenfold: Team = { name: 'tenfold', members: 100, issues: 50_000 };
+
+type Case = readonly [name: string, team: Team, online: number, otherTeams: number];
+const ofLarge = (online: number): Case => [`${formatNumber(online)} of the team`, large, online, 10];
+const cases: readonly Case[] = options['only-online']?.split(',').map(Number).map(ofLarge) ?? [
+  ofLarge(1_000),
+  ofLarge(100),
+  ['100, ten times the issues', tenfold, 100, 10],
+  ['100, ten times the other teams', large, 100, 100],
+];
 
 async function membersOfAll(site: Site, some: readonly Team[]) {
   const members = [];
@@ -45,12 +61,6 @@ async function measureWrites(site: Site): Promise<string> {
   await costsOfWrites(site, large, []);
   const unwatched = await costsOfWrites(site, large, []);
   const rows = [['nobody', ...unwatched.map(({ milliseconds }) => formatNumber(milliseconds))]];
-  const cases = [
-    ['1,000 of the team', large, 1_000, 10],
-    ['100 of the team', large, 100, 10],
-    ['100, ten times the issues', tenfold, 100, 10],
-    ['100, ten times the other teams', large, 100, 100],
-  ] as const;
   for (const workload of workloads)
     for (const [name, team, count, others] of cases) {
       const members = await site.membersOf(team, count);
@@ -80,7 +90,7 @@ async function measureZero(): Promise<string> {
 async function measureHeap(site: Site): Promise<string> {
   const rows = [];
   for (const [place, workload] of workloads.entries()) {
-    const own = teams.slice(-120).filter((_, n) => n % workloads.length === place);
+    const own = teams.slice(-60 * workloads.length).filter((_, n) => n % workloads.length === place);
     await site.join(await membersOfAll(site, own.slice(0, 10)), workload);
     const members = await membersOfAll(site, own.slice(10));
     const cells = [];
@@ -144,6 +154,7 @@ async function measureReturn(site: Site): Promise<string> {
 const method = `The rules are those of the tracker: issues by a collection of memberships, comments through their issue, and users through a
 shared workspace. Each member has a socket and a token, and every fourth also a workspace of their own. A board is four live columns of 50 cards,
 each with its assignee and its number of comments. Copies are the adapters' live queries on all five collections, from a present token.
+Devices keep the same collections with the one \`sync\` of \`tideline/client\`, also from a present token.
 The large team has 5,000 issues, the teams of 20 have 300 each, and each issue has two comments. Each member's result is checked at the end.
 
 The first table has the server's processor time for one write, in milliseconds: the median of ${rounds.measured} rounds of ${rounds.writes}, with ten other teams online.
@@ -159,7 +170,7 @@ using compiled = new Compiled();
 const folder = mkdtempSync(join(tmpdir(), 'tideline-bench-'));
 const site = new Site(await startServer(compiled, join(folder, 'site')));
 try {
-  await site.server.load(rowsOf(isChosen('writes') ? [large, tenfold, ...teams] : teams));
+  await site.server.load(rowsOf(isChosen('writes') ? [...new Set(cases.map(([, team]) => team)), ...teams] : teams));
   const tables: string[] = [];
   const parts = {
     writes: measureWrites,

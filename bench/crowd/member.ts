@@ -5,7 +5,8 @@ import { z } from 'zod';
 import { collectionDocuments } from '../../clients/connection/documents.ts';
 import { collections, statuses, type Team } from './teams.ts';
 
-export type Workload = 'boards' | 'copies';
+export const workloads = ['boards', 'copies', 'devices'] as const;
+export type Workload = (typeof workloads)[number];
 
 export const card = '{ _id title rank assignee { name } comments { totalCount } }';
 export const columnVariables = '$workspace: ID!, $status: String!';
@@ -13,6 +14,13 @@ export const column =
   'issues(where: { workspaceId: { eq: $workspace }, status: { eq: $status } }, orderBy: [{ rank: ASC }], first: 50)';
 const liveColumn = `subscription (${columnVariables}) { ${column} { initial token
   inserted { index node ${card} } updated { index node ${card} } removed { index _id } moved { from to } } }`;
+
+export const boardOf = (team: Team): object[] =>
+  statuses.map((status) => ({ query: liveColumn, variables: { workspace: team.name, status } }));
+
+/** @param after where the copies begin, as after the adapters' pages */
+export const copiesAfter = (after: string): object[] =>
+  collections.map((collection) => ({ query: collectionDocuments.live, variables: { collection, after } }));
 
 interface Event {
   readonly initial: boolean;
@@ -46,12 +54,8 @@ export class Member {
     this.token = token;
   }
 
-  /** Resolves once all subscriptions are live. @param after where the copies begin, as after the adapters' pages */
-  async open(url: string, workload: Workload, after?: string): Promise<void> {
-    const payloads =
-      workload === 'boards'
-        ? statuses.map((status) => ({ query: liveColumn, variables: { workspace: this.team.name, status } }))
-        : collections.map((collection) => ({ query: collectionDocuments.live, variables: { collection, after } }));
+  /** Resolves once all these subscriptions are live. */
+  async open(url: string, payloads: readonly object[]): Promise<void> {
     for (let attempt = 0; !(await this.#attempt(url, payloads)); attempt += 1) {
       this.retries += 1;
       // As graphql-ws waits, with the cap that the guide gives it.

@@ -6,7 +6,8 @@ import { z } from 'zod';
 import { dataOf, post } from '../app/server.ts';
 import { Tideline } from '../app/tideline.ts';
 import type { Compiled } from '../children.ts';
-import { card, column, columnVariables, Member, type Workload } from './member.ts';
+import { returningDevices, syncedRows } from './devices.ts';
+import { boardOf, card, column, columnVariables, copiesAfter, Member, type Workload } from './member.ts';
 import { collections, type Kind, statuses, type Team, userOf, type Write, Writes } from './teams.ts';
 
 const upsert =
@@ -26,6 +27,7 @@ export class Site {
   /** How many writes there were when each member came. */
   readonly #since = new Map<Member, number>();
   readonly #tokens = new Map<string, string>();
+  #devices: ReturnType<typeof returningDevices> | undefined;
 
   constructor(server: Tideline) {
     this.server = server;
@@ -49,8 +51,7 @@ export class Site {
     const waiting = members.values();
     const work = async () => {
       for (const member of waiting) {
-        const after = workload === 'copies' ? await this.#send(member.token, '{ viewer { subject } }', {}) : undefined;
-        await member.open(this.server.url, workload, after);
+        await member.open(this.server.url, await this.#subscriptionsOf(member, workload));
         this.#since.set(member, this.#written.length);
         this.online.push(member);
       }
@@ -70,15 +71,23 @@ export class Site {
     await sleep(500);
     const expected = new Map<string, readonly object[]>();
     for (const member of this.online.splice(0)) {
-      const [{ team }, since] = [member, workload === 'copies' ? this.#since.get(member) : undefined];
+      const [{ team }, since] = [member, workload === 'boards' ? undefined : this.#since.get(member)];
       const name = `${team.name} ${since}`;
       const rows = expected.get(name) ?? (await (since === undefined ? this.#board(team) : this.#edited(team, since)));
       expected.set(name, rows);
-      deepStrictEqual(member.rows(), rows);
+      deepStrictEqual(workload === 'devices' ? syncedRows(member.messages, rows) : member.rows(), rows);
       member.close();
     }
     this.#since.clear();
     await sleep(500);
+  }
+
+  async #subscriptionsOf({ team, user, token }: Member, workload: Workload): Promise<object[]> {
+    if (workload === 'boards') return boardOf(team);
+    const version = await this.#send(token, '{ viewer { subject } }', {});
+    if (workload === 'copies') return copiesAfter(version);
+    this.#devices ??= returningDevices(this.server);
+    return [(await this.#devices)(`the-device-of-${user}`, version)];
   }
 
   #board({ name: workspace }: Team): Promise<object[]> {

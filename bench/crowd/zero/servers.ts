@@ -7,9 +7,10 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Child, onPath, startChild } from '../../../test/servers/child.ts';
 import { freePort } from '../../../test/servers/free-port.ts';
+import { findProgram } from '../../../test/servers/programs.ts';
 import { processorSeconds } from '../../attachments/processes.ts';
 
-export const zeroCache = join(import.meta.dirname, 'node_modules/@rocicorp/zero/out/zero/src/cli.js');
+const zeroCache = join(import.meta.dirname, 'node_modules/@rocicorp/zero/out/zero/src/cli.js');
 
 /** Nothing is inherited: variables of OpenTelemetry or of a cloud would make Zero call other hosts. */
 export const environment = {
@@ -20,10 +21,20 @@ export const environment = {
 };
 
 /** Debian has the programs of the server outside PATH. */
-export function findPostgres(): string | undefined {
+function findPostgres(): string | undefined {
   const debian = '/usr/lib/postgresql';
   const paths = existsSync(debian) ? readdirSync(debian).map((version) => join(debian, version, 'bin/postgres')) : [];
   return [...paths, 'postgres'].map(onPath).find((path) => path !== undefined);
+}
+
+export type Programs = Readonly<Record<'node' | 'postgres', string>>;
+
+export function findPrograms(): Programs | { readonly reason: string } {
+  const [node, postgres] = [findProgram('node24'), findPostgres()];
+  if (!existsSync(zeroCache)) return { reason: 'Zero is not installed: run npm ci --prefix bench/crowd/zero' };
+  if (node === undefined) return { reason: 'Node 24 is not installed: run npm run setup' };
+  if (postgres === undefined) return { reason: 'PostgreSQL is not installed: run apt-get install postgresql' };
+  return { node, postgres };
 }
 
 /** Workers may end at any time. */
@@ -72,9 +83,10 @@ export class Servers implements AsyncDisposable {
     await this.#start(postgres, settings, options).said('ready to accept connections');
   }
 
-  async startZero(node: string, port: number, databaseUrl: string): Promise<void> {
+  /** @param app the script of the query server, from this folder */
+  async startZero(node: string, port: number, databaseUrl: string, app: string): Promise<void> {
     const [queryPort, streamerPort] = [await freePort(), await freePort()];
-    await this.#start(node, [join(import.meta.dirname, 'app/query-server.ts'), `${queryPort}`]).said('listening');
+    await this.#start(node, [join(import.meta.dirname, app), `${queryPort}`, databaseUrl]).said('listening');
     const env = {
       ...environment,
       NODE_OPTIONS: `--import=${new URL('preload.ts', import.meta.url)}`,

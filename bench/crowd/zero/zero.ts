@@ -1,15 +1,13 @@
 /** The same crowd at Zero on PostgreSQL. Install it by hand: `npm ci --prefix bench/crowd/zero`. */
 import { fork } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePort } from '../../../test/servers/free-port.ts';
-import { findProgram } from '../../../test/servers/programs.ts';
 import { Child } from '../../site/child.ts';
 import type { Workload } from '../member.ts';
 import { type Kind, kinds, type Team } from '../teams.ts';
 import { median, rounds } from '../writes.ts';
-import { environment, findPostgres, Servers, zeroCache } from './servers.ts';
+import { environment, findPrograms, Servers } from './servers.ts';
 
 /** Of zero-cache, PostgreSQL and the query server together. Times are medians of processor time. */
 export interface ZeroCosts {
@@ -23,7 +21,7 @@ export interface ZeroCosts {
 /** What the process of the members is told. */
 export interface Setting {
   readonly team: Team;
-  readonly workload: Workload;
+  readonly workload: Exclude<Workload, 'devices'>;
   readonly databaseUrl: string;
   readonly cacheUrl: string;
 }
@@ -35,14 +33,13 @@ export interface Setting {
 export async function costsAtZero(
   team: Team,
   online: number,
-  workload: Workload,
+  workload: Exclude<Workload, 'devices'>,
   limitSeconds = 900,
 ): Promise<ZeroCosts | { readonly reason: string }> {
   if (online < 2 || online > team.members) throw new RangeError(`from 2 to ${team.members} members can be online`);
-  const [node, postgres] = [findProgram('node24'), findPostgres()];
-  if (!existsSync(zeroCache)) return { reason: 'Zero is not installed: run npm ci --prefix bench/crowd/zero' };
-  if (node === undefined) return { reason: 'Node 24 is not installed: run npm run setup' };
-  if (postgres === undefined) return { reason: 'PostgreSQL is not installed: run apt-get install postgresql' };
+  const programs = findPrograms();
+  if ('reason' in programs) return programs;
+  const { node, postgres } = programs;
 
   const deadline = performance.now() + 1_000 * limitSeconds;
   const [databasePort, cachePort] = [await freePort(), await freePort()];
@@ -63,7 +60,7 @@ export async function costsAtZero(
   const measure = async (): Promise<ZeroCosts> => {
     await servers.startPostgres(postgres, databasePort);
     await members.ask('load');
-    await servers.startZero(node, cachePort, databaseUrl);
+    await servers.startZero(node, cachePort, databaseUrl, 'app/query-server.ts');
 
     await timeOf('join');
     const [before, joinings] = [servers.residentKilobytes(), [] as number[]];

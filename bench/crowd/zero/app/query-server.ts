@@ -1,11 +1,8 @@
 /** Tells zero-cache what a member's query means, under the read rules of ../../collections.ts. */
-import { once } from 'node:events';
-import { createServer } from 'node:http';
-import { text } from 'node:stream/consumers';
 import type { Query } from '@rocicorp/zero';
 import { handleQueryRequest } from '@rocicorp/zero/server';
-import { jwtVerify } from 'jose';
-import { cardsOf, collectionName, columnName, schema, secret, zql } from './schema.ts';
+import { cardsOf, collectionName, columnName, schema, zql } from './schema.ts';
+import { serve } from './serve.ts';
 
 function queryOf(me: string, name: string, args: unknown) {
   const mine = (team: typeof zql.memberships) => team.where('user', me);
@@ -32,17 +29,6 @@ function queryOf(me: string, name: string, args: unknown) {
   }[collectionName.parse(args)];
 }
 
-const server = createServer(async (request, response) => {
-  const token = request.headers.authorization?.replace('Bearer ', '') ?? '';
-  const { sub = '' } = (await jwtVerify(token, secret)).payload;
-  const answer = await handleQueryRequest({
-    handler: (name, args) => queryOf(sub, name, args),
-    schema,
-    userID: sub,
-    query: new URLSearchParams(request.url?.split('?')[1]),
-    body: JSON.parse(await text(request)),
-  });
-  response.setHeader('content-type', 'application/json').end(JSON.stringify(answer));
-});
-await once(server.listen(Number(process.argv[2]), '127.0.0.1'), 'listening');
-console.log('listening');
+await serve((call) =>
+  handleQueryRequest({ ...call, schema, handler: (name, args) => queryOf(call.userID, name, args) }),
+);

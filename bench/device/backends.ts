@@ -1,0 +1,75 @@
+/** The servers behind the pages, filled with the same rows. */
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual, promisify } from 'node:util';
+import { SignJWT } from 'jose';
+import { freePort } from '../../test/servers/free-port.ts';
+import type { Tideline } from '../app/tideline.ts';
+import type { Programs, Servers } from '../crowd/zero/servers.ts';
+import type { rowsOf } from './rows.ts';
+
+type Rows = ReturnType<typeof rowsOf>;
+
+export interface Backend {
+  readonly port: number;
+  tokenOf(user: string): Promise<string>;
+  /** As someone else. */
+  set(id: string, field: 'title' | 'status', value: string): Promise<unknown>;
+  /** Resolves when the database has this title in all these issues. */
+  untilTitled(ids: readonly string[], title: string, signal: AbortSignal): Promise<unknown>;
+}
+
+export async function tidelineBackend(server: Tideline, rows: Rows): Promise<Backend> {
+  const update = (field: string) =>
+    `mutation ($id: ID!, $value: String) { updateIssue(id: $id, set: { ${field}: $value }) { __typename } }`;
+  const count = `query ($ids: [ID!], $title: String) {
+    issues(where: { _id: { in: $ids }, title: { eq: $title } }) { totalCount } }`;
+  await server.load(rows);
+  return {
+    port: Number(new URL(server.url).port),
+    tokenOf: (user) => server.tokenOf(user),
+    set: (id, field, value) => server.request('admin', update(field), { id, value }),
+    async untilTitled(ids, title, signal) {
+      const all = { issues: { totalCount: ids.length } };
+      while (!isDeepStrictEqual(await server.request('admin', count, { ids, title }), all))
+        await sleep(100, undefined, { signal });
+    },
+  };
+}
+
+export async function zeroBackend(servers: Servers, { node, postgres }: Programs, rows: Rows): Promise<Backend> {
+  const [databasePort, port] = [await freePort(), await freePort()];
+  const databaseUrl = `postgres://postgres@127.0.0.1:${databasePort}/postgres`;
+  const sql = (text: string, signal?: AbortSignal) => {
+    const run = promisify(execFile)(join(postgres, '../psql'), [databaseUrl, '-qX', '-v', 'ON_ERROR_STOP=1'], {
+      signal,
+    });
+    run.child.stdin?.end(text);
+    return run;
+  };
+  await servers.startPostgres(postgres, databasePort);
+  for (const [name, make] of Object.entries(rows)) {
+    const all = make();
+    const columns = Object.keys(all[0] ?? {}).map((column) => `"${column}" text not null`);
+    const lines = all.map((row) => `${Object.values(row).join('\t')}\n`);
+    await sql(`create table ${name} (${columns}, primary key (_id)); copy ${name} from stdin;\n${lines.join('')}`);
+  }
+  await sql(
+    'create unique index on memberships (workspace, "user"); create index on issues (workspace, _id); vacuum analyze',
+  );
+  await servers.startZero(node, port, databaseUrl, 'app/device/server.ts');
+  const secret = Buffer.from('only for measurements, 32 characters');
+  return {
+    port,
+    tokenOf: (sub) => new SignJWT({ sub }).setProtectedHeader({ alg: 'HS256' }).sign(secret),
+    set: (id, field, value) => sql(`update issues set ${field} = '${value}' where _id = '${id}'`),
+    untilTitled: (ids, title, signal) =>
+      sql(
+        `set client_connection_check_interval = 1000;
+        do $$ begin while exists (select from issues where _id = any('{${ids}}') and title <> '${title}')
+          loop perform pg_sleep(0.1); end loop; end $$`,
+        signal,
+      ),
+  };
+}
