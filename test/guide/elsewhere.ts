@@ -32,6 +32,7 @@ export const elsewhere: readonly (readonly [part: string, reason: string])[] = [
   ['BLOB_STORE=s3:', 'test/uploads/shared-bucket.test.ts keeps attachments in a bucket'],
   ['user tideline on', 'test/replica/redis/rights.test.ts gives Redis this user'],
   ['npx vite notes', 'test/guide/first-app.test.ts serves the page and opens it in a browser'],
+  ['npx vite build notes', 'test/guide/first-app.test.ts runs both commands'],
   ['preset: client', 'test/clients/typed.test.ts generates with the same preset and scalars'],
   ['"documentId": "sha256:', 'test/server/operation/persisted-documents.test.ts sends such requests'],
   ['TRUSTED_DOCUMENTS=', 'test/clients/persisted.test.ts serves the manifests of both compilers'],
