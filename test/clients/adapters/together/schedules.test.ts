@@ -90,13 +90,15 @@ async function run(runSeed: number): Promise<void> {
     await Promise.all([team.allow(person), sign(person)]);
     person.device.goOnline(random.below(2));
   }
-  const isSettled = () => {
+  const unsettled = () => {
     announceOnline();
     // A refused edit goes along with the next one.
     for (const window of windows) if (window.editor.waiting() === 0 && window.editor.refused().length > 0) type(window);
-    return windows.every(({ editor }) => editor.waiting() === 0 && editor.refused().length === 0);
+    return windows
+      .map(({ person, editor }) => ({ name: person.name, ...editor.status.get() }))
+      .filter(({ waiting, refused }) => waiting + refused.length > 0);
   };
-  await expect.poll(isSettled).toBe(true);
+  await expect.poll(unsettled, { message: `seed ${runSeed}` }).toEqual([]);
   const texts = async () => [
     ...windows.map(({ editor }) => editor.shown()),
     await team.text(team.id, one),
@@ -114,14 +116,11 @@ async function run(runSeed: number): Promise<void> {
   await expect.poll(async () => (await team.documents()).length).toBeLessThanOrEqual(2 * compactAfter);
 }
 
-const together = 4;
-
 it(
   'Y1 to Y4: all converge, no typed character is lost or doubled, and the documents stay few',
   async () => {
-    for (let begun = 0; begun < scaled(4); begun += together) {
-      await Promise.all(Array.from({ length: together }, (_, at) => run(seed * 100_003 + begun + at)));
-    }
+    // All tabs of a process share one IndexedDB and hear each other, so runs side by side would cost their square.
+    for (let done = 0; done < scaled(4); done += 1) await run(seed * 100_003 + done);
   },
   scaled(120_000),
 );
