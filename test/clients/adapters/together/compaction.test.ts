@@ -4,6 +4,7 @@ import * as Y from 'yjs';
 import { planOf } from '../../../../clients/yjs/compaction.ts';
 import { toBase64 } from '../../../../clients/yjs/updates.ts';
 import { type EmbeddedServer, openServer } from '../../../servers/tideline.ts';
+import { eventually } from '../../../servers/wait.ts';
 import { asAdmin } from '../members.ts';
 import { Team, teamSite } from './team.ts';
 
@@ -11,12 +12,17 @@ let server: EmbeddedServer;
 let team: Team;
 /** The bodies of the requests that removed documents. */
 const compactions: string[] = [];
+/** No compaction reaches the server before so many have begun. */
+let atOnce = 1;
 const { fetch } = globalThis;
 beforeAll(async () => {
   server = await openServer(teamSite);
-  globalThis.fetch = (url, options) => {
-    if (String(options?.body).includes('"_deleted"')) compactions.push(String(options?.body));
-    return fetch(url, options);
+  globalThis.fetch = async (url, options) => {
+    if (String(options?.body).includes('"_deleted"')) {
+      compactions.push(String(options?.body));
+      await eventually('the other compactions begin', () => compactions.length >= atOnce);
+    }
+    return await fetch(url, options);
   };
 });
 afterAll(async () => {
@@ -26,6 +32,7 @@ afterAll(async () => {
 beforeEach(async () => {
   team = await Team.open(server);
   compactions.length = 0;
+  atOnce = 1;
 });
 afterEach(() => team[Symbol.asyncDispose]());
 
@@ -70,6 +77,7 @@ it('Y4: more documents than one transaction takes are compacted in several', asy
 
 it('Y4: two compactions of the same documents lose nothing', async () => {
   await store(updatesOf(...'abcdef'));
+  atOnce = 2;
   const people = [await team.add('ann'), await team.add('bob')];
   const editors = await Promise.all(people.map((person) => team.tab(person).load({ compactAfter: 2 })));
   for (const editor of editors) editor.type('!');
