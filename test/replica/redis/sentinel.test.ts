@@ -60,7 +60,9 @@ describe.concurrent('a master that sentinels watch', () => {
     await replicated(master);
 
     await failOver();
-    await eventually('the old master follows', async () => /role:slave/.test(await master.client.info('replication')));
+    // A sentinel looks at the old master every 10 s, and does nothing for 30 s after its own process has stalled.
+    const follows = async () => /role:slave/.test(await master.client.info('replication'));
+    await eventually('the old master follows', follows, 60_000);
     await appendAtLast(site.log, head, 3, 3);
 
     expect(await replica.client.hget('{test}:log', 'position')).toBe('3');
