@@ -4,6 +4,7 @@
  * the same text, with each character that was typed and not deleted exactly once, in a bounded number of documents.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { IDBFactory } from 'fake-indexeddb';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { scaled, seed } from '../../../seed.ts';
 import { tokenOf } from '../../../server/identity/tokens.ts';
@@ -35,6 +36,8 @@ interface Window {
 }
 
 async function run(runSeed: number): Promise<void> {
+  // A tab opens every outbox of its browser, so those of earlier runs would slow a soak more and more.
+  globalThis.indexedDB = new IDBFactory();
   const random = new Random(runSeed);
   await using team = await Team.open(one, other);
   const options = { compactAfter, room: team.room };
