@@ -47,7 +47,7 @@ describe('npm run dev', () => {
     const url = await terminal.said(/GraphiQL is at http:(\/\/127\.0\.0\.1:\d+\/graphql)/);
     const socket = new WebSocket(`ws:${url}`, 'graphql-transport-ws');
     await once(socket, 'open');
-    // Without it, the server would close the socket by itself before a slow restart.
+    // The server closes a socket that stays silent, which may come before a slow restart.
     socket.send(JSON.stringify({ type: 'connection_init' }));
     await once(socket, 'message');
     const closed = once(socket, 'close');
