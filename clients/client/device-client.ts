@@ -216,7 +216,7 @@ export class DeviceClient {
   async #likelyUser(): Promise<User | undefined> {
     const { connection } = this;
     const url = connection.lastAddress;
-    const probe = { body: JSON.stringify({ query: probes.typename }), accessToken: undefined };
+    const probe = { fetch: connection.fetch, body: JSON.stringify({ query: probes.typename }), accessToken: undefined };
     const answer = url && (await post({ ...probe, url: new URL(url), signal: timeoutSignal(2_000) }).catch(ignore));
     const isOnline = answer && answer.status < 500 && answer.headers.get('content-type')?.includes('json');
     return await (isOnline ? connection.user(patienceMilliseconds) : onlyUserOf(this.#storage));

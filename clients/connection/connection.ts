@@ -5,12 +5,13 @@
  */
 import { naming, type Query } from './documents.ts';
 import { Endpoint } from './endpoint.ts';
-import { type Answer, exchange, failureOf, parsed, post } from './http.ts';
+import { type Answer, authorizationOf, exchange, type Fetch, failureOf, parsed, post } from './http.ts';
 import { jsonFieldsOf } from './json.ts';
 import { pause } from './pause.ts';
 import { Reachability } from './reachability.ts';
 import { BlockedError, isServerFault, notSignedIn, RequestError, raise } from './request-error.ts';
 import { RateLimit, Refusals } from './retry-after.ts';
+import { anySignal } from './signals.ts';
 import { type SyncStatus, statusOf } from './status.ts';
 import type { Store } from './store.ts';
 import { type FollowOptions, type Patient, Subscriptions } from './subscriptions.ts';
@@ -31,6 +32,8 @@ export interface ConnectionOptions {
   readonly accessToken?: () => string | undefined | Promise<string | undefined>;
   /** For Node 20, which has no WebSocket: that of the package ws. */
   readonly webSocketImpl?: unknown;
+  /** Sends all HTTP requests. By default, the platform's `fetch`. */
+  readonly fetch?: Fetch | undefined;
 }
 
 export interface RequestOptions extends Patient {
@@ -55,6 +58,7 @@ const longestLook = 2_000;
 export class Connection {
   /** Of all collections and texts of the connection together. */
   readonly status: Store<SyncStatus> = statusOf(this);
+  readonly fetch: Fetch = (url, init) => (this.#options.fetch ?? fetch)(url, init);
   readonly #options: ConnectionOptions;
   readonly #reachability = new Reachability((isConnected) => statusOf(this).setConnected(isConnected));
   readonly #rateLimit = new RateLimit();
@@ -65,7 +69,7 @@ export class Connection {
 
   constructor(options: ConnectionOptions) {
     this.#options = options;
-    this.#endpoint = new Endpoint(options.url, () => this.#users.token(), this.#reachability);
+    this.#endpoint = new Endpoint(options.url, () => this.#users.token(), this.#reachability, this.fetch);
     this.#users = new Users({
       accessToken: options.accessToken,
       identify: (accessToken) => this.#endpoint.identify(accessToken),
@@ -166,7 +170,8 @@ export class Connection {
             ...(token && { 'causality-token': token }),
           };
           isSent = true;
-          return await exchange<Data>({ url, body, accessToken, headers, signal }, this.#reachability, member);
+          const request = { fetch: this.fetch, url, body, accessToken, headers, signal };
+          return await exchange<Data>(request, this.#reachability, member);
         }
       } catch (error) {
         signal?.throwIfAborted();
@@ -184,6 +189,30 @@ export class Connection {
       }
       if (!isSent && renewed !== undefined) waiting?.(notSignedIn(), attempt);
       await pause(attempt, signal, renewed);
+    }
+  }
+
+  /**
+   * One attempt at a route whose bodies are not JSON, with the token of this user.
+   * @param path relative to the GraphQL endpoint
+   * @throws {RequestError} another user is signed in @throws {Error} there is no answer
+   */
+  async fetchAs(user: User, path: string, init: RequestInit & { headers?: Record<string, string> }): Promise<Response> {
+    const signedIn = await this.#users.look();
+    if (signedIn.user !== user) throw notSignedIn();
+    const [address, cut] = [this.#endpoint.address, new AbortController()];
+    const ended = this.#reachability.watch(() => cut.abort());
+    try {
+      const headers = { ...init.headers, ...authorizationOf(signedIn.accessToken) };
+      const signal = init.signal ? anySignal([init.signal, cut.signal]) : cut.signal;
+      const response = await this.fetch(new URL(path, address).href, { ...init, headers, signal });
+      if (response.status >= 500) this.#endpoint.leave(address);
+      return response;
+    } catch (error) {
+      if (!init.signal?.aborted) this.#endpoint.leave(address);
+      throw error;
+    } finally {
+      ended();
     }
   }
 
@@ -216,7 +245,8 @@ export class Connection {
     const url = this.#endpoint.address;
     const body = JSON.stringify(jsonFieldsOf({ ...naming(query), variables }, []));
     const accessToken = await this.#users.token();
-    const response = await post({ url, body, accessToken, headers: { accept: 'text/event-stream' } });
+    const headers = { accept: 'text/event-stream' };
+    const response = await post({ fetch: this.fetch, url, body, accessToken, headers });
     let text = '';
     // Safari cannot iterate over a stream.
     const pieces = response.body?.pipeThrough(new TextDecoderStream()).getReader();

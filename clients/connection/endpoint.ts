@@ -1,7 +1,7 @@
 /** The GraphQL endpoint that a connection uses, and the questions that the connection asks it on its own account. */
 
 import { probes } from './documents.ts';
-import { exchange } from './http.ts';
+import { exchange, type Fetch } from './http.ts';
 import type { Reachability } from './reachability.ts';
 import { BlockedError, notReached, RequestError } from './request-error.ts';
 import { timeoutSignal } from './signals.ts';
@@ -16,6 +16,7 @@ export class Endpoint {
   readonly #url: string | (() => string);
   readonly #accessToken: () => Promise<string | undefined>;
   readonly #reachability: Reachability;
+  readonly #fetch: Fetch;
   /** Requests and live queries use the same replica, until it fails. */
   #address: URL | undefined;
   #lastAddress: string | undefined;
@@ -25,7 +26,9 @@ export class Endpoint {
     url: string | (() => string),
     accessToken: () => Promise<string | undefined>,
     reachability: Reachability,
+    fetch: Fetch,
   ) {
+    this.#fetch = fetch;
     this.#reachability = reachability;
     this.#url = url;
     this.#accessToken = accessToken;
@@ -92,8 +95,8 @@ export class Endpoint {
   async #ask<Data>(query: string, accessToken: string | undefined, signal?: AbortSignal): Promise<Data> {
     const url = this.address;
     try {
-      const body = JSON.stringify({ query });
-      return (await exchange<{ data: Data }>({ url, body, accessToken, signal }, this.#reachability, 'data')).data.data;
+      const request = { fetch: this.#fetch, url, body: JSON.stringify({ query }), accessToken, signal };
+      return (await exchange<{ data: Data }>(request, this.#reachability, 'data')).data.data;
     } catch (error) {
       this.leave(url);
       throw error;

@@ -19,7 +19,10 @@ export interface Answer<Data> {
   readonly date: number | undefined;
 }
 
+export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
+
 export interface Post {
+  readonly fetch: Fetch;
   readonly url: URL;
   readonly body: string;
   readonly accessToken: string | undefined;
@@ -43,9 +46,9 @@ const admissionCodes: ReadonlySet<unknown> = new Set([
 export const authorizationOf = (accessToken: string | undefined): Record<string, string> =>
   accessToken === undefined ? {} : { authorization: `Bearer ${accessToken}` };
 
-export function post({ url, body, accessToken, headers, signal }: Post): Promise<Response> {
+export function post({ fetch, url, body, accessToken, headers, signal }: Post): Promise<Response> {
   const limit = timeoutSignal(longestAnswer);
-  return fetch(url, {
+  return fetch(url.href, {
     method: 'POST',
     headers: { 'content-type': 'application/json', ...headers, ...authorizationOf(accessToken) },
     body,
