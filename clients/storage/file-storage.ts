@@ -4,7 +4,7 @@ import { closeSync, mkdirSync, openSync, readSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { deserialize, serialize } from 'node:v8';
 import { open, type RootDatabase } from 'lmdb';
-import { type DeviceStorage, type Entries, storageErrorOf } from './storage.ts';
+import { type DeviceStorage, type Entries, storageErrorOf, withOwnBytes } from './storage.ts';
 
 type Table = RootDatabase<Buffer, Buffer>;
 
@@ -69,6 +69,11 @@ function bytesOf(key: string): Buffer {
   return Buffer.concat([stemOf(key), createHash('sha256').update(key, 'utf16le').digest()]);
 }
 
+function entryOf(record: Buffer): Entry {
+  const [key, value]: Entry = deserialize(record);
+  return [key, withOwnBytes(value)];
+}
+
 function readRange(table: Table, prefix: string): Entries {
   // LMDB keeps a snapshot for a while, which lacks what others have written since.
   table.resetReadTxn();
@@ -76,7 +81,7 @@ function readRange(table: Table, prefix: string): Entries {
   const entries: Entry[] = [];
   for (const { key, value } of table.getRange({ start })) {
     if (!start.equals(key.subarray(0, start.length))) break;
-    const entry: Entry = deserialize(value);
+    const entry = entryOf(value);
     if (entry[0].startsWith(prefix)) entries.push(entry);
   }
   return new Map(entries.sort(([one], [other]) => (one < other ? -1 : 1)));
@@ -84,7 +89,7 @@ function readRange(table: Table, prefix: string): Entries {
 
 function readKeys(table: Table, keys: readonly string[]): Entries {
   const records = keys.flatMap((key) => table.get(bytesOf(key)) ?? []);
-  return new Map(records.map((record): Entry => deserialize(record)));
+  return new Map(records.map(entryOf));
 }
 
 function write(table: Table, entries: Entries): void {

@@ -1,6 +1,6 @@
 import { unwrap } from 'idb';
 import { Database } from './database.ts';
-import type { DeviceStorage } from './storage.ts';
+import { type DeviceStorage, withOwnBytes } from './storage.ts';
 
 export function indexedDbStorage(name: string): DeviceStorage {
   const database = new Database(name, { entries: {} });
@@ -22,7 +22,7 @@ export function indexedDbStorage(name: string): DeviceStorage {
         const plain = unwrap(entries);
         for (const [key, value] of change(found)) {
           if (value === undefined) plain.delete(key);
-          else plain.put(value, key);
+          else plain.put(withOwnBytes(value), key);
         }
       }),
     onEnd: (listener) => database.onEnd(listener),

@@ -1,4 +1,4 @@
-import type { DeviceStorage, Entries } from './storage.ts';
+import { type DeviceStorage, type Entries, withOwnBytes } from './storage.ts';
 
 /** Lasts as long as the page. */
 export function memoryStorage(): DeviceStorage {
@@ -10,7 +10,7 @@ export function memoryStorage(): DeviceStorage {
     async update(keys, change) {
       for (const [key, value] of change(entriesOf(keys))) {
         if (value === undefined) values.delete(key);
-        else values.set(key, value);
+        else values.set(key, withOwnBytes(value));
       }
     },
     onEnd: () => undefined,

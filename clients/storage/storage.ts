@@ -1,6 +1,6 @@
 import { RequestError, temporaryErrors } from '../connection/request-error.ts';
 
-/** Values by key. In a change, `undefined` deletes the key. */
+/** Values by key. In a change, `undefined` deletes the key. A `Uint8Array` of up to 1 MB is stored as its bytes. */
 export type Entries = ReadonlyMap<string, unknown>;
 
 /** `deleted`: the app has deleted the data. `lost`: the device has, and the storage goes on empty. */
@@ -23,6 +23,10 @@ export interface DeviceStorage {
   /** Frees what the storage holds open. A later call opens it again. */
   close?(): Promise<void>;
 }
+
+/** A view of a larger buffer would keep, or store, all of that buffer. */
+export const withOwnBytes = (value: unknown): unknown =>
+  value instanceof Uint8Array && value.byteLength < value.buffer.byteLength ? new Uint8Array(value) : value;
 
 export class StorageError extends RequestError {
   constructor(cause: unknown, risk = 'New changes may be only in memory, so keep the app open until they are sent') {

@@ -1,4 +1,5 @@
 /** What every `DeviceStorage` promises. */
+import { randomBytes } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { DeviceStorage } from '../../../clients/storage/storage.ts';
@@ -55,6 +56,24 @@ export function describeStorage(name: string, create: () => () => DeviceStorage)
       const values = { a: Uint8Array.of(1, 2), b: [undefined, 2n ** 62n, Infinity, '\ud800'], c: new Map([[1, 2]]) };
       await set(open(), values);
       expect(await all(open())).toEqual(values);
+    });
+
+    it('keeps bytes, up to a megabyte, and of a view only its own', async () => {
+      const open = create();
+      const whole = new Uint8Array(randomBytes(2 ** 20));
+      const values = { empty: new Uint8Array(), view: whole.subarray(3, 8), whole };
+      await set(open(), values);
+
+      const kept = [...(await open().read('')).values()];
+      await open().update(['view', 'whole'], (found) => {
+        kept.splice(3, 2, ...found.values());
+        return new Map();
+      });
+
+      // The whole buffer, as that is what a Blob or a request may be given.
+      const hexOf = (value: unknown) => value instanceof Uint8Array && Buffer.from(value.buffer).toString('hex');
+      const written = [values.empty, values.view, whole, values.view, whole];
+      expect(kept.map(hexOf)).toEqual(written.map((bytes) => hexOf(bytes.slice())));
     });
 
     it('opens again after it was closed, and leaves other tabs open', async () => {
