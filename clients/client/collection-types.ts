@@ -92,7 +92,10 @@ export type Scope<Collections = AnyCollections> = NoInfer<
   string extends keyof Collections
     ? { readonly collection: string; readonly where?: AnyFields | undefined }
     : ScopeOf<Collections, keyof Collections>
->;
+> & {
+  /** Whether the device also fetches the attachments of these rows. */
+  readonly files?: boolean | undefined;
+};
 
 type ScopeOf<Collections, Name> = Name extends string
   ? { readonly collection: Name; readonly where?: Filter<Collections, Name> | undefined }

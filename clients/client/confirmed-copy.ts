@@ -1,7 +1,7 @@
 /** What the server has confirmed to one user's device: rows, their token and the manifest, and their stored form. */
 import { patched } from '../../common/json-patch.ts';
 import type { RowUpdate } from '../../device/engine-types.ts';
-import type { ScopeChange } from '../../resolvers/sync/rows.ts';
+import type { ScopeChange, SyncRow } from '../../resolvers/sync/rows.ts';
 import { newKey } from '../connection/connection.ts';
 import type { DeviceStorage, Entries } from '../storage/storage.ts';
 import { idOf, ScopeRows } from './scope-rows.ts';
@@ -51,6 +51,10 @@ export class ConfirmedCopy {
     return this.#byKey.get(key)?.rows.size ?? 0;
   }
 
+  *rowsOf(key: string): Generator<SyncRow> {
+    for (const { rows } of this.#byKey.get(key)?.rows.chunks ?? []) yield* rows.values();
+  }
+
   /** Whether no other tab has stored a copy since, or has sent operations that new rows may include. */
   isBasedOn(found: Entries): boolean {
     const sending = found.get(sendingKey);
@@ -86,11 +90,15 @@ export class ConfirmedCopy {
   *takeChanges(isAll: boolean): Generator<RowUpdate> {
     const [unshown, held] = [this.#unshown, [...this.#byKey.values()]];
     this.#unshown = new Map();
-    const changed = isAll ? held.map(({ scope, rows }) => [scope.collection, rows.ids()] as const) : unshown;
-    for (const [collection, ids] of changed) {
+    for (const [collection, ids] of unshown) {
       const holders = held.filter(({ scope }) => scope.collection === collection);
-      for (const id of ids) yield [collection, id, holders.find(({ rows }) => rows.get(id))?.rows.get(id)];
+      for (const id of ids) {
+        const row = holders.find(({ rows }) => rows.get(id))?.rows.get(id);
+        if (!isAll || row === undefined) yield [collection, id, row];
+      }
     }
+    for (const { scope } of isAll ? held : [])
+      for (const row of this.rowsOf(scope.key)) yield [scope.collection, idOf(row), row];
   }
 
   /** The entries that bring the storage up to date. Call `saved` once it has them, and change nothing before. */

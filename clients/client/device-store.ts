@@ -3,6 +3,7 @@
  * V4. Rows, their token, and the end of the operations that they include are stored in one transaction, and shown after
  *     it. That transaction fails if another tab has stored rows or sent operations since.
  */
+import type { RowUpdate } from '../../device/engine-types.ts';
 import { newKey } from '../connection/connection.ts';
 import type { Status } from '../connection/status.ts';
 import type { OutboxWrite } from '../outbox/outbox-write.ts';
@@ -23,6 +24,7 @@ export interface DeviceStoreOptions {
   replaced(): void;
   /** A task has ended. */
   changed(): void;
+  rowsShown(changes: readonly RowUpdate[]): void;
 }
 
 const retryMilliseconds = 2_000;
@@ -200,7 +202,7 @@ export class DeviceStore {
   }
 
   #show(): void {
-    this.#options.shown.show(this.copy, [...this.#pending()]);
+    this.#options.rowsShown(this.#options.shown.show(this.copy, [...this.#pending()]));
   }
 
   #replaced(): void {

@@ -7,7 +7,7 @@ import type { RequestError } from '../connection/request-error.ts';
 import type { DeviceStorage, Entries } from '../storage/storage.ts';
 import { badInput } from './requests.ts';
 
-/** A scope as canonical JSON. */
+/** A scope as canonical JSON. Only the names of `checkedName` have `files`. */
 export type ScopeName = string;
 
 export interface KeyedScope extends LoadedScope {
@@ -18,15 +18,20 @@ export interface KeyedScope extends LoadedScope {
 export const nameOf = ({ collection, where }: LoadedScope): ScopeName =>
   canonicalJson(where && Object.keys(where).length > 0 ? { collection, where } : { collection });
 
+/** The name of the rows alone, which stay when `files` changes. */
+export const withoutFiles = (name: ScopeName): ScopeName => nameOf(JSON.parse(name));
+
 /** @throws {RequestError} */
 export function checkedName(scope: unknown): ScopeName {
-  const { collection, where, ...others } = jsonFieldsOf(Object(scope), ['sync']);
+  const { collection, where, files, ...others } = jsonFieldsOf(Object(scope), ['sync']);
   const [other] = Object.keys(others);
   if (typeof collection !== 'string') throw badInput('sync.collection: give each scope the name of a collection');
-  if (other !== undefined) throw badInput(`sync.${other}: a scope has only collection and where`);
+  if (other !== undefined) throw badInput(`sync.${other}: a scope has only collection, where and files`);
   if (where != null && (typeof where !== 'object' || Array.isArray(where)))
     throw badInput(`sync.where: give ${collection} a filter, such as { status: { eq: 'OPEN' } }`);
-  return nameOf({ collection, where: Object(where) });
+  if (files != null && typeof files !== 'boolean') throw badInput(`sync.files: give ${collection} true or false`);
+  const name = nameOf({ collection, where: Object(where) });
+  return files ? canonicalJson({ ...JSON.parse(name), files }) : name;
 }
 
 export const tooManyScopes = (): RequestError =>
@@ -58,7 +63,12 @@ export class WantedScopes {
   }
 
   get names(): readonly ScopeName[] {
-    return [...new Set([...this.declared, ...this.#added])].filter((name) => !this.refused.has(name));
+    return [...this.#wanted()].filter((name) => !this.refused.has(name));
+  }
+
+  /** The scopes whose attachments are wanted, too. */
+  get withFiles(): ReadonlySet<ScopeName> {
+    return new Set([...this.declared, ...this.#added].filter((name) => JSON.parse(name).files).map(withoutFiles));
   }
 
   /** @throws {StorageError} */
@@ -79,16 +89,21 @@ export class WantedScopes {
 
   /** @returns the scopes that get another try */
   forgetRefusals(): readonly ScopeName[] {
-    const isWanted = (name: ScopeName) => this.declared.has(name) || this.#added.includes(name);
-    const names = [...this.refused].flatMap(([name, error]) => (isWanted(name) && !isTooLarge(error) ? [name] : []));
+    const wanted = this.#wanted();
+    const names = [...this.refused].flatMap(([name, error]) => (wanted.has(name) && !isTooLarge(error) ? [name] : []));
     for (const name of names) this.refused.delete(name);
     return names;
   }
 
   /** @throws {StorageError} the change holds only in memory */
   set(name: ScopeName, isAdded: boolean): Promise<void> {
-    if (isAdded && !this.#added.includes(name)) this.#new.add(name);
-    return this.save((names) => (isAdded ? [...new Set([...names, name])] : names.filter((other) => other !== name)));
+    const rows = withoutFiles(name);
+    const isIt = (other: ScopeName) => withoutFiles(other) === rows;
+    if (isAdded && !this.#added.some(isIt)) this.#new.add(rows);
+    return this.save((names) => {
+      if (!isAdded) return names.filter((other) => !isIt(other));
+      return names.some(isIt) ? names.map((other) => (isIt(other) ? name : other)) : [...names, name];
+    });
   }
 
   /** @throws {StorageError} */
@@ -99,5 +114,9 @@ export class WantedScopes {
       this.isLoaded = true;
       return new Map([[addedKey, this.#added]]);
     });
+  }
+
+  #wanted(): ReadonlySet<ScopeName> {
+    return new Set([...this.declared, ...this.#added].map(withoutFiles));
   }
 }

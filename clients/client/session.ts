@@ -1,10 +1,12 @@
 /** One user's device in one tab: it wires the store, the queue, the sync and the other tabs together. */
 import type { OptimisticFunctions } from '../../device/engine.ts';
+import type { RowUpdate } from '../../device/engine-types.ts';
 import { type Connection, newKey } from '../connection/connection.ts';
 import { probes } from '../connection/documents.ts';
 import { type GraphQLAnswerError, RequestError } from '../connection/request-error.ts';
 import { anySignal } from '../connection/signals.ts';
 import { type Status, statusOf } from '../connection/status.ts';
+import { guarded } from '../connection/store.ts';
 import type { User } from '../connection/users.ts';
 import { Outbox } from '../outbox/outbox.ts';
 import { WriteStore } from '../outbox/write-store.ts';
@@ -12,7 +14,7 @@ import type { DeviceStorage } from '../storage/storage.ts';
 import { DeviceStore } from './device-store.ts';
 import { Inclusions } from './inclusions.ts';
 import { OperationQueue } from './operation-queue.ts';
-import { nameOf, type ScopeName, WantedScopes } from './scopes.ts';
+import { type KeyedScope, nameOf, type ScopeName, WantedScopes, withoutFiles } from './scopes.ts';
 import { ShownState } from './shown-state.ts';
 import { SyncReader } from './sync-reader.ts';
 import { TabLead } from './tab-lead.ts';
@@ -28,6 +30,8 @@ export interface SessionOptions {
   readonly optimistic: OptimisticFunctions;
   /** Another tab is deleting the user's data. */
   cleared(): void;
+  /** Gets the confirmed rows that changed or left, once they are shown; or none, if only `filesScopes` has changed. */
+  rowsChanged?(changes: readonly RowUpdate[]): void;
 }
 
 type TabMessage =
@@ -62,6 +66,8 @@ export class Session {
   /** Ends the subscription by which a tab that follows knows whether it is connected. */
   #following: AbortController | undefined;
   #batchCount = 0;
+  /** The keys of `filesScopes` at the last call of `rowsChanged`. */
+  #filesKeys = '';
   /** A write that caused no event may be the reason for a refusal. A retry then needs a later token. */
   #needsToken = false;
 
@@ -94,6 +100,7 @@ export class Session {
         void this.#followScopes();
       },
       changed: () => this.#check(),
+      rowsShown: (changes) => this.#tellRows(changes),
     });
     this.#tabs = new TabLead({
       ...{ storage, signal, name: device },
@@ -112,6 +119,12 @@ export class Session {
   get refusal(): RequestError | undefined {
     const [error] = this.#scopes.refused.values();
     return error ?? this.#reader?.error;
+  }
+
+  /** The loaded scopes whose attachments are wanted. */
+  get filesScopes(): readonly KeyedScope[] {
+    const names = this.#scopes.withFiles;
+    return names.size === 0 ? [] : this.store.copy.scopes.filter((scope) => names.has(nameOf(scope)));
   }
 
   /** Resolves once the stored state is shown. */
@@ -159,11 +172,12 @@ export class Session {
   }
 
   /** Adds or evicts a scope. */
-  setScope(name: ScopeName, isAdded: boolean): Promise<void> {
+  setScope(checked: ScopeName, isAdded: boolean): Promise<void> {
+    const name = withoutFiles(checked);
     return this.store.inTurn(async () => {
       this.#scopes.refused.delete(name);
       try {
-        await this.#scopes.set(name, isAdded);
+        await this.#scopes.set(checked, isAdded);
       } finally {
         if (!this.#scopes.names.includes(name)) await this.store.evict(name);
         this.#tabs.tell({ kind: 'scopes', declared: this.#options.scopes, changed: name }, { mustArrive: true });
@@ -269,6 +283,14 @@ export class Session {
     const isLoading = !this.#tabs.isDecided || (!this.#tabs.isLeader && this.store.copy.token === undefined);
     this.status.set({ error: [...this.#scopes.refused.values()][0], loading: isLoading ? { loaded: 0 } : undefined });
     this.queue.outbox.wake();
+    this.#tellRows([]);
+  }
+
+  #tellRows(changes: readonly RowUpdate[]): void {
+    const keys = this.filesScopes.map(({ key }) => key).join();
+    if (changes.length === 0 && keys === this.#filesKeys) return;
+    this.#filesKeys = keys;
+    guarded(() => this.#options.rowsChanged?.(changes));
   }
 
   #newReader(): SyncReader {

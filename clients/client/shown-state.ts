@@ -1,6 +1,13 @@
 /** V4. What a tab shows: the confirmed rows, with the operations that these do not include replayed on top. */
 import { Engine, type OptimisticFunctions } from '../../device/engine.ts';
-import type { LocalAnswer, LocalEngine, LocalRequest, QueuedOperation, Uncovered } from '../../device/engine-types.ts';
+import type {
+  LocalAnswer,
+  LocalEngine,
+  LocalRequest,
+  QueuedOperation,
+  RowUpdate,
+  Uncovered,
+} from '../../device/engine-types.ts';
 import { temporaryErrors } from '../connection/request-error.ts';
 import { nothingSeen, type OutboxWrite } from '../outbox/outbox-write.ts';
 import { inOrder } from '../outbox/write-queue.ts';
@@ -47,8 +54,8 @@ export class ShownState {
     return this.#operations.size;
   }
 
-  /** @param writes those that the copy does not include */
-  show(copy: ConfirmedCopy, writes: readonly OutboxWrite[]): void {
+  /** @param writes those that the copy does not include @returns the confirmed rows that have changed */
+  show(copy: ConfirmedCopy, writes: readonly OutboxWrite[]): readonly RowUpdate[] {
     const known = this.#operations;
     const sorted = [...writes].sort(inOrder);
     this.#operations = new Map(sorted.map((write) => [write.key, known.get(write.key) ?? operationOf(write)]));
@@ -58,8 +65,10 @@ export class ShownState {
     const areSame = scopes.length === this.scopes.length && scopes.every((one, at) => one.key === this.scopes[at]?.key);
     this.scopes = scopes;
     const operations = [...this.#operations.values()];
-    this.engine?.update({ rows: copy.takeChanges(isNew), operations, ...((isNew || !areSame) && { scopes }) });
+    const rows = this.engine ? [...copy.takeChanges(isNew)] : [];
+    this.engine?.update({ rows, operations, ...((isNew || !areSame) && { scopes }) });
     if (isNew) for (const watch of [...this.#watches]) this.#start(watch);
+    return rows;
   }
 
   add(write: OutboxWrite): void {
