@@ -26,5 +26,12 @@ export function textOfBase64Url(encoded: string): string {
     .replaceAll('-', '+')
     .replaceAll('_', '/');
   const binary = atob(digits.length % 4 === 1 ? digits.slice(0, -1) : digits);
-  return new TextDecoder().decode(Uint8Array.from(binary, (character) => character.charCodeAt(0)));
+  // React Native has no TextDecoder.
+  return binary.replace(/[\x80-\xff]+/g, (bytes) => {
+    try {
+      return decodeURIComponent(bytes.replace(/./g, (byte) => `%${byte.charCodeAt(0).toString(16)}`));
+    } catch {
+      return '\ufffd';
+    }
+  });
 }

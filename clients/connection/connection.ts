@@ -3,21 +3,24 @@
  * lost connections and restarts of servers, at any replica. A request is only ever sent with a token of the
  * user who made it.
  */
+import { addressOf } from './address.ts';
 import { naming, type Query } from './documents.ts';
 import { Endpoint } from './endpoint.ts';
 import { type Answer, authorizationOf, exchange, type Fetch, failureOf, parsed, post } from './http.ts';
 import { jsonFieldsOf } from './json.ts';
 import { pause } from './pause.ts';
+import { newKey } from './random.ts';
 import { Reachability } from './reachability.ts';
 import { BlockedError, isServerFault, notSignedIn, RequestError, raise } from './request-error.ts';
 import { RateLimit, Refusals } from './retry-after.ts';
-import { anySignal } from './signals.ts';
+import { anySignal, throwIfAborted } from './signals.ts';
 import { type SyncStatus, statusOf } from './status.ts';
 import type { Store } from './store.ts';
 import { type FollowOptions, type Patient, Subscriptions } from './subscriptions.ts';
 import { type Listener, nobody, type User, Users } from './users.ts';
 
 export type { Answer } from './http.ts';
+export { newKey };
 
 export interface ConnectionOptions {
   /**
@@ -151,10 +154,10 @@ export class Connection {
       await refusals.passed(attempt, signal);
       const wanted = ready ? await ready() : options.token;
       const token = wanted === lost ? undefined : wanted;
-      signal?.throwIfAborted();
+      throwIfAborted(signal);
       const body = fixed ?? textOf(typeof json === 'function' ? json() : json);
       const address = this.#endpoint.address;
-      const url = new URL(path, address);
+      const url = addressOf(path, address.href);
       let isSent = false;
       let renewed: AbortSignal | undefined;
       try {
@@ -174,7 +177,7 @@ export class Connection {
           return await exchange<Data>(request, this.#reachability, member);
         }
       } catch (error) {
-        signal?.throwIfAborted();
+        throwIfAborted(signal);
         if (!(error instanceof BlockedError)) renewed = undefined;
         if (error instanceof BlockedError) (waiting ?? raise)(error, attempt);
         else if (!(error instanceof RequestError)) {
@@ -205,7 +208,7 @@ export class Connection {
     try {
       const headers = { ...init.headers, ...authorizationOf(signedIn.accessToken) };
       const signal = init.signal ? anySignal([init.signal, cut.signal]) : cut.signal;
-      const response = await this.fetch(new URL(path, address).href, { ...init, headers, signal });
+      const response = await this.fetch(addressOf(path, address.href).href, { ...init, headers, signal });
       if (response.status >= 500) this.#endpoint.leave(address);
       return response;
     } catch (error) {
@@ -270,9 +273,4 @@ export class Connection {
     await this.#subscriptions.closeSocket();
     this.#reachability.dispose();
   }
-}
-
-/** A random `_id` or `Idempotency-Key`. `crypto.randomUUID` exists only on pages that came over HTTPS. */
-export function newKey(): string {
-  return Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, '0')).join('');
 }

@@ -1,5 +1,6 @@
 /** The GraphQL endpoint that a connection uses, and the questions that the connection asks it on its own account. */
 
+import { type Address, addressOf } from './address.ts';
 import { probes } from './documents.ts';
 import { exchange, type Fetch } from './http.ts';
 import type { Reachability } from './reachability.ts';
@@ -18,7 +19,7 @@ export class Endpoint {
   readonly #reachability: Reachability;
   readonly #fetch: Fetch;
   /** Requests and live queries use the same replica, until it fails. */
-  #address: URL | undefined;
+  #address: Address | undefined;
   #lastAddress: string | undefined;
   #probe: Promise<unknown> | undefined;
 
@@ -34,9 +35,9 @@ export class Endpoint {
     this.#accessToken = accessToken;
   }
 
-  get address(): URL {
+  get address(): Address {
     const url = this.#url;
-    this.#address ??= new URL(typeof url === 'function' ? url() : url, globalThis.location?.href);
+    this.#address ??= addressOf(typeof url === 'function' ? url() : url, globalThis.location?.href);
     this.#lastAddress = this.#address.href;
     return this.#address;
   }
@@ -51,7 +52,7 @@ export class Endpoint {
   }
 
   /** The server at this address failed: the next attempt may find another one. */
-  leave(address: URL | undefined): void {
+  leave(address: Address | undefined): void {
     if (this.#address === address) this.#address = undefined;
   }
 
@@ -73,7 +74,11 @@ export class Endpoint {
    * endpoint answers both before and after such a failure, the network is not the cause.
    * @returns a function to call after each of these failures
    */
-  diagnosis(problem: string, waiting?: Waiting, signal?: AbortSignal): (url: URL, attempt: number) => Promise<void> {
+  diagnosis(
+    problem: string,
+    waiting?: Waiting,
+    signal?: AbortSignal,
+  ): (url: Address, attempt: number) => Promise<void> {
     let answeredAt: number | undefined;
     return async (url, attempt) => {
       if (waiting === undefined || attempt === 0 || signal?.aborted) return;

@@ -1,5 +1,6 @@
 /** One request over HTTP, and what its answer means. It may come from a proxy, or from the app's own server. */
 
+import type { Address } from './address.ts';
 import type { Reachability } from './reachability.ts';
 import {
   BlockedError,
@@ -23,7 +24,7 @@ export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 
 export interface Post {
   readonly fetch: Fetch;
-  readonly url: URL;
+  readonly url: Address;
   readonly body: string;
   readonly accessToken: string | undefined;
   readonly headers?: Readonly<Record<string, string>>;
@@ -113,7 +114,7 @@ const isOfFormerRelease = ({ message, extensions }: GraphQLAnswerError): boolean
   extensions?.code === 'BAD_USER_INPUT' &&
   /^(the body|rows\.\d+): Unrecognized key: "(causality|settles)"$/.test(message);
 
-export function failureOf(url: URL, { ok, status, headers }: Response, body: Body | undefined): Error {
+export function failureOf(url: Address, { ok, status, headers }: Response, body: Body | undefined): Error {
   const errors = errorsIn(body);
   const retryAfter = retryAfterIn(headers.get('retry-after'));
   if (errors?.some(isOfFormerRelease))

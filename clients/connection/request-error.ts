@@ -1,4 +1,5 @@
 /** Errors of requests, and whether to send a request again. */
+import type { Address } from './address.ts';
 
 export interface GraphQLAnswerError {
   readonly message: string;
@@ -47,7 +48,7 @@ export const temporaryErrors = (code: string, message: string): readonly GraphQL
   { message, extensions: { code, retry: 'same' } },
 ];
 
-export const notReached = (url: URL, problem: string): BlockedError =>
+export const notReached = (url: Address, problem: string): BlockedError =>
   new BlockedError(
     finalErrors(
       'NOT_FOUND',

@@ -1,4 +1,4 @@
-/** Safari has `AbortSignal.timeout` from version 16, and `AbortSignal.any` from 17.4. */
+/** Safari has `AbortSignal.timeout` from version 16, and `AbortSignal.any` from 17.4. React Native long had only `aborted`. */
 
 /** Ends with the first of the signals. End one of them after the work: until then, the others keep a listener. */
 export function anySignal(signals: readonly AbortSignal[]): AbortSignal {
@@ -19,4 +19,8 @@ export function timeoutSignal(milliseconds: number): AbortSignal {
   const limit = new AbortController();
   setTimeout(() => limit.abort(), milliseconds);
   return limit.signal;
+}
+
+export function throwIfAborted(signal: AbortSignal | undefined): void {
+  if (signal?.aborted) throw signal.reason ?? Object.assign(new Error('it was aborted'), { name: 'AbortError' });
 }

@@ -1,14 +1,16 @@
 /** The WebSocket of one user. The server keeps the identity that opened it, so the next user gets another. */
+
 import type { FormattedExecutionResult } from 'graphql';
 import { type Client, CloseCode, createClient } from 'graphql-ws/client';
+import type { Address } from './address.ts';
 import { authorizationOf } from './http.ts';
 import type { Reachability } from './reachability.ts';
 import { BlockedError, finalErrors, type GraphQLAnswerError, RequestError } from './request-error.ts';
 
 export interface SocketOptions {
-  address(): URL;
+  address(): Address;
   /** The connection to this address is lost. */
-  lost(address: URL | undefined): void;
+  lost(address: Address | undefined): void;
   accessToken(): string | undefined;
   readonly reachability: Reachability;
   readonly webSocketImpl: unknown;
@@ -61,7 +63,7 @@ export class Socket {
       clearTimeout(silence);
       silence = setTimeout(cut, longestSilence);
     };
-    let used: URL | undefined;
+    let used: Address | undefined;
     let unwatch = () => {};
     const implementation = webSocketImpl ?? globalThis.WebSocket;
     this.#client = createClient({

@@ -1,4 +1,5 @@
 /** Who is signed in. An app only gives tokens, and does not say when its user changes. */
+import { textOfBase64Url } from '../../common/utf8.ts';
 
 /** `subject ` and a token's subject; `token` if it has none, like the admin's; or `nobody`. Browsers store it. */
 export type User = string;
@@ -154,10 +155,7 @@ function payloadOf(accessToken: string): Readonly<Record<string, unknown>> | und
   const [, payload = '', ...rest] = accessToken.split('.');
   if (rest.length !== 1) return undefined;
   try {
-    const bytes = Uint8Array.from(atob(payload.replaceAll('-', '+').replaceAll('_', '/')), (byte) =>
-      byte.charCodeAt(0),
-    );
-    return Object(JSON.parse(new TextDecoder().decode(bytes)));
+    return Object(JSON.parse(textOfBase64Url(payload)));
   } catch {
     return undefined;
   }

@@ -25,7 +25,7 @@ export interface DeviceStorage {
 }
 
 /** A view of a larger buffer would keep, or store, all of that buffer. */
-export const withOwnBytes = (value: unknown): unknown =>
+export const withOwnBytes = <Value>(value: Value): Value | Uint8Array =>
   value instanceof Uint8Array && value.byteLength < value.buffer.byteLength ? new Uint8Array(value) : value;
 
 export class StorageError extends RequestError {

@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { fileStorage } from '../../../clients/client/node.ts';
-import { startTypeScript } from '../../servers/child.ts';
+import { startChild, startTypeScript } from '../../servers/child.ts';
+import { program } from '../../servers/programs.ts';
 import { all, describeStorage, set } from './storage-contract.ts';
 
 const parent = mkdtempSync(join(tmpdir(), 'tideline-storage-'));
@@ -79,4 +80,22 @@ it('loses no update of processes that race, and lets them exit', async () => {
 
   expect(ends.map(([code]) => code)).toEqual([0, 0]);
   expect(await all(open(folder))).toEqual({ a: 400, b: 400 });
+});
+
+it('keeps the changes of processes that share a file of node:sqlite, if one is killed', async () => {
+  const script = ['--import', 'tsx', 'test/clients/outbox/storage-process.ts', join(parent, 'app.sqlite')];
+  const start = (times: number) => startChild(program('node24'), [...script, `${times}`]);
+  await using killed = start(Infinity);
+  await killed.said(' 20 ');
+  await killed.end('SIGKILL');
+  const last = Number(killed.lastWords.trim().split(' ').at(-1));
+
+  await using one = start(20);
+  await using other = start(20);
+  await Promise.all([one.said(']]'), other.said(']]')]);
+  await using reader = start(0);
+  await reader.said(']]');
+
+  const stored = Object.fromEntries(JSON.parse(/stored (.*]])/.exec(reader.lastWords)?.[1] ?? ''));
+  expect([last + 40, last + 41].map((a) => ({ a, b: a }))).toContainEqual(stored);
 });

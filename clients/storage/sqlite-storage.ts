@@ -1,0 +1,100 @@
+/** A device's data in one table of the app's SQLite database. The app opens and closes the handle. */
+import { addEntropy } from '../connection/random.ts';
+import { type Prepare, preparerOf, type Row, type SqliteHandle } from './sqlite-handle.ts';
+import { type DeviceStorage, type Entries, StorageError, storageErrorOf, withOwnBytes } from './storage.ts';
+import { textOfValue, valueOfText } from './value-text.ts';
+
+/** A value is a BLOB if it is bytes, and otherwise text. */
+const createTable = 'CREATE TABLE IF NOT EXISTS tideline_entries (key TEXT PRIMARY KEY NOT NULL, value BLOB)';
+
+/** An app that awaits a mutation within its own transaction would otherwise wait for ever. */
+const patienceMilliseconds = 5_000;
+const retryMilliseconds = 10;
+
+/** SQLite's own words, which all drivers pass on. */
+const taken = /within a transaction|database (table )?is locked|connection is busy/;
+
+/** The last call on each handle. Calls keep their order while one of them waits. */
+const lastCalls = new WeakMap<SqliteHandle, Promise<unknown>>();
+
+/** @throws {RequestError} the handle is of no known driver */
+export function sqliteStorage(handle: SqliteHandle): DeviceStorage {
+  const prepare = preparerOf(handle);
+  addEntropy(() => JSON.stringify(prepare('SELECT hex(randomblob(32))').all()));
+  const inTurn = <Result>(work: () => Result): Promise<Result> => {
+    const until = performance.now() + patienceMilliseconds;
+    const call = Promise.resolve(lastCalls.get(handle)).then(() => onceFree(work, until));
+    lastCalls.set(handle, call.then(ignore, ignore));
+    return call;
+  };
+  return {
+    read: (prefix) => inTurn(() => readRange(prepare, prefix)),
+    update: (keys, change) => inTurn(() => transact(prepare, () => write(prepare, change(readKeys(prepare, keys))))),
+    onEnd: ignore,
+    close: () => inTurn(ignore),
+  };
+}
+
+const ignore = (): void => undefined;
+
+/** Waits for the app's transaction. To join it would let the app's rollback undo a change that has resolved. */
+async function onceFree<Result>(work: () => Result, until: number): Promise<Result> {
+  for (;;) {
+    try {
+      return work();
+    } catch (error) {
+      if (!taken.test(Object(error).message)) throw storageErrorOf(error);
+      const remedy = 'Another transaction holds the SQLite database: end it before you await the client';
+      if (performance.now() > until) throw new StorageError(error, remedy);
+    }
+    await new Promise((resolve) => setTimeout(resolve, retryMilliseconds));
+  }
+}
+
+function transact(prepare: Prepare, work: () => void): void {
+  prepare('BEGIN IMMEDIATE').run();
+  try {
+    prepare(createTable).run();
+    work();
+    prepare('COMMIT').run();
+  } catch (error) {
+    try {
+      prepare('ROLLBACK').run();
+    } catch {
+      // SQLite has rolled back already, as it does on a full disk.
+    }
+    throw error;
+  }
+}
+
+/** Printable ASCII, as drivers cut a text at a zero and replace half a character. A prefix stays a prefix. */
+const storedKeyOf = (key: string): string =>
+  key.replace(/[^ -$&-~]/g, (unit) => `%${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
+
+function entryOf(row: unknown): readonly [key: string, value: unknown] {
+  const { key, value }: Row = Object(row);
+  const name = String(key).replace(/%(.{4})/g, (_, digits) => String.fromCharCode(Number.parseInt(digits, 16)));
+  // Drivers give a Buffer, a Uint8Array or an ArrayBuffer, and some give null for no bytes.
+  return [name, typeof value === 'string' ? valueOfText(value) : new Uint8Array(Object(value))];
+}
+
+function readRange(prepare: Prepare, prefix: string): Entries {
+  prepare(createTable).run();
+  const start = storedKeyOf(prefix);
+  const rows = prepare('SELECT key, value FROM tideline_entries WHERE key >= ? AND key < ?').all(start, `${start}\x7f`);
+  return new Map(rows.map(entryOf).sort(([one], [other]) => (one < other ? -1 : 1)));
+}
+
+function readKeys(prepare: Prepare, keys: readonly string[]): Entries {
+  const select = prepare('SELECT key, value FROM tideline_entries WHERE key = ?');
+  return new Map(keys.flatMap((key) => select.all(storedKeyOf(key))).map(entryOf));
+}
+
+function write(prepare: Prepare, entries: Entries): void {
+  const remove = prepare('DELETE FROM tideline_entries WHERE key = ?');
+  const put = prepare('INSERT OR REPLACE INTO tideline_entries (key, value) VALUES (?, ?)');
+  for (const [key, value] of entries) {
+    if (value === undefined) remove.run(storedKeyOf(key));
+    else put.run(storedKeyOf(key), value instanceof Uint8Array ? withOwnBytes(value) : textOfValue(value));
+  }
+}
