@@ -13,7 +13,7 @@ export type JobParts = Omit<ApiParts, 'sinks' | 'schedules' | 'presence' | 'dism
 export function openJobs(parts: JobParts, endpoints: Endpoints) {
   const { store, system, schema, definitions, attachments, rightsOf, audit } = parts;
   const { replica, leases } = store;
-  const { timers, elapsed, logger, random } = system;
+  const { elapsed, logger, random, jobTimers: timers = system.timers } = system;
   const isAble = () => {
     const { connected, problem } = replica.status;
     return connected && problem === undefined;
@@ -30,6 +30,8 @@ export function openJobs(parts: JobParts, endpoints: Endpoints) {
     access,
     sinks,
     schedules,
+    /** Of the jobs that `start` runs. Each either works or rests. */
+    count: sinks.jobCount + schedules.length + Number(expiry.hasWork),
     figures: {
       schedules: () => (replica.status.ready ? schedules.map((schedule) => schedule.figures()) : []),
       expiry: () => expiry.figures(),

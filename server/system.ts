@@ -8,6 +8,7 @@ import type { FormatRange } from '../replica/log/formats.ts';
 import type { ReplicaTiming } from '../replica/options.ts';
 import { random, timers } from '../replica/store/machine.ts';
 import type { Environment } from './config/kinds.ts';
+import type { JobTimers } from './jobs/waiting.ts';
 import type { LinkLimits } from './sites/link-socket.ts';
 import { readableLine } from './telemetry/log-lines.ts';
 import type { ByteBudget } from './traffic/byte-budget.ts';
@@ -27,6 +28,8 @@ export interface System {
   readonly environment?: Environment;
   /** Overrides the scheduler of the process; tests hold work back. */
   readonly turns?: Turns;
+  /** Overrides `timers` for sinks, schedules and expiry; a test site wakes them itself. */
+  readonly jobTimers?: JobTimers;
   /** Overrides the replica's time-outs; tests shorten a day to seconds. */
   readonly timing?: Partial<ReplicaTiming>;
   /**
@@ -43,7 +46,7 @@ export interface System {
   readonly linkLimits?: Partial<LinkLimits>;
 }
 
-function processorTime(): number {
+export function processorTime(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1_000;
 }

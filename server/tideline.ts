@@ -45,6 +45,7 @@ import { Dismissals } from './traffic/dismissals.ts';
 
 export interface Tideline extends RequestHandler {
   readonly replica: Replica;
+  readonly jobs: Pick<ReturnType<typeof openJobs>, 'count' | 'sinks'>;
   /** Resolves once the replica serves; until then, only health and status requests are answered. */
   readonly ready: Promise<void>;
   /** Hands the work to other replicas: see drain.ts. Resolves after the shutdown delay, or at `close`. Idempotent. */
@@ -100,7 +101,7 @@ async function open(configuration: Configuration, given: Definitions, system: Sy
   const draining = { milliseconds, router: http, dismissals, handOver, timers, elapsed };
   const handler: Tideline['handler'] = (request, response) => http.answer(request, response);
   const upgrade: Tideline['upgrade'] = (request, socket, head) => http.upgrade(request, socket, head);
-  return { handler, upgrade, replica, ready, drain: drainOnce(draining, replica, closers) };
+  return { handler, upgrade, replica, jobs, ready, drain: drainOnce(draining, replica, closers) };
 }
 
 function drainOnce(options: DrainOptions, replica: Replica, closers: Closers): Tideline['drain'] {

@@ -3,7 +3,7 @@
  * Node's own HTTP parser, over a connection in memory: so there is only one handler, and all of it applies, from
  * limits to events.
  */
-import { createServer, type IncomingMessage, request as send } from 'node:http';
+import { createServer, type IncomingMessage, type Server, request as send } from 'node:http';
 import { Duplex, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { RequestHandler } from './listener.ts';
@@ -25,26 +25,26 @@ const withoutBody: ReadonlySet<number | undefined> = new Set([204, 205, 304]);
 export function answerFetch(handler: RequestHandler['handler']): (request: Request) => Promise<Response> {
   // It never listens.
   const server = createServer(handler);
-  return async (request) => {
-    const [near, far] = End.pair();
-    server.emit('connection', far);
-    const { host, pathname, search } = new URL(request.url);
-    const headers = Object.fromEntries([...request.headers].filter(([name]) => !ofConnection.has(name)));
-    const sent = send({
-      createConnection: () => near,
-      method: request.method,
-      path: `${pathname}${search}`,
-      headers: { host, ...headers },
-      signal: request.signal,
-    });
-    const answered = new Promise<IncomingMessage>((resolve, reject) =>
-      sent.on('response', resolve).on('error', reject),
-    );
-    if (request.body === null) sent.end();
-    // A refused request is answered before all of its body is read.
-    else pipeline(request.body, sent).catch((error: Error) => sent.destroy(error));
-    return responseOf(await answered, request.method);
-  };
+  return (request) => fetchInMemory(server, request, request.signal);
+}
+
+export async function fetchInMemory(server: Server, request: Request, signal: AbortSignal): Promise<Response> {
+  const [near, far] = End.pair();
+  server.emit('connection', far);
+  const { host, pathname, search } = new URL(request.url);
+  const headers = Object.fromEntries([...request.headers].filter(([name]) => !ofConnection.has(name)));
+  const sent = send({
+    createConnection: () => near,
+    method: request.method,
+    path: `${pathname}${search}`,
+    headers: { host, ...headers },
+    signal,
+  });
+  const answered = new Promise<IncomingMessage>((resolve, reject) => sent.on('response', resolve).on('error', reject));
+  if (request.body === null) sent.end();
+  // A refused request is answered before all of its body is read.
+  else pipeline(request.body, sent).catch((error: Error) => sent.destroy(error));
+  return responseOf(await answered, request.method);
 }
 
 function responseOf(message: IncomingMessage, method: string): Response {
@@ -61,7 +61,7 @@ function responseOf(message: IncomingMessage, method: string): Response {
 /**
  * One end of a connection in memory: what one end writes, the other reads. It has what Node's HTTP asks of a socket.
  */
-class End extends Duplex {
+export class End extends Duplex {
   #other: End | undefined;
   /** Called once the other end wants more. */
   #taken: (() => void) | undefined;

@@ -65,10 +65,11 @@ export class Expiry {
     const { timers, elapsed } = this.#options;
     // After an outage, the journals of the other replicas may still have prolongations.
     let pause: number = limits.expiry.graceMilliseconds;
+    let hasMore = false;
     try {
-      while (await wait(timers, pause, signal)) {
+      while (await wait(timers, pause, signal, hasMore ? 'breather' : 'poll')) {
         const began = elapsed();
-        let hasMore = false;
+        hasMore = false;
         for (const sweep of this.#sweeps) if (!signal.aborted && (await sweep.step())) hasMore = true;
         pause = hasMore ? Math.min(elapsed() - began, limits.expiry.lookMilliseconds) : limits.expiry.lookMilliseconds;
       }

@@ -146,7 +146,7 @@ export class Schedule {
         }
         logger.warn({ ...about, err }, 'a schedule has failed, and is tried again');
       }
-      if (!(await wait(timers, delay, signal))) return false;
+      if (!(await wait(timers, delay, signal, 'backoff'))) return false;
     }
   }
 

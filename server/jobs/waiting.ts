@@ -1,8 +1,27 @@
 /** Waiting that a signal ends. */
 import type { Timers } from '../../replica/environment/timers.ts';
 
+/**
+ * After a `poll`, a job only looks for work, so that may end early. A `backoff` must take its time. A `breather`
+ * lies between two parts of the same work.
+ */
+export type RestKind = 'poll' | 'backoff' | 'breather';
+
+export interface JobTimers extends Timers {
+  /** Stands for `after` while a job waits. By this, a test site knows when its jobs are done. */
+  readonly rest?: ((milliseconds: number, call: () => void, kind: RestKind) => Disposable) | undefined;
+}
+
+const rest = (timers: JobTimers, milliseconds: number, call: () => void, kind: RestKind): Disposable =>
+  timers.rest?.(milliseconds, call, kind) ?? timers.after(milliseconds, call);
+
 /** @returns false if the signal has ended the wait */
-export function wait(timers: Timers, milliseconds: number, signal: AbortSignal): Promise<boolean> {
+export function wait(
+  timers: JobTimers,
+  milliseconds: number,
+  signal: AbortSignal,
+  kind: RestKind = 'poll',
+): Promise<boolean> {
   if (signal.aborted) return Promise.resolve(false);
   return new Promise((resolve) => {
     const end = () => {
@@ -10,7 +29,7 @@ export function wait(timers: Timers, milliseconds: number, signal: AbortSignal):
       signal.removeEventListener('abort', end);
       resolve(!signal.aborted);
     };
-    const timer = timers.after(milliseconds, end);
+    const timer = rest(timers, milliseconds, end, kind);
     signal.addEventListener('abort', end);
   });
 }
@@ -27,13 +46,13 @@ export function untilAborted<Value>(work: Promise<Value>, signal: AbortSignal): 
 
 /** Lets work sleep until there is more to do. A ring while it is awake ends its next wait at once. */
 export class Alarm {
-  readonly #timers: Timers;
+  readonly #timers: JobTimers;
   readonly #signal: AbortSignal;
   #hasRung = false;
   #wake: (() => void) | undefined;
 
   /** @param signal ends all waiting */
-  constructor(timers: Timers, signal: AbortSignal) {
+  constructor(timers: JobTimers, signal: AbortSignal) {
     this.#timers = timers;
     this.#signal = signal;
     signal.addEventListener('abort', () => this.ring(), { once: true });
@@ -46,7 +65,7 @@ export class Alarm {
 
   async wait(milliseconds: number): Promise<void> {
     if (!this.#hasRung && !this.#signal.aborted) {
-      using _ = this.#timers.after(milliseconds, () => this.ring());
+      using _ = rest(this.#timers, milliseconds, () => this.ring(), 'poll');
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
       });

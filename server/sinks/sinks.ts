@@ -56,6 +56,11 @@ export class Sinks {
     return this.#all.reduce((sum, sink) => sum + sink.delivered, 0);
   }
 
+  /** One for each sink that pushes, and one that removes leftovers. */
+  get jobCount(): number {
+    return this.#all.filter(({ definition }) => definition.target !== undefined).length + 1;
+  }
+
   /** Empty until the replica is ready. */
   statuses() {
     return this.#options.replica.status.ready ? this.#all.map((sink) => sink.status()) : [];

@@ -98,6 +98,7 @@ export const folders: readonly Folder[] = [
   { path: 'resolvers/typed/', packages: ['graphql'] },
   { path: 'resolvers/sync/', packages: ['graphql'] },
   { path: 'device/', packages: ['graphql'], seenBy: ['device/', 'clients/client/'] },
+  { path: 'clients/files/', packages: ['@noble/hashes'], seenBy: ['clients/'] },
   { path: 'clients/client/', packages: ['graphql'], seenBy: ['clients/'] },
   { path: 'clients/libraries/', packages: ['graphql'], seenBy: ['clients/'] },
   { path: 'clients/apollo/', seenBy: nothing },
@@ -129,6 +130,7 @@ export const folders: readonly Folder[] = [
   { path: 'server/inspection/' },
   { path: 'server/backup/' },
   { path: 'server/' },
+  { path: 'clients/testing/', seenBy: nothing },
   { path: 'server/process/' },
   // Deployments start `dist/server/main.js`, so it stays outside server/process/.
   { path: 'server/main.ts' },
