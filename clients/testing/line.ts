@@ -46,7 +46,7 @@ export class Line {
     return response;
   };
 
-  readonly webSocketImpl = ((line: Line) =>
+  readonly webSocketImpl: unknown = ((line: Line) =>
     class extends WebSocket {
       constructor(url: string, protocols?: string | string[]) {
         super(url, protocols, { createConnection: () => line.#connect() });
