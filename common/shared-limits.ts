@@ -75,6 +75,8 @@ export const limits = {
     scopes: 100,
     /** Of one device, which holds them all in memory. */
     rows: 500_000,
+    /** Of one window, also once it has grown. The server looks at them all when one of them changes. */
+    windowRows: 5_000,
     /** In the outbox of one device. */
     operations: 10_000,
     /** Queued operations in one request: 1,000 take two round trips. */

@@ -2,22 +2,26 @@
 import { coerceInputValue, isInputType } from 'graphql';
 import type { ReadFrom } from '../access/rule-filter.ts';
 import { memoized } from '../common/memoized.ts';
+import { limits } from '../common/shared-limits.ts';
 import { idField } from '../definitions/names.ts';
 import { fieldBelow, referenceIn, rootOf } from '../definitions/values.ts';
 import { atOnce } from '../replica/environment/turns.ts';
-import { fieldReader, isIdPath } from '../replica/query/filters/fields.ts';
+import { fieldReader, isIdPath, storedPath } from '../replica/query/filters/fields.ts';
 import { compileFilter, type Filter } from '../replica/query/filters/filter.ts';
+import type { OrderField } from '../replica/query/filters/order.ts';
 import { withoutMembers } from '../replica/query/members.ts';
+import type { PageRequest } from '../replica/query/pages/page-request.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { Value } from '../replica/values/value.ts';
 import { decodeGlobalId } from '../resolvers/global-ids.ts';
-import { isTypedInput, typedFilter } from '../resolvers/typed/filters.ts';
+import { isTypedInput, typedFilter, typedOrder } from '../resolvers/typed/filters.ts';
 import type { Api } from './api.ts';
 import type { LoadedScope } from './engine-types.ts';
 import { implies } from './implication.ts';
 import { entryOf } from './keyed.ts';
 import { NotSyncedError } from './results.ts';
 import { isGenerated, type Row, type Slot } from './row.ts';
+import { Edge, edges, Window } from './window.ts';
 
 /** Reads rows without asking for coverage. */
 export interface Evidence {
@@ -30,18 +34,22 @@ const randomId = /^(?:[\da-f]{32}|[\da-f-]{36})$/;
 
 const predicateOf = memoized((filter: Filter) => compileFilter(filter));
 
+const edgeOf = (window: Window, order: readonly OrderField[], evidence: Evidence) =>
+  new Edge(window, evidence.slot(edges, window.edgeId), order);
+
 export class Coverage {
   readonly #api: Api;
   readonly #whole = new Set<string>();
   readonly #filters = new Map<string, Filter[]>();
+  readonly #windows = new Map<string, Window[]>();
   /** What the tests that stand for references ask of their targets. */
   readonly #targets = new Map<Filter, ReadFrom | undefined>();
 
   constructor(api: Api, scopes: readonly LoadedScope[]) {
     this.#api = api;
-    for (const scope of scopes)
+    for (const [place, scope] of scopes.entries())
       try {
-        this.#add(scope);
+        this.#add(scope, place);
       } catch {
         // A scope that the manifest cannot read covers only the ids of its rows.
       }
@@ -50,26 +58,52 @@ export class Coverage {
   /** False if no scope would bring the row. */
   mayHold(row: Row, evidence: Evidence): boolean {
     const filters = this.#filters.get(row.collection) ?? [];
-    return this.#whole.has(row.collection) || filters.some((filter) => this.#holds(filter, row, evidence) !== false);
+    const mayMatch = (filter: Filter | undefined) => !filter || this.#holds(filter, row, evidence) !== false;
+    const isWithin = (window: Window) => mayMatch(window.filter) && edgeOf(window, window.order, evidence).follows(row);
+    const windows = this.#windows.get(row.collection) ?? [];
+    return this.#whole.has(row.collection) || filters.some(mayMatch) || windows.some(isWithin);
   }
 
-  covers(collection: string, filter: Filter | undefined, evidence: Evidence): boolean {
+  /** @param besides counts as a further scope */
+  covers(collection: string, filter: Filter | undefined, evidence: Evidence, besides?: Filter): boolean {
+    const filters = this.#filters.get(collection) ?? [];
     return (
       this.#whole.has(collection) ||
-      implies(filter, this.#filters.get(collection) ?? [], {
+      implies(filter, besides ? [...filters, besides] : filters, {
         hasAll: (path, value) => typeof value === 'string' && this.#hasAll(collection, path, value, evidence),
         passes: (test, value) => this.#passes(test, value, evidence),
       })
     );
   }
 
-  /** The error that names a scope which would cover a read. */
-  missing(collection: string, filter: Filter | undefined): NotSyncedError {
+  /** The edges before which the device has all matches of a read. */
+  *edgesFor({ collection, filter, order }: PageRequest, evidence: Evidence): Generator<Edge> {
+    for (const window of this.#windows.get(collection) ?? []) {
+      if (window.sharedWith(order).fields.length === 0) continue;
+      if (!window.filter || this.covers(collection, filter, evidence, window.filter))
+        yield edgeOf(window, order, evidence);
+    }
+  }
+
+  /** The error that names a scope which would cover a read. @param window one that would, too */
+  missing(collection: string, filter: Filter | undefined, window?: string): NotSyncedError {
     const where = this.#filters.has(collection) && this.#conditionOf(collection, filter);
-    const narrow = where ? `{ collection: '${collection}', where: { ${where} } } or ` : '';
-    return new NotSyncedError(
-      `this device may lack documents of ${collection}: add the scope ${narrow}{ collection: '${collection}' }`,
-    );
+    const scopes = [window, where && `{ collection: '${collection}', where: { ${where} } }`];
+    const named = [...scopes.filter(Boolean), `{ collection: '${collection}' }`].join(' or ');
+    return new NotSyncedError(`this device may lack documents of ${collection}: add the scope ${named}`);
+  }
+
+  /** A window that would cover a first page, if it is easy to spell. */
+  windowFor({ collection, filter, order, first, after, before, last, offset = 0 }: PageRequest): string | undefined {
+    const condition = filter?.kind === 'eq' && this.#conditionOf(collection, filter);
+    const paths = order.map(({ path }) => storedPath(path));
+    if ((filter && !condition) || paths.length === 0 || paths.some(({ length }) => length > 1)) return undefined;
+    if (!first || first + offset > limits.sync.windowRows || (after ?? before ?? last) !== undefined) return undefined;
+    const fields = paths.map((path, at) => {
+      return `{ ${this.#fieldAt(collection, path)?.renamed ?? path.join()}: '${order[at]?.direction}' }`;
+    });
+    const where = condition ? ` where: { ${condition} },` : '';
+    return `{ collection: '${collection}',${where} orderBy: [${fields.join(', ')}], first: ${first + offset} }`;
   }
 
   #conditionOf(collection: string, filter: Filter | undefined): string | undefined {
@@ -80,7 +114,8 @@ export class Coverage {
     return `${field?.kind === 'reference' ? idField(name) : name}: { eq: ${JSON.stringify(filter.value)} }`;
   }
 
-  #add({ collection, where }: LoadedScope): void {
+  #add(scope: LoadedScope, place: number): void {
+    const { collection, where, orderBy, edge } = scope;
     const { definitions, schema } = this.#api;
     const filters = entryOf(this.#filters, collection, () => []);
     const definition = definitions.get(collection);
@@ -93,7 +128,10 @@ export class Coverage {
       return test;
     };
     const filter = atOnce(typedFilter(definition, input, { definitions, reader: { matching: () => [] }, join }));
-    if (filter) filters.push(filter);
+    if (edge !== undefined) {
+      const window = new Window(scope, place, filter, typedOrder(definition, orderBy));
+      entryOf(this.#windows, collection, () => []).push(window);
+    } else if (filter) filters.push(filter);
     else this.#whole.add(collection);
   }
 

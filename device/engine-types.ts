@@ -16,6 +16,19 @@ export interface LoadedScope {
   readonly collection: string;
   /** The typed filter, as JSON. */
   readonly where?: Variables | undefined;
+  readonly orderBy?: readonly Variables[] | undefined;
+  /** Makes the scope a window. */
+  readonly first?: number | undefined;
+  /** Takes the place of `first` once the window has grown. */
+  readonly size?: number | undefined;
+  /** The cursor of the first match beyond the window; undefined if the scope has all matches. */
+  readonly edge?: string | undefined;
+}
+
+/** A window, and a size at which it may cover a read. */
+export interface Growth {
+  readonly scope: LoadedScope;
+  readonly size: number;
 }
 
 /** By the response key of a write by filter: the ids that the device matched. */
@@ -45,6 +58,8 @@ export interface EngineUpdate {
 export interface Uncovered {
   readonly kind: 'uncovered';
   readonly offline: FormattedExecutionResult;
+  /** Given if only rows beyond the edges of windows were missed. */
+  readonly growths?: readonly Growth[];
 }
 
 export type LocalAnswer = { readonly kind: 'answered'; readonly result: FormattedExecutionResult } | Uncovered;

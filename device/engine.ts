@@ -24,10 +24,20 @@ import { needsServer, notSynced, sameJson } from './results.ts';
 import { type Effect, Store } from './store.ts';
 import { errorsIn } from './validation.ts';
 import { Watch } from './watch.ts';
+import { changedEdges } from './window.ts';
 
 export type OptimisticFunctions = Functions;
 
 type Listener = (answer: LocalAnswer) => void;
+
+/** All that coverage depends on, but for the place of an edge. */
+const outlineOf = ({ collection, where, orderBy, first, edge }: LoadedScope) => [
+  collection,
+  where,
+  orderBy,
+  first,
+  !edge,
+];
 
 export class Engine implements LocalEngine {
   readonly #optimistic: OptimisticFunctions;
@@ -45,11 +55,12 @@ export class Engine implements LocalEngine {
   }
 
   update(update: EngineUpdate): void {
-    const scopes = update.scopes?.map(({ collection, where }) => ({ collection, where })) ?? this.#scopes;
-    const hasOtherScopes = !sameJson(scopes, this.#scopes);
+    const [former, { scopes = former }] = [this.#scopes, update];
+    const hasOtherScopes = scopes !== former && !sameJson(scopes.map(outlineOf), former.map(outlineOf));
     if (hasOtherScopes) this.#ground = { ...this.#ground, coverage: new Coverage(this.#ground.api, scopes) };
     this.#scopes = scopes;
-    const changes = this.#store.update(update, hasOtherScopes);
+    const rows = [...(update.rows ?? []), ...changedEdges(former, scopes)];
+    const changes = this.#store.update({ ...update, rows }, hasOtherScopes);
     if (changes.isEmpty) return;
     // All watches learn of the changes first, as a listener may cause further ones.
     for (const watch of this.#watches.keys()) watch.notice(changes);

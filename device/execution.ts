@@ -133,11 +133,13 @@ export class Execution {
       return known.data;
     }
     const [reads, { length }] = [new Reads(outer.round), this.#errors];
+    const shortages = this.#reader.shortages?.length;
     this.#reader.reads = reads;
     this.#depth += 1;
     try {
       const data = this.#object(fields, typed);
-      if (this.#errors.length === length) made.set(typed.document, { data, reads: reads.isEmpty ? undefined : reads });
+      const isWhole = this.#errors.length === length && this.#reader.shortages?.length === shortages;
+      if (isWhole) made.set(typed.document, { data, reads: reads.isEmpty ? undefined : reads });
       return data;
     } finally {
       this.#depth -= 1;

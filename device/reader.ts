@@ -5,16 +5,18 @@ import type { GroupedQuery } from '../replica/query/aggregates/group-matches.ts'
 import { type Group, readPaths } from '../replica/query/aggregates/grouping.ts';
 import { idPath } from '../replica/query/filters/fields.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
-import { cutOf, type Page, type PageRequest } from '../replica/query/pages/page-request.ts';
+import { cutOf, type Page, type PageCut, type PageRequest } from '../replica/query/pages/page-request.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { SharedContext, SharedReader } from '../resolvers/shared-context.ts';
 import type { Api } from './api.ts';
 import type { Coverage, Evidence } from './coverage.ts';
+import type { Growth } from './engine-types.ts';
 import type { Version } from './layer.ts';
 import { Reads } from './reads.ts';
 import { type NotSyncedError, needsServer } from './results.ts';
 import type { Row, Slot } from './row.ts';
 import { GroupedView, SortedView, type View, type ViewClass } from './views.ts';
+import { provenPage, shortageOf, type WindowRead } from './window.ts';
 
 /** All that an operation runs on. */
 export interface Ground {
@@ -36,12 +38,18 @@ const memory = {
 
 export const hasId = (id: string): Filter => ({ kind: 'eq', path: idPath, value: id });
 
+export interface Shortage extends Growth {
+  readonly error: NotSyncedError;
+}
+
 export class LocalReader implements SharedReader, Evidence {
   readonly context: SharedContext;
   readonly isUnlimited: boolean;
   reads = new Reads();
   /** How many reads were refused. The app's own code may catch their errors. */
   misses = 0;
+  /** V19. If set, a read past the edge of a window goes on, and is noted here. Its result must then be dropped. */
+  shortages: Shortage[] | undefined;
   protected readonly ground: Ground;
 
   constructor(ground: Ground) {
@@ -82,7 +90,7 @@ export class LocalReader implements SharedReader, Evidence {
     // L11. The server would complete a shortened cursor from its document.
     for (const cursor of [cut.after, cut.before])
       if (cursor?.keys.some(({ shortened }) => shortened)) this.get(collection, cursor.id);
-    this.cover(collection, filter);
+    if (!this.ground.coverage.covers(collection, filter, this)) return done(this.#pageInWindow(request, cut));
     return done(this.#view(collection, SortedView, filter, order).page(cut));
   }
 
@@ -130,6 +138,30 @@ export class LocalReader implements SharedReader, Evidence {
   miss(error: NotSyncedError): never {
     this.misses += 1;
     throw error;
+  }
+
+  #pageInWindow(request: PageRequest, cut: PageCut): Page {
+    const [{ collection, filter, order }, { coverage }] = [request, this.ground];
+    const miss = (window?: string) => this.miss(coverage.missing(collection, filter, window));
+    let view: SortedView | undefined;
+    let least: { readonly read: WindowRead; readonly rows: number } | undefined;
+    for (const edge of coverage.edgesFor(request, this)) {
+      view ??= this.#view(collection, SortedView, filter, order);
+      const hasEdge = this.slot(collection, edge.id) !== undefined;
+      const read = { edge, cut, page: view.page(cut), hasEdge, hasAllMatches: edge.window.isWithin(filter) };
+      const rows = shortageOf(read);
+      if (rows === 0) return provenPage(read, miss);
+      if (rows !== undefined && (least === undefined || rows < least.rows)) least = { read, rows };
+    }
+    if (least === undefined || view === undefined) return miss(coverage.windowFor(request));
+    const { edge, page } = least.read;
+    const [{ scope }, size] = [edge.window, edge.size + least.rows];
+    const window = JSON.stringify({ collection, where: scope.where, orderBy: scope.orderBy, first: size });
+    if (this.shortages === undefined) return miss(window);
+    this.shortages.push({ scope, size, error: coverage.missing(collection, filter, window) });
+    // Any row shows whether the selection needs the server anyway.
+    const documents = page.documents.length > 0 ? page.documents : view.all().slice(0, 1);
+    return { ...page, documents, totalCount: () => miss() };
   }
 
   #view<Kind extends View, Detail>(

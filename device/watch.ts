@@ -46,6 +46,16 @@ export class Watch {
     const reader = new LocalReader(ground);
     this.reads = new Reads(this.#round);
     reader.reads = this.reads;
+    reader.shortages = [];
+    const answer = this.#run(plan, reader);
+    const [shortage] = reader.shortages;
+    if (shortage === undefined || answer.kind === 'uncovered') return answer;
+    this.#former = undefined;
+    const growths = reader.shortages.map(({ scope, size }) => ({ scope, size }));
+    return { ...uncovered(notSynced(shortage.error)), growths };
+  }
+
+  #run(plan: Plan, reader: LocalReader): LocalAnswer {
     try {
       if (plan.root === 'Mutation') throw needsServer('a watched mutation');
       this.#fields ??= plan.fields.map((field) => plan.planned(field));

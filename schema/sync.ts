@@ -1,12 +1,10 @@
 /** Adds the subscription `sync` to the schema. */
 import { type GraphQLResolveInfo, getVariableValues, Kind, parseType } from 'graphql';
 import { BadUserInputError } from '../common/errors.ts';
-import type { CollectionDefinition } from '../definitions/definitions.ts';
 import type { Json } from '../replica/values/json.ts';
 import { selectedFields } from '../resolvers/selection.ts';
 import { openSync, type ScopeInput, type SentOperationInput } from '../resolvers/sync/sync.ts';
 import type { SyncEvent } from '../resolvers/sync/sync-source.ts';
-import type { TypedInput } from '../resolvers/typed/filters.ts';
 import type { Builder } from './builder/builder.ts';
 import { manifestOf } from './manifest.ts';
 
@@ -20,6 +18,9 @@ export function addSync(builder: Builder): void {
       key: t.id({ required: true, description: 'Names the scope in events. With a new key, it begins anew.' }),
       collection: t.string({ required: true, description: 'The name of the collection.' }),
       where: t.field({ type: 'JSON', description: "A value of the collection's typed filter." }),
+      orderBy: t.field({ type: 'JSON', description: "For a window: a value of the collection's typed `orderBy`." }),
+      first: t.int({ description: 'Makes the scope a window, of so many documents.' }),
+      formerFirst: t.int({ description: 'The smaller `first` that `after` was made for. Only further rows are sent.' }),
     }),
   });
 
@@ -36,7 +37,7 @@ export function addSync(builder: Builder): void {
     fields: (t) => ({
       changes: t.field({
         type: 'JSON',
-        description: 'A list of `{ scope, initial, rows, patches, removed }`, to apply in order.',
+        description: 'A list of `{ scope, initial, rows, patches, removed, edge }`, to apply in order.',
         resolve: ({ changes }) => asJson(changes),
       }),
       hasMore: t.exposeBoolean('hasMore', { description: 'False once all scopes show one version.' }),
@@ -79,7 +80,8 @@ export function addSync(builder: Builder): void {
       },
       subscribe: (_, args, context, info) =>
         openSync(args, context, {
-          typedWhere: (definition, where) => typedWhere(definition, where, info),
+          typedWhere: ({ type }, where) => typedValue('where', `${type}Filter`, where, info),
+          typedOrderBy: ({ type }, orderBy) => typedValue('orderBy', `[${type}Order!]`, orderBy, info),
           manifest() {
             if (!selectedFields(info, []).has('manifest')) return undefined;
             const { definitions, principal, replica } = context;
@@ -96,14 +98,14 @@ export function addSync(builder: Builder): void {
   }));
 }
 
-/** Reads JSON as GraphQL reads a variable of the collection's filter. @throws {BadUserInputError} */
-function typedWhere({ type }: CollectionDefinition, where: unknown, info: GraphQLResolveInfo): TypedInput | undefined {
-  if (where == null) return undefined;
-  const variable = { kind: Kind.VARIABLE, name: { kind: Kind.NAME, value: 'where' } } as const;
-  const declared = { kind: Kind.VARIABLE_DEFINITION, variable, type: parseType(`${type}Filter`) } as const;
-  const read = getVariableValues(info.schema, [declared], { where }, { maxErrors: 1 });
+/** Reads JSON as GraphQL reads a variable of a type. @throws {BadUserInputError} */
+function typedValue<Value>(name: string, type: string, json: unknown, info: GraphQLResolveInfo): Value | undefined {
+  if (json == null) return undefined;
+  const variable = { kind: Kind.VARIABLE, name: { kind: Kind.NAME, value: name } } as const;
+  const declared = { kind: Kind.VARIABLE_DEFINITION, variable, type: parseType(type) } as const;
+  const read = getVariableValues(info.schema, [declared], { [name]: json }, { maxErrors: 1 });
   const [error] = read.errors ?? [];
-  if (error !== undefined) throw new BadUserInputError('where', error.message.replace('Variable "$where" ', ''));
+  if (error !== undefined) throw new BadUserInputError(name, error.message.replace(`Variable "$${name}" `, ''));
   // Version 17 of graphql-js nests the values.
-  return (Reflect.get(read, 'variableValues') ?? read).coerced.where;
+  return (Reflect.get(read, 'variableValues') ?? read).coerced[name];
 }

@@ -86,19 +86,43 @@ type Filter<Collections, Name> = Name extends keyof Collections
     : never
   : never;
 
-/** The rows of one collection that a device keeps: all that the user may read, or those that match `where`. */
+type Direction = 'ASC' | 'DESC';
+
+/** One field, as `orderBy` takes it in GraphQL. */
+type FieldOrder<Fields> = {
+  [Name in keyof Fields]: Fields[Name] extends { readonly kind: 'map'; readonly fields: infer Inner }
+    ? { readonly [Key in Name]: FieldOrder<Inner> }
+    : Fields[Name] extends { readonly kind: ComparedKind | 'enumeration' }
+      ? { readonly [Key in Name]: Direction }
+      : never;
+}[keyof Fields];
+
+type Order<Collection> = Collection extends { readonly fields: infer Fields }
+  ? FieldOrder<Fields> | { readonly _id: Direction }
+  : never;
+
+/** The rows of one collection that a device keeps. */
+interface ScopeMembers<Name, Where, OrderField> {
+  readonly collection: Name;
+  /** Without it, the scope has all rows that the user may read. */
+  readonly where?: Where | undefined;
+  /** The order of a window. */
+  readonly orderBy?: OrderField | readonly OrderField[] | undefined;
+  /** Makes the scope a window, which has only so many of the first matches. */
+  readonly first?: number | undefined;
+  /** Whether the device also fetches the attachments of these rows. */
+  readonly files?: boolean | undefined;
+}
+
 export type Scope<Collections = AnyCollections> = NoInfer<
   // Without `NoInfer`, the compiler would make up collections from the scopes of a client without a type argument.
   string extends keyof Collections
-    ? { readonly collection: string; readonly where?: AnyFields | undefined }
+    ? ScopeMembers<string, AnyFields, AnyFields>
     : ScopeOf<Collections, keyof Collections>
-> & {
-  /** Whether the device also fetches the attachments of these rows. */
-  readonly files?: boolean | undefined;
-};
+>;
 
-type ScopeOf<Collections, Name> = Name extends string
-  ? { readonly collection: Name; readonly where?: Filter<Collections, Name> | undefined }
+type ScopeOf<Collections, Name extends keyof Collections> = Name extends string
+  ? ScopeMembers<Name, Filter<Collections, Name>, Order<Collections[Name]>>
   : never;
 
 type AnyDocument = AnyFields & { readonly _id: string };

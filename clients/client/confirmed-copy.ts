@@ -33,7 +33,7 @@ export class ConfirmedCopy {
   token: string | undefined;
   basedOn: string | undefined;
   manifest: HashedManifest | undefined;
-  readonly #byKey = new Map<string, { readonly scope: KeyedScope; readonly rows: ScopeRows }>();
+  readonly #byKey = new Map<string, { scope: KeyedScope; readonly rows: ScopeRows }>();
   /** By collection, the ids whose changes are not shown yet. */
   #unshown = new Map<string, Set<string>>();
   /** The state that the storage had last. */
@@ -74,6 +74,7 @@ export class ConfirmedCopy {
       const scope = scopes.find(({ key }) => key === change.scope);
       if (scope !== undefined) this.#change(scope, change);
     }
+    for (const { key, size } of scopes) if (size !== this.#byKey.get(key)?.scope.size) this.#amend(key, { size });
     [this.token, this.basedOn, this.manifest] = [token, version, manifest ?? this.manifest];
   }
 
@@ -164,6 +165,7 @@ export class ConfirmedCopy {
     this.keepOnly(({ key }) => scopes.some((scope) => scope.key === key));
     for (const { chunks, ...scope } of scopes) {
       const [rows, changed] = [this.#rowsOf(scope), this.#unshownIn(scope)];
+      this.#byKey.set(scope.key, { scope, rows });
       for (let place = 0; place < Math.max(chunks.length, rows.chunks.length); place += 1) {
         const version = chunks[place] ?? '';
         if (rows.chunks[place]?.version !== version)
@@ -175,9 +177,10 @@ export class ConfirmedCopy {
     [this.#stored, this.token, this.basedOn] = [state, state?.token, state?.basedOn];
   }
 
-  #change(scope: KeyedScope, { initial, rows = [], patches = [], removed = [] }: ScopeChange): void {
+  #change(scope: KeyedScope, { initial, rows = [], patches = [], removed = [], edge }: ScopeChange): void {
     if (initial) this.keepOnly(({ key }) => key !== scope.key);
     const [held, changed] = [this.#rowsOf(scope), this.#unshownIn(scope)];
+    if (edge !== undefined) this.#amend(scope.key, { edge: edge ?? undefined });
     for (const id of removed) {
       changed.add(id);
       held.delete(id);
@@ -191,6 +194,11 @@ export class ConfirmedCopy {
       changed.add(idOf(row));
       held.set(idOf(row), row);
     }
+  }
+
+  #amend(key: string, window: Pick<KeyedScope, 'edge' | 'size'>): void {
+    const held = this.#byKey.get(key);
+    if (held) held.scope = { ...held.scope, ...window };
   }
 
   #rowsOf(scope: KeyedScope): ScopeRows {

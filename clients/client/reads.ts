@@ -1,6 +1,8 @@
 /** V8. The device answers a read that its scopes cover. The server answers any other, or nobody does. */
-import type { Uncovered } from '../../device/engine-types.ts';
+import { limits } from '../../common/shared-limits.ts';
+import type { Growth, LocalAnswer, Uncovered } from '../../device/engine-types.ts';
 import { type ClientRequest, resultFrom } from './requests.ts';
+import { type KeyedScope, nameOf, type WindowSizes } from './scopes.ts';
 import { askServer, haveArrived, whileOnline } from './server-operations.ts';
 import { ServerWatch } from './server-watch.ts';
 import type { Session } from './session.ts';
@@ -20,23 +22,47 @@ export interface Watch {
   ended(): void;
 }
 
+/** A window grows by so many more rows than a watch lacks, so that a removal or a new row seldom makes it wait. */
+const spareRows = 10;
+
+/** Ties at the edge, or a distant cursor, may need any number of further rows. The server then answers sooner. */
+const mostGrowths = 4;
+
 /** Moves between the device and the server as scopes and rows come and go. */
 export function runWatch(session: Session, { request, next, ended }: Watch, signal: AbortSignal): void {
   let atServer: ServerWatch | undefined;
-  let uncovered: Uncovered = neverSynced;
+  /** Undefined while the device answers. */
+  let uncovered: Uncovered | undefined;
+  let isGrowing = false;
+  const isOver = () => uncovered === undefined || signal.aborted;
+  const offline = () => uncovered && next(resultFrom('device', uncovered.offline));
+  const seek = async () => {
+    isGrowing = true;
+    for (let round = 0; round < mostGrowths && uncovered?.growths && !signal.aborted; round += 1)
+      if (!(await grow(session, uncovered.growths, isOver))) break;
+    isGrowing = false;
+    if (!isOver()) atServer ??= new ServerWatch(session, request, { next, offline, ended });
+  };
+  const take = (answer: LocalAnswer) => {
+    uncovered = answer.kind === 'uncovered' ? answer : undefined;
+    if (answer.kind === 'answered') {
+      atServer?.stop();
+      atServer = undefined;
+      next(resultFrom('device', answer.result));
+    } else if (!isGrowing) void seek();
+  };
   signal.addEventListener('abort', () => atServer?.stop());
-  session.shown.watch(
-    request,
-    (answer) => {
-      if (answer.kind === 'answered') {
-        atServer?.stop();
-        atServer = undefined;
-        return next(resultFrom('device', answer.result));
-      }
-      uncovered = answer;
-      const offline = () => next(resultFrom('device', uncovered.offline));
-      atServer ??= new ServerWatch(session, request, { next, offline, ended });
-    },
-    signal,
-  );
+  session.shown.watch(request, take, signal);
+}
+
+/** V19. Has the sync bring the rows that a watch lacks. @returns false if they do not come */
+async function grow(session: Session, growths: readonly Growth[], isOver: () => boolean): Promise<boolean> {
+  const most = limits.sync.windowRows;
+  const sizes: WindowSizes = growths.map(({ scope, size }) => [nameOf(scope), Math.min(size + spareRows, most)]);
+  const isShort = (scope: KeyedScope) =>
+    sizes.some(([name, size]) => (scope.size ?? 0) < size && name === nameOf(scope));
+  const isDone = () => isOver() || !session.shown.scopes.some(isShort);
+  session.grow(sizes);
+  await whileOnline(session, () => isDone() || session.refusal !== undefined);
+  return isDone();
 }

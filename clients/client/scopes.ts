@@ -15,24 +15,44 @@ export interface KeyedScope extends LoadedScope {
   readonly key: string;
 }
 
-export const nameOf = ({ collection, where }: LoadedScope): ScopeName =>
-  canonicalJson(where && Object.keys(where).length > 0 ? { collection, where } : { collection });
+export const nameOf = ({ collection, where, orderBy, first }: LoadedScope): ScopeName =>
+  canonicalJson({
+    collection,
+    ...(where && Object.keys(where).length > 0 && { where }),
+    ...(orderBy && orderBy.length > 0 && { orderBy }),
+    ...(first !== undefined && { first }),
+  });
 
 /** The name of the rows alone, which stay when `files` changes. */
 export const withoutFiles = (name: ScopeName): ScopeName => nameOf(JSON.parse(name));
 
 /** @throws {RequestError} */
 export function checkedName(scope: unknown): ScopeName {
-  const { collection, where, files, ...others } = jsonFieldsOf(Object(scope), ['sync']);
+  const { collection, where, orderBy, first, files, ...others } = jsonFieldsOf(Object(scope), ['sync']);
   const [other] = Object.keys(others);
   if (typeof collection !== 'string') throw badInput('sync.collection: give each scope the name of a collection');
-  if (other !== undefined) throw badInput(`sync.${other}: a scope has only collection, where and files`);
+  if (other !== undefined)
+    throw badInput(`sync.${other}: a scope has only collection, where, orderBy, first and files`);
   if (where != null && (typeof where !== 'object' || Array.isArray(where)))
     throw badInput(`sync.where: give ${collection} a filter, such as { status: { eq: 'OPEN' } }`);
   if (files != null && typeof files !== 'boolean') throw badInput(`sync.files: give ${collection} true or false`);
-  const name = nameOf({ collection, where: Object(where) });
+  const name = nameOf({ collection, where: Object(where), ...checkedWindow(collection, orderBy, first) });
   return files ? canonicalJson({ ...JSON.parse(name), files }) : name;
 }
+
+function checkedWindow(collection: string, orderBy: unknown, first: unknown): Pick<LoadedScope, 'orderBy' | 'first'> {
+  if (orderBy == null && first == null) return {};
+  const most = limits.sync.windowRows;
+  if (typeof first !== 'number' || !Number.isInteger(first) || first < 1 || first > most)
+    throw badInput(`sync.first: give the window of ${collection} 1 to ${most} rows, or leave orderBy out too`);
+  const fields: readonly unknown[] = [orderBy ?? []].flat();
+  if (fields.some((field) => typeof field !== 'object' || Object.keys(field ?? {}).length !== 1))
+    throw badInput(`sync.orderBy: give ${collection} one field, such as { sentAt: 'DESC' }, or a list of these`);
+  return { orderBy: fields.map(Object), first };
+}
+
+/** The sizes to which windows grow. */
+export type WindowSizes = readonly (readonly [name: ScopeName, size: number])[];
 
 export const tooManyScopes = (): RequestError =>
   badInput(`sync: a device may have ${limits.sync.scopes} scopes: evict some, or join them with the filter \`in\``);
@@ -54,6 +74,7 @@ export class WantedScopes {
   isLoaded = false;
   readonly #storage: DeviceStorage;
   #added: readonly ScopeName[] = [];
+  readonly #sizes = new Map<ScopeName, number>();
   /** The scopes that this tab was the first to add, until their first refusal. */
   readonly #new = new Set<ScopeName>();
 
@@ -71,10 +92,19 @@ export class WantedScopes {
     return new Set([...this.declared, ...this.#added].filter((name) => JSON.parse(name).files).map(withoutFiles));
   }
 
+  get sizes(): WindowSizes {
+    return [...this.#sizes];
+  }
+
+  /** V19. A window keeps its size until the tab closes, or the app evicts it. */
+  grow(sizes: WindowSizes): void {
+    for (const [name, size] of sizes) this.#sizes.set(name, Math.max(size, this.#sizes.get(name) ?? 0));
+  }
+
   /** @throws {StorageError} */
   async load(): Promise<void> {
     this.#added = addedIn(await this.#storage.read(addedKey));
-    this.isLoaded = true;
+    this.#loaded();
   }
 
   assume(name: ScopeName): void {
@@ -111,9 +141,15 @@ export class WantedScopes {
     this.#added = changed(this.#added);
     await this.#storage.update([addedKey], (found) => {
       this.#added = changed(found.has(addedKey) ? addedIn(found) : this.#added);
-      this.isLoaded = true;
+      this.#loaded();
       return new Map([[addedKey, this.#added]]);
     });
+  }
+
+  #loaded(): void {
+    const wanted = this.#wanted();
+    this.isLoaded = true;
+    for (const name of this.#sizes.keys()) if (!wanted.has(name)) this.#sizes.delete(name);
   }
 
   #wanted(): ReadonlySet<ScopeName> {

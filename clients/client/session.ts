@@ -14,7 +14,7 @@ import type { DeviceStorage } from '../storage/storage.ts';
 import { DeviceStore } from './device-store.ts';
 import { Inclusions } from './inclusions.ts';
 import { OperationQueue } from './operation-queue.ts';
-import { type KeyedScope, nameOf, type ScopeName, WantedScopes, withoutFiles } from './scopes.ts';
+import { type KeyedScope, nameOf, type ScopeName, WantedScopes, type WindowSizes, withoutFiles } from './scopes.ts';
 import { ShownState } from './shown-state.ts';
 import { SyncReader } from './sync-reader.ts';
 import { TabLead } from './tab-lead.ts';
@@ -37,6 +37,7 @@ export interface SessionOptions {
 type TabMessage =
   | { readonly kind: 'stored'; readonly keys: readonly string[] }
   | { readonly kind: 'scopes'; readonly declared: readonly ScopeName[]; readonly changed?: ScopeName | undefined }
+  | { readonly kind: 'grow'; readonly sizes: WindowSizes }
   | { readonly kind: 'refused'; readonly name: ScopeName; readonly errors: readonly GraphQLAnswerError[] }
   | { readonly kind: 'catch up' | 'caught up'; readonly id: string; readonly token?: string | undefined }
   | { readonly kind: 'cleared' };
@@ -95,6 +96,9 @@ export class Session {
     this.store = new DeviceStore({
       ...{ storage, status, signal, queue: this.queue, shown: this.shown },
       replaced: () => {
+        // Two processes must not undo each other's growth for ever.
+        for (const scope of this.#reader ? this.store.copy.scopes : [])
+          if (scope.size) this.#scopes.grow([[nameOf(scope), scope.size]]);
         this.#closeReader();
         // Another process may have changed the scopes.
         void this.#followScopes();
@@ -186,6 +190,13 @@ export class Session {
     });
   }
 
+  /** V19. Has the sync bring further rows of windows. */
+  grow(sizes: WindowSizes): void {
+    this.#scopes.grow(sizes);
+    this.#tabs.tell({ kind: 'grow', sizes });
+    void this.store.inTurn(() => this.#playRole());
+  }
+
   /** @returns false if the session or the signal ends before the condition holds */
   until(holds: () => boolean, signal?: AbortSignal): Promise<boolean> {
     return new Promise((resolve) => {
@@ -255,7 +266,9 @@ export class Session {
   }
 
   async #leadChanged(): Promise<void> {
+    const { sizes } = this.#scopes;
     this.#tabs.tell({ kind: 'scopes', declared: this.#options.scopes });
+    if (sizes.length > 0) this.#tabs.tell({ kind: 'grow', sizes });
     for (const [id, token] of this.#asked) this.#tabs.tell({ kind: 'catch up', id, token });
     void this.store.inTurn(() => Promise.all([this.store.load(), this.#scopes.load()]));
     await this.store.inTurn(() => this.#playRole());
@@ -274,7 +287,7 @@ export class Session {
       this.#reader ??= this.#newReader();
       // A failed read must not cost the device the rows of its added scopes.
       if (!this.#scopes.isLoaded) for (const scope of this.store.copy.scopes) this.#scopes.assume(nameOf(scope));
-      this.#reader.follow(this.#scopes.names);
+      this.#reader.follow(this.#scopes.names, this.#scopes.sizes);
     } else if (this.#tabs.isDecided && this.#following === undefined) {
       this.#closeReader();
       this.#following = new AbortController();
@@ -344,6 +357,9 @@ export class Session {
         for (const name of message.declared) this.#scopes.declared.add(name);
         this.#scopes.refused.delete(message.changed ?? '');
         return await this.#followScopes();
+      case 'grow':
+        this.#scopes.grow(message.sizes);
+        return await this.store.inTurn(() => this.#playRole());
       case 'refused':
         return await this.#refuse(message.name, new RequestError(message.errors));
       case 'catch up':

@@ -62,7 +62,7 @@ export class ShownState {
     this.basedOn = copy.basedOn ?? nothingSeen;
     const isNew = this.#adopt(copy.manifest);
     const { scopes } = copy;
-    const areSame = scopes.length === this.scopes.length && scopes.every((one, at) => one.key === this.scopes[at]?.key);
+    const areSame = scopes.length === this.scopes.length && scopes.every((one, at) => one === this.scopes[at]);
     this.scopes = scopes;
     const operations = [...this.#operations.values()];
     const rows = this.engine ? [...copy.takeChanges(isNew)] : [];

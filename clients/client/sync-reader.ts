@@ -8,7 +8,7 @@ import { finalErrors, loadErrorOf, RequestError } from '../connection/request-er
 import type { Status } from '../connection/status.ts';
 import type { User } from '../connection/users.ts';
 import type { Inclusion, Inclusions } from './inclusions.ts';
-import { type KeyedScope, nameOf, type ScopeName, tooManyScopes } from './scopes.ts';
+import { type KeyedScope, nameOf, type ScopeName, tooManyScopes, type WindowSizes } from './scopes.ts';
 
 export interface HashedManifest {
   readonly manifest: Manifest;
@@ -82,6 +82,8 @@ export class SyncReader {
   /** By the key of a scope that begins anew: its rows so far. */
   readonly #loaded = new Map<string, number>();
   #running: AbortController | undefined;
+  /** Stays open, unheard, while a window grows: the WebSocket would close with its last subscription. */
+  #former: AbortController | undefined;
   #hurry = new AbortController();
   #timesBehind = 0;
 
@@ -94,14 +96,18 @@ export class SyncReader {
   }
 
   /** Subscribes, unless it follows just these scopes already. */
-  follow(names: readonly ScopeName[]): void {
-    const followed = new Set(this.#scopes.map(nameOf));
-    if (this.#running && names.length === followed.size && names.every((name) => followed.has(name))) return;
+  follow(names: readonly ScopeName[], windows: WindowSizes): void {
+    const [followed, sizes] = [new Map(this.#scopes.map((scope) => [nameOf(scope), scope])), new Map(windows)];
+    const areSame = this.#running && names.length === followed.size && names.every((name) => followed.has(name));
+    if (areSame && names.every((name) => followed.get(name)?.size === sizes.get(name))) return;
     const known = new Map([...this.#scopes, ...this.#ofToken].map((scope) => [nameOf(scope), scope]));
-    this.#scopes = names
-      .slice(0, limits.sync.scopes)
-      .map((name) => known.get(name) ?? { key: newKey().slice(0, 8), ...JSON.parse(name) });
-    this.#status.set({ loading: { loaded: 0 } });
+    this.#scopes = names.slice(0, limits.sync.scopes).map((name) => ({
+      key: known.get(name)?.key ?? newKey().slice(0, 8),
+      ...JSON.parse(name),
+      size: sizes.get(name),
+    }));
+    if (!areSame) this.#status.set({ loading: { loaded: 0 } });
+    else if (this.isLive) [this.#former, this.#running] = [this.#running, undefined];
     this.restart();
     for (const name of names.slice(limits.sync.scopes)) this.#refuse(name, tooManyScopes());
   }
@@ -120,6 +126,7 @@ export class SyncReader {
   }
 
   close(): void {
+    this.#former?.abort();
     this.#stop();
     this.#status.close();
   }
@@ -132,13 +139,17 @@ export class SyncReader {
 
   async #run(signal: AbortSignal): Promise<void> {
     const { connection, user, inclusions, mutations, answered, interrupted } = this.#options;
+    const isFormer = () => signal === this.#former?.signal;
     let isFirst = true;
     const variables = () => {
       isFirst = true;
-      const asked = { scopes: this.#scopes, manifest: this.#manifest?.hash, mutations, ...inclusions.ask() };
+      const scopes = this.#scopes.map((scope) => this.#inputOf(scope));
+      const asked = { scopes, manifest: this.#manifest?.hash, mutations, ...inclusions.ask() };
       return this.#timesBehind < mostTimesBehind ? { ...asked, after: this.#token } : { ...asked, atLeast: undefined };
     };
     const received = ({ sync: event }: { readonly sync: SyncEvent }) => {
+      if (isFormer()) return;
+      this.#former?.abort();
       if (isFirst && !inclusions.opened(event.keySalt)) return this.restart();
       if (this.#timesBehind >= mostTimesBehind) inclusions.startedOver(event.version);
       this.#take(event);
@@ -154,7 +165,9 @@ export class SyncReader {
     try {
       await connection.follow(syncDocument, variables, received, signal, {
         user,
-        lost(refusal) {
+        lost: (refusal) => {
+          this.#former?.abort();
+          if (isFormer()) return;
           lost(refusal);
           interrupted();
         },
@@ -163,10 +176,18 @@ export class SyncReader {
         members: () => ({ extensions: { causality: false } }),
       });
     } catch (error) {
-      if (signal.aborted) return;
+      if (signal.aborted || isFormer()) return;
+      this.#former?.abort();
       this.#failed(loadErrorOf(error), signal);
       lost();
     }
+  }
+
+  /** V18. */
+  #inputOf({ key, collection, where, orderBy, first, size = first }: KeyedScope): object {
+    const former = this.#ofToken.find((scope) => scope.key === key);
+    const formerFirst = former?.size ?? former?.first;
+    return { key, collection, where, orderBy, first: size, ...(formerFirst !== size && { formerFirst }) };
   }
 
   #failed(error: RequestError, signal: AbortSignal): void {

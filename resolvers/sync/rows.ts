@@ -25,4 +25,6 @@ export interface ScopeChange {
   readonly rows?: readonly SyncRow[];
   readonly patches?: readonly RowPatch[];
   readonly removed?: readonly string[];
+  /** Of a window: the cursor of the first match beyond it, or null if it has all. Left out while it stays the same. */
+  readonly edge?: string | null;
 }

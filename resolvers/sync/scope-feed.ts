@@ -20,14 +20,18 @@ import type { OpenLive } from '../live-selection.ts';
 import type { ScopeChange } from './rows.ts';
 import type { SyncToken } from './sync-token.ts';
 import { addEdit, type Room, type RowEdit, takeRows, type UnsentRows } from './unsent-rows.ts';
+import { sharedWindowEdits, type Window, type WindowEdits, wholeWindow, windowEdits } from './window-edits.ts';
 
 export interface CheckedScope {
   readonly key: string;
   readonly hash: string;
   readonly definition: CollectionDefinition;
   readonly filter: Filter | undefined;
-  /** Set if the filter follows references. Only a live list can follow those, and it has no pages. */
+  /** Set for a window, and if the filter follows references. Only a live list can follow those, and it has no pages. */
   readonly openList: OpenLive | undefined;
+  readonly window: Window | undefined;
+  /** Set if a window has grown since the token. */
+  readonly former: { readonly hash: string; readonly first: number } | undefined;
 }
 
 export interface FeedHost {
@@ -46,6 +50,8 @@ export class ScopeFeed implements CopyListener, Disposable {
   /** Undefined unless pages are due. `rows` is the unsent rest of the page whose token is `after`. */
   #paging: { after: string | undefined; rows?: UnsentRows | undefined; isLast?: boolean } | undefined;
   #isInitial = false;
+  /** Undefined unless it is unsent. */
+  #edge: ScopeChange['edge'];
   /** False from the first page until the device has a whole version again. */
   #isExact = true;
 
@@ -54,7 +60,7 @@ export class ScopeFeed implements CopyListener, Disposable {
     const { replica } = host;
     this.scope = scope;
     this.#host = host;
-    this.place = replica.known(after?.places.get(scope.hash));
+    this.place = replica.known(after?.places.get((scope.former ?? scope).hash));
     const exact = after?.isWhole ? this.place : undefined;
     // Recent history knows no journaled version, but the present one needs no history.
     const isCurrent = exact === replica.copyToken && !decodeToken(exact, 'after').evicted;
@@ -64,7 +70,16 @@ export class ScopeFeed implements CopyListener, Disposable {
         (error) => this.ended(error),
       );
       this.#opened = list;
-      if (!isCurrent) this.#listed(list.first(exact));
+      const { window, former } = scope;
+      if (isCurrent && former === undefined) return;
+      const event = list.first(exact);
+      if (!window || !former || (event.initial && !isCurrent)) this.#listed(event);
+      else {
+        const change = isCurrent
+          ? { before: event.change.after, after: event.change.after, updated: [] }
+          : event.change;
+        this.#addOfWindow(windowEdits(change, window, former.first));
+      }
       return;
     }
     const copy = replica.copy({ collection: scope.definition.name, filter: scope.filter }, this);
@@ -125,10 +140,12 @@ export class ScopeFeed implements CopyListener, Disposable {
     const [paging, { key, definition }] = [this.#paging, this.scope];
     const unsent = paging ? paging.rows : this.#edits;
     if (unsent === undefined || room.bytes <= 0) return undefined;
-    const isEmpty = unsent.size === 0 && !this.#isInitial;
+    const edge = this.#edge;
+    const isEmpty = unsent.size === 0 && !this.#isInitial && edge === undefined;
     const rows = takeRows(unsent, definition, room, this.#isExact);
     const change: ScopeChange = this.#isInitial ? { scope: key, initial: true, ...rows } : { scope: key, ...rows };
     this.#isInitial = false;
+    this.#edge = undefined;
     if (paging === undefined) {
       this.place = undefined;
       if (unsent.size === 0) this.#edits = undefined;
@@ -136,7 +153,8 @@ export class ScopeFeed implements CopyListener, Disposable {
       this.place = paging.after;
       this.#paging = paging.isLast ? undefined : { after: paging.after };
     }
-    return isEmpty ? undefined : change;
+    if (isEmpty) return undefined;
+    return edge === undefined ? change : { ...change, edge };
   }
 
   /** The device has all scopes at this version. */
@@ -154,11 +172,24 @@ export class ScopeFeed implements CopyListener, Disposable {
     addEdit(this.#edits, edit);
   }
 
+  #addOfWindow({ edits, edge }: WindowEdits): void {
+    for (const edit of edits) this.#add(edit);
+    if (edge === undefined) return;
+    this.#edge = edge;
+    this.#edits ??= new Map();
+  }
+
   #listed({ initial, change }: LiveEvent): void {
+    const { window } = this.scope;
     if (initial || this.editCount > 2 * limits.liveDocuments) {
       this.#isInitial = true;
       this.#isExact = false;
-      this.#edits = new Map(Array.from(change.after, (is) => [is.id, { id: is.id, is }]));
+      this.#edits = new Map();
+      if (window) this.#addOfWindow(wholeWindow(change.after, window));
+      else for (const is of change.after) this.#add({ id: is.id, is });
+    } else if (window) {
+      this.#addOfWindow(sharedWindowEdits(change, window));
+      if (!this.hasUnsent) return;
     } else {
       for (const { id } of change.removed) this.#add({ id });
       for (const { document: is } of change.inserted) this.#add({ id: is.id, is });

@@ -16,6 +16,7 @@ import { liveBy } from '../typed/subscriptions.ts';
 import { scopeError } from './scope-error.ts';
 import { type SyncEvent, SyncSource } from './sync-source.ts';
 import { decodeSyncToken, type SyncToken, scopeHashCharacters } from './sync-token.ts';
+import type { Window } from './window-edits.ts';
 
 type Optional<Value> = Value | null | undefined;
 
@@ -23,6 +24,9 @@ export interface ScopeInput {
   readonly key: string;
   readonly collection: string;
   readonly where?: unknown;
+  readonly orderBy?: unknown;
+  readonly first?: Optional<number>;
+  readonly formerFirst?: Optional<number>;
 }
 
 export interface SentOperationInput {
@@ -43,6 +47,8 @@ export interface SyncArguments {
 export interface SyncSchema {
   /** @throws {BadUserInputError} */
   typedWhere(definition: CollectionDefinition, where: unknown): TypedInput | undefined;
+  /** @throws {BadUserInputError} */
+  typedOrderBy(definition: CollectionDefinition, orderBy: unknown): readonly TypedInput[] | undefined;
   /** Undefined if the device has it, or does not ask. */
   manifest(): object | undefined;
 }
@@ -90,13 +96,26 @@ function checkArguments({ scopes, sent, mutations, atLeast }: SyncArguments): vo
   if (atLeast != null) decodeToken(atLeast, 'atLeast');
 }
 
+function checkWindow({ orderBy, first }: ScopeInput): void {
+  const most = limits.sync.windowRows;
+  if (first == null ? orderBy != null : first < 1 || first > most)
+    throw new BadUserInputError('first', `a window has 1 to ${most} rows: give their number, or leave orderBy out too`);
+}
+
+/** A deploy may give the same `orderBy` another meaning, so a window's hash has the order itself. */
+function hashOf({ key, collection, where }: ScopeInput, window: Window | undefined): string {
+  const parts = window ? [key, collection, where, window] : [key, collection, where];
+  return shortHash(textOf(parts)).slice(0, scopeHashCharacters);
+}
+
 async function addScope(
   source: SyncSource,
-  { key, collection, where }: ScopeInput,
+  scope: ScopeInput,
   after: SyncToken | undefined,
   context: Context,
   schema: SyncSchema,
 ): Promise<void> {
+  const { key, collection, where, orderBy, first, formerFirst } = scope;
   const checkTrusted = (name: string) => context.documents?.checkScope(context.principal, name, key);
   try {
     checkTrusted(collection);
@@ -105,15 +124,23 @@ async function addScope(
       const name = JSON.stringify(collection.slice(0, limits.collectionCharacters));
       throw new BadUserInputError('collection', `the typed API has no collection ${name}: name a defined one`);
     }
-    const live = await context.turns.run(
-      liveBy(definition, { where: schema.typedWhere(definition, where) }, context, false),
-    );
+    checkWindow(scope);
+    const query = {
+      where: schema.typedWhere(definition, where),
+      orderBy: schema.typedOrderBy(definition, orderBy),
+      first: first && first + 1,
+    };
+    const live = await context.turns.run(liveBy(definition, query, context, false));
     for (const followed of live.sources) checkTrusted(followed.collection);
-    const isJoined = live.sources.length > 0;
-    using _ = isJoined ? await prepare(context, context.replica.prepareLive(live.definition), live.sources) : undefined;
-    const hash = shortHash(textOf([key, collection, where])).slice(0, scopeHashCharacters);
-    const [filter, openList] = isJoined ? [undefined, live.open] : [live.definition.filter, undefined];
-    source.add({ key, hash, definition, filter, openList }, after);
+    const window = first ? { order: live.definition.order, first } : undefined;
+    const isList = window !== undefined || live.sources.length > 0;
+    using _ = isList ? await prepare(context, context.replica.prepareLive(live.definition), live.sources) : undefined;
+    const hasGrown = window && formerFirst && formerFirst > 0 && formerFirst < window.first;
+    const former = hasGrown
+      ? { hash: hashOf(scope, { ...window, first: formerFirst }), first: formerFirst }
+      : undefined;
+    const [filter, openList] = isList ? [undefined, live.open] : [live.definition.filter, undefined];
+    source.add({ key, hash: hashOf(scope, window), definition, filter, openList, window, former }, after);
   } catch (error) {
     throw scopeError(asError(error), key);
   }

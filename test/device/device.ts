@@ -111,6 +111,8 @@ export class Device {
   readonly #manifest: Manifest;
   readonly #optimistic: OptimisticFunctions;
   #rows = new Map<string, RowUpdate>();
+  /** With the edges of windows. */
+  #loaded: readonly LoadedScope[] = [];
 
   constructor(site: Site, scopes: readonly LoadedScope[], optimistic: OptimisticFunctions = {}) {
     this.#site = site;
@@ -126,14 +128,21 @@ export class Device {
 
   /** Gives the engine the rows that have changed, with the present scopes and outbox. */
   async sync(): Promise<void> {
-    const [former, { scopes }] = [this.#rows, this];
+    const [former, scopes] = [this.#rows, [] as LoadedScope[]];
     this.#rows = new Map();
-    for (const { collection, where } of scopes) {
-      const text = `query($where: ${this.#site.definitions.get(collection)?.type}Filter) { page: ${collection}(where: $where) { nodes { _id document { value } } } }`;
-      const nodes: { _id: string; document: SyncRow }[] = Object(await this.#site.api.as(ann).run(text, { where })).page
-        .nodes;
-      for (const { _id, document } of nodes) this.#rows.set(`${collection} ${_id}`, [collection, _id, document]);
+    for (const scope of this.scopes) {
+      const { collection, where, orderBy, first } = scope;
+      const type = this.#site.definitions.get(collection)?.type;
+      const text = `query($where: ${type}Filter, $orderBy: [${type}Order!]) {
+        page: ${collection}(where: $where, orderBy: $orderBy) { edges { cursor node { _id document { value } } } } }`;
+      const edges: { cursor: string; node: { _id: string; document: SyncRow } }[] = Object(
+        await this.#site.api.as(ann).run(text, { where, orderBy }),
+      ).page.edges;
+      for (const { node } of edges.slice(0, first))
+        this.#rows.set(`${collection} ${node._id}`, [collection, node._id, node.document]);
+      scopes.push({ ...scope, edge: edges[first ?? edges.length]?.cursor });
     }
+    this.#loaded = scopes;
     const rows = [...new Map([...former, ...this.#rows])].flatMap(([key, [collection, id]]): RowUpdate[] =>
       JSON.stringify(former.get(key)) === JSON.stringify(this.#rows.get(key))
         ? []
@@ -154,7 +163,7 @@ export class Device {
   /** Another engine with the same rows and outbox. */
   restarted(): Engine {
     const engine = new Engine(this.#manifest, this.#optimistic);
-    engine.update({ scopes: this.scopes, rows: this.#rows.values(), operations: this.outbox });
+    engine.update({ scopes: this.#loaded, rows: this.#rows.values(), operations: this.outbox });
     return engine;
   }
 }

@@ -7,7 +7,7 @@ import { scaled, seed } from '../seed.ts';
 import { TestReader } from '../server/subscriptions/test-reader.ts';
 import { Random } from '../simulation/random.ts';
 import { ann, asJson, Device, operation, outcomeOf, resultOf, type Site, type TestOperation } from './device.ts';
-import { ownFields, World } from './world.ts';
+import { ownFields, tasks, World } from './world.ts';
 
 interface Scene {
   readonly random: Random;
@@ -17,11 +17,11 @@ interface Scene {
 }
 
 /** @param play says for each operation whether the device had data for it @returns the share of these */
-async function inWorlds(play: (scene: Scene) => AsyncIterable<boolean>): Promise<number> {
+async function inWorlds(play: (scene: Scene) => AsyncIterable<boolean>, hasWindows = false): Promise<number> {
   const outcomes: boolean[] = [];
   for (let round = 0; round < scaled(6); round++) {
     const random = new Random(seed * 1_000 + round);
-    const world = new World(random);
+    const world = new World(random, hasWindows);
     await using site = await world.open();
     const device = new Device(site, world.scopes);
     await device.sync();
@@ -82,6 +82,40 @@ it('V10: answers a mutation as the server does, and shows what the server then h
       yield outcomeOf(trial) === 'answered';
     }
   });
+
+  expect(share).toBeGreaterThan(0.3);
+});
+
+it('V17: answers a page within a window as the server does once it has the outbox, or not at all', async () => {
+  const share = await inWorlds(async function* ({ random, world, site, device }) {
+    for (let count = 0; count < 6; count++) {
+      world.chooseScopes();
+      [device.scopes, device.outbox] = [world.scopes, []];
+      await device.sync();
+      const watches = Array.from({ length: 8 }, () => {
+        const [query, answers] = [world.pageOfWindow(), [] as LocalAnswer[]];
+        return { query, answers, stop: device.engine.watch(query, (answer) => answers.push(answer)) };
+      });
+      const move = () => world.move(random.pick([...tasks.filter((id) => device.has('tasks', id)), 'none']));
+      await site.send(move());
+      await device.sync();
+      for (let moves = count % 3; moves > 0; moves--) device.mutate(move());
+      for (const queued of device.outbox) await site.send(queued);
+
+      for (const { query, answers, stop } of watches) {
+        stop();
+        const answer = await compare(query, { random, world, site, device });
+        expect(answers.at(-1), about(query, device)).toEqual(answer);
+        const all = await site.send(operation(query.text, { ...query.variables, first: null, last: null }));
+        const cursors = JSON.stringify(all).match(/(?<="cursor":")[^"]+/g);
+        const near = cursors && (query.variables.last ? cursors.slice(-12) : cursors.slice(0, 12));
+        for (let pages = 0; near && pages < 4; pages++)
+          await compare(world.page(query, near), { random, world, site, device });
+        await compare(world.query(), { random, world, site, device });
+        yield outcomeOf(answer) === 'answered';
+      }
+    }
+  }, true);
 
   expect(share).toBeGreaterThan(0.3);
 });

@@ -105,8 +105,11 @@ export class World {
   scopes: readonly LoadedScope[] = [];
   readonly #random: Random;
 
-  constructor(random: Random) {
+  readonly #hasWindows: boolean;
+
+  constructor(random: Random, hasWindows = false) {
     this.#random = random;
+    this.#hasWindows = hasWindows;
     this.chooseScopes();
   }
 
@@ -144,7 +147,7 @@ export class World {
       [this.#filter(1, false), this.#filter(2, false)],
     ]);
     this.scopes = [
-      ...wheres.map((where) => ({ collection: 'tasks', where })),
+      ...wheres.map((where) => ({ collection: 'tasks', where, ...(this.#hasWindows && this.#window()) })),
       { collection: 'projects', where: random.chance(0.2) ? { name: { eq: 'name 1' } } : undefined },
       ...(random.chance(0.8) ? [{ collection: 'labels' }] : []),
     ];
@@ -230,6 +233,40 @@ export class World {
       rare,
     ]);
     return operation(`mutation${text}`, { task, set: input(0.12), ...changes, where: this.#where() });
+  }
+
+  /** Moves a task into a window, within it or out of it, and leaves who may read it. */
+  move(id: string): TestOperation {
+    const text = this.#random.pick([
+      `mutation { removeTask(id: "${id}") { ids } }`,
+      `mutation($task: TaskInput) { updateTask(id: "${id}", set: $task) { __typename } }`,
+      'mutation($task: TaskInput!) { upsertTask(task: $task) { __typename } }',
+    ]);
+    return operation(text, { task: { title: 'fresh', ...this.#some(values, 0.6) } });
+  }
+
+  /** A page with the filter of a window or a narrower one, in its order or a related one. */
+  pageOfWindow(): TestOperation {
+    const random = this.#random;
+    const { where, orderBy = [], first = 1 } = random.pick(this.scopes.filter((scope) => scope.first));
+    const isOpposite = random.chance(0.3);
+    const related = random.pick([orderBy, orderBy, orderBy, orderBy.slice(0, 1), [...orderBy, { _id: 'DESC' }]]);
+    const opposite = JSON.stringify(related).replace(/ASC|DESC/g, (one) => (one === 'ASC' ? 'DESC' : 'ASC'));
+    const info = random.pick(['', 'hasNextPage hasPreviousPage', 'hasNextPage hasPreviousPage']);
+    const page = `{ ${random.chance(0.1) ? 'totalCount' : ''} pageInfo { ${info} endCursor } edges { cursor node { _id } } }`;
+    const cut = 'last: $last, offset: $offset, after: $after, before: $before';
+    const declared = `${listVariables}, $last: Int, $offset: Int, $after: String, $before: String`;
+    return operation(`query(${declared}) { tasks(${listArguments}, ${cut}) ${page} }`, {
+      where: random.chance(0.7) ? where : { and: [...(where ? [where] : []), this.#filter(0, false)] },
+      orderBy: isOpposite ? JSON.parse(opposite) : related,
+      [isOpposite ? 'last' : 'first']: random.pick([1, 2, first - 1, first, first + 1]),
+    });
+  }
+
+  #window(): Pick<LoadedScope, 'orderBy' | 'first'> {
+    const random = this.#random;
+    const field = () => ({ [random.pick([...Object.keys(values), 'votes', '_id'])]: random.pick(['ASC', 'DESC']) });
+    return { orderBy: Array.from({ length: random.pick([0, 1, 1, 2, 2]) }, field), first: random.pick([3, 8, 20, 40]) };
   }
 
   #aggregate(selection: string): string {

@@ -20,6 +20,7 @@ const url = '/graphql';
 const client = createClient<typeof defined>({ url });`;
 
 const scope = (collection: string, where: string) => `client.sync({ collection: '${collection}', where: ${where} });`;
+const window = (members: string) => `client.sync({ collection: 'parts', ${members} });`;
 const optimistic = (run: string) => `createClient<typeof defined>({ url, optimistic: { run: ${run} } });`;
 const options = [
   "url, sync: [{ collection: 'parts' }, { collection: 'jobs', where: { status: { ne: 'ARCHIVED' } } }]",
@@ -34,6 +35,8 @@ const right = [
   scope('parts', "{ or: [{ name: { contains: 'a', mode: 'INSENSITIVE' } }, { not: { size: { width: { gt: 1 } } } }] }"),
   scope('jobs', "{ crew: { key: 'ann', eq: true }, tags: { contains: 'a' }, lines: { some: { count: { gt: 0 } } } }"),
   scope('jobs', '{ lines: { none: {} } }'),
+  window("orderBy: { name: 'DESC' }, first: 30, files: true"),
+  window("where: { stock: { gt: 0 } }, orderBy: [{ size: { width: 'ASC' } }, { _id: 'DESC' }], first: 30"),
   optimistic(
     "(args: { id: string; n: number }, { update }) => update('parts', args.id, { increment: { stock: -args.n } })",
   ),
@@ -51,6 +54,8 @@ const wrong = [
   scope('jobs', '{ lines: { some: { cuont: { gt: 0 } } } }'),
   scope('lines', "{ job: { is: { staus: { eq: 'OPEN' } } } }"),
   scope('parts', '{ size: { widht: { gt: 1 } } }'),
+  window("orderBy: { nmae: 'DESC' }, first: 30"),
+  window("orderBy: { name: 'DOWN' }, first: 30"),
   optimistic("({ id }, { update }) => update('jbos', id, {})"),
   optimistic("({ id }, { update }) => update('jobs', id, { set: { staus: 'DONE' } })"),
 ];
