@@ -2,7 +2,9 @@
  * D27. In a write that was made earlier, the fields that the server sets are written as of now: they never conflict,
  * and a time never goes back. Those of a new document have nothing to conflict with.
  */
-import type { UpdateOperation, WriteStrategy } from '../replica/crdt/writes.ts';
+import { invariant } from '../common/invariant.ts';
+import { DraftWriter } from '../replica/crdt/writers.ts';
+import { DocumentDraft, type UpdateOperation, type WriteStrategy } from '../replica/crdt/writes.ts';
 import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { CounterPaths, DocumentWriter } from '../replica/transaction.ts';
@@ -60,4 +62,19 @@ function divided(fields: ValueObject, paths: readonly Path[]): readonly [ValueOb
     }
   }
   return [outside, inside];
+}
+
+/** The document that an upsert would create if nobody had the id. */
+export function createdDocument(
+  collection: string,
+  id: string,
+  fields: ValueObject,
+  isCounter: CounterPaths,
+  defaults: ValueObject | undefined,
+): StoredDocument {
+  const draft = new DocumentDraft(undefined, new DraftWriter('', 0, 0));
+  draft.upsert(fields, 'MERGE', isCounter, true, defaults);
+  const { state } = draft;
+  invariant(state !== undefined, 'an upsert leaves a document');
+  return { collection, id, state };
 }

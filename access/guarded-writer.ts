@@ -10,8 +10,7 @@ import type { DefinedCollections } from '../definitions/definitions.ts';
 import { owedCollection } from '../replica/attachment-debts.ts';
 import { dividedMapsWritten } from '../replica/crdt/unsettled.ts';
 import type { Time } from '../replica/crdt/version.ts';
-import { DraftWriter } from '../replica/crdt/writers.ts';
-import { DocumentDraft, type UpdateOperation, type WriteStrategy } from '../replica/crdt/writes.ts';
+import type { UpdateOperation, WriteStrategy } from '../replica/crdt/writes.ts';
 import type { Steps } from '../replica/environment/turns.ts';
 import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
@@ -22,10 +21,11 @@ import type { Path } from '../replica/values/keypath.ts';
 import { attachmentsIn, type Value, type ValueObject } from '../replica/values/value.ts';
 import { checkUploader, uploadId, uploadsCollection } from './attachments.ts';
 import { awaitInCopy } from './awaited-copies.ts';
-import { type Completed, updateCompleted, upsertCompleted } from './completed-writes.ts';
+import { type Completed, createdDocument, updateCompleted, upsertCompleted } from './completed-writes.ts';
 import { followRemoval, hasUnseenDependents } from './dependents.ts';
 import { GuardedReader } from './guarded-reader.ts';
 import { withLeaves } from './judged-fields.ts';
+import { type MigratedWrite, MigratedWrites } from './migrated-writes.ts';
 import { isNamedByHidden } from './named-ids.ts';
 import { type Refusal, refusalIn, takenId } from './refusals.ts';
 import { removeNamed } from './remnants.ts';
@@ -55,6 +55,7 @@ export interface Completion {
   readonly discarded?: readonly Path[] | undefined;
   /** The operations that bring the written fields into the form of their definition first. Rules do not judge these. */
   readonly conversions?: ((before: StoredDocument) => readonly UpdateOperation[]) | undefined;
+  readonly migration?: MigratedWrite | undefined;
   /** Learns of each outcome of a write that the rules have allowed (A22). The documents have their hidden fields. */
   written(before: StoredDocument | undefined, after: StoredDocument): void;
 }
@@ -85,6 +86,17 @@ export class GuardedWriter extends GuardedReader {
   /** @see DocumentWriter.time */
   get time(): Time {
     return this.#writer.time;
+  }
+
+  /** No rule judges these writes. */
+  get migrations(): MigratedWrites {
+    return new MigratedWrites(this.#writer, this.isUnlimited, () => this.forgetSearches());
+  }
+
+  /** D31. Comes before a write. Does nothing if the principal does not see the document. */
+  backfill(write: MigratedWrite, id: string): void {
+    const document = this.has(write.definition.name, id) && this.#writer.get(write.definition.name, id);
+    if (document) this.migrations.prepare(write, document);
   }
 
   /** @see DocumentWriter.require */
@@ -184,12 +196,11 @@ export class GuardedWriter extends GuardedReader {
     const removals = discarded.map((path) => ({ kind: 'remove', path }) as const);
     if (removals.length > 0) this.#writer.update(collection, id, removals, isCounter);
     const write = this.#completed({ collection, id }, isCounter, completion);
-    const after = this.#united(before, upsertCompleted(write, completed, how, defaults));
+    const after = upsertCompleted(write, completed, how, defaults);
     const judged = withLeaves(fields, discarded);
-    this.#judge(before, after, completion, (outcome, referred) =>
+    return this.#finish(before, after, completion, (outcome, referred) =>
       rights.checkUpsert(former, outcome, judged, referred),
     );
-    return this.#shown(after);
   }
 
   /**
@@ -216,11 +227,10 @@ export class GuardedWriter extends GuardedReader {
     const former = this.#noting(() => this.rights.former(before, written, this.referred));
     const completed = this.#noting(() => completion?.values.operations(operations, before)) ?? operations;
     this.#convert(before, isCounter, completion);
-    const after = this.#united(before, updateCompleted(this.#completed(before, isCounter, completion), completed));
-    this.#judge(before, after, completion, (outcome, referred) =>
+    const after = updateCompleted(this.#completed(before, isCounter, completion), completed);
+    return this.#finish(before, after, completion, (outcome, referred) =>
       this.rights.checkUpdate(former, outcome, operations, referred),
     );
-    return this.#shown(after);
   }
 
   /**
@@ -287,15 +297,19 @@ export class GuardedWriter extends GuardedReader {
   }
 
   /**
-   * Judges a write that has been made.
+   * Migrates and judges a write that has been made.
    * A22. A value that loses may be shown later, so an earlier write is judged as if it had won, and as it has merged.
    */
-  #judge(before: StoredDocument | undefined, after: StoredDocument, completion: Completion | undefined, check: Check) {
+  #finish(before: StoredDocument | undefined, made: StoredDocument, completion: Completion | undefined, check: Check) {
+    const migrated = completion?.migration && this.migrations.complete(completion.migration, before, made);
+    const after = this.#united(before, migrated?.after ?? made);
     const won = this.#writer.asIfWon(after.collection, after.id);
     if (won !== undefined) this.#judgeOutcome({ before, after: won }, check);
     this.#judgeOutcome({ before, after }, check);
+    if (migrated?.refusal) throw migrated.refusal;
     if (won !== undefined) completion?.written(before, won);
     completion?.written(before, after);
+    return this.#shown(after);
   }
 
   #judgeOutcome(written: Written, check: Check): void {
@@ -370,18 +384,3 @@ export class GuardedWriter extends GuardedReader {
 /** Whether an operation sets a value that may be an attachment, or contain one. */
 const setsObject = (operation: UpdateOperation): boolean =>
   operation.kind === 'set' && typeof operation.value === 'object' && operation.value !== null;
-
-/** The document that an upsert would create if nobody had the id. */
-function createdDocument(
-  collection: string,
-  id: string,
-  fields: ValueObject,
-  isCounter: CounterPaths,
-  defaults: ValueObject | undefined,
-): StoredDocument {
-  const draft = new DocumentDraft(undefined, new DraftWriter('', 0, 0));
-  draft.upsert(fields, 'MERGE', isCounter, true, defaults);
-  const { state } = draft;
-  invariant(state !== undefined, 'an upsert leaves a document');
-  return { collection, id, state };
-}

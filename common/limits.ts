@@ -962,6 +962,12 @@ const serverLimits = /* @__PURE__ */ computed(() => ({
 
   /** Documents, and bytes of JSON, in one import request. Each is a transaction, small enough not to block others. */
   importDocuments: 500,
+  /** Documents in one request of `tideline migrate`. Each has a condition, and a void batch runs again. */
+  migratedDocuments: 200,
+  /** Calls of `migrate` for one document: enough for a step from each of many releases, and it ends an endless one. */
+  migrateRounds: 32,
+  /** Of what `migrate` throws for one document: a message, not a dump. */
+  migrateProblemCharacters: 500,
   importBytes: 4 * mebibyte,
   /** Q81. A file of this size is sorted by `_id`. A smaller one is written in a second or two in any order. */
   importSortedBytes: 4 * mebibyte,

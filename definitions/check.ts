@@ -71,6 +71,7 @@ const collectionOptionNames = [
   'api',
   'access',
   'beforeCommit',
+  'migrate',
 ];
 
 /** Nothing checks the types of a definitions file, and a misspelt option would silently do nothing. */
@@ -126,7 +127,7 @@ function checkCollection(name: string, source: unknown, faults: string[]): Colle
   if (!isRecord(source)) return fault("it must be made with collection('Type', { … })");
   const { type, fields: givenFields, ...options } = source;
   unknownOptions(options, collectionOptionNames, 'a collection').forEach(fault);
-  const { description, plural = name, beforeCommit, strict, api } = options;
+  const { description, plural = name, beforeCommit, migrate, strict, api } = options;
   if (!isTypeName(type)) {
     return fault('its type must be a GraphQL name with a capital first letter, such as Person');
   }
@@ -145,6 +146,7 @@ function checkCollection(name: string, source: unknown, faults: string[]): Colle
   if (!isFlag(api)) return fault('its api must be true or false');
   if (beforeCommit !== undefined && !isJudge(beforeCommit))
     return fault('its beforeCommit must be a function: ({ before, after }) => …');
+  if (migrate !== undefined && !isMigrate(migrate)) return fault('its migrate must be a function: (document) => …');
   const fields = checkFieldsOf(givenFields, {
     path: [],
     inValue: false,
@@ -166,6 +168,7 @@ function checkCollection(name: string, source: unknown, faults: string[]): Colle
     defaults: defaultsOf(fields),
     required: requiredPaths(fields),
     beforeCommit,
+    migrate,
   };
 }
 
@@ -175,6 +178,8 @@ const fieldFault = (collection: string, faults: string[]) => (path: readonly str
 const isFlag = (value: unknown): value is boolean | undefined => value === undefined || typeof value === 'boolean';
 
 const isJudge = (value: unknown): value is Judge => typeof value === 'function';
+
+const isMigrate = (value: unknown): value is CollectionDefinition['migrate'] => typeof value === 'function';
 
 function definitionsOf(collections: readonly CollectionDefinition[], options: CheckedOptions): Definitions {
   const byName = new Map(collections.map((definition) => [definition.name, definition]));

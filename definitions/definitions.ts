@@ -189,6 +189,8 @@ export interface CollectionDefinition {
   readonly access?: AccessRules | undefined;
   /** Judges each change of a document; returns why it is refused. */
   readonly beforeCommit?: Judge | undefined;
+  /** Returns the fields to set on a document of an older shape. */
+  readonly migrate?: ((document: object) => unknown) | undefined;
 }
 
 /** A custom check. Its documents have the fields of their definition as properties; undefined: there is no document. */

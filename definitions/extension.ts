@@ -91,6 +91,21 @@ type Written<Fields> = {
   readonly [Name in Exclude<keyof Fields, NamesOf<Fields, 'counter'>>]?: WrittenValue<Fields[Name]> | null;
 };
 
+/** The document has its values as they are stored, also those of another kind, and those without a definition. */
+export type Migrate<Fields> = (
+  document: Unnamed<Fields> & Readonly<Record<string, unknown>>,
+) => MigratedFields<Fields> | undefined;
+
+/** A number becomes the value of a counter. */
+type MigratedFields<Fields> = {
+  readonly [Name in keyof Fields]?:
+    | (Fields[Name] extends { readonly kind: 'map'; readonly fields: infer Inner }
+        ? MigratedFields<Inner>
+        : ValueOf<Fields[Name]>)
+    | null
+    | undefined;
+};
+
 type NewDocument<Fields> = Written<Fields> & { readonly _id?: string | null };
 
 type Increments<Fields> = {

@@ -4,7 +4,7 @@
  */
 
 import type { FieldDefinitions } from './definitions.ts';
-import type { BeforeCommit, Extend } from './extension.ts';
+import type { BeforeCommit, Extend, Migrate } from './extension.ts';
 import type { Access, Condition } from './rule-language.ts';
 import type { ScheduleSource } from './schedule-language.ts';
 import type { SinkSource } from './sink-language.ts';
@@ -57,6 +57,7 @@ export interface CollectionSource<Fields = FieldDefinitions, Type extends string
   readonly api?: boolean | undefined;
   readonly access?: unknown;
   readonly beforeCommit?: unknown;
+  readonly migrate?: unknown;
 }
 
 /** The name of a field that can be in an index; with dots, if it is inside a map. */
@@ -101,6 +102,11 @@ export type CollectionOptions<Fields = FieldDefinitions> =
        * not have effects.
        */
       readonly beforeCommit?: BeforeCommit<Fields>;
+      /**
+       * Returns the fields to set on a document of an older shape, or undefined. It runs at each write, and by
+       * `tideline migrate`. Must depend only on the document, and have no effects.
+       */
+      readonly migrate?: Migrate<Fields>;
     };
 
 /** By collection name, which is also the plural root field: `people`. */

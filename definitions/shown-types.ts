@@ -78,4 +78,5 @@ export type ShownDefinition = {
   readonly search: readonly string[];
   readonly strict: boolean;
   readonly api: boolean;
+  readonly migrate?: true;
 };

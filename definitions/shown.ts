@@ -30,6 +30,7 @@ export function shownDefinition(definition: CollectionDefinition, { indexes }: D
     search: search.map(keypath),
     strict: definition.strict ?? false,
     api: definition.api ?? true,
+    ...(definition.migrate && { migrate: true }),
   };
 }
 

@@ -5,7 +5,7 @@ import type { Path } from '../replica/values/keypath.ts';
 import { formatKeypath } from '../replica/values/keypath.ts';
 import type { CollectionDefinition, FieldDefinition } from './definitions.ts';
 import { fieldAt, kindName } from './values.ts';
-import { checkValue } from './written-values.ts';
+import { checkValue, storedIfFitting } from './written-values.ts';
 
 /**
  * The definition at a path; undefined if nothing is defined there.
@@ -49,7 +49,9 @@ export function checkOperation(
   const field = definitionAt(root, operation.path, `${place}.path`);
   if (field === undefined) return operation;
   if (operation.kind === 'set') {
-    const value = checkValue(field, operation.value, `${place}.value`);
+    const value = definition.migrate
+      ? storedIfFitting(field, operation.value)
+      : checkValue(field, operation.value, `${place}.value`);
     const isWhole = operation.as === 'REGISTER' && operation.value !== null;
     if (isWhole && (holds(field, 'counter') || holds(field, 'setOf'))) {
       const problem = `a defined ${holds(field, 'counter') ? 'counter' : 'set'} cannot be stored in a register: leave it out`;

@@ -1,10 +1,11 @@
 /** Checks written values against the definitions of their fields. */
 import { BadUserInputError } from '../common/errors.ts';
 import { invariant } from '../common/invariant.ts';
-import { isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
+import { emptyObject, isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
 import type { FieldDefinition, FieldDefinitions } from './definitions.ts';
 import { type Problem, readAs } from './kinds.ts';
 import { failureOf } from './value-checks.ts';
+import { fieldAt } from './values.ts';
 
 /**
  * @returns the value as it is stored
@@ -20,6 +21,18 @@ export function checkValue(field: FieldDefinition, value: Value, argument: strin
 export function checkFields(fields: FieldDefinitions, values: ValueObject, argument: string): ValueObject {
   const stored = checkValue({ kind: 'map', fields }, values, argument);
   invariant(isValueObject(stored), 'a map is read as an object');
+  return stored;
+}
+
+/** D35. Like checkValue, but a value that does not fit stays as it is: `migrate` may convert it. */
+export function storedIfFitting(field: FieldDefinition | undefined, value: Value): Value {
+  const read = field && readAs(field, value);
+  return read && 'value' in read ? read.value : value;
+}
+
+export function withFittingAsStored(fields: FieldDefinitions, values: ValueObject): ValueObject {
+  const stored = emptyObject();
+  for (const [key, value] of Object.entries(values)) stored[key] = storedIfFitting(fieldAt(fields, key), value);
   return stored;
 }
 

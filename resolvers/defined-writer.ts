@@ -5,6 +5,7 @@
  */
 
 import type { Completion } from '../access/guarded-writer.ts';
+import type { MigratedWrite } from '../access/migrated-writes.ts';
 import type { Principal } from '../access/principal.ts';
 import { givenFields, givenOperations, ServerValues } from '../access/server-values.ts';
 import { BadUserInputError } from '../common/errors.ts';
@@ -24,7 +25,7 @@ import type { UpdateOperation, WriteStrategy } from '../replica/crdt/writes.ts';
 import type { Steps } from '../replica/environment/turns.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, type Path } from '../replica/values/keypath.ts';
-import type { Value, ValueObject } from '../replica/values/value.ts';
+import { isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
 import { checkTargetsAtCommit } from './reference-targets.ts';
 import type { SharedContext, SharedWriter } from './shared-context.ts';
 import { type ArgumentOf, overfullError } from './write-size.ts';
@@ -62,18 +63,20 @@ export class DefinedWriter {
   *upsert(id: string, given: ValueObject, strategy: WriteStrategy, argumentOf: ArgumentOf): Steps<StoredDocument> {
     const definition = this.#definition;
     this.#writer.willUpsert?.(this.#collection, id);
-    const before = this.#before(id);
     const fields = definition ? givenFields(definition, this.#principal, given) : given;
-    if (this.#limited.length > 0 && (before === undefined || strategy === 'MERGE' || strategy === 'UPDATE_DIFFERENT'))
+    const merges = strategy === 'MERGE' || strategy === 'UPDATE_DIFFERENT';
+    const migration = definition?.migrate && migratedUpsert(definition, fields, argumentOf);
+    if (migration && merges && migration.given.length > 0) this.#writer.backfill?.(migration, id);
+    const before = this.#before(id);
+    if (this.#limited.length > 0 && (before === undefined || merges))
       yield* this.#checkLimits(before, ({ path }) => memberAt(fields, path), argumentOf);
     const defaults = defaultsFor(definition, fields);
     const convert: Convert = (defined, stored) =>
-      strategy === 'MERGE' || strategy === 'UPDATE_DIFFERENT'
-        ? [...straysBeforeUpsert(defined, stored, fields), ...countersBeforeUpsert(defined, stored, fields)]
-        : [];
+      merges ? [...straysBeforeUpsert(defined, stored, fields), ...countersBeforeUpsert(defined, stored, fields)] : [];
     const completion = this.#completion(
       argumentOf,
       convert,
+      migration,
       before && membersLeftOut(this.#sets, before, fields, strategy),
     );
     const after = this.#writer.upsert(this.#collection, id, fields, strategy, this.#isCounter, defaults, completion);
@@ -86,24 +89,33 @@ export class DefinedWriter {
    * @see GuardedWriter.update
    */
   *update(id: string, given: readonly UpdateOperation[], argumentOf: ArgumentOf): Steps<StoredDocument> {
-    const before = this.#before(id);
     const asked = withStoredRemovals(this.#definition, given, () => this.#writer.get(this.#collection, id));
     const allowed = this.#definition ? givenOperations(this.#definition, this.#principal, asked) : asked;
+    const migration = this.#definition?.migrate && migratedUpdate(this.#definition, allowed, argumentOf);
+    if (migration && allowed.length > 0) this.#writer.backfill?.(migration, id);
+    const before = this.#before(id);
     const operations = before ? withListsAsSets(this.#sets, before, allowed) : allowed;
     if (before) yield* this.#checkLimits(before, ({ path }) => valueGivenBy(operations, path), argumentOf);
-    const completion = this.#completion(argumentOf, (defined, stored) => straysBeforeUpdate(defined, stored, allowed));
+    const convert: Convert = (defined, stored) => straysBeforeUpdate(defined, stored, allowed);
+    const completion = this.#completion(argumentOf, convert, migration);
     const after = this.#writer.update(this.#collection, id, operations, this.#isCounter, completion);
     if (this.#definition?.strict) checkDefinedOperations(this.#definition, operations, argumentOf);
     return this.#limited.length === 0 ? after : yield* this.#checked(before, after, argumentOf);
   }
 
-  #completion(argumentOf: ArgumentOf, convert: Convert, discarded?: readonly Path[]): Completion | undefined {
+  #completion(
+    argumentOf: ArgumentOf,
+    convert: Convert,
+    migration: MigratedWrite | undefined,
+    discarded?: readonly Path[],
+  ): Completion | undefined {
     const [definition, writer] = [this.#definition, this.#writer];
     if (definition === undefined) return undefined;
     const signer = { claims: this.#principal.claims, needsClaims: !writer.isUnlimited };
     return {
       values: new ServerValues(definition, signer, writer.time),
       discarded,
+      migration,
       conversions: (before) => convert(definition, before),
       written: (before, after) => {
         // O55. After a concurrent removal by the site, an ordinary write would leave a remnant.
@@ -152,6 +164,23 @@ export class DefinedWriter {
     if (lost === undefined) return;
     throw new BadUserInputError(argumentOf(lost), `${formatKeypath(lost)} is required: ${remedyFor(definition, lost)}`);
   }
+}
+
+function migratedUpsert(definition: CollectionDefinition, fields: ValueObject, argumentOf: ArgumentOf): MigratedWrite {
+  const entries = Object.entries(fields);
+  const replaced = entries.flatMap(([key, value]) => (isValueObject(value) ? [] : key));
+  return { definition, given: entries.map(([key, value]) => ({ path: [key], value })), replaced, argumentOf };
+}
+
+function migratedUpdate(
+  definition: CollectionDefinition,
+  given: readonly UpdateOperation[],
+  argumentOf: ArgumentOf,
+): MigratedWrite {
+  const replaced = given.flatMap(({ kind, path }) =>
+    path.length === 1 && ['set', 'remove'].includes(kind) ? path : [],
+  );
+  return { definition, given, replaced, argumentOf };
 }
 
 function remedyFor(definition: CollectionDefinition, required: Path): string {

@@ -6,6 +6,7 @@ import { isRecord } from '../definitions/check-conditions.ts';
 import { takesDigitsIn } from '../definitions/kinds.ts';
 import { hasTwoNames, withStoredKeys } from '../definitions/renames.ts';
 import { rootOf } from '../definitions/values.ts';
+import { withFittingAsStored } from '../definitions/written-values.ts';
 import type { UpdateOperation, WriteStrategy } from '../replica/crdt/writes.ts';
 import { converted, done, type MaybePromise, mapped, type Steps } from '../replica/environment/turns.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
@@ -59,7 +60,9 @@ export function checkDefined(
   const { id, fields } = checkDocument(after, argument, takesDigitsIn(root));
   // An app shows a placeholder until the server has set a field, and the placeholder need not fit.
   const given = definition ? givenFields(definition, principal, fields) : fields;
-  const stored = definitions.checkDocument(collection, given, argument);
+  const stored = definition?.migrate
+    ? withFittingAsStored(definition.fields, given)
+    : definitions.checkDocument(collection, given, argument);
   return { id, fields: definition ? membersWithNamedIds(definition.fields, stored, hasIn(reader)) : stored };
 }
 

@@ -59,7 +59,8 @@ export function manifestCollection(
     fields: manifestFields(definition.fields, [], seen, known),
     // Only these indexes limit what may be written.
     indexes: [definition.indexes.flat().filter(({ kind, path }) => kind !== 'value' && !isConcealed(seen, path))],
-    required: required.filter((path) => !unsure.some((other) => overlaps(path, other))),
+    // At the server, `migrate` may fill what an older app leaves out.
+    required: definition.migrate ? [] : required.filter((path) => !unsure.some((other) => overlaps(path, other))),
     referencedBy: definition.referencedBy?.filter(({ collection }) => known.has(collection)),
     dependents: definition.dependents?.filter(({ collection }) => known.has(collection)),
   };

@@ -28,6 +28,7 @@ import { addFilter } from './types/filter.ts';
 import { addInspection } from './types/inspection.ts';
 import { addLinks } from './types/links.ts';
 import { addLive } from './types/live.ts';
+import { addMigration } from './types/migration.ts';
 import { addNode } from './types/node.ts';
 import { addPage } from './types/page.ts';
 import { addPresence } from './types/presence.ts';
@@ -129,4 +130,5 @@ function addGeneric(builder: Builder, names: ApiNames): void {
   addLinks(builder);
   addDeciders(builder);
   addRefusedWrites(builder);
+  addMigration(builder);
 }

@@ -154,7 +154,7 @@ function difference(was: ShownField, is: ShownField): Difference | undefined {
       effect: 'twoSteps',
       what: `was ${kindOf(was)}, and is ${kindOf(is)}`,
       steps: [
-        '1. Keep the field as it was, mark it with the option deprecated, add one of the new kind, and deploy.',
+        '1. Keep the field as it was, mark it with the option deprecated, add one of the new kind that migrate fills, and deploy.',
         '2. Remove the old one when no client uses it any more.',
       ],
     };

@@ -5,6 +5,7 @@ import { shownDefinition } from '../../definitions/shown.ts';
 import type { ShownDefinition, ShownFields } from '../../definitions/shown-types.ts';
 import { isRecord, RefusedError, type Server } from '../client/server.ts';
 import type { Change } from './definition-changes.ts';
+import { isMigrated } from './migrated-changes.ts';
 import { tighteningsOf } from './tightenings.ts';
 
 /** By the names of the collections. */
@@ -41,7 +42,9 @@ export function withOptionChanges(
     const added = changes.filter((change) => change.plural === plural && isAddition(change)).map(({ field }) => field);
     const was = deployed ? deployed.get(name) : { ...is, fields: without(is.fields, new Set(added), '') };
     // Own code, which alone writes a collection without an API, is deployed with the definitions.
-    return was?.api && api !== false ? tighteningsOf(plural, was, is) : [];
+    return was?.api && api !== false
+      ? tighteningsOf(plural, was, is).filter((one) => !isMigrated(definition, was, one))
+      : [];
   });
   const told = new Set(tightenings.map(placeOf));
   return [...changes.filter((change) => !(isAddition(change) && told.has(placeOf(change)))), ...tightenings];

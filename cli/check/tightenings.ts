@@ -17,8 +17,8 @@ export function tighteningsOf(plural: string, was: ShownDefinition, is: ShownDef
 
 const lastStep = '2. Deploy this change when no older client is in use, or has unsent writes.';
 const usualSteps = ['1. Let all clients write only what the new definition takes.', lastStep];
-const requiredSteps = [
-  'If one value suits the documents of old clients, give the field that default. Otherwise:',
+export const requiredSteps = [
+  'If one value suits the documents of old clients, give the field that default, or let migrate return one. Otherwise:',
   '1. Deploy the field without required, and let all clients send it.',
   lastStep,
 ];

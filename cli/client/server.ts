@@ -67,13 +67,13 @@ export class Server {
    * answers. It may be sent more than once, so it must be idempotent.
    * @throws {RefusedError} @throws {UnusableServerError}
    */
-  ask(query: string, variables: Readonly<Record<string, unknown>>): Promise<Record<string, unknown>> {
-    return this.askWithJson(query, JSON.stringify(variables));
+  ask(query: string, variables: Readonly<Record<string, unknown>>, extensions = {}): Promise<Record<string, unknown>> {
+    return this.askWithJson(query, JSON.stringify(variables), extensions);
   }
 
   /** Like `ask`. @param variables a JSON object */
-  askWithJson(query: string, variables: string): Promise<Record<string, unknown>> {
-    return this.#patiently(() => this.#askOnce(query, withNumbersUnmarked(variables)));
+  askWithJson(query: string, variables: string, extensions = {}): Promise<Record<string, unknown>> {
+    return this.#patiently(() => this.#askOnce(query, withNumbersUnmarked(variables), extensions));
   }
 
   /**
@@ -124,8 +124,8 @@ export class Server {
     }
   }
 
-  async #askOnce(query: string, variables: string): Promise<Record<string, unknown>> {
-    const extensions = JSON.stringify({ causality: { token: this.#token }, asAdmin: true });
+  async #askOnce(query: string, variables: string, given: object): Promise<Record<string, unknown>> {
+    const extensions = JSON.stringify({ causality: { token: this.#token }, asAdmin: true, ...given });
     const json = `{"query":${JSON.stringify(query)},"variables":${variables},"extensions":${extensions}}`;
     const { status, body } = await this.#post(json);
     if (!isRecord(body) || !('data' in body || 'errors' in body)) {
@@ -136,7 +136,7 @@ export class Server {
     const refused = firstRefusal(body.errors);
     if (refused?.code === 'TOKEN_UNREACHABLE' && this.#token !== undefined) {
       this.#token = undefined;
-      return this.#askOnce(query, variables);
+      return this.#askOnce(query, variables, given);
     }
     if (refused !== undefined && temporaryCodes.has(refused.code)) throw new AwayError(refused.message);
     // Everything else would get these, too. The rules may refuse a user one document, and allow the next.

@@ -66,12 +66,20 @@ export async function countMatches({
  * @param progress is updated, also if the work fails
  * @throws {RefusedError} @throws {UnusableServerError}
  */
-export async function writeMany(work: ManyWrites, progress: Progress): Promise<void> {
+export const writeMany = (work: ManyWrites, progress: Progress): Promise<void> =>
+  writeBatches(work, progress, (ids) => writeBatch(work, ids));
+
+/** @param write returns the number of documents written @see writeMany */
+export async function writeBatches(
+  work: Omit<ManyWrites, 'set'>,
+  progress: Progress,
+  write: (ids: readonly unknown[]) => Promise<number>,
+): Promise<void> {
   const { server, collection, where, batchDocuments: first, stopped, onProgress } = work;
   while (!progress.isFinished && !stopped.aborted) {
     const page = pageOf(await server.ask(pageQuery, { collection, where, first, after: progress.after }));
     const ids = page.nodes.map(({ _id }) => _id);
-    if (ids.length > 0) progress.written += await writeBatch(work, ids);
+    if (ids.length > 0) progress.written += await write(ids);
     progress.after = page.endCursor ?? progress.after;
     progress.isFinished = !page.hasNextPage;
     onProgress(progress);

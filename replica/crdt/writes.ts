@@ -16,34 +16,29 @@ import { SeenPart, type Sight } from './seen-part.ts';
 import { shownValue } from './shown.ts';
 import type { Totals } from './totals.ts';
 import { CounterNode, RegisterNode } from './tree.ts';
+import { type IsCounter, isKept, type UpsertOptions } from './upsert-options.ts';
 import type { Writer } from './version.ts';
 import { checkLevels, checkPath, mismatch, nameOf } from './write-checks.ts';
 
 export type WriteStrategy = 'MERGE' | 'INSERT_IF_ABSENT' | 'INSERT_DEFAULT_IF_ABSENT' | 'UPDATE_DIFFERENT';
 
+interface SetOperation {
+  readonly kind: 'set';
+  readonly path: Path;
+  readonly value: Value;
+  readonly as: 'REGISTER' | 'MAP' | undefined;
+  /** M15. Whether the value is default data. */
+  readonly isDefault?: boolean;
+}
+
 export type UpdateOperation =
-  | { readonly kind: 'set'; readonly path: Path; readonly value: Value; readonly as: 'REGISTER' | 'MAP' | undefined }
+  | SetOperation
   | { readonly kind: 'remove'; readonly path: Path }
   | { readonly kind: 'replaceWithCounter'; readonly path: Path }
   | { readonly kind: 'keep'; readonly path: Path; readonly type: 'MAP' | 'COUNTER' }
   | { readonly kind: 'increment'; readonly path: Path; readonly by: number };
 
 const nothing: readonly never[] = [];
-
-type IsCounter = (path: Path) => boolean;
-
-/** The options of one upsert. */
-interface UpsertOptions {
-  readonly isCounter: IsCounter;
-  readonly isDefault: boolean;
-  /** Which of the shown values the upsert keeps: none, equal ones, or all. */
-  readonly keeps: 'NOTHING' | 'EQUAL' | 'SHOWN';
-}
-
-function isKept(node: DocumentNode | undefined, value: Value, { keeps }: UpsertOptions): boolean {
-  if (keeps === 'NOTHING' || !isLive(node) || node === undefined) return false;
-  return keeps === 'SHOWN' || equalValues(shownValue(node), value);
-}
 
 /** A document while one transaction writes to it. Each write is based on the current state and applied at once. */
 export class DocumentDraft {
@@ -157,7 +152,7 @@ export class DocumentDraft {
   update(operation: UpdateOperation, isCounter: IsCounter): void {
     const { kind, path } = operation;
     checkPath(kind, path, kind === 'set' ? levelsOf(operation.value) : 0);
-    if (kind === 'set') this.#set(path, operation.value, operation.as, isCounter);
+    if (kind === 'set') this.#set(operation, isCounter);
     else if (kind === 'remove') this.#remove(path);
     else if (kind === 'replaceWithCounter') this.#replaceWithCounter(path);
     else if (kind === 'keep') this.#keep(path, operation.type);
@@ -232,7 +227,7 @@ export class DocumentDraft {
   }
 
   /** M18. Sets a register or a map. */
-  #set(path: Path, value: Value, as: 'REGISTER' | 'MAP' | undefined, isCounter: IsCounter): void {
+  #set({ path, value, as, isDefault = false }: SetOperation, isCounter: IsCounter): void {
     const isMap = isValueObject(value);
     if (as === 'MAP' && !isMap) throw new BadUserInputError('set.value', 'must be an object to be stored as a map');
     this.#makeAncestors(path);
@@ -240,11 +235,11 @@ export class DocumentDraft {
     const isEmpty = !isLive(node) && !this.#earlier?.countedUnseen(this.#root, path);
     if (isMap && as !== 'REGISTER') {
       if (node) this.#reset(path, node);
-      this.#upsertObject(path, value, { isCounter, isDefault: false, keeps: 'NOTHING' });
+      this.#upsertObject(path, value, { isCounter, isDefault, keeps: 'NOTHING' });
     } else if (isNumber(value) && as === undefined && isEmpty && isCounter(path)) {
-      this.#makeCounter(path, value, false);
+      this.#makeCounter(path, value, isDefault);
     } else {
-      this.#assign(path, node, value, false);
+      this.#assign(path, node, value, isDefault);
     }
   }
 

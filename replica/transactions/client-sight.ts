@@ -50,12 +50,13 @@ export class ClientSight {
 
   /** W1. The client had seen what its token shows, and what it has written itself. */
   of(collection: string, id: string, { state, hidden }: FormerState): Sight {
+    const isKnown = (stamp: Stamp) => this.#isOwn(stamp) || isBackfill(stamp, state);
     const { basedOn, collections } = this.#write;
     const isBased = basedOn !== undefined && (collections?.includes(collection) ?? true);
     const token = isBased ? this.#token : undefined;
     // W4. A token shows no evicted document.
     if (token === undefined || state === undefined || (hidden && token.evicted)) {
-      const has = (stamp: Stamp) => this.#isOwn(stamp) || (!isBased && this.#isOlder(stamp));
+      const has = (stamp: Stamp) => isKnown(stamp) || (!isBased && this.#isOlder(stamp));
       return { isWhole: false, has, stateThen: () => undefined };
     }
     const position = seenPosition(token, id, state);
@@ -64,7 +65,7 @@ export class ClientSight {
     const { lastStamp } = state;
     return {
       isWhole: lastStamp.log === token.log && lastStamp.position <= position,
-      has: (stamp) => covers(context, nobody, ancestry, stamp) || this.#isOwn(stamp),
+      has: (stamp) => covers(context, nobody, ancestry, stamp) || isKnown(stamp),
       stateThen: () => this.#stateAt(context, collection, id),
     };
   }
@@ -115,6 +116,10 @@ export class ClientSight {
     return state?.lastStamp.log === log && state.lastStamp.position <= position ? state : undefined;
   }
 }
+
+/** M38. Default data that was added to an existing document is nobody's edit, so it counts as seen. */
+const isBackfill = ({ isDefault, origin, number }: Stamp, state: DocumentState | undefined): boolean =>
+  isDefault && !state?.root.map?.presence.some((creation) => creation.origin === origin && creation.number === number);
 
 /**
  * M35. The position up to which a token's holder had seen a document. Between two pages of `changes`, it has the

@@ -17,6 +17,9 @@ export interface TypedJson {
   readonly attachments: readonly string[];
 }
 
+/** D37. The member of an input that takes values of a former kind. */
+export const unconverted = '_unconverted';
+
 export function typedJson(fields: FieldDefinitions, input: TypedInput): TypedJson {
   const attachments: string[] = [];
   const jsonOf = (field: FieldDefinition | undefined, value: unknown): unknown => {
@@ -40,7 +43,9 @@ export function typedJson(fields: FieldDefinitions, input: TypedInput): TypedJso
     }
     return json;
   };
-  return { json: jsonOfFields(fields, input), attachments };
+  const former = fieldAt(fields, unconverted) ? undefined : input[unconverted];
+  const given = former === undefined ? input : { ...Object(former), ...input, [unconverted]: undefined };
+  return { json: jsonOfFields(fields, given), attachments };
 }
 
 /** @throws {BadUserInputError} if a value is null */

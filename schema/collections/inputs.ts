@@ -10,6 +10,7 @@ import { idField, nestedType, shownNames } from '../../definitions/names.ts';
 import { isServerSet } from '../../definitions/server-fields.ts';
 import { hasItems } from '../../definitions/values.ts';
 import { type MemberChange, takesChange } from '../../resolvers/member-operations.ts';
+import { unconverted } from '../../resolvers/typed/inputs.ts';
 import { filterDescriptions } from '../builder/arguments.ts';
 import type { Builder, InputFields } from '../builder/builder.ts';
 import { fieldDescription } from './field-descriptions.ts';
@@ -59,13 +60,21 @@ function mapInput(builder: Builder, name: string, description: string, fields: r
 }
 
 /** Adds `PersonInput`. */
-export function documentInput(builder: Builder, { type, fields }: CollectionDefinition, types: SharedTypes) {
+export function documentInput(builder: Builder, { type, fields, migrate }: CollectionDefinition, types: SharedTypes) {
   const own = documentFields(builder, type, fields, types);
   return builder.inputType(`${type}Input`, {
     description:
       'What an upsert may carry. A counter is not among it: it starts at 0 and is changed by `increment`. In an update, `_id` here, or a field both here and in `remove`, is BAD_USER_INPUT.',
     fields: (t) => ({
       _id: t.id({ description: 'The id in the collection, 1 to 256 bytes. Without it, one is generated.' }),
+      ...(migrate && {
+        [unconverted]: t.field({
+          type: 'JSON',
+          description: 'Values of a former kind, which `migrate` converts.',
+          deprecationReason: 'The server fills it for old clients: leave it out.',
+          extensions: { isUnconverted: true },
+        }),
+      }),
       ...exposed(t, own),
     }),
   });

@@ -1,4 +1,4 @@
-/** Gives each long number among the variables of an operation to its type, in the form that the type reads. */
+/** Gives the variables of an operation to their types, in the form that these read: long numbers, and former kinds. */
 import {
   GraphQLID,
   type GraphQLSchema,
@@ -11,8 +11,15 @@ import {
 } from 'graphql';
 import { hasLongNumber, LongNumber, withDoubles } from '../../replica/values/long-number.ts';
 import type { OperationRequest } from './request.ts';
+import { withUnconvertedVariables } from './unconverted.ts';
 
-export function withExactVariables(
+export const withExactVariables = (
+  request: OperationRequest,
+  operation: OperationDefinitionNode,
+  schema: GraphQLSchema,
+): OperationRequest => withUnconvertedVariables(withLongNumbers(request, operation, schema), operation, schema);
+
+function withLongNumbers(
   request: OperationRequest,
   { variableDefinitions = [] }: OperationDefinitionNode,
   schema: GraphQLSchema,

@@ -25,7 +25,7 @@ export function idempotencyKeyOf(request: OperationRequest): IdempotencyKey | un
     // As it is spelt, which is how replicas of every version store it and look for it.
     key: keyOf(text),
     otherKey: keyOf(unquoted(text) ?? JSON.stringify(text)),
-    fingerprint: fingerprintOf(query, operationName, variables),
+    fingerprint: fingerprintOf(query, operationName, request.sentVariables ?? variables),
     since,
   };
 }

@@ -30,6 +30,7 @@ import { OperationCost } from './operation-cost.ts';
 import { Repetition } from './plans/repetition.ts';
 import { depthOf, nestingOf } from './query-limits.ts';
 import { conditionsAtRoot } from './subscription-root.ts';
+import { withUnconvertedLiterals } from './unconverted.ts';
 
 /** One operation of a valid document. */
 export interface Operation {
@@ -163,8 +164,10 @@ export function checkedDocument(
     const conditions = conditionsAtRoot(document);
     const errors = conditions.length > 0 ? conditions : validate(schema, document, specifiedRules, options);
     if (errors.length === 0) return document;
-    const generic = conditions.length > 0 ? undefined : withBuiltInNames(schema, document);
-    if (generic !== undefined && validate(schema, generic, specifiedRules, options).length === 0) return generic;
+    for (const adapt of conditions.length > 0 ? [] : [withBuiltInNames, withUnconvertedLiterals]) {
+      const adapted = adapt(schema, document, errors);
+      if (adapted !== undefined && validate(schema, adapted, specifiedRules, options).length === 0) return adapted;
+    }
     return errors.map((error) => withCode(named(error, document), 'GRAPHQL_VALIDATION_FAILED'));
   } catch (error) {
     if (!(error instanceof GraphQLError)) throw error;

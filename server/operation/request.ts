@@ -17,6 +17,8 @@ export interface OperationRequest {
   readonly replicated?: string | undefined;
   readonly operationName?: string | null | undefined;
   readonly variables?: Readonly<Record<string, unknown>> | null | undefined;
+  /** D37. If `variables` were rearranged: as an earlier attempt has sent them to a replica without `migrate`. */
+  readonly sentVariables?: OperationRequest['variables'];
   readonly extensions?: Readonly<Record<string, unknown>> | null | undefined;
   /** The token from the HTTP header, in addition to `extensions.causality.token`. */
   readonly token?: string | undefined;

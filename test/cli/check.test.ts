@@ -67,7 +67,7 @@ it('ends with 1 if clients would fail, and names the steps that avoid it', async
     1. Keep the field, mark it with the option deprecated, and deploy.
     2. Remove it when no client uses it any more.
   notes.rating was Int, and is String; documents with another kind of value, which clients see as null: 1.
-    1. Keep the field as it was, mark it with the option deprecated, add one of the new kind, and deploy.
+    1. Keep the field as it was, mark it with the option deprecated, add one of the new kind that migrate fills, and deploy.
     2. Remove the old one when no client uses it any more.
   notes.status loses DONE; documents with another kind of value, which clients see as null: 1.
     1. Let no client write such values any more, and give the documents that have them another one.

@@ -94,3 +94,14 @@ it('reports the arguments of a custom mutation that old operations do not fit', 
     'takes copies as String, which was Int',
   ]);
 });
+
+it('passes a new required field that migrate looks after, and no other', () => {
+  const old = notes(undefined);
+  const deployed = new Map(old.collections.map((each) => [each.name, shownDefinition(each, old)]));
+  const fields = { kept: t.string(), a: t.string(required), b: t.string(required), c: t.string(required) };
+  const young = t.collection('Note', fields, {
+    migrate: (note) => (note.kept === null ? undefined : { a: note.kept, b: note.b ?? 'none' }),
+  });
+
+  expect(withOptionChanges([], deployed, checkDefinitions({ notes: young })).map(({ field }) => field)).toEqual(['c']);
+});

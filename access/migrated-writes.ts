@@ -1,0 +1,169 @@
+/**
+ * Writes what the `migrate` of a collection returns. These are the server's writes: they are made beneath the rules,
+ * and see hidden fields. docs/internals/migrations.md
+ */
+import { BadUserInputError } from '../common/errors.ts';
+import { memoized } from '../common/memoized.ts';
+import type { CollectionDefinition } from '../definitions/definitions.ts';
+import { limitedFields, overfullField, valueGivenBy } from '../definitions/index-entries.ts';
+import { readAs } from '../definitions/kinds.ts';
+import { migrated } from '../definitions/migrate.ts';
+import { backfillOf, isDefaultAt, operationsFor, type Plan, sequelOf } from '../definitions/migrated-fields.ts';
+import { fieldLost } from '../definitions/required.ts';
+import { uniqueKeysOf } from '../definitions/unique-keys.ts';
+import { failureOf } from '../definitions/value-checks.ts';
+import { definedFields, fieldBelow, referenceIn, rootOf } from '../definitions/values.ts';
+import { refusalOf } from '../definitions/written-values.ts';
+import { valueAt } from '../replica/crdt/document.ts';
+import { livenessOf } from '../replica/crdt/node.ts';
+import { isRemnant } from '../replica/crdt/unsettled.ts';
+import { DraftWriter } from '../replica/crdt/writers.ts';
+import { DocumentDraft, type UpdateOperation } from '../replica/crdt/writes.ts';
+import { atOnce } from '../replica/environment/turns.ts';
+import type { StoredDocument } from '../replica/query/stored-document.ts';
+import type { DocumentWriter } from '../replica/transaction.ts';
+import { formatKeypath, overlaps, type Path } from '../replica/values/keypath.ts';
+import type { Value } from '../replica/values/value.ts';
+
+/** A write to a collection that has `migrate`. */
+export interface MigratedWrite {
+  readonly definition: CollectionDefinition;
+  /** The keypaths that it names, each with the value that it gives, unchecked. */
+  readonly given: readonly { readonly path: Path; readonly value?: Value }[];
+  /** The keys of the fields that it replaces as a whole. */
+  readonly replaced: readonly string[];
+  argumentOf(path: Path): string;
+}
+
+/** What `tideline migrate` has done to a document. */
+export type Outcome = { readonly after: StoredDocument | undefined } | { readonly problem: string } | undefined;
+
+const counterPaths = (definition: CollectionDefinition) => (path: Path) =>
+  fieldBelow(rootOf(definition), path)?.kind === 'counter';
+
+/** The fields whose checks depend on other documents. */
+const constrainedPaths = memoized((definition: CollectionDefinition): readonly Path[] => [
+  ...uniqueKeysOf(definition).flatMap(({ fields }) => fields.map(({ path }) => path)),
+  ...definedFields(definition).flatMap(({ path, field }) => (referenceIn(field)?.mustExist ? [path] : [])),
+]);
+
+export class MigratedWrites {
+  readonly #writer: DocumentWriter;
+  readonly #isUnlimited: boolean;
+  readonly #changed: () => void;
+
+  /** @param changed is called after each write */
+  constructor(writer: DocumentWriter, isUnlimited: boolean, changed: () => void) {
+    this.#writer = writer;
+    this.#isUnlimited = isUnlimited;
+    this.#changed = changed;
+  }
+
+  /** D36. The work of `tideline migrate`. Undefined if the document stays as it is. */
+  migrate(definition: CollectionDefinition, id: string): Outcome {
+    const [writer, collection] = [this.#writer, definition.name];
+    const isVoid = ({ state }: StoredDocument) => isRemnant(state) && livenessOf(state.root) === 1;
+    const found = writer.get(collection, id);
+    if (found === undefined) return undefined;
+    const first = checkedBackfill(definition, found);
+    if (first.problem !== undefined) return { problem: first.problem };
+    if (first.operations.length === 0 && !isVoid(found)) return undefined;
+    writer.require(collection, id);
+    const document = writer.get(collection, id);
+    if (document === undefined) return undefined;
+    if (isVoid(document)) return writer.remove(collection, id) ? { after: undefined } : undefined;
+    const { operations, problem } = document.state === found.state ? first : checkedBackfill(definition, document);
+    if (problem !== undefined) return { problem };
+    return operations.length === 0 ? undefined : { after: this.#asOfNow(definition, document, operations) };
+  }
+
+  /** D31. Brings a document up to date before a write, unless that could make the write fail. */
+  prepare({ definition, replaced }: MigratedWrite, document: StoredDocument): void {
+    const { operations } = checkedBackfill(definition, document, replaced);
+    const mayFail = operations.some(({ path }) => constrainedPaths(definition).some((one) => overlaps(one, path)));
+    // M31. Default data that came with an unseen edit would outlive the removal of its field.
+    const lost = this.#writer.isEarlier ? replaced.filter((key) => isDefaultAt(document, key)) : [];
+    const removals = lost.map((key) => ({ kind: 'remove', path: [key] }) as const);
+    this.#asOfNow(definition, document, [...(mayFail ? [] : operations), ...removals]);
+  }
+
+  /**
+   * D33. Adds the fields that follow from a write.
+   * @returns the refusal too, which must wait for the rules: otherwise it would tell whether the id is taken
+   */
+  complete(write: MigratedWrite, before: StoredDocument | undefined, written: StoredDocument) {
+    const { definition, given } = write;
+    const keys = [...new Set(given.flatMap(({ path }) => path.slice(0, 1)))];
+    const { operations, problem } = sequelOf(definition, { before, after: written }, keys);
+    let after = this.#update(definition, written, operations);
+    for (const { path, value } of given) {
+      const misfit = problemAt(definition, path, value);
+      if (misfit === undefined) continue;
+      after = this.#convertLoser(definition, after, path);
+      const { state } = this.#writer.asIfWon(after.collection, after.id) ?? after;
+      if (problemAt(definition, path, valueAt(state, path)) === undefined) continue;
+      const [argument, name] = [write.argumentOf(path), formatKeypath(path)];
+      return { after, refusal: refusalOf(misfit, argument.endsWith(name) ? argument : `${argument}.${name}`) };
+    }
+    return { after, refusal: problem === undefined ? undefined : this.#refusal(write, problem) };
+  }
+
+  /** D35. A value of a former kind that has lost to an unseen write stays as a conflict, in its new kind. */
+  #convertLoser(definition: CollectionDefinition, after: StoredDocument, path: Path): StoredDocument {
+    const won = this.#writer.asIfWon(after.collection, after.id);
+    const [key = ''] = path;
+    const isLeft = won && problemAt(definition, path, valueAt(won.state, path));
+    const value = isLeft ? migrated(definition, won).fields.get(key) : undefined;
+    if (won === undefined || value === undefined) return after;
+    return this.#update(definition, after, operationsFor(definition, won, [key], value, false));
+  }
+
+  #refusal({ definition, given, argumentOf }: MigratedWrite, problem: string): BadUserInputError {
+    const names = given.map(({ path }) => formatKeypath(path)).join(', ');
+    // The problem may quote hidden fields.
+    const remedy = this.#isUnlimited ? problem : `check the values of ${names}`;
+    const argument = argumentOf(given[0]?.path ?? ['_id']);
+    return new BadUserInputError(argument, `migrate of ${definition.name} fails for this write: ${remedy}`);
+  }
+
+  #asOfNow(definition: CollectionDefinition, document: StoredDocument, operations: readonly UpdateOperation[]) {
+    return this.#writer.asOfNow(() => this.#update(definition, document, operations));
+  }
+
+  #update(definition: CollectionDefinition, document: StoredDocument, operations: readonly UpdateOperation[]) {
+    if (operations.length === 0) return document;
+    const after = this.#writer.update(document.collection, document.id, operations, counterPaths(definition));
+    this.#changed();
+    return after;
+  }
+}
+
+function problemAt(definition: CollectionDefinition, path: Path, value: Value | undefined) {
+  const field = fieldBelow(rootOf(definition), path);
+  const read = field && value !== undefined ? readAs(field, value, failureOf) : undefined;
+  return read && 'problem' in read ? read : undefined;
+}
+
+/** A remnant is not filled: it would look like a whole document. */
+function checkedBackfill(
+  definition: CollectionDefinition,
+  document: StoredDocument,
+  replaced?: readonly string[],
+): Plan {
+  if (isRemnant(document.state)) return { operations: [] };
+  const plan = backfillOf(definition, document, replaced);
+  const { operations } = plan;
+  if (operations.length === 0) return plan;
+  const overfull = atOnce(
+    overfullField(limitedFields(definition), document, ({ path }) => valueGivenBy(operations, path)),
+  );
+  if (overfull !== undefined) {
+    const problem = `${formatKeypath(overfull.path)} may have at most ${overfull.most} ${overfull.kind}: return fewer`;
+    return { operations: [], problem };
+  }
+  if (definition.required === undefined) return plan;
+  const trial = new DocumentDraft(document.state, new DraftWriter('', 0, 0));
+  for (const operation of operations) trial.update(operation, counterPaths(definition));
+  const lost = trial.state && fieldLost(definition.required, document, { ...document, state: trial.state });
+  return lost ? { operations: [], problem: `${formatKeypath(lost)} is required: return a value for it` } : plan;
+}

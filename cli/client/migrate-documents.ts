@@ -1,0 +1,58 @@
+/** Runs a collection's `migrate` over the documents of a running server. Each batch is one transaction. */
+import { z } from 'zod';
+import { messageOf, RefusedError, type Server } from './server.ts';
+import { type Progress, writeBatches } from './write-many.ts';
+
+export interface Migration {
+  readonly server: Server;
+  readonly collection: string;
+  readonly batchDocuments: number;
+  readonly isDryRun: boolean;
+  /** Ends the work after the current batch. */
+  readonly stopped: AbortSignal;
+  readonly onProblem: (id: string, problem: string) => void;
+  /** @param documents those of a batch, changed or not */
+  readonly onBatch: (documents: number) => void;
+}
+
+const mutation = /* GraphQL */ `
+  mutation Migrate($collection: String!, $ids: [ID!]!) {
+    migrateDocuments(collection: $collection, ids: $ids) { _id problem }
+  }
+`;
+
+const answerType = z.object({
+  migrateDocuments: z.array(z.object({ _id: z.string(), problem: z.string().nullable() })),
+});
+
+/** @param progress is updated, also if the work fails @throws {RefusedError} @throws {UnusableServerError} */
+export const migrateAll = (migration: Migration, progress: Progress): Promise<void> =>
+  writeBatches({ ...migration, where: undefined, onProgress() {} }, progress, async (ids) => {
+    const changed = await migrateBatch(migration, ids);
+    migration.onBatch(ids.length);
+    return changed;
+  });
+
+/**
+ * A unique key or `beforeCommit` refuses a whole transaction, so halves find the documents that cause it.
+ * @returns the number of changed documents
+ */
+async function migrateBatch(migration: Migration, ids: readonly unknown[]): Promise<number> {
+  const { server, collection, isDryRun, onProblem } = migration;
+  const send = (some: readonly unknown[]) => server.ask(mutation, { collection, ids: some }, { dryRun: isDryRun });
+  try {
+    const listed = answerType.parse(await send(ids)).migrateDocuments;
+    for (const { _id, problem } of listed) if (problem !== null) onProblem(_id, problem);
+    return listed.filter(({ problem }) => problem === null).length;
+  } catch (error) {
+    if (!(error instanceof RefusedError)) throw error;
+    // This fails too, if no document is the cause.
+    await send([]);
+    if (ids.length === 1) {
+      onProblem(String(ids[0]), messageOf(error));
+      return 0;
+    }
+    const half = Math.ceil(ids.length / 2);
+    return (await migrateBatch(migration, ids.slice(0, half))) + (await migrateBatch(migration, ids.slice(half)));
+  }
+}

@@ -1,0 +1,176 @@
+/** Decides which results of `migrate` are written, and by which operations. docs/internals/migrations.md */
+import { listedConflicts, valueAt } from '../replica/crdt/document.ts';
+import { livenessOf, nodeAt, shownType } from '../replica/crdt/node.ts';
+import type { UpdateOperation } from '../replica/crdt/writes.ts';
+import type { StoredDocument } from '../replica/query/stored-document.ts';
+import { formatKeypath, overlaps, type Path } from '../replica/values/keypath.ts';
+import { equalValues, isValueObject, type Value } from '../replica/values/value.ts';
+import type { CollectionDefinition } from './definitions.ts';
+import { type Fields, type Migrated, migrated } from './migrate.ts';
+import { fieldAt, fieldBelow, rootOf } from './values.ts';
+
+export interface Plan {
+  readonly operations: readonly UpdateOperation[];
+  /** Why there are no operations. It may quote hidden fields. */
+  readonly problem?: string;
+}
+
+/** An old field is deprecated, or has no definition. */
+function isOld({ fields }: CollectionDefinition, key: string): boolean {
+  const field = fieldAt(fields, key);
+  return field === undefined || field.deprecated !== undefined;
+}
+
+const valueIn = (document: StoredDocument | undefined, key: string): Value =>
+  (document && valueAt(document.state, [key])) ?? null;
+
+const without = (keys: Iterable<string>): Fields => new Map(Array.from(keys, (key) => [key, null]));
+
+const differs = (one: Migrated, other: Migrated, key: string): boolean =>
+  !equalValues(one.fields.get(key), other.fields.get(key));
+
+/** Whether a field has nothing but default data. */
+export const isDefaultAt = ({ state }: StoredDocument, key: string): boolean =>
+  livenessOf(nodeAt(state.root, [key])) === 1;
+
+/**
+ * D31. Brings a stored document up to date, with default data.
+ * @param replaced the keys of fields to leave alone
+ */
+export function backfillOf(
+  definition: CollectionDefinition,
+  document: StoredDocument,
+  replaced: readonly string[] = [],
+): Plan {
+  const result = migrated(definition, document);
+  if (result.problem !== undefined) return { operations: [], problem: result.problem };
+  const operations = [...result.fields].flatMap(([key, value]) => {
+    const some = replaced.includes(key) ? [] : operationsFor(definition, document, [key], value, true);
+    return some.length > 0 && isEdited(definition, document, result, key) ? [] : some;
+  });
+  const conflicts = operations.length === 0 ? [] : listedConflicts(document.state);
+  const disputed = conflicts.find(({ path }) => operations.some((operation) => overlaps(operation.path, path)));
+  if (disputed === undefined) return { operations };
+  return { operations: [], problem: `${formatKeypath(disputed.path)} has a conflict: settle it, and migrate again` };
+}
+
+/** D32. Whether a result comes from old fields, and would replace what somebody has written or cleared since. */
+function isEdited(definition: CollectionDefinition, document: StoredDocument, result: Migrated, key: string): boolean {
+  const value = valueAt(document.state, [key]);
+  if (value === undefined || isDefaultAt(document, key)) return false;
+  return (value === null || !result.read.has(key)) && isDerived(definition, document, result, key);
+}
+
+/** Whether a result depends on old fields. */
+function isDerived(definition: CollectionDefinition, document: StoredDocument, result: Migrated, key: string): boolean {
+  if (isOld(definition, key)) return false;
+  const old = [...result.read].filter((read) => isOld(definition, read));
+  return old.length > 0 && differs(result, migrated(definition, document, without(old)), key);
+}
+
+/**
+ * D33. The results that follow from a write, which become a part of it.
+ * @param written the keys of the fields that it names
+ */
+export function sequelOf(
+  definition: CollectionDefinition,
+  { before, after }: { readonly before: StoredDocument | undefined; readonly after: StoredDocument },
+  written: readonly string[],
+): Plan {
+  const result = migrated(definition, after);
+  const former = before && (result.fields.size > 0 || result.problem !== undefined) && migrated(definition, before);
+  if (result.problem !== undefined)
+    return former && former.problem !== undefined ? { operations: [] } : { operations: [], problem: result.problem };
+  const changed = written.filter((key) => !equalValues(valueIn(before, key), valueIn(after, key)));
+  const derived = before ? derivedAgain(definition, before, after, changed) : new Map<string, Value>();
+  if (typeof derived === 'string') return { operations: [], problem: derived };
+  const set = (key: string, value: Value) => operationsFor(definition, after, [key], value, false);
+  // A value is written even if it is there, so that the fields of one old value win or lose together.
+  const operations = [...derived].flatMap(([key, value]) =>
+    isValueObject(value) || fieldAt(definition.fields, key)?.kind === 'counter'
+      ? set(key, value)
+      : [setting([key], value, false)],
+  );
+  for (const [key, value] of result.fields) {
+    if (derived.has(key)) continue;
+    const isChanged = changed.includes(key);
+    const isRemoved = written.includes(key) && valueAt(after.state, [key]) === undefined;
+    const follows = isChanged || !former || differs(result, former, key);
+    // D32. Without a value, the next write would fill it again.
+    if (isRemoved && isDerived(definition, after, result, key)) operations.push(setting([key], null, false));
+    else if (follows && !((before || isChanged) && isEdited(definition, after, result, key)))
+      operations.push(...set(key, value));
+  }
+  return { operations };
+}
+
+/**
+ * D34. The fields whose results depend on the old fields that a write has changed. Most functions pass over a document
+ * that has its new fields, so the function is also asked without these.
+ * @returns a problem, if the function fails for the new values
+ */
+function derivedAgain(
+  definition: CollectionDefinition,
+  before: StoredDocument,
+  after: StoredDocument,
+  changed: readonly string[],
+): Fields | string {
+  const old = changed.filter((key) => isOld(definition, key) && valueIn(after, key) !== null);
+  if (old.length === 0) return new Map();
+  const others = Object.keys(definition.fields).filter((key) => !isOld(definition, key) && !changed.includes(key));
+  const filled = others.filter((key) => valueIn(after, key) !== null);
+  const run = (hidden: readonly string[], instead: Fields = new Map()) =>
+    migrated(definition, after, new Map([...without(hidden), ...instead]));
+  const formerValues = new Map(old.map((key) => [key, valueIn(before, key)]));
+  const formerly = (hidden: readonly string[]) => run(hidden, formerValues);
+  // For a function that asks whether any of several fields has a value.
+  const most: string[] = [];
+  for (const key of filled)
+    if (run([...most, key]).problem === undefined || formerly([...most, key]).fields.has(key)) most.push(key);
+  const returned = new Set([...run(most).fields.keys(), ...formerly(most).fields.keys()]);
+  const { read } = run([]);
+  const trials = [[], ...filled.filter((key) => read.has(key)).map((key) => [key])];
+  const [differing, beside] = [new Map<string, Value>(), new Map<string, Value>()];
+  for (const hidden of [...trials, most.filter((key) => returned.has(key))]) {
+    const [now, then] = [run(hidden), formerly(hidden)];
+    const fills = ({ fields }: Migrated) => hidden.every((key) => fields.has(key));
+    if (now.problem !== undefined && hidden.length > 0 && fills(then)) return now.problem;
+    const keys = fills(now) ? others.filter((key) => now.fields.has(key)) : [];
+    if (!keys.some((key) => differs(now, then, key))) continue;
+    const never = run(hidden, without(old));
+    for (const key of keys) {
+      const found = differs(now, then, key) ? differing : differs(now, never, key) ? beside : undefined;
+      if (found?.has(key) === false) found.set(key, now.fields.get(key) ?? null);
+    }
+  }
+  return new Map([...beside, ...differing]);
+}
+
+const setting = (path: Path, value: Value, isDefault: boolean): UpdateOperation => ({
+  kind: 'set',
+  path,
+  value,
+  as: undefined,
+  isDefault,
+});
+
+/** Writes only the members of a map that differ: the others keep their authors, and go on merging. */
+export function operationsFor(
+  definition: CollectionDefinition,
+  document: StoredDocument,
+  path: Path,
+  value: Value | undefined,
+  isDefault: boolean,
+): readonly UpdateOperation[] {
+  const [stored, node] = [valueAt(document.state, path), nodeAt(document.state.root, path)];
+  if (equalValues(stored, value) || (stored === undefined && value === null)) return [];
+  const removal = { kind: 'remove', path } as const;
+  if (value === undefined || (value === null && isDefault)) return [removal];
+  if (isValueObject(stored) && isValueObject(value) && node && shownType(node) === 'MAP') {
+    const keys = new Set([...Object.keys(stored), ...Object.keys(value)]);
+    return [...keys].flatMap((key) => operationsFor(definition, document, [...path, key], value[key], isDefault));
+  }
+  // M18. A number becomes a counter only where nothing is shown.
+  const isCounter = fieldBelow(rootOf(definition), path)?.kind === 'counter';
+  return [...(isCounter ? [removal] : []), setting(path, value, isDefault)];
+}

@@ -1,0 +1,47 @@
+/** The mutation behind `tideline migrate`. */
+import { BadUserInputError } from '../common/errors.ts';
+import { limits } from '../common/limits.ts';
+import { converted, each, type MaybePromise } from '../replica/environment/turns.ts';
+import { checkDocumentCount } from '../replica/transaction.ts';
+import { formatKeypath } from '../replica/values/keypath.ts';
+import { checkAdmin } from './admin-only.ts';
+import type { Context } from './context.ts';
+import { checkTargetsAtCommit } from './reference-targets.ts';
+import { transactionOf } from './write-requests.ts';
+
+export interface MigratedDocument {
+  readonly id: string;
+  /** Null if it was changed. */
+  readonly problem: string | null;
+}
+
+export function migrateDocuments(
+  _: unknown,
+  { collection, ids }: { readonly collection: string; readonly ids: readonly string[] },
+  context: Context,
+): MaybePromise<readonly MigratedDocument[]> {
+  checkAdmin(context, 'migrateDocuments');
+  const definition = context.definitions.get(collection);
+  if (definition?.migrate === undefined)
+    throw new BadUserInputError('collection', `${collection} has no migrate at this replica: deploy it first`);
+  checkDocumentCount(ids.length);
+  // A request can only return documents or texts.
+  const texts = transactionOf(context).requestInSteps(function* (writer) {
+    const listed: string[] = [];
+    const migrate = (id: string) => {
+      const before = writer.get(collection, id);
+      const outcome = writer.migrations.migrate(definition, id);
+      if (outcome === undefined) return;
+      const problem = 'problem' in outcome ? outcome.problem.slice(0, limits.migrateProblemCharacters) : null;
+      listed.push(JSON.stringify({ id, problem } satisfies MigratedDocument));
+      if ('after' in outcome && outcome.after)
+        checkTargetsAtCommit(writer, definition, { before, after: outcome.after }, formatKeypath);
+    };
+    yield* each(ids, migrate, migratedAtOnce);
+    return listed;
+  });
+  return context.turns.run(converted(texts, (all) => all.map((text): MigratedDocument => JSON.parse(text))));
+}
+
+/** Documents in one step: about a millisecond. */
+const migratedAtOnce = 16;

@@ -1,0 +1,26 @@
+/** Adds the mutation that `tideline migrate` sends. */
+import { type MigratedDocument, migrateDocuments } from '../../resolvers/migration.ts';
+import type { Builder } from '../builder/builder.ts';
+
+export function addMigration(builder: Builder): void {
+  const migrated = builder.objectRef<MigratedDocument>('MigratedDocument').implement({
+    description: 'A document that `migrate` has changed, or has failed for.',
+    fields: (t) => ({
+      _id: t.exposeID('id', { description: 'The id in the collection.' }),
+      problem: t.exposeString('problem', { nullable: true, description: 'Why it stays as it is; null if it changed.' }),
+    }),
+  });
+
+  builder.mutationFields((t) => ({
+    migrateDocuments: t.field({
+      type: [migrated],
+      description:
+        "Runs a collection's `migrate` over stored documents. What it writes loses to every concurrent edit. Admin only.",
+      args: {
+        collection: t.arg.string({ required: true, description: 'A collection whose definition has `migrate`.' }),
+        ids: t.arg.idList({ required: true, description: 'The `_id`s. Missing documents are passed over.' }),
+      },
+      resolve: migrateDocuments,
+    }),
+  }));
+}
