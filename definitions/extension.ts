@@ -2,6 +2,7 @@
 import type SchemaBuilder from '@pothos/core';
 import type { Json } from '../replica/values/json.ts';
 import type { ValueObject } from '../replica/values/value.ts';
+import type { FieldDefinition } from './definitions.ts';
 import type { FieldConditions, ValuesByKind } from './rule-language.ts';
 
 /** Keeps apart the documents and filters of several collections; no value has it. */
@@ -97,14 +98,18 @@ export type Migrate<Fields> = (
 ) => MigratedFields<Fields> | undefined;
 
 /** A number becomes the value of a counter. */
-type MigratedFields<Fields> = {
-  readonly [Name in keyof Fields]?:
-    | (Fields[Name] extends { readonly kind: 'map'; readonly fields: infer Inner }
-        ? MigratedFields<Inner>
-        : ValueOf<Fields[Name]>)
-    | null
-    | undefined;
-};
+type MigratedFields<Fields> = string extends keyof Fields
+  ? Readonly<Record<string, unknown>>
+  : { readonly [Name in keyof Fields]?: MigratedValue<Fields[Name]> | null | undefined };
+
+/** Until the compiler knows the fields, it would expand lists of lists for ever. */
+type MigratedValue<Field> = Field extends { readonly kind: 'map'; readonly fields: infer Fields }
+  ? MigratedFields<Fields>
+  : Field extends { readonly of: infer Item }
+    ? FieldDefinition extends Item
+      ? unknown
+      : ValueOf<Field>
+    : ValueOf<Field>;
 
 type NewDocument<Fields> = Written<Fields> & { readonly _id?: string | null };
 

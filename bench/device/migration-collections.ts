@@ -1,22 +1,19 @@
-/** Jobs whose `contact` is split. Without MIGRATE=1, as they were before. */
+/** Jobs whose `contact` is split. Without MIGRATE=1, they stay as they are loaded. */
 import { collection, defineCollections, signedIn, string } from 'tideline';
 
-const fields = {
-  title: string(),
-  contact: string({ deprecated: 'Use first and last.' }),
-  first: string(),
-  last: string(),
-};
+const isDeployed = process.env.MIGRATE === '1';
 
 export default defineCollections({
-  jobs: collection('Job', fields, {
-    access: { read: signedIn, update: signedIn },
-    ...(process.env.MIGRATE === '1' && {
+  jobs: collection(
+    'Job',
+    { title: string(), contact: string({ deprecated: 'Use first and last.' }), first: string(), last: string() },
+    {
+      access: { read: signedIn, update: signedIn },
       migrate({ contact, first }) {
-        if (contact === null || first !== null) return undefined;
+        if (!isDeployed || contact === null || first !== null) return undefined;
         const [given, last = null] = contact.split(' ');
         return { first: given, last };
       },
-    }),
-  }),
+    },
+  ),
 });
