@@ -1,6 +1,6 @@
 /** Scopes with `orderBy` and `first`, at two real replicas. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { Client, ClientOptions } from '../../../clients/client/types.ts';
+import type { Client } from '../../../clients/client/types.ts';
 import { startRedisWithLog } from '../../servers/redis-with-log.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
 import { asAdmin, upsert } from '../adapters/members.ts';
@@ -9,7 +9,8 @@ import { codeOf } from './shop.ts';
 import { soon } from './site.ts';
 
 let redis: AsyncDisposable & { readonly url: string };
-let [server, other]: EmbeddedServer[] = [];
+let server: EmbeddedServer;
+let other: EmbeddedServer;
 beforeAll(async () => {
   redis = await startRedisWithLog();
   const open = (REPLICA_ID: string) => openServer({ ...chatSite, REDIS_URL: redis.url, REPLICA_ID });
@@ -188,7 +189,7 @@ it('loads no row again when a scope asks for its files, or stops asking', async 
 
 it('names the member of a window that is wrong', async () => {
   const { device, options, window } = await openChat(1, server);
-  const open = (members: object) => device.tab({ ...options, sync: [{ ...window, ...members }] } as ClientOptions);
+  const open = (members: object) => device.tab({ ...options, sync: [{ ...window, ...members }] });
 
   for (const first of [undefined, 0, 1.5, 5_001]) expect(() => open({ first })).toThrow('sync.first');
   for (const orderBy of ['sentAt', { sentAt: 'DESC', text: 'ASC' }])
