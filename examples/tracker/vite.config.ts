@@ -1,6 +1,6 @@
 import react from '@vitejs/plugin-react';
-import { defineConfig } from 'vite';
 import { VitePWA } from 'vite-plugin-pwa';
+import { defineConfig } from 'vitest/config';
 import { tideline } from './dev/tideline.ts';
 
 const server = `http://127.0.0.1:${process.env.PORT ?? 4000}`;
@@ -20,6 +20,8 @@ export default defineConfig({
   plugins: [react(), offlineStart, tideline(server)],
   // Tideline's adapters get the app's copies of these, even if the package is a link.
   resolve: { dedupe: ['@urql/core', 'graphql', 'react', 'wonka', 'y-protocols', 'yjs'] },
+  // If the package is a link, Vitest would transform it, and give it two builds of graphql.
+  test: { server: { deps: { external: [/\/dist\//] } } },
   server: {
     proxy: { '/graphql': { target: server, ws: true }, '/attachments': server, '/api/v1': server },
   },

@@ -12,7 +12,7 @@ import { startChild } from '../servers/child.ts';
 import { freePort } from '../servers/free-port.ts';
 import { clientOf } from '../servers/tideline.ts';
 import { root } from '../tidy/source-files.ts';
-import { type App, emptyFolder, installed, installMilliseconds, npmInstall, run } from './installed.ts';
+import { type App, emptyFolder, installed, installMilliseconds, npmInstall, ownTests, run } from './installed.ts';
 
 beforeAll(installed, installMilliseconds);
 
@@ -80,9 +80,11 @@ describe('A new app', () => {
   const status = (tab: Page) => expect.poll(() => tab.getByRole('status').textContent(), within);
   const alert = (tab: Page) => expect.poll(() => tab.getByRole('alert').textContent(), within);
 
-  it('passes its type checks, and its rules pass their test', async () => {
+  it('passes its type checks, and its own tests', async () => {
     await run('npx', ['tsc'], { cwd: app.path });
-    expect((await run('npm', ['test'], { cwd: app.path })).stdout).toContain('lines hold');
+    const output = await ownTests(app.path);
+    expect(output).toContain('lines hold');
+    expect(output).toContain('Tests  3 passed');
   });
 
   it('shows a live list in two tabs', async () => {

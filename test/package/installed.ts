@@ -77,6 +77,12 @@ export function npmInstall(folder: string, ...packages: readonly string[]): Prom
   return preferringCache((variables) => run('npm', args, { cwd: folder, env: { ...process.env, ...variables } }));
 }
 
+/** Runs `npm test` in an app, with time for a busy machine. @returns its output */
+export async function ownTests(cwd: string): Promise<string> {
+  const env = { ...process.env, NO_COLOR: '1' };
+  return (await run('npm', ['test', '--', '--testTimeout=100000'], { cwd, env })).stdout;
+}
+
 export async function bytesIn(folder: string): Promise<number> {
   const names = await readdir(folder, { recursive: true });
   const entries = await Promise.all(names.map((name) => lstat(join(folder, name))));

@@ -6,7 +6,7 @@ import { openBrowser } from '../browser/browser.ts';
 import { button, column, expectAccessible, picture, titlesIn } from '../browser/tracker/page.ts';
 import { startChild } from '../servers/child.ts';
 import { freePort } from '../servers/free-port.ts';
-import { type App, createApp, installed, installMilliseconds, npmInstall, run } from './installed.ts';
+import { type App, createApp, installed, installMilliseconds, npmInstall, ownTests, run } from './installed.ts';
 
 describe('A new tracker', { timeout: 180_000 }, () => {
   let parent: App;
@@ -43,6 +43,12 @@ describe('A new tracker', { timeout: 180_000 }, () => {
     await npmInstall(cwd);
     await run('npm', ['run', 'types'], { cwd });
     expect(await readdir(cwd)).toContain('schema.graphql');
+  });
+
+  it('passes its own tests', async () => {
+    const output = await ownTests(cwd);
+    expect(output).toContain('lines hold');
+    expect(output).toContain('Tests  5 passed');
   });
 
   it('starts with sample data, which a second start does not add again', async () => {
