@@ -22,6 +22,7 @@ const runElsewhere: ReadonlySet<string> = new Set([
   'accounts',
   'hub',
   'spoke',
+  'test',
 ]);
 
 const isRunElsewhere = ({ tag, text }: Block): boolean =>
@@ -33,8 +34,8 @@ const isRunHere = (block: Block): boolean =>
     /^(collections|access)$/.test(block.tag) ||
     (/^(run|watch)$/.test(block.tag) && /^(sh|ts)$/.test(block.language)));
 
-/** Blocks with the tag `generated` import generated types: test/clients/typed.test.ts. */
-const isTypeScript = ({ language, tag }: Block): boolean => language === 'ts' && tag !== 'generated';
+/** Blocks with these tags import other files: see test/clients/typed.test.ts and test/guide/testing.test.ts. */
+const isTypeScript = ({ language, tag }: Block): boolean => language === 'ts' && !/^(generated|test)$/.test(tag);
 
 describe.each(guidePages)('%s', (page) => {
   const blocks = blocksOf(page);
