@@ -164,7 +164,8 @@ export class AttachmentRoutes {
   /** S51. @throws {BadUserInputError} the fields do not make the id */
   async #takeRecord(request: IncomingMessage, response: ServerResponse, spoke: AdmittedSpoke, id: string) {
     const form = new URLSearchParams(await text(part(request, 0, limits.linkedFiles.questionBytes, 'the record')));
-    const texts = [...form].filter(([key]) => ['sha256', 'filename', 'contentType', 'metadata'].includes(key));
+    const keys = ['sha256', 'filename', 'contentType', 'detectedType', 'metadata'];
+    const texts = [...form].filter(([key]) => keys.includes(key));
     const fields = { ...Object.fromEntries(texts), size: Number(form.get('size')) };
     const state = withFields(undefined, Object.entries(fields));
     if (attachmentRecord({ collection: attachmentsCollection, id, state }) === undefined)

@@ -11,9 +11,8 @@ import type { Logger } from '../../common/logger.ts';
 import { owedCollection, owedId } from '../../replica/attachment-debts.ts';
 import { pause, type Timers } from '../../replica/environment/timers.ts';
 import type { Replica } from '../../replica/replica.ts';
-import { canonicalJson } from '../../replica/values/canonical-json.ts';
 import { FaultLog } from '../../uploads/blobs/fault-log.ts';
-import { type AttachmentRecord, attachmentsWith } from '../../uploads/records/attachments.ts';
+import { type AttachmentRecord, attachmentsWith, fieldsOf } from '../../uploads/records/attachments.ts';
 import type { HubAttachments } from '../../uploads/service.ts';
 import type { HubSource } from '../../uploads/transfer/ports.ts';
 import { wait } from '../jobs/waiting.ts';
@@ -110,10 +109,9 @@ export class HubFiles implements HubAttachments, Disposable {
   }
 
   /** S51. @throws if the connection fails */
-  async sendRecord({ id, sha256, size, filename, contentType, metadata }: AttachmentRecord, signal: AbortSignal) {
-    const form = new URLSearchParams({ sha256, size: String(size), contentType, metadata: canonicalJson(metadata) });
-    if (filename !== undefined) form.set('filename', filename);
-    return await receptionOf(await this.#request(`/${id}`, { method: 'POST', body: String(form), signal }));
+  async sendRecord(record: AttachmentRecord, signal: AbortSignal) {
+    const form = new URLSearchParams({ ...fieldsOf(record), size: String(record.size) });
+    return await receptionOf(await this.#request(`/${record.id}`, { method: 'POST', body: String(form), signal }));
   }
 
   [Symbol.dispose](): void {

@@ -129,6 +129,7 @@ export class ResumableHandler {
       throw ERRORS.FILE_NOT_FOUND;
     }
     const file = await uploads.adopt('file', bytes, filename, contentType);
+    if (upload.plan.metadata.idFrom === 'filetype') file.declaredType = contentType;
     const { attachment, token } = await recordUpload(this.#options, principal, uploads, file, metadata);
     const result = { attachment: attachment.id, token };
     await upload.end(result, uploads);

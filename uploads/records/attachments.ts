@@ -11,14 +11,14 @@ import { BadUserInputError, PayloadTooLargeError } from '../../common/errors.ts'
 import { sha256Hex } from '../../common/sha256.ts';
 import { limits } from '../../common/shared-limits.ts';
 import { utf8Length } from '../../common/utf8.ts';
-import { documentValue } from '../../replica/crdt/document.ts';
+import { valueAt } from '../../replica/crdt/document.ts';
 import type { DocumentKey, DocumentReader } from '../../replica/query/indexes/document-reader.ts';
 import { matching } from '../../replica/query/plans/matching.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { canonicalJson } from '../../replica/values/canonical-json.ts';
 import { attachmentsCollection } from '../../replica/values/collections.ts';
 import { type Json, jsonFromValue, valueFromJson } from '../../replica/values/json.ts';
-import type { Value, ValueObject } from '../../replica/values/value.ts';
+import { isValueObject, type Value } from '../../replica/values/value.ts';
 import { type ByteRange, isSha256 } from '../blobs/blobs.ts';
 import type { ImageBox } from './image-box.ts';
 import { isContentType, isFilename } from './names.ts';
@@ -38,8 +38,21 @@ export interface AttachmentRecord {
   readonly sha256: string;
   readonly filename: string | undefined;
   readonly contentType: string;
+  /** V20. The type in the id, if a device made the id and the bytes turned out to have another type. */
+  readonly declaredType?: string;
   readonly metadata: Json;
 }
+
+/** A record as it is stored. `contentType` is the type in the id, so that earlier releases can check every record. */
+export type RecordFields = {
+  readonly size: number;
+  readonly sha256: string;
+  readonly filename?: string;
+  readonly contentType: string;
+  readonly detectedType?: string;
+  /** As canonical JSON. */
+  readonly metadata: string;
+};
 
 /** An attachment, and how the principal of an operation may use it. */
 export interface Attachment extends AttachmentRecord, AttachmentAccess {}
@@ -53,6 +66,8 @@ export class UploadedFile {
   readonly size: number;
   readonly filename: string | undefined;
   readonly contentType: string;
+  /** @see AttachmentRecord.declaredType */
+  declaredType: string | undefined;
   /**
    * True once a transaction that is committed, or may be, made an attachment of the file. Other files are deleted when
    * their request ends.
@@ -79,6 +94,11 @@ export interface FetchEvent {
 export function isAttachmentId(id: string): boolean {
   return idPattern.test(id);
 }
+
+/** The attachment ids anywhere in a text, each once. */
+export const attachmentIdsIn = (text: string): readonly string[] => [
+  ...new Set(text.match(/attachment_[0-9a-f]{64}/g)),
+];
 
 export type AttachmentReader = Pick<GuardedReader, 'accessTo' | 'system' | 'awaits'>;
 
@@ -122,7 +142,9 @@ export function* attachmentsWith(reader: DocumentReader, sha256: string): Genera
 /** The record may come from any replica, so it is checked: undefined if it is malformed, or does not hash to its id. */
 export function attachmentRecord(document: StoredDocument): AttachmentRecord | undefined {
   const { id } = document;
-  const { sha256, size, filename, contentType, metadata: metadataText } = documentValue(document.state);
+  const fields = valueAt(document.state, []);
+  if (!isValueObject(fields)) return undefined;
+  const { sha256, size, filename, contentType, detectedType, metadata: metadataText } = fields;
   if (typeof sha256 !== 'string' || !isSha256(sha256)) return undefined;
   if (typeof size !== 'number' || !Number.isSafeInteger(size) || size < 0) return undefined;
   if (!isAbsentOrFilename(filename)) return undefined;
@@ -130,7 +152,25 @@ export function attachmentRecord(document: StoredDocument): AttachmentRecord | u
   const metadata = typeof metadataText === 'string' ? parsedMetadata(metadataText) : undefined;
   if (metadata === undefined || metadata === null) return undefined;
   const content = { size, sha256, filename, contentType, metadata };
-  return idOf(content) === id ? { id, ...content } : undefined;
+  if (idOf(content) !== id) return undefined;
+  return withType({ id, ...content }, typeof detectedType === 'string' ? detectedType : contentType);
+}
+
+const withType = (record: AttachmentRecord, contentType: string): AttachmentRecord =>
+  contentType === record.contentType || !isContentType(contentType)
+    ? record
+    : { ...record, contentType, declaredType: record.contentType };
+
+export function fieldsOf({
+  size,
+  sha256,
+  filename,
+  contentType,
+  declaredType,
+  metadata,
+}: AttachmentRecord): RecordFields {
+  const types = declaredType === undefined ? { contentType } : { contentType: declaredType, detectedType: contentType };
+  return { size, sha256, ...types, metadata: canonicalJson(metadata), ...(filename !== undefined && { filename }) };
 }
 
 /**
@@ -139,19 +179,17 @@ export function attachmentRecord(document: StoredDocument): AttachmentRecord | u
  * @throws {BadUserInputError} the metadata is not valid for the scalar JSON
  * @throws {PayloadTooLargeError} the metadata is larger than limits.attachmentMetadataBytes
  */
-export function attachmentOf(file: UploadedFile, metadata: Json): { record: AttachmentRecord; fields: ValueObject } {
+export function attachmentOf(file: UploadedFile, metadata: Json): { record: AttachmentRecord; fields: RecordFields } {
   const canonical = jsonFromValue(valueFromJson(metadata ?? {}, 'metadata'));
-  const metadataText = canonicalJson(canonical);
-  const metadataBytes = utf8Length(metadataText);
+  const metadataBytes = utf8Length(canonicalJson(canonical));
   if (metadataBytes > limits.attachmentMetadataBytes) {
     throw new PayloadTooLargeError('metadata', metadataBytes, limits.attachmentMetadataBytes);
   }
   file.isUsed = true;
-  const { size, sha256, filename, contentType } = file;
-  const content = { size, sha256, filename, contentType, metadata: canonical };
-  const fields: Record<string, Value> = { size, sha256, contentType, metadata: metadataText };
-  if (filename !== undefined) fields.filename = filename;
-  return { record: { id: idOf(content), ...content }, fields };
+  const { size, sha256, filename, contentType, declaredType = contentType } = file;
+  const content = { size, sha256, filename, contentType: declaredType, metadata: canonical };
+  const record = withType({ id: idOf(content), ...content }, contentType);
+  return { record, fields: fieldsOf(record) };
 }
 
 /** Records an attachment, and that the principal uploaded it. @throws {UnauthenticatedError} nobody is signed in */
