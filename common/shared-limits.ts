@@ -87,6 +87,16 @@ export const limits = {
     /** The memory of the documents of one event, but for the last. They are encoded in some milliseconds. */
     eventBytes: mebibyte,
   },
+  deviceFiles: {
+    /** Of one request and one stored entry. nginx takes a megabyte by default. */
+    chunkBytes: 512 * kibibyte,
+    /** By default: some 300 photos, and far below a browser's quota. */
+    cacheBytes: 1024 * mebibyte,
+    /** It travels in a header, of which proxies take 8 KiB. */
+    metadataBytes: 4 * kibibyte,
+    /** A device counts on an upload that no document contains for so long: well within the server's week. */
+    uploadKeptMilliseconds: 3 * 24 * 3_600_000,
+  },
   attachmentMetadataBytes: 16 * kibibyte,
   filenameBytes: 255,
   contentTypeCharacters: 127,

@@ -104,7 +104,8 @@ export function bindResolvers(api: Api): void {
     bind(schema.getSubscriptionType(), subscriptions(definition));
   }
   for (const [name, type] of Object.entries(manifest.types))
-    if ('is' in type && type.is === 'custom') bind(schema.getType(name), members(...Object.keys(type.fields)));
+    if ('is' in type && (type.is === 'custom' || type.is === 'attachment'))
+      bind(schema.getType(name), members(...Object.keys(type.fields)));
 }
 
 function nodeOf(globalId: string, { definitions, reader }: SharedContext): TypedDocument | undefined {

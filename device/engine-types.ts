@@ -1,6 +1,7 @@
 /** What the device client and its engine say to each other. */
 import type { DocumentNode, FormattedExecutionResult } from 'graphql';
 import type { SyncRow } from '../resolvers/sync/rows.ts';
+import type { RecordFields } from '../uploads/records/attachments.ts';
 
 export type Variables = Readonly<Record<string, unknown>>;
 
@@ -41,6 +42,18 @@ export interface QueuedOperation extends LocalRequest {
   readonly writtenAt: number;
   readonly basedOn?: string | undefined;
   readonly matched?: Matched | undefined;
+  /** By id, the records of the files that it names. */
+  readonly files?: Readonly<Record<string, RecordFields>> | undefined;
+}
+
+/** V23. The documents that an operation touches, each as its collection and id. */
+export interface Footprint {
+  /** What it writes. A removal also counts for what its document referred to, such as a membership for its team. */
+  readonly changes: readonly string[];
+  /** Those of them that it creates or removes; all, for a custom mutation. */
+  readonly decides: readonly string[];
+  /** What its documents refer to, also through others: rules and resolvers may read these. */
+  readonly needs: readonly string[];
 }
 
 export type RowUpdate = readonly [collection: string, id: string, row: SyncRow | undefined];
@@ -76,6 +89,8 @@ export interface Trial {
   /** W9. That of a queued operation whose value it replaces: what has arrived beneath that value was never shown. */
   readonly basedOn?: string;
   readonly matched?: Matched | undefined;
+  /** Call it before the next update. @returns undefined if the device cannot tell */
+  readonly footprint?: () => Footprint | undefined;
 }
 
 /** Implemented by `new Engine(manifest, optimistic)` in engine.ts. No method throws. */

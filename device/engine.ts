@@ -7,6 +7,7 @@ import { bindResolvers } from './bindings.ts';
 import { Coverage } from './coverage.ts';
 import type {
   EngineUpdate,
+  Footprint,
   LoadedScope,
   LocalAnswer,
   LocalEngine,
@@ -14,6 +15,7 @@ import type {
   QueuedOperation,
   Trial,
 } from './engine-types.ts';
+import { footprintOf } from './footprint.ts';
 import { ByDocument } from './keyed.ts';
 import type { Version } from './layer.ts';
 import { type OptimisticFunctions as Functions, MutationRun } from './mutation.ts';
@@ -76,7 +78,7 @@ export class Engine implements LocalEngine {
   attempt(operation: QueuedOperation): Trial {
     const run = this.#runOf(operation, this.#store);
     if (!(run instanceof MutationRun)) return { kind: 'direct', result: run };
-    const trial = run.trial();
+    const trial = { ...run.trial(), footprint: () => this.#footprintOf(operation, run.isCustom) };
     const basedOn = this.#store.hiderOf(run.replaced)?.basedOn;
     return basedOn === undefined ? trial : { ...trial, basedOn };
   }
@@ -112,6 +114,10 @@ export class Engine implements LocalEngine {
     if (!(plan instanceof Plan)) return plan;
     if (plan.root !== 'Mutation') return notSynced(needsServer('this operation'));
     return new MutationRun({ ...this.#ground, version }, plan, operation, this.#optimistic);
+  }
+
+  #footprintOf(operation: QueuedOperation, isCustom: boolean): Footprint | undefined {
+    return footprintOf(this.#ground, this.#replay(operation, this.#store), isCustom);
   }
 
   #replay(operation: QueuedOperation, over: Version): Effect {

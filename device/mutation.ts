@@ -5,6 +5,7 @@ import { handled } from '../common/handled.ts';
 import type { Steps } from '../replica/environment/turns.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { checkDocumentCount, type FilterOfMany, type RequestOfMany } from '../replica/transaction.ts';
+import { attachmentsCollection } from '../replica/values/collections.ts';
 import { withDoubles } from '../replica/values/long-number.ts';
 import { DeviceOperation, type NewId } from '../resolvers/device-operation.ts';
 import type { SharedContext, SharedReader, SharedTransaction, SharedWriter } from '../resolvers/shared-context.ts';
@@ -16,7 +17,7 @@ import { ByDocument } from './keyed.ts';
 import type { Plan, SelectedField } from './plan.ts';
 import type { Ground } from './reader.ts';
 import { needsServer, notSynced, plainError } from './results.ts';
-import type { Slot } from './row.ts';
+import { ConfirmedRow, type Slot } from './row.ts';
 import type { Effect, Replaced } from './store.ts';
 import { LocalWriter } from './writer.ts';
 
@@ -40,14 +41,20 @@ export class MutationRun implements SharedTransaction {
   constructor(
     ground: Ground,
     plan: Plan,
-    { seed, matched, writtenAt }: QueuedOperation,
+    { seed, matched, writtenAt, files = {} }: QueuedOperation,
     optimistic: OptimisticFunctions,
   ) {
     this.#plan = plan;
     this.#optimistic = optimistic;
     this.#writer = new LocalWriter(ground, writtenAt);
+    for (const [id, value] of Object.entries(files))
+      this.#writer.writes.in(attachmentsCollection).set(id, new ConfirmedRow(attachmentsCollection, id, { value }));
     this.#device = new DeviceOperation({ seed, matched, subject: ground.api.principal.subject });
     this.#context = { ...this.#writer.context, transaction: this, device: this.#device };
+  }
+
+  get isCustom(): boolean {
+    return this.#plan.fields.some(({ resolve }) => resolve === undefined);
   }
 
   get replaced(): readonly Replaced[] {

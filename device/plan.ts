@@ -22,7 +22,7 @@ import {
 import { type Info, isSkipped } from '../resolvers/selection.ts';
 import { type Resolver, resolvers } from './bindings.ts';
 import type { LocalRequest, Variables } from './engine-types.ts';
-import { needsServer, plainError } from './results.ts';
+import { NotSyncedError, needsServer, plainError } from './results.ts';
 
 export interface SelectedField {
   readonly key: string;
@@ -116,7 +116,7 @@ export class Plan {
       type,
       nodes.map(({ selectionSet }) => selectionSet),
     ).map((field) => this.planned(field));
-    return { kind: type.getInterfaces().length > 0 ? 'document' : 'object', isRequired, name: type.name, fields };
+    return { kind: type.extensions.is === 'node' ? 'document' : 'object', isRequired, name: type.name, fields };
   }
 
   /** Source: the GraphQL specification, CollectFields. */
@@ -144,6 +144,10 @@ export class Plan {
       const [name, info] = [fieldNodes[0].name.value, { fieldNodes, fragments, variableValues }];
       if (name === '__typename') return { key, name, info, type: GraphQLString, args: {}, resolve: () => type.name };
       const field = type.getFields()[name];
+      if (field === undefined && type.extensions.is === 'attachment')
+        throw new NotSyncedError(
+          `the field ${name} needs the server: select id, and pass it to useFile or client.files`,
+        );
       if (field === undefined) throw needsServer(`the field ${name}`);
       const args = getArgumentValues(field, fieldNodes[0], variableValues);
       return { key, name, info, type: field.type, args, resolve: resolvers.get(field) };

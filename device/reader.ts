@@ -1,4 +1,5 @@
 /** Reads rows for the shared resolvers, and notes what it reads. A read that is not covered throws NotSyncedError. */
+import type { AttachmentAccess } from '../access/attachments.ts';
 import { checkQuery, checkRead } from '../access/sight.ts';
 import { atOnce, done, type Steps } from '../replica/environment/turns.ts';
 import type { GroupedQuery } from '../replica/query/aggregates/group-matches.ts';
@@ -6,6 +7,7 @@ import { type Group, readPaths } from '../replica/query/aggregates/grouping.ts';
 import { idPath } from '../replica/query/filters/fields.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import { cutOf, type Page, type PageCut, type PageRequest } from '../replica/query/pages/page-request.ts';
+import { attachmentsCollection } from '../replica/values/collections.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { SharedContext, SharedReader } from '../resolvers/shared-context.ts';
 import type { Api } from './api.ts';
@@ -113,16 +115,19 @@ export class LocalReader implements SharedReader, Evidence {
     return done(filter);
   }
 
-  accessTo(): never {
-    return this.miss(needsServer('an attachment'));
+  /** The device has only the records of files that its user sees, or has added. */
+  accessTo(id: string): AttachmentAccess {
+    this.system(attachmentsCollection, id);
+    return { through: undefined };
   }
 
-  system(): never {
-    return this.accessTo();
+  system(collection: string, id: string): Row {
+    return this.slot(collection, id) ?? this.miss(needsServer('an attachment that the device does not know'));
   }
 
-  awaits(): never {
-    return this.accessTo();
+  /** S21. Only the fields that the server answers depend on it. */
+  awaits(): boolean {
+    return false;
   }
 
   /** The matches that the device has, by id. */

@@ -74,8 +74,9 @@ export function schemaOf(manifest: Manifest): GraphQLSchema {
       });
     const fields = () => mapMembers(type.fields, outputOf);
     if (type.is === 'interface') return new GraphQLInterfaceType({ name, fields });
-    const interfaces = () => (type.is === 'node' ? [assertInterfaceType(types.get(manifest.names.Node))] : []);
-    return new GraphQLObjectType({ name, fields, interfaces });
+    const interfaces = () =>
+      type.is === 'node' || type.is === 'attachment' ? [assertInterfaceType(types.get(manifest.names.Node))] : [];
+    return new GraphQLObjectType({ name, fields, interfaces, extensions: { is: type.is } });
   }
 
   for (const [name, type] of Object.entries(manifest.types)) types.set(name, namedType(name, type));

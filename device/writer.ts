@@ -168,7 +168,7 @@ export class LocalWriter extends LocalReader implements SharedWriter {
   requireUnchanged(): void {}
 
   #checkAttachments(value: Value): void {
-    if ([...attachmentsIn(value)].length > 0) this.accessTo();
+    for (const id of attachmentsIn(value)) this.accessTo(id);
   }
 
   #drop(row: Row): Row {

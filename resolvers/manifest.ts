@@ -25,7 +25,7 @@ export type ManifestType =
   | {
       readonly fields: ByName<ManifestOutput>;
       readonly serverOnly?: readonly string[];
-      readonly is?: 'interface' | 'node' | 'custom';
+      readonly is?: 'interface' | 'node' | 'attachment' | 'custom';
     };
 
 /** A field's definition. The members that JSON cannot hold stand apart. */

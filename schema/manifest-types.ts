@@ -63,6 +63,9 @@ const byName = <Member extends { readonly name: string }, Shown>(
 
 const rootTypes = ['Query', 'Mutation', 'Subscription'];
 
+/** Those of an attachment that sync with its row. */
+const recordFields = ['id', 'size', 'sha256', 'filename', 'contentType', 'metadata'];
+
 class TypeList {
   readonly #names: ApiNames;
   readonly #closed: ReadonlySet<string>;
@@ -73,7 +76,6 @@ class TypeList {
     this.#closed = new Set([
       ...rootTypes,
       names.builtIn('Document'),
-      names.builtIn('Attachment'),
       ...omitted.flatMap((one) => [
         ...Array.from(typeNames(one), ([name]) => name),
         ...Object.values(names.derived(one.name)),
@@ -120,6 +122,14 @@ class TypeList {
 
   #object(type: GraphQLObjectType): ManifestType {
     const all = Object.values(type.getFields());
+    if (type.name === this.#names.builtIn('Attachment')) {
+      const serverOnly = all.map(({ name }) => name).filter((name) => !recordFields.includes(name));
+      return {
+        fields: this.outputs(all.filter(({ name }) => recordFields.includes(name))),
+        serverOnly,
+        is: 'attachment',
+      };
+    }
     const isCustom = all.every(isCustomField);
     const isNode = type.getInterfaces().some(({ name }) => name === this.#names.builtIn('Node'));
     const serverOnly = all.filter((field) => this.#isClosed(field.type) || (!isCustom && isCustomField(field)));

@@ -6,8 +6,10 @@ import { converted, type Steps } from '../../replica/environment/turns.ts';
 import { readPaths } from '../../replica/query/aggregates/grouping.ts';
 import { checkSize, type GroupsChange, type LiveAggregateDefinition } from '../../replica/query/live/live-aggregate.ts';
 import type { LiveQueryDefinition } from '../../replica/query/live/result-change.ts';
+import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { LiveEvent, OpenLiveQuery, Replica, TransactionListener, WriteRange } from '../../replica/replica.ts';
 import type { ReplicaStatus } from '../../replica/status.ts';
+import { isSystemCollection } from '../../replica/values/collections.ts';
 import { routerOf } from '../audiences/router.ts';
 import { GuardedQuery } from '../guarded-query.ts';
 import { GuardedReader } from '../guarded-reader.ts';
@@ -68,6 +70,12 @@ export class GuardedReplica {
   }
 
   /** @see Replica.watchStatus */
+  /** @see GuardedReader.system */
+  system(collection: string, id: string): StoredDocument | undefined {
+    using view = this.#replica.read();
+    return isSystemCollection(collection) ? view.get(collection, id) : undefined;
+  }
+
   watchStatus(changed: () => void): Disposable {
     return this.#replica.watchStatus(changed);
   }

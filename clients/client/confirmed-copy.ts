@@ -51,6 +51,10 @@ export class ConfirmedCopy {
     return this.#byKey.get(key)?.rows.size ?? 0;
   }
 
+  has(key: string, id: string): boolean {
+    return this.#byKey.get(key)?.rows.get(id) !== undefined;
+  }
+
   *rowsOf(key: string): Generator<SyncRow> {
     for (const { rows } of this.#byKey.get(key)?.rows.chunks ?? []) yield* rows.values();
   }
@@ -185,10 +189,15 @@ export class ConfirmedCopy {
       changed.add(id);
       held.delete(id);
     }
-    const edited = patches.map(({ _id, patch, conflicts }) => {
+    const edited = patches.map(({ _id, patch, conflicts, attachments: given }) => {
       const former = held.get(_id);
       if (former === undefined) throw new RangeError(`${scope.collection} has no row ${_id}`);
-      return { value: patched(former.value, patch), ...(conflicts && { conflicts }) };
+      const attachments = given ?? former.attachments;
+      return {
+        value: patched(former.value, patch),
+        ...(conflicts && { conflicts }),
+        ...(attachments && { attachments }),
+      };
     });
     for (const row of rows.concat(edited)) {
       changed.add(idOf(row));

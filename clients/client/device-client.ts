@@ -15,6 +15,7 @@ import { Outbox } from '../outbox/outbox.ts';
 import { nothingSeen } from '../outbox/outbox-write.ts';
 import { memoryStorage } from '../storage/memory-storage.ts';
 import type { DeviceStorage } from '../storage/storage.ts';
+import { ClientFiles } from './client-files.ts';
 import { adoptFormerWrites } from './former-writes.ts';
 import { Mutations } from './mutations.ts';
 import { runQuery, runWatch, type Watch } from './reads.ts';
@@ -22,12 +23,14 @@ import { badInput, failure, requestOf, resultFrom } from './requests.ts';
 import { checkedName, type ScopeName, tooManyScopes } from './scopes.ts';
 import { patienceMilliseconds } from './server-operations.ts';
 import { Session } from './session.ts';
+import { SessionFiles } from './session-files.ts';
 import type { ClientOptions, ClientStatus, OperationOptions, RefusedOperation, Result, WatchOptions } from './types.ts';
 import { clearUser, deviceNameOf, onlyUserOf } from './user-storage.ts';
 
 interface Opened {
   readonly session: Session;
   readonly mutations: Mutations;
+  readonly files: SessionFiles;
 }
 
 type Options = Omit<ClientOptions, 'sync' | 'optimistic'> & {
@@ -50,7 +53,9 @@ const isOperation = (write: RefusedWrite): write is RefusedOperation => 'retry' 
 export class DeviceClient {
   readonly connection: Connection;
   readonly status: WritableStore<ClientStatus>;
+  readonly files = new ClientFiles(async () => (await this.#present()).files.files);
   readonly #storage: DeviceStorage;
+  readonly #fileCacheBytes: number;
   readonly #scopes: readonly ScopeName[];
   readonly #optimistic: OptimisticFunctions;
   /** Loading while no session is open. */
@@ -79,6 +84,9 @@ export class DeviceClient {
       throw badInput("webSocketImpl: this platform has no WebSocket: pass that of the package 'ws'");
     if (options.accessToken !== undefined && typeof options.accessToken !== 'function')
       throw badInput('accessToken: pass a function that returns the token');
+    this.#fileCacheBytes = options.fileCacheBytes ?? limits.deviceFiles.cacheBytes;
+    if (typeof this.#fileCacheBytes !== 'number' || !(this.#fileCacheBytes >= 0))
+      throw badInput('fileCacheBytes: pass a number of bytes');
     this.#storage = options.storage ?? memoryStorage();
     this.#optimistic = options.optimistic ?? {};
     const connection = new Connection(options);
@@ -91,6 +99,7 @@ export class DeviceClient {
     const operationsIn = memoized((refused: readonly RefusedWrite[]) => refused.filter(isOperation));
     connection.status.subscribe(() => {
       const status = connection.status.get();
+      if (status.isConnected && !this.status.get().isConnected) this.files.lookAgain();
       this.status.set({ ...status, refused: operationsIn(status.refused) });
     });
     connection.onUser((user) => this.#switchTo(user));
@@ -149,14 +158,15 @@ export class DeviceClient {
 
   readonly synced = async (): Promise<void> => {
     for (;;) {
-      const { session, mutations } = await this.#onceKnown();
+      const { session, mutations, files } = await this.#onceKnown();
       const isEmpty = () => !session.store.findPending();
       await mutations.settled();
       await session.catchUp(undefined);
       if (!isEmpty() && (await session.until(() => isEmpty() || session.refusal !== undefined)))
         await session.catchUp(undefined);
       if (session.refusal) throw session.refusal;
-      if (!session.signal.aborted && isEmpty()) return;
+      if (!files.files.isIdle) await files.idle();
+      else if (!session.signal.aborted && isEmpty()) return void (await files.files.settled());
     }
   };
 
@@ -180,6 +190,7 @@ export class DeviceClient {
   async #close(isCleared: boolean): Promise<void> {
     this.#stopWatches();
     if (isCleared) this.#emptyWatches();
+    if (isCleared) this.files.follow(undefined);
     this.#watches.clear();
     this.#userKnown();
     await this.#line;
@@ -234,12 +245,14 @@ export class DeviceClient {
     this.#opening.set({ loading: { loaded: 0 } });
     this.#session?.status.close();
     this.#session = undefined;
+    this.files.follow(undefined);
     const opened: Promise<Opened | undefined> = this.#opened.then(async (former) => {
       await closeSession(former, false);
       if (user === undefined) return undefined;
       const next = await this.#open(user);
       if (this.#opened !== opened) return next;
       this.#session = next.session;
+      this.files.follow(next.files.files);
       this.#opening.set({ loading: undefined, error: undefined });
       for (const watch of [...this.#watches.keys()]) this.#start(watch);
       return next;
@@ -250,9 +263,10 @@ export class DeviceClient {
 
   async #open(user: User): Promise<Opened> {
     const [{ connection }, storage] = [this, this.#storage];
+    const device = await deviceNameOf(storage, user);
     const session = new Session({
-      ...{ connection, storage, user, scopes: this.#scopes, optimistic: this.#optimistic },
-      device: await deviceNameOf(storage, user),
+      ...{ connection, storage, user, device, scopes: this.#scopes, optimistic: this.#optimistic },
+      rowsChanged: (changes) => files.rowsChanged(changes),
       // The next call opens an empty store.
       cleared: () => {
         if (this.#user !== user) return;
@@ -260,9 +274,11 @@ export class DeviceClient {
         this.#emptyWatches();
       },
     });
-    const mutations = new Mutations(session);
+    const files: SessionFiles = new SessionFiles(session, storage, device, this.#fileCacheBytes);
+    const mutations = new Mutations(session, files);
+    await files.load();
     await session.open();
-    return { session, mutations };
+    return { session, mutations, files };
   }
 
   #start(watch: Watch): void {
@@ -289,4 +305,5 @@ const ignore = (): void => {};
 async function closeSession(opened: Opened | undefined, isCleared: boolean): Promise<void> {
   await opened?.mutations.settled();
   await opened?.session.close(isCleared);
+  await opened?.files.files.settled();
 }

@@ -1,4 +1,5 @@
 /** Runs a session's mutations: on the device and into the outbox, or at the server. Hands refused ones back. */
+import { getOperationAST } from 'graphql';
 import { limits } from '../../common/shared-limits.ts';
 import type { Trial } from '../../device/engine-types.ts';
 import { newKey } from '../connection/connection.ts';
@@ -8,10 +9,11 @@ import type { Status } from '../connection/status.ts';
 import { isJudged, type OutboxWrite } from '../outbox/outbox-write.ts';
 import { inOrder } from '../outbox/write-queue.ts';
 import type { WriteChanges } from '../outbox/write-store.ts';
-import { operationIn } from './operation-queue.ts';
-import { badInput, type ClientRequest, failure, requestOf, resultFrom } from './requests.ts';
+import { fileIdsOf, operationIn } from './operation-queue.ts';
+import { badInput, type ClientRequest, documentOf, failure, requestOf, resultFrom } from './requests.ts';
 import { askServer, haveArrived, isOnline, tokenIn, whileOnline } from './server-operations.ts';
 import type { Session } from './session.ts';
+import type { SessionFiles } from './session-files.ts';
 import { neverSynced } from './shown-state.ts';
 import type { RefusedOperation, Result } from './types.ts';
 
@@ -29,6 +31,7 @@ interface Making {
 
 export class Mutations {
   readonly #session: Session;
+  readonly #files: SessionFiles;
   readonly #status: Status;
   readonly #waiting = new Set<string>();
   readonly #deferred = new Map<string, RequestError['errors']>();
@@ -36,9 +39,10 @@ export class Mutations {
   /** Keeps mutations in their order while one of them asks whether the server answers. */
   #line: Promise<unknown> = Promise.resolve();
 
-  constructor(session: Session) {
+  constructor(session: Session, files: SessionFiles) {
     const { store } = session.queue;
     this.#session = session;
+    this.#files = files;
     this.#status = session.status.part();
     store.subscribe((changes) => this.#report(changes));
     store.error.subscribe(() => this.#report(new Map()));
@@ -62,19 +66,22 @@ export class Mutations {
     const session = this.#session;
     const { shown, queue, store } = session;
     if (shown.engine === undefined) await whileOnline(session, () => shown.engine !== undefined || session.hasTried);
+    const { operations } = this.#files;
+    const files = await operations.recordsFor(request.body);
     if (replaced && !this.#refused.has(replaced.key))
       throw badInput('retry: this entry is retried or dismissed already');
     const seed = replaced ? operationIn(replaced).extensions.device.seed : newKey();
     const writtenAt = queue.outbox.now();
-    const trial = shown.engine?.attempt({ ...request, seed, writtenAt: Math.floor(writtenAt) });
+    const trial = shown.engine?.attempt({ ...request, seed, files, writtenAt: Math.floor(writtenAt) });
     if (trial === undefined || trial.kind === 'direct') {
       // Only the tab that sends can hold later mutations back.
       await session.lead();
-      return [this.#direct(request, trial, replaced)];
+      const direct = () => this.#direct(request, trial, replaced);
+      return [files ? this.#files.uploaded(Object.keys(files)).then(direct) : direct()];
     }
     const [local, isCovered] = [resultFrom('device', trial.result), trial.kind === 'answered'];
     // Of rows outside the scopes, the user has seen what the server showed up to now.
-    const based = shown.scopes.filter(({ where }) => !local.errors || basedOn !== undefined || where === undefined);
+    const based = shown.scopes.filter(({ where, edge }) => !local.errors || basedOn !== undefined || !(where ?? edge));
     const collections = [...new Set(based.map(({ collection }) => collection))];
     const seen = { basedOn: basedOn ?? trial.basedOn ?? shown.basedOn, collections, writtenAt };
     if (local.errors && (isCovered || !(await isOnline(session)))) return [local];
@@ -84,6 +91,7 @@ export class Mutations {
     const write = queue.writeOf(
       { ...body, extensions: { ...body.extensions, device: { seed, matched: trial.matched } } },
       seen,
+      files || operations.hasAny ? { files, footprint: trial.footprint?.() } : {},
     );
     const stored = store.add(write, replaced?.key);
     if (replaced) await stored;
@@ -176,11 +184,16 @@ export class Mutations {
     const { key: id, collection, errors = [] } = write;
     const { query, operationName, variables, extensions } = operationIn(write);
     const options = { operationName, documentId: extensions.trusted === true ? undefined : extensions.trusted };
-    const retry = async (given: unknown) => await this.run(requestOf(query, given, options), { replaced: write });
+    const retry = async (given: unknown, other: unknown) =>
+      await this.run(other === undefined ? requestOf(query, given, options) : requestOf(other, given), {
+        replaced: write,
+      });
     return {
       ...{ id, collection, rows: [], error: new RequestError(errors), document: query, variables },
       dismiss: () => this.#session.queue.outbox.dismiss(id),
-      retry: (given = variables) => retry(given).catch(failure),
+      operationName: operationName ?? getOperationAST(documentOf(query))?.name?.value,
+      files: fileIdsOf(write),
+      retry: (given = variables, other = undefined) => retry(given, other).catch(failure),
     };
   }
 }

@@ -1,9 +1,9 @@
 /**
  * One user's mutations in the connection's outbox.
- * V5. They reach the server strictly in their order, each as one transaction. Those that wait together share a request.
+ * V5. They reach the server in their order, but for V23, each as one transaction. Those that wait together share a request.
  */
 import { limits } from '../../common/shared-limits.ts';
-import type { Matched } from '../../device/engine-types.ts';
+import type { Footprint, Matched, QueuedOperation } from '../../device/engine-types.ts';
 import { newKey } from '../connection/connection.ts';
 import { type RequestError, raise } from '../connection/request-error.ts';
 import type { Status } from '../connection/status.ts';
@@ -24,6 +24,21 @@ export interface OperationBody extends RequestBody {
 
 /** The device's store has only the writes of `OperationQueue.writeOf`. */
 export const operationIn = ({ request }: OutboxWrite) => request?.body as OperationBody;
+
+/** V23. What an operation has while files wait for their upload. */
+export interface FileUse extends Pick<QueuedOperation, 'files'> {
+  readonly footprint?: Footprint | undefined;
+}
+
+export type OperationWrite = OutboxWrite & FileUse;
+
+export const fileIdsOf = (write: OperationWrite | undefined): readonly string[] => Object.keys(write?.files ?? {});
+
+export interface Uploads {
+  isAside(write: OutboxWrite): boolean;
+  /** Lets the outbox's token include the uploads of these files. @returns false if one has to be made again */
+  join(ids: readonly string[], signal: AbortSignal): Promise<boolean>;
+}
 
 /** Proxies refuse more than a megabyte by default. */
 const batchCharacters = 512 * 1024;
@@ -46,6 +61,7 @@ export interface OperationQueueOptions {
 
 export class OperationQueue implements WriteSource {
   readonly name: string;
+  readonly user: User;
   readonly outbox: Outbox;
   readonly store: WriteStore;
   readonly isReady: () => boolean;
@@ -54,11 +70,11 @@ export class OperationQueue implements WriteSource {
   readonly answers = new Map<string, unknown>();
   /** To be stored when an operation leaves the outbox. */
   lastAnswer: LastAnswer | undefined;
+  uploads: Uploads | undefined;
   readonly #answered: () => void;
-  readonly #user: User;
   readonly #status: Status;
-  /** The time of the last operation that is known to have arrived. */
-  #arrivedUpTo = 0;
+  /** The keys of the stored operations that are known to have arrived. */
+  readonly #arrived = new Set<string>();
   /** The operation that ended the last batch. Only a request of its own gets it a verdict. */
   #failedKey: string | undefined;
   #batchLength: number = limits.sync.batchedOperations;
@@ -70,22 +86,30 @@ export class OperationQueue implements WriteSource {
     this.isReady = isLeader;
     this.after = shownVersion;
     this.#answered = answered;
-    this.#user = user;
+    this.user = user;
     this.#status = status.part();
+    store.subscribe((changes) => {
+      for (const [key, write] of changes) if (write === undefined) this.#arrived.delete(key);
+    });
   }
 
-  writeOf(body: OperationBody, causality: Causality): OutboxWrite {
+  writeOf(body: OperationBody, causality: Causality, use: FileUse): OperationWrite {
     const { writtenAt } = causality;
     return {
-      ...{ key: newKey(), source: this.name, user: this.#user, made: { first: writtenAt, last: writtenAt } },
+      ...{ key: newKey(), source: this.name, user: this.user, made: { first: writtenAt, last: writtenAt } },
       // As writes to one document, operations never pass each other.
       ...{ collection: 'GraphQL', ids: [''], seen: [], needsSource: true, state: 'queued' },
       request: operationRequest(body, causality),
+      ...use,
     };
   }
 
+  isAside(write: OutboxWrite): boolean {
+    return this.uploads?.isAside(write) ?? false;
+  }
+
   waiting(user: User | null, error: RequestError | undefined): void {
-    if (user === this.#user) this.#status.set({ error });
+    if (user === this.user) this.#status.set({ error });
   }
 
   /** Later operations wait for this token, whichever replica gets them. */
@@ -94,8 +118,8 @@ export class OperationQueue implements WriteSource {
       this.answers.set(write.key, answer);
       this.#answered();
     }
-    if (write.state === 'accepted' || write.made.last <= this.#arrivedUpTo) return;
-    this.#arrivedUpTo = write.made.last;
+    if (write.state === 'accepted' || this.#arrived.has(write.key) || !this.store.writes.has(write.key)) return;
+    this.#arrived.add(write.key);
     this.lastAnswer = this.outbox.accepted(write, token);
   }
 
@@ -107,11 +131,15 @@ export class OperationQueue implements WriteSource {
     const { write, signal } = turn;
     if (write.key !== this.#failedKey) {
       // More operations gather while the server is away.
-      const waiting = (error: RequestError) => this.waiting(this.#user, error);
-      const since = await this.outbox.clock.read({ user: this.#user, signal, waiting });
+      const waiting = (error: RequestError) => this.waiting(this.user, error);
+      const since = await this.outbox.clock.read({ user: this.user, signal, waiting });
       const batch = this.#batchOf(turn);
-      if (batch.length > 1) return void (await this.#sendTogether(batch, since, signal));
+      if (batch.length > 1) {
+        if (await this.#hasUploads(batch, signal)) await this.#sendTogether(batch, since, signal);
+        return undefined;
+      }
     }
+    if (!(await this.#hasUploads([write], signal))) return undefined;
     const verdict = await turn.post();
     if (verdict?.kind === 'accepted') this.arrived(write, verdict.token, verdict.answer);
     return verdict;
@@ -124,6 +152,11 @@ export class OperationQueue implements WriteSource {
     return write.request
       ? bodyOf(write.request, outbox.clock, { client, seen: outbox.seen(write, client), after: this.after() }, keyed)
       : {};
+  }
+
+  #hasUploads(writes: readonly OutboxWrite[], signal: AbortSignal): Promise<boolean> | true {
+    const ids = writes.flatMap(fileIdsOf);
+    return ids.length === 0 || this.uploads === undefined || this.uploads.join(ids, signal);
   }
 
   #batchOf(turn: Turn): readonly OutboxWrite[] {
@@ -158,7 +191,7 @@ export class OperationQueue implements WriteSource {
     const { connection, token, clock } = this.outbox;
     const bodies = writes.map((write) => this.bodyOf(write));
     try {
-      const options = { user: this.#user, signal, token, member: '0', failed: raise };
+      const options = { user: this.user, signal, token, member: '0', failed: raise };
       return (await connection.post<readonly BatchAnswer[]>('', bodies, options)).data;
     } catch {
       clock.doubt();

@@ -2,6 +2,7 @@
 import { probes } from '../connection/documents.ts';
 import { RequestError, raise } from '../connection/request-error.ts';
 import { anySignal, timeoutSignal } from '../connection/signals.ts';
+import type { OutboxWrite } from '../outbox/outbox-write.ts';
 import { resultFrom } from './requests.ts';
 import type { Session } from './session.ts';
 import type { Result } from './types.ts';
@@ -31,10 +32,15 @@ export async function whileOnline(session: Session, holds: () => boolean): Promi
   return holds();
 }
 
+/** V23. An upload may take hours, so what needs the server waits only so long for the operations behind it. */
+const uploadPatienceMilliseconds = 3_000;
+
 /** A test whether the server has all operations that were made up to now. */
 export function haveArrived({ store, queue }: Session): () => boolean {
-  const now = queue.outbox.now();
-  return () => !store.findPending(({ state, made }) => state !== 'accepted' && made.last <= now);
+  const [now, begun] = [queue.outbox.now(), performance.now()];
+  const isGivenUp = (write: OutboxWrite) =>
+    performance.now() - begun > uploadPatienceMilliseconds && queue.isAside(write);
+  return () => !store.findPending((write) => write.state !== 'accepted' && write.made.last <= now && !isGivenUp(write));
 }
 
 /** @returns undefined if the server does not answer */

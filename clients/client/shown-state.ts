@@ -12,8 +12,9 @@ import { temporaryErrors } from '../connection/request-error.ts';
 import { nothingSeen, type OutboxWrite } from '../outbox/outbox-write.ts';
 import { inOrder } from '../outbox/write-queue.ts';
 import type { ConfirmedCopy } from './confirmed-copy.ts';
-import { operationIn } from './operation-queue.ts';
+import { type OperationWrite, operationIn } from './operation-queue.ts';
 import { documentOf } from './requests.ts';
+import { RowAttachments } from './row-attachments.ts';
 import type { KeyedScope } from './scopes.ts';
 import type { HashedManifest } from './sync-reader.ts';
 
@@ -28,10 +29,18 @@ interface LocalWatch {
   stop?: (() => void) | undefined;
 }
 
-function operationOf(write: OutboxWrite): QueuedOperation {
+function operationOf(write: OperationWrite): QueuedOperation {
   const { query, operationName, variables, extensions } = operationIn(write);
   const [writtenAt, basedOn] = [Math.floor(write.made.last), write.request?.causality?.basedOn];
-  return { document: documentOf(query), operationName, variables, writtenAt, basedOn, ...extensions.device };
+  return {
+    document: documentOf(query),
+    operationName,
+    variables,
+    writtenAt,
+    basedOn,
+    files: write.files,
+    ...extensions.device,
+  };
 }
 
 export class ShownState {
@@ -41,6 +50,7 @@ export class ShownState {
   basedOn: string = nothingSeen;
   scopes: readonly KeyedScope[] = [];
   readonly #optimistic: OptimisticFunctions;
+  readonly #attachments = new RowAttachments();
   readonly #watches = new Set<LocalWatch>();
   #manifestHash: string | undefined;
   /** By key, in order. */
@@ -65,7 +75,8 @@ export class ShownState {
     const areSame = scopes.length === this.scopes.length && scopes.every((one, at) => one === this.scopes[at]);
     this.scopes = scopes;
     const operations = [...this.#operations.values()];
-    const rows = this.engine ? [...copy.takeChanges(isNew)] : [];
+    const changed = this.engine ? [...copy.takeChanges(isNew)] : [];
+    const rows = changed.concat(this.#attachments.changesBy(changed, isNew));
     this.engine?.update({ rows, operations, ...((isNew || !areSame) && { scopes }) });
     if (isNew) for (const watch of [...this.#watches]) this.#start(watch);
     return rows;

@@ -3,6 +3,7 @@ import type { DocumentNode, GraphQLFormattedError } from 'graphql';
 import type { Connection, ConnectionOptions } from '../connection/connection.ts';
 import type { RefusedWrite, SyncStatus } from '../connection/status.ts';
 import type { Store } from '../connection/store.ts';
+import type { Files } from '../files/file-types.ts';
 import type { DeviceStorage } from '../storage/storage.ts';
 import type { AnyCollections, Optimistic, Scope } from './collection-types.ts';
 
@@ -34,9 +35,15 @@ export interface WatchOptions extends OperationOptions {
 
 export interface RefusedOperation extends RefusedWrite {
   readonly document: string;
+  readonly operationName: string | undefined;
   readonly variables: Readonly<Fields>;
-  /** Queues the operation again, and dismisses this entry unless the result has errors. */
-  readonly retry: (variables?: Readonly<Fields>) => Promise<Result>;
+  /** The ids of the files that it names. The device keeps them for `client.files.get`. */
+  readonly files: readonly string[];
+  /**
+   * Queues the operation again, and dismisses this entry unless the result has errors.
+   * @param document replaces one that the server's schema no longer has
+   */
+  readonly retry: (variables?: Readonly<Fields>, document?: Document<unknown, never>) => Promise<Result>;
 }
 
 export interface ClientStatus extends SyncStatus {
@@ -49,12 +56,15 @@ export interface ClientOptions<Collections = AnyCollections> extends ConnectionO
   readonly sync?: readonly Scope<Collections>[] | undefined;
   /** What custom mutations do on the device. Only these and the generated mutations are queued. */
   readonly optimistic?: Optimistic<Collections> | undefined;
+  /** How many bytes of files a user's device keeps, unless the server lacks more. By default, 1 GiB. */
+  readonly fileCacheBytes?: number | undefined;
 }
 
 export interface Client<Collections = AnyCollections> {
   /** For presence and Yjs. */
   readonly connection: Connection;
   readonly status: Store<ClientStatus>;
+  readonly files: Files;
   /** Runs a query or mutation. Never rejects. A mutation resolves once the device has stored it. */
   execute<Data = Fields, Variables = Fields>(
     document: Document<Data, Variables>,
@@ -70,7 +80,7 @@ export interface Client<Collections = AnyCollections> {
   ): () => void;
   /** Adds a scope, which stays across restarts until it is evicted. */
   sync(scope: Scope<Collections>): { evict(): Promise<void> };
-  /** Resolves when the outbox is empty and all scopes have caught up. @throws {RequestError} a scope is refused */
+  /** Resolves when all is sent, and all scopes and their files have caught up. @throws {RequestError} a scope is refused */
   synced(): Promise<void>;
   /** Names what the device shows now. A value that arrives later conflicts with a mutation that is based on it. */
   basedOn(): string;
@@ -83,4 +93,4 @@ export interface Client<Collections = AnyCollections> {
 }
 
 /** What the adapters of GraphQL libraries need, whatever the collections are. */
-export type OperationClient = Omit<Client, 'sync'>;
+export type OperationClient = Omit<Client, 'sync' | 'files'>;

@@ -1,6 +1,7 @@
 /** V7. Each user has a part of the app's storage, which no other user reads or sends. */
 import { newKey } from '../connection/connection.ts';
 import { isSomebody, type User } from '../connection/users.ts';
+import { deleteFiles } from '../files/file-store.ts';
 import type { DeviceStorage, Entries } from '../storage/storage.ts';
 
 const devicePrefix = 'device ';
@@ -15,26 +16,39 @@ const ownerEntries = (user: User, device: string): Entries =>
     [lastUserKey, user],
   ]);
 
+/** @param more gives the entries outside the part that belong to a change */
+function partOf(storage: DeviceStorage, user: User, more = (_: Entries): Entries => new Map()): DeviceStorage {
+  const prefix = prefixOf(user);
+  const inner = (found: Entries) => new Map(Array.from(found, ([key, value]) => [key.slice(prefix.length), value]));
+  return {
+    read: async (start) => inner(await storage.read(prefix + start)),
+    update: (keys, change) =>
+      storage.update(
+        keys.map((key) => prefix + key),
+        (found) => {
+          const changed = change(inner(found));
+          return new Map([...Array.from(changed, ([key, value]) => [prefix + key, value] as const), ...more(changed)]);
+        },
+      ),
+    onEnd: (listener) => storage.onEnd(listener),
+  };
+}
+
 /** @param device is stored with the first change, as `deviceNameOf` may have failed, and again after a loss */
 export function storageOf(storage: DeviceStorage, user: User, device: string, ended: AbortSignal): DeviceStorage {
-  const prefix = prefixOf(user);
   let isNamed = false;
   storage.onEnd((end) => {
     if (end === 'lost') isNamed = false;
   });
-  const inner = (found: Entries) => new Map(Array.from(found, ([key, value]) => [key.slice(prefix.length), value]));
   return {
-    read: async (start) => inner(await storage.read(prefix + start)),
+    read: partOf(storage, user).read,
     async update(keys, change) {
       let isNaming = false;
-      await storage.update(
-        keys.map((key) => prefix + key),
-        (found) => {
-          const entries = new Map(Array.from(change(inner(found)), ([key, value]) => [prefix + key, value]));
-          isNaming = !isNamed && entries.size > 0;
-          return isNaming ? new Map([...entries, ...ownerEntries(user, device)]) : entries;
-        },
-      );
+      const named = (changed: Entries) => {
+        isNaming = !isNamed && changed.size > 0;
+        return isNaming ? ownerEntries(user, device) : new Map();
+      };
+      await partOf(storage, user, named).update(keys, change);
       isNamed ||= isNaming;
     },
     onEnd: (listener) => storage.onEnd((end) => ended.aborted || listener(end)),
@@ -71,6 +85,7 @@ export async function clearUser(storage: DeviceStorage, user: User): Promise<voi
   const deviceKey = devicePrefix + user;
   const deletions = async (...more: readonly string[]): Promise<Entries> =>
     new Map([...more, ...(await storage.read(prefixOf(user))).keys()].map((key) => [key, undefined]));
+  await deleteFiles(partOf(storage, user));
   const listed = await deletions(deviceKey, lastUserKey);
   await storage.update([], () => listed);
   // Another tab may have stored more since the listing. If the device has a name again, the entries are a new store's.

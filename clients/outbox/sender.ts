@@ -106,8 +106,13 @@ export class Sender {
   #due(): Generator<OutboxWrite> {
     return this.#queue.due(
       (write) => this.#pauses.get(write.key)?.ended.signal.aborted === false || !this.#host.canSend(write),
-      (write) => this.#passed.has(write.source) && !this.#host.canSend(write),
+      (write) => (this.#passed.has(write.source) && !this.#host.canSend(write)) || this.#isAside(write),
     );
+  }
+
+  #isAside(write: OutboxWrite): boolean {
+    for (const source of this.#host.sources) if (source.name === write.source && source.isAside?.(write)) return true;
+    return false;
   }
 
   get #next(): OutboxWrite | undefined {

@@ -91,7 +91,10 @@ export function verdictOnRefusal(
     return { kind: 'deferred', deferral: 'anonymous', error: notSignedIn() };
   if (overtaken === undefined || ownFaults.has(error.code)) return { kind: 'refused', error };
   const remedy = overtaken.state === 'deferred' ? '' : ', for which that collection must be open';
-  const reason = `the write stays until an older write to ${overtaken.collection} is sent${remedy}`;
+  const older = isOperation(overtaken.request)
+    ? 'an older mutation is sent'
+    : `an older write to ${overtaken.collection} is sent${remedy}`;
+  const reason = `the write stays until ${older}`;
   const errors = error.errors.map((each) => ({ ...each, message: `${each.message}; ${reason}` }));
   return { kind: 'deferred', deferral: 'overtook', error: new RequestError(errors) };
 }
@@ -103,7 +106,7 @@ export const mayHaveCounted = (verdict: Verdict): boolean =>
     : verdict.kind === 'accepted' || verdict.error.code === 'IDEMPOTENCY_EXPIRED';
 
 /**
- * V5. No operation passes another, so one that the server keeps failing at, or does not trust, must be handed back.
+ * V5. No operation passes another that is on its way, so one that the server keeps failing at, or does not trust, must be handed back.
  * @param failures how often it has failed
  */
 export const endsOperation = (error: RequestError, failures: number): boolean =>

@@ -2,7 +2,7 @@
  * The unsent writes of one user, in the order in which they were made. Pure.
  *
  * W6. A write waits for all older writes, in any collection: a rule, a reference or a resolver may need them. It passes
- * only deferred writes, and those that no tab sends.
+ * only deferred writes, those that no tab sends, and operations that wait for an upload (V23).
  */
 import type { OutboxWrite } from './outbox-write.ts';
 
@@ -56,7 +56,7 @@ export class WriteQueue {
   /**
    * The writes whose turn it is, one after the other.
    * @param isPaused whether a deferred write waits for its next attempt
-   * @param isPassed whether no tab sends a write
+   * @param isPassed whether no tab sends a write for now
    */
   *due(isPaused: (write: OutboxWrite) => boolean, isPassed: (write: OutboxWrite) => boolean): Generator<OutboxWrite> {
     const blocked = new Set<string>();

@@ -21,6 +21,8 @@ export interface WriteSource {
   findUnqueued?(): Promise<unknown> | undefined;
   /** Whether the app has opened this source instead of a placeholder's own, so that nothing should wait for that. */
   replaces?(placeholder: OutboxWrite): boolean;
+  /** V23. Whether a write lets later ones pass for now. Call `Outbox.wake` when that changes. */
+  isAside?(write: OutboxWrite): boolean;
   /** V9. The version that a replica must have before it takes a write of this source. */
   readonly after?: () => string;
   /** All writes of a user that are left are deferred, or wait for those. */

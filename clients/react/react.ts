@@ -1,4 +1,4 @@
-/** The entry `tideline/react`: hooks for the state of synchronization, for conflicts and for presence. */
+/** The entry `tideline/react`: hooks for the state of synchronization, for conflicts, presence and files. */
 import { useEffect, useMemo, useRef, useSyncExternalStore } from 'react';
 import type { Connection } from '../connection/connection.ts';
 import { jsonFieldsOf } from '../connection/json.ts';
@@ -11,6 +11,7 @@ import { type Member, noMembers } from '../presence/seat.ts';
 export type { Conflict, RefusedWrite, Synced, SyncStatus, Variant } from '../connection/status.ts';
 export type { RoomAddress } from '../presence/room.ts';
 export type { Member } from '../presence/seat.ts';
+export { type ShownFile, useFile } from './use-file.ts';
 
 export interface Presence<Value> {
   readonly members: readonly Member<Value>[];

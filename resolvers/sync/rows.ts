@@ -1,6 +1,7 @@
 /** Documents as `sync` sends them, and their changes. The server and the device share this file. */
 import type { Patch } from '../../common/json-patch.ts';
 import type { Json } from '../../replica/values/json.ts';
+import type { RecordFields } from '../../uploads/records/attachments.ts';
 import type { ConflictShape } from '../document.ts';
 
 export interface SyncRow {
@@ -8,9 +9,12 @@ export interface SyncRow {
   readonly value: Readonly<Record<string, Json>>;
   /** Left out if there are none. */
   readonly conflicts?: readonly ConflictShape[];
+  /** By id, the records of the files in its attachment fields, as far as the replica has them. */
+  readonly attachments?: Readonly<Record<string, RecordFields>>;
 }
 
-export interface RowPatch extends Pick<SyncRow, 'conflicts'> {
+/** Without `attachments`, those of the row stay. */
+export interface RowPatch extends Omit<SyncRow, 'value'> {
   readonly _id: string;
   /** Of `value`. */
   readonly patch: Patch;

@@ -15,7 +15,9 @@ import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { LiveEvent } from '../../replica/replica.ts';
 import { decodeToken } from '../../replica/token.ts';
 import { partitionPoint } from '../../replica/values/binary-search.ts';
+import { attachmentsCollection } from '../../replica/values/collections.ts';
 import { compareStrings } from '../../replica/values/value.ts';
+import { attachmentRecord, fieldsOf, type RecordFields } from '../../uploads/records/attachments.ts';
 import type { OpenLive } from '../live-selection.ts';
 import type { ScopeChange } from './rows.ts';
 import type { SyncToken } from './sync-token.ts';
@@ -142,7 +144,7 @@ export class ScopeFeed implements CopyListener, Disposable {
     if (unsent === undefined || room.bytes <= 0) return undefined;
     const edge = this.#edge;
     const isEmpty = unsent.size === 0 && !this.#isInitial && edge === undefined;
-    const rows = takeRows(unsent, definition, room, this.#isExact);
+    const rows = takeRows(unsent, definition, room, this.#isExact, (id) => this.#recordOf(id));
     const change: ScopeChange = this.#isInitial ? { scope: key, initial: true, ...rows } : { scope: key, ...rows };
     this.#isInitial = false;
     this.#edge = undefined;
@@ -165,6 +167,12 @@ export class ScopeFeed implements CopyListener, Disposable {
 
   [Symbol.dispose](): void {
     this.#opened[Symbol.dispose]();
+  }
+
+  #recordOf(id: string): RecordFields | undefined {
+    const stored = this.#host.replica.system(attachmentsCollection, id);
+    const record = stored && attachmentRecord(stored);
+    return record && fieldsOf(record);
   }
 
   #add(edit: RowEdit): void {

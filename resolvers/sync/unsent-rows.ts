@@ -1,10 +1,13 @@
 /** The documents of a scope that a device lacks, each once, however often they change meanwhile. */
 import { patchBetween } from '../../common/json-patch.ts';
 import { memoized } from '../../common/memoized.ts';
-import type { CollectionDefinition } from '../../definitions/definitions.ts';
+import type { CollectionDefinition, FieldDefinition } from '../../definitions/definitions.ts';
+import { definedValueAt } from '../../definitions/stray-values.ts';
 import { sizeOfDocument } from '../../replica/crdt/memory.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { documentJson } from '../../replica/store/documents.ts';
+import { attachmentsIn } from '../../replica/values/value.ts';
+import type { RecordFields } from '../../uploads/records/attachments.ts';
 import { conflictsIn } from '../document.ts';
 import type { RowPatch, ScopeChange, SyncRow } from './rows.ts';
 
@@ -25,6 +28,9 @@ export interface Room {
 /** What an id costs in an event. */
 const removalBytes = 128;
 
+/** What the record of an attachment costs, without its metadata. */
+const recordBytes = 512;
+
 export function addEdit(unsent: UnsentRows, edit: RowEdit): void {
   const former = unsent.get(edit.id);
   unsent.set(edit.id, former ? { id: edit.id, was: former.was, is: edit.is } : edit);
@@ -33,13 +39,53 @@ export function addEdit(unsent: UnsentRows, edit: RowEdit): void {
 interface Encoded {
   readonly bytes: number;
   readonly sent: SyncRow | RowPatch | string;
+  /** Undefined if the device has the records of just these attachments. */
+  readonly attachments?: readonly string[] | undefined;
+}
+
+/** Reads the record of an attachment that the reader sees in a document. */
+export type RecordReader = (id: string) => RecordFields | undefined;
+
+const holdsFiles = (field: FieldDefinition): boolean =>
+  field.kind === 'map'
+    ? Object.values(field.fields).some(holdsFiles)
+    : 'of' in field
+      ? holdsFiles(field.of)
+      : field.kind === 'attachment';
+
+const fileFieldsOf = memoized(({ fields }: CollectionDefinition) =>
+  Object.entries(fields).flatMap(([key, field]) => (holdsFiles(field) ? [key] : [])),
+);
+
+function attachmentsOf(document: StoredDocument | undefined, definition: CollectionDefinition): readonly string[] {
+  if (document === undefined) return [];
+  return fileFieldsOf(definition).flatMap((key) => [
+    ...attachmentsIn(definedValueAt(definition, document, [key]) ?? null),
+  ]);
 }
 
 function encoded({ id, was, is }: RowEdit, definition: CollectionDefinition): Encoded {
   if (is === undefined) return { bytes: removalBytes, sent: id };
   const [value, conflicts] = [documentJson(is), conflictsIn(is, definition)];
   const row = was ? { _id: id, patch: patchBetween(documentJson(was), value) } : { value };
-  return { bytes: sizeOfDocument(is.state).memoryBytes, sent: conflicts.length > 0 ? { ...row, conflicts } : row };
+  const ids = attachmentsOf(is, definition);
+  return {
+    bytes: sizeOfDocument(is.state).memoryBytes,
+    sent: conflicts.length > 0 ? { ...row, conflicts } : row,
+    attachments: ids.join() === attachmentsOf(was, definition).join() ? undefined : ids,
+  };
+}
+
+function withRecords({ sent, attachments: ids }: Encoded, recordOf: RecordReader, room: Room): Encoded['sent'] {
+  if (ids === undefined || typeof sent === 'string') return sent;
+  const attachments: Record<string, RecordFields> = {};
+  for (const id of ids) {
+    const record = recordOf(id);
+    if (record === undefined) continue;
+    attachments[id] = record;
+    room.bytes -= recordBytes + record.metadata.length;
+  }
+  return { ...sent, attachments };
 }
 
 /** Viewers who see the same get the same edit (A35), so a team pays for one patch. */
@@ -53,13 +99,15 @@ export function takeRows(
   definition: CollectionDefinition,
   room: Room,
   isExact: boolean,
+  recordOf: RecordReader,
 ): Omit<ScopeChange, 'scope'> {
   const taken: { rows?: SyncRow[]; patches?: RowPatch[]; removed?: string[] } = {};
   for (const [id, edit] of unsent) {
     if (room.bytes <= 0) break;
     unsent.delete(id);
-    const { bytes, sent } = isExact ? encoderOf(definition)(edit) : encoded({ id, is: edit.is }, definition);
-    room.bytes -= bytes;
+    const one = isExact ? encoderOf(definition)(edit) : encoded({ id, is: edit.is }, definition);
+    const sent = withRecords(one, recordOf, room);
+    room.bytes -= one.bytes;
     if (typeof sent === 'string') taken.removed = appended(taken.removed, sent);
     else if ('patch' in sent) taken.patches = appended(taken.patches, sent);
     else taken.rows = appended(taken.rows, sent);

@@ -7,7 +7,7 @@ import type { Client, ClientOptions } from '../../../clients/client/types.ts';
 import { tokenOf } from '../../server/identity/tokens.ts';
 import { type Proxy as Link, startProxy } from '../../servers/proxy.ts';
 import { startRedisWithLog } from '../../servers/redis-with-log.ts';
-import { type EmbeddedServer, openServer, type TestServer } from '../../servers/tideline.ts';
+import { type EmbeddedServer, type Environment, openServer, type TestServer } from '../../servers/tideline.ts';
 import { root } from '../../tidy/source-files.ts';
 import { asAdmin, closedSite, type Member, upsert } from '../adapters/members.ts';
 import { announceOnline } from '../adapters/network.ts';
@@ -24,11 +24,11 @@ export interface Site extends AsyncDisposable {
   readonly links: readonly [Link, Link];
 }
 
-export async function openSite(): Promise<Site> {
+export async function openSite(settings: Environment = boardsSite): Promise<Site> {
   const redis = await startRedisWithLog();
   const links = [await linkTo(redis), await linkTo(redis)] as const;
   const open = (at: 0 | 1) =>
-    openServer({ ...boardsSite, REDIS_URL: `redis://127.0.0.1:${links[at].port}`, REPLICA_ID: `r${at}` });
+    openServer({ ...settings, REDIS_URL: `redis://127.0.0.1:${links[at].port}`, REPLICA_ID: `r${at}` });
   const replicas = [await open(0), await open(1)] as const;
   const close = async () => {
     for (const link of links) link.heal();

@@ -1,0 +1,112 @@
+/** `client.files`: it passes each call to the files of the user who is signed in. */
+import { isAttachmentId } from '../../uploads/records/attachments.ts';
+import { guarded, type Store, WritableStore } from '../connection/store.ts';
+import type { FileContent } from '../files/file-reads.ts';
+import type { AddOptions, FileInfo, FileState, Files, FilesStatus, GetOptions } from '../files/file-types.ts';
+import type { UserFiles } from '../files/user-files.ts';
+import { badInput } from './requests.ts';
+
+const quiet: FilesStatus = { uploads: [], downloads: [], error: undefined };
+
+const unknown: FileInfo = { state: 'NONE', progress: undefined, error: undefined };
+
+export class ClientFiles implements Files {
+  readonly status: Store<FilesStatus>;
+  readonly #present: () => Promise<UserFiles>;
+  /** Counts the changes, so that the lists of the status are made only for a reader. */
+  readonly #changes = new WritableStore(0);
+  /** By id, what makes each watch look again. */
+  readonly #watches = new Map<string, Set<() => void>>();
+  #files: UserFiles | undefined;
+  #status: FilesStatus | undefined;
+  #telling: Promise<void> | undefined;
+  #leave = () => {};
+
+  /** @param present rejects if no user is known */
+  constructor(present: () => Promise<UserFiles>) {
+    this.#present = present;
+    const get = () => {
+      this.#status ??= this.#files?.status ?? quiet;
+      return this.#status;
+    };
+    this.status = { get, subscribe: this.#changes.subscribe };
+  }
+
+  /** @param files those of the user who is signed in now; undefined while nobody's are open */
+  follow(files: UserFiles | undefined): void {
+    this.#leave();
+    this.#files = files;
+    this.#leave = files?.subscribe((id) => this.#changed([id])) ?? (() => {});
+    this.lookAgain();
+  }
+
+  /** Only the server knows of a file that no row names, so its state may differ after a lost connection. */
+  lookAgain(): void {
+    this.#changed([...this.#watches.keys()]);
+  }
+
+  readonly add = async (content: Blob | Uint8Array, options: AddOptions = {}) =>
+    await (await this.#present()).add(content, options);
+
+  readonly get = async (id: string, options?: GetOptions): Promise<Blob> => {
+    const { type, chunks } = await this.#read(id, options);
+    return new Blob([...chunks], { type });
+  };
+
+  readonly bytes = async (id: string, options?: GetOptions): Promise<Uint8Array> => {
+    const { chunks } = await this.#read(id, options);
+    const bytes = new Uint8Array(chunks.reduce((sum, { length }) => sum + length, 0));
+    let start = 0;
+    for (const chunk of chunks) {
+      bytes.set(chunk, start);
+      start += chunk.length;
+    }
+    return bytes;
+  };
+
+  readonly state = async (id: string): Promise<FileState> => await (await this.#present()).state(id);
+
+  readonly evict = async (id: string, { force = false } = {}): Promise<void> =>
+    await (await this.#present()).evict(id, force);
+
+  readonly watch = (id: string, listener: (info: FileInfo) => void): (() => void) => {
+    const watches = this.#watches.get(id) ?? new Set();
+    let [state, last]: ['idle' | 'looking' | 'stale', string?] = ['idle'];
+    const look = async () => {
+      const isLooking = state !== 'idle';
+      state = 'stale';
+      while (!isLooking && state === 'stale') {
+        state = 'looking';
+        const files = this.#files;
+        const info = (await files?.info(id)) ?? unknown;
+        const text = JSON.stringify([info.state, info.progress, info.error?.message]);
+        if (files !== this.#files || !watches.has(look)) continue;
+        if (text !== last) guarded(() => listener(info));
+        last = text;
+      }
+      if (!isLooking) state = 'idle';
+    };
+    this.#watches.set(id, watches.add(look));
+    void this.#present().then(look, look);
+    return () => {
+      if (watches.delete(look) && watches.size === 0) this.#watches.delete(id);
+    };
+  };
+
+  async #read(id: string, { width }: GetOptions = {}): Promise<FileContent> {
+    if (!isAttachmentId(id)) throw badInput('files: pass the id of an attachment, which begins with attachment_');
+    if (width !== undefined && !(Number.isInteger(width) && width > 0))
+      throw badInput('width: pass a whole number of pixels');
+    return await (await this.#present()).reads.read(id, width);
+  }
+
+  #changed(ids: readonly string[]): void {
+    this.#status = undefined;
+    // A first load changes thousands of files in one turn.
+    this.#telling ??= Promise.resolve().then(() => {
+      this.#telling = undefined;
+      this.#changes.set(this.#changes.get() + 1);
+    });
+    for (const id of ids) for (const look of this.#watches.get(id) ?? []) look();
+  }
+}

@@ -1,0 +1,157 @@
+/**
+ * Ties the files of a device to its queued operations.
+ * V23. An operation waits until the server has the files that it names. Later ones pass it if they are unrelated.
+ */
+import { HeldFootprints } from '../../device/footprint.ts';
+import { attachmentIdsIn, type RecordFields } from '../../uploads/records/attachments.ts';
+import { probes } from '../connection/documents.ts';
+import { RequestError } from '../connection/request-error.ts';
+import { isOnlyHere, isWhole } from '../files/file-store.ts';
+import type { UserFiles } from '../files/user-files.ts';
+import { isJudged, type OutboxWrite } from '../outbox/outbox-write.ts';
+import { isReplicaBehind } from '../outbox/transitions.ts';
+import { inOrder } from '../outbox/write-queue.ts';
+import type { WriteChanges } from '../outbox/write-store.ts';
+import { fileIdsOf, type OperationQueue, type OperationWrite, type Uploads } from './operation-queue.ts';
+
+const ignore = (): void => {};
+
+/** So often a replica may lack an upload. The file then goes to that replica, too. */
+const mostTimesBehind = 3;
+
+export class OperationFiles implements Uploads {
+  readonly #queue: OperationQueue;
+  readonly #files: UserFiles;
+  /** By key, the operations that name files. */
+  readonly #writes = new Map<string, OperationWrite>();
+  /** Files that another tab or process has named, until this tab has read their entries. */
+  readonly #unread = new Set<string>();
+  /** The tokens of uploads that the outbox's token includes. */
+  readonly #joined = new Map<string, string>();
+  readonly #sentAgain = new Set<string>();
+  /** The keys of the operations that wait; undefined after a change. */
+  #aside: ReadonlySet<string> | undefined;
+
+  constructor(queue: OperationQueue, files: UserFiles) {
+    this.#queue = queue;
+    this.#files = files;
+    queue.uploads = this;
+    queue.store.subscribe((changes) => this.#writesChanged(changes));
+    files.subscribe((id) => files.cache.named.has(id) && this.#fileChanged(id));
+  }
+
+  /** Whether a new operation may have to tell what it touches. */
+  get hasAny(): boolean {
+    return this.#writes.size > 0;
+  }
+
+  /** The records of the files that a request names, as far as the device knows them. Refused uploads begin anew. */
+  async recordsFor(body: object): Promise<Readonly<Record<string, RecordFields>> | undefined> {
+    const [{ store, cache }, records] = [this.#files, new Map<string, RecordFields>()];
+    for (const id of attachmentIdsIn(JSON.stringify(body))) {
+      const entry = await store.refresh(id).catch(() => store.entries.get(id));
+      if (entry?.own?.errors) await store.changeOwn(id, { errors: undefined });
+      const record = cache.inRows.get(id) ?? (isWhole(entry) ? entry.own?.fields : undefined);
+      if (record) records.set(id, record);
+    }
+    return records.size === 0 ? undefined : Object.fromEntries(records);
+  }
+
+  lacks(id: string): boolean {
+    return this.#unread.has(id) || isOnlyHere(this.#files.store.entries.get(id));
+  }
+
+  /** Why the server refuses the upload of one of these files. */
+  refusalOf(ids: readonly string[]): RequestError | undefined {
+    const errors = ids.flatMap((id) => this.#files.store.entries.get(id)?.own?.errors ?? []);
+    return errors.length === 0 ? undefined : new RequestError(errors);
+  }
+
+  isAside({ key }: OutboxWrite): boolean {
+    if (this.#writes.size === 0) return false;
+    this.#aside ??= this.#findAside();
+    return this.#aside.has(key);
+  }
+
+  async join(ids: readonly string[], signal: AbortSignal): Promise<boolean> {
+    const [{ outbox, name, user }, { store }] = [this.#queue, this.#files];
+    for (const id of ids) {
+      const token = store.entries.get(id)?.own?.uploaded?.token;
+      if (token === undefined || this.#joined.get(id) === token) continue;
+      let timesBehind = 0;
+      const failed = (error: unknown) => {
+        if (isReplicaBehind(error) && ++timesBehind === mostTimesBehind) throw error;
+      };
+      const body = { query: probes.stamp, extensions: { causality: { token } } };
+      try {
+        const options = { user, signal, token: outbox.token, member: 'data', waiting: ignore, failed };
+        outbox.accepted({ source: name }, (await outbox.connection.post('', body, options)).token);
+      } catch (error) {
+        if (!(error instanceof RequestError)) throw error;
+        if (!this.#sentAgain.has(id)) {
+          this.#sentAgain.add(id);
+          await store.changeOwn(id, { uploaded: undefined, isAttached: false });
+          return false;
+        }
+      }
+      this.#joined.set(id, token);
+    }
+    return true;
+  }
+
+  #findAside(): ReadonlySet<string> {
+    const waits = (write: OutboxWrite) => write.state === 'queued' && fileIdsOf(write).some((id) => this.lacks(id));
+    const [aside, held] = [new Set<string>(), new HeldFootprints()];
+    if (![...this.#writes.values()].some(waits)) return aside;
+    for (const write of [...this.#queue.store.writes.values()].filter((one) => !isJudged(one)).sort(inOrder)) {
+      const { footprint }: OperationWrite = write;
+      if (!waits(write) && (write.state !== 'queued' || held.mayPass(footprint))) continue;
+      aside.add(write.key);
+      held.add(footprint);
+    }
+    return aside;
+  }
+
+  #writesChanged(changes: WriteChanges): void {
+    this.#aside = undefined;
+    for (const [key, write] of changes) {
+      const former = this.#writes.get(key);
+      if (write && fileIdsOf(write).length > 0) this.#writes.set(key, write);
+      else this.#writes.delete(key);
+      if (former === undefined) for (const id of fileIdsOf(write)) this.#name(id);
+      else if (write === undefined) for (const id of fileIdsOf(former)) this.#release(id, former);
+      else if (former.state !== 'refused' && write.errors?.[0]?.extensions?.code === 'ATTACHMENT_NOT_FOUND')
+        for (const id of fileIdsOf(write))
+          void this.#files.store.changeOwn(id, { uploaded: undefined, isAttached: false }).catch(ignore);
+    }
+  }
+
+  #name(id: string): void {
+    const { store, cache } = this.#files;
+    cache.named.set(id, (cache.named.get(id) ?? 0) + 1);
+    this.#unread.add(id);
+    const read = () => this.#unread.delete(id) && this.#fileChanged(id);
+    void store.refresh(id).then(read, read);
+  }
+
+  #release(id: string, { state }: OutboxWrite): void {
+    const { store, cache } = this.#files;
+    const count = (cache.named.get(id) ?? 1) - 1;
+    if (count > 0) cache.named.set(id, count);
+    else for (const byId of [cache.named, this.#joined, this.#sentAgain]) byId.delete(id);
+    const isTaken = state === 'sent' || state === 'accepted';
+    if (isTaken && this.#queue.isReady() && !this.lacks(id))
+      void store.changeOwn(id, { isAttached: true }).catch(ignore);
+    this.#files.sweep([id]);
+  }
+
+  #fileChanged(id: string): void {
+    const queue = this.#queue;
+    const refusal = this.refusalOf([id]);
+    if (refusal && queue.isReady())
+      for (const write of [...this.#writes.values()])
+        if (write.state === 'queued' && fileIdsOf(write).includes(id)) queue.refuse(write, refusal);
+    this.#aside = undefined;
+    queue.outbox.wake();
+  }
+}

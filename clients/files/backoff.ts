@@ -1,0 +1,34 @@
+/** The pauses of a loop that moves files in the background. */
+import { pause } from '../connection/pause.ts';
+import { RequestError } from '../connection/request-error.ts';
+import { sleep } from '../connection/retry-after.ts';
+
+/** A wrong header of a proxy stops a loop for no longer. */
+const longestSeconds = 3_600;
+
+export class Backoff {
+  readonly #signal: AbortSignal;
+  #failures = 0;
+  #hurry = new AbortController();
+
+  constructor(signal: AbortSignal) {
+    this.#signal = signal;
+  }
+
+  succeeded(): void {
+    this.#failures = 0;
+  }
+
+  /** Resolves when the next attempt may be made. */
+  async failed(error: unknown): Promise<void> {
+    const seconds = Math.min((error instanceof RequestError && error.retryAfterSeconds) || 0, longestSeconds);
+    await sleep(performance.now() + seconds * 1_000, this.#signal);
+    await pause(this.#failures++, this.#signal, this.#hurry.signal);
+  }
+
+  /** The server answers again. */
+  hurry(): void {
+    this.#hurry.abort();
+    this.#hurry = new AbortController();
+  }
+}

@@ -1,0 +1,78 @@
+/**
+ * Decides which files a device keeps.
+ * V21. The cache is bounded. It never drops a file that the server may lack, or that a mutation in the outbox names.
+ * V22. Any other file stays only while a confirmed row names it, and so leaves with the right to read it.
+ */
+import type { RecordFields } from '../../uploads/records/attachments.ts';
+import { type FileEntry, type FileStore, isOnlyHere } from './file-store.ts';
+
+export class FileCache {
+  /** By id, the attachments of the confirmed rows. */
+  readonly inRows = new Map<string, RecordFields>();
+  /** By id, how many mutations in the outbox name a file, refused ones too. */
+  readonly named = new Map<string, number>();
+  /** The keys of the files that this tab is reading or writing. */
+  readonly busy = new Map<string, Promise<unknown>>();
+  readonly mostBytes: number;
+  readonly #store: FileStore;
+  /** By id, the keys of a file and of its thumbnails. */
+  readonly #keysById = new Map<string, Set<string>>();
+
+  constructor(store: FileStore, mostBytes: number) {
+    this.#store = store;
+    this.mostBytes = mostBytes;
+  }
+
+  get ids(): readonly string[] {
+    return [...this.#keysById.keys()];
+  }
+
+  changed(key: string, { id }: FileEntry): void {
+    const keys = this.#keysById.get(id) ?? new Set();
+    if (this.#store.entries.has(key)) keys.add(key);
+    else keys.delete(key);
+    if (keys.size > 0) this.#keysById.set(id, keys);
+    else this.#keysById.delete(id);
+  }
+
+  mayKeep(id: string): boolean {
+    return this.inRows.has(id) || this.named.has(id) || this.#store.entries.get(id)?.own !== undefined;
+  }
+
+  /** Lets a file follow the rows. @throws {StorageError} */
+  async sweep(id: string): Promise<void> {
+    const isConfirmed = (entry: FileEntry | undefined): entry is FileEntry =>
+      entry?.own?.uploaded !== undefined && this.inRows.has(id);
+    if (isConfirmed(this.#store.entries.get(id)))
+      await this.#store.change(id, (entry) => (isConfirmed(entry) ? { ...entry, own: undefined } : entry));
+    // Another tab may have added the file just now.
+    if (!this.mayKeep(id)) await this.drop(id, (entry) => entry.own === undefined && !this.mayKeep(id));
+  }
+
+  /** Deletes a file and its thumbnails. @throws {StorageError} */
+  async drop(id: string, mayGo: (entry: FileEntry) => boolean): Promise<void> {
+    for (const key of [...(this.#keysById.get(id) ?? [])]) await this.#delete(key, mayGo);
+  }
+
+  /**
+   * Deletes the files that were used longest ago, until so many further bytes fit.
+   * @returns false if they cannot. Nothing is then deleted for them. @throws {StorageError}
+   */
+  async makeRoom(bytes: number, isSpared: (key: string) => boolean = () => false): Promise<boolean> {
+    const store = this.#store;
+    const fits = () => store.bytes + bytes <= this.mostBytes;
+    if (fits()) return true;
+    const mayGo = (key: string, entry: FileEntry) =>
+      !isOnlyHere(entry) && !this.named.has(key) && !this.busy.has(key) && !isSpared(key);
+    const droppable = [...store.entries].filter(([key, entry]) => mayGo(key, entry));
+    const kept = store.bytes - droppable.reduce((sum, [, { size }]) => sum + size, 0);
+    if (bytes > 0 && kept + bytes > this.mostBytes) return false;
+    for (const [key] of droppable.sort(([, one], [, other]) => one.usedAt - other.usedAt))
+      if (!fits()) await this.#delete(key, (entry) => mayGo(key, entry));
+    return fits();
+  }
+
+  async #delete(key: string, mayGo: (entry: FileEntry) => boolean): Promise<void> {
+    await this.#store.change(key, (entry) => (entry && mayGo(entry) ? undefined : entry));
+  }
+}

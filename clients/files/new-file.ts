@@ -1,0 +1,89 @@
+/** V20. Names a file as the server will, so that a mutation can refer to it before its upload. */
+import { sha256 } from '@noble/hashes/sha2.js';
+import { bytesToHex } from '@noble/hashes/utils.js';
+import { TidelineError } from '../../common/errors.ts';
+import { limits } from '../../common/shared-limits.ts';
+import { utf8Length } from '../../common/utf8.ts';
+import type { Json } from '../../replica/values/json.ts';
+import { attachmentOf, type RecordFields, UploadedFile } from '../../uploads/records/attachments.ts';
+import { contentTypeOf, filenameOf, unknownContentType } from '../../uploads/records/names.ts';
+import { jsonFieldsOf } from '../connection/json.ts';
+import { finalErrors, RequestError } from '../connection/request-error.ts';
+import type { AddOptions } from './file-types.ts';
+
+type Content = Blob | Uint8Array;
+
+export interface NewFile {
+  readonly id: string;
+  readonly fields: RecordFields;
+}
+
+export const badFile = (problem: string): RequestError => new RequestError(finalErrors('BAD_USER_INPUT', problem));
+
+/** The beginnings of common files, in hex. With these, a wrong or missing type mostly gives the id of a plain upload. */
+const signatures: ReadonlyMap<string, RegExp> = new Map([
+  ['image/jpeg', /^ffd8ff/],
+  ['image/png', /^89504e470d0a1a0a/],
+  ['image/gif', /^474946383[79]61/],
+  ['image/webp', /^52494646.{8}57454250/],
+  ['application/pdf', /^255044462d/],
+]);
+
+function likelyType(head: Uint8Array, claimed: string): string {
+  const hex = bytesToHex(head.subarray(0, 12));
+  if (claimed.startsWith('text/') || claimed === 'image/apng') return claimed;
+  for (const [type, signature] of signatures) if (signature.test(hex)) return type;
+  return signatures.has(claimed) && claimed.startsWith('image/') ? unknownContentType : claimed;
+}
+
+const isBytes = (content: unknown): content is Uint8Array =>
+  ArrayBuffer.isView(content) && Reflect.get(content, 'BYTES_PER_ELEMENT') === 1;
+
+/** Reads a file piece by piece, so that its size takes no memory. @throws {RequestError} */
+export async function* chunksOf(content: Content): AsyncGenerator<Uint8Array<ArrayBuffer>, void> {
+  const { chunkBytes } = limits.deviceFiles;
+  for (let start = 0; start < (isBytes(content) ? content.length : content.size); start += chunkBytes)
+    yield isBytes(content)
+      ? new Uint8Array(content.subarray(start, start + chunkBytes))
+      : await bytesOf(content.slice(start, start + chunkBytes));
+}
+
+async function bytesOf(blob: Blob): Promise<Uint8Array<ArrayBuffer>> {
+  try {
+    // The Blob of React Native has no `arrayBuffer`.
+    return new Uint8Array(await ('arrayBuffer' in blob ? blob : new Response(blob)).arrayBuffer());
+  } catch (error) {
+    throw badFile(`files.add: the file cannot be read (${String(error)}): choose it again`);
+  }
+}
+
+/** @throws {RequestError} */
+export async function describe(content: Content, options: AddOptions): Promise<NewFile> {
+  const { name, type, size: blobSize } = Object(content);
+  if (!isBytes(content) && typeof blobSize !== 'number')
+    throw badFile('files.add: pass a Blob, a File or a Uint8Array');
+  const { filename = name ?? '', contentType = type ?? '' } = options;
+  for (const [option, value] of Object.entries({ filename, contentType }))
+    if (typeof value !== 'string') throw badFile(`${option}: pass a text`);
+  // `jsonFieldsOf` has checked the value.
+  const metadata = (jsonFieldsOf({ metadata: options.metadata }, []).metadata ?? null) as Json;
+  const { metadataBytes } = limits.deviceFiles;
+  if (utf8Length(JSON.stringify(metadata)) > metadataBytes) {
+    const problem = `metadata: a file of a device may have ${metadataBytes} bytes of it: put the rest into the document`;
+    throw new RequestError(finalErrors('PAYLOAD_TOO_LARGE', problem));
+  }
+  const hash = sha256.create();
+  let [size, likely] = [0, likelyType(new Uint8Array(), contentTypeOf(contentType))];
+  for await (const chunk of chunksOf(content)) {
+    if (size === 0) likely = likelyType(chunk, contentTypeOf(contentType));
+    size += chunk.length;
+    hash.update(chunk);
+  }
+  try {
+    const file = new UploadedFile(bytesToHex(hash.digest()), size, filenameOf(filename, 'filename'), likely);
+    const { record, fields } = attachmentOf(file, metadata);
+    return { id: record.id, fields };
+  } catch (error) {
+    throw error instanceof TidelineError ? new RequestError(finalErrors(error.code, error.message)) : error;
+  }
+}

@@ -1,0 +1,118 @@
+/** Fetches the files of the scopes with `files: true`, one after the other, as far as the cache has room. */
+import { finalErrors, RequestError } from '../connection/request-error.ts';
+import { Backoff } from './backoff.ts';
+import type { FileCache } from './file-cache.ts';
+import { type FileStore, isWhole } from './file-store.ts';
+
+export interface PrefetcherOptions {
+  readonly store: FileStore;
+  readonly cache: FileCache;
+  readonly signal: AbortSignal;
+  isLeader(): boolean;
+  fetch(id: string): Promise<unknown>;
+  changed(id: string): void;
+}
+
+/** After the server has had no bytes for a file. A replica or a linked site may bring them. */
+const retryMilliseconds = 60_000;
+
+const isAboutFile = (error: unknown): error is RequestError =>
+  error instanceof RequestError && /^(ATTACHMENT_|INTERNAL_SERVER_ERROR|STORAGE_FAILED)/.test(error.code);
+
+export class Prefetcher {
+  readonly backoff: Backoff;
+  /** The wanted files that the device lacks, and that have not failed. */
+  readonly due = new Set<string>();
+  error: RequestError | undefined;
+  readonly #options: PrefetcherOptions;
+  readonly #wanted = new Set<string>();
+  readonly #failed = new Set<string>();
+  #retry: ReturnType<typeof setTimeout> | undefined;
+  #isRunning = false;
+
+  constructor(options: PrefetcherOptions) {
+    this.#options = options;
+    this.backoff = new Backoff(options.signal);
+    options.signal.addEventListener('abort', () => clearTimeout(this.#retry));
+  }
+
+  /** A file that the app has evicted is not fetched again while it stays wanted. @param isAll whether no other is wanted */
+  want(ids: ReadonlySet<string>, isAll: boolean): void {
+    if (isAll) for (const id of this.#wanted) if (!ids.has(id)) this.forget(id);
+    for (const id of ids) {
+      if (this.#wanted.has(id)) continue;
+      this.#wanted.add(id);
+      this.#setDue(id, !isWhole(this.#options.store.entries.get(id)));
+    }
+    this.wake();
+  }
+
+  forget(id: string): void {
+    this.#wanted.delete(id);
+    if (this.#failed.delete(id) && this.#failed.size === 0) this.error = undefined;
+    this.#setDue(id, false);
+  }
+
+  changed(id: string): void {
+    if (isWhole(this.#options.store.entries.get(id))) this.#setDue(id, false);
+  }
+
+  retry(): void {
+    for (const id of this.#failed) this.#setDue(id, true);
+    this.#failed.clear();
+    this.error = undefined;
+    this.wake();
+  }
+
+  wake(): void {
+    if (!this.#isRunning) void this.#run();
+  }
+
+  #setDue(id: string, isDue: boolean): void {
+    if (isDue === this.due.has(id)) return;
+    if (isDue) this.due.add(id);
+    else this.due.delete(id);
+    this.#options.changed(id);
+  }
+
+  async #run(): Promise<void> {
+    const { signal, isLeader } = this.#options;
+    this.#isRunning = true;
+    for (let [id] = this.due; id !== undefined && isLeader() && !signal.aborted; [id] = this.due) {
+      try {
+        await this.#step(id);
+        this.backoff.succeeded();
+      } catch (error) {
+        if (isAboutFile(error)) this.#putOff([id], error);
+        else await this.backoff.failed(error);
+      }
+    }
+    this.#isRunning = false;
+  }
+
+  async #step(id: string): Promise<void> {
+    const { store, cache, fetch } = this.#options;
+    const size = cache.inRows.get(id)?.size ?? 0;
+    // To drop one wanted file for another would never end.
+    if (store.entries.has(id) || (await cache.makeRoom(size, (key) => this.#wanted.has(key)))) {
+      await fetch(id);
+      if (isWhole(store.entries.get(id)) || !this.#wanted.has(id)) return this.#setDue(id, false);
+    }
+    const problem = `the files of the scopes do not fit into the cache of ${cache.mostBytes} bytes, or the device is full: narrow the scopes with \`files\`, or raise fileCacheBytes`;
+    const room = cache.mostBytes - store.bytes;
+    const tooLarge = [...this.due].filter((other) => (cache.inRows.get(other)?.size ?? 0) >= Math.max(size, room));
+    this.#putOff([id, ...tooLarge], new RequestError(finalErrors('STORAGE_FAILED', problem)));
+  }
+
+  #putOff(ids: readonly string[], error: RequestError): void {
+    this.error = error;
+    for (const id of ids) {
+      if (this.#wanted.has(id)) this.#failed.add(id);
+      this.#setDue(id, false);
+    }
+    clearTimeout(this.#retry);
+    this.#retry = setTimeout(() => this.retry(), retryMilliseconds);
+    // Node may end meanwhile.
+    this.#retry.unref?.();
+  }
+}

@@ -1,0 +1,164 @@
+/**
+ * Uploads the files that only the device has, by the tus protocol, one chunk after the other. The file with the least
+ * left goes first, so a film delays no photo.
+ */
+
+import { limits } from '../../common/shared-limits.ts';
+import { base64UrlOf } from '../../common/utf8.ts';
+import type { RecordFields } from '../../uploads/records/attachments.ts';
+import { finalErrors, RequestError } from '../connection/request-error.ts';
+import type { Status } from '../connection/status.ts';
+import { Backoff } from './backoff.ts';
+import { type FileAnswer, type FileRequest, type FileRoute, isRefusal } from './file-route.ts';
+import { type FileEntry, type FileStore, isOnlyHere, type OwnFile } from './file-store.ts';
+
+type Upload = FileEntry & { readonly own: OwnFile };
+
+export interface UploaderOptions {
+  readonly store: FileStore;
+  readonly route: FileRoute;
+  readonly status: Status;
+  readonly signal: AbortSignal;
+  isLeader(): boolean;
+}
+
+const { chunkBytes } = limits.deviceFiles;
+
+/** Without a bucket, only one replica has an upload. After so many requests that found another, it begins anew. */
+const mostMisses = 6;
+
+const tooLarge = ({ filename = 'a file', size }: RecordFields) =>
+  new RequestError(
+    finalErrors(
+      'PAYLOAD_TOO_LARGE',
+      `${filename} has ${size} bytes, which is too much: raise MAX_UPLOAD_BYTES, and let proxies take ${chunkBytes} bytes at once`,
+    ),
+  );
+
+function tusMetadata({ filename, contentType, metadata }: RecordFields): string {
+  const values = { filetype: contentType, idFrom: 'filetype', metadata, ...(filename && { filename }) };
+  const base64Of = (text: string) => base64UrlOf(text).replace(/-/g, '+').replace(/_/g, '/');
+  return Object.entries(values)
+    .map(([key, value]) => `${key} ${base64Of(value)}`)
+    .join();
+}
+
+export class Uploader {
+  readonly backoff: Backoff;
+  readonly #options: UploaderOptions;
+  /** The ids of the files that were added here. */
+  readonly #own = new Set<string>();
+  /** The uploads of which the server has just the bytes that their entries say. */
+  readonly #inStep = new Set<string>();
+  /** By id, how often in a row the server has answered with a fault. Such a file lets the others go first. */
+  readonly #faults = new Map<string, number>();
+  #misses = 0;
+  #isRunning = false;
+
+  constructor(options: UploaderOptions) {
+    this.#options = options;
+    this.backoff = new Backoff(options.signal);
+  }
+
+  /** The files that the server lacks, and has not refused. */
+  get due(): readonly Upload[] {
+    const entries = Array.from(this.#own, (id) => this.#options.store.entries.get(id));
+    return entries.filter(isOnlyHere).filter(({ own }) => own.errors === undefined);
+  }
+
+  changed(id: string): void {
+    const own = this.#options.store.entries.get(id)?.own;
+    if (own && !own.isAttached) this.#own.add(id);
+    else this.#own.delete(id);
+    if (own) this.wake();
+  }
+
+  wake(): void {
+    if (!this.#isRunning) void this.#run();
+  }
+
+  #next(): Upload | undefined {
+    const { signal, isLeader } = this.#options;
+    const costOf = ({ id, size, own }: Upload) =>
+      (this.#faults.get(id) ?? 0) * 2 ** 40 + size - (own.upload?.sent ?? 0);
+    let next: Upload | undefined;
+    if (!signal.aborted && isLeader()) for (const one of this.due) if (!next || costOf(one) < costOf(next)) next = one;
+    return next;
+  }
+
+  async #run(): Promise<void> {
+    const { status } = this.#options;
+    this.#isRunning = true;
+    for (let upload = this.#next(); upload !== undefined; upload = this.#next()) {
+      try {
+        await this.#step(upload).catch((error: unknown) => this.#failed(upload, error));
+        this.#faults.delete(upload.id);
+        this.backoff.succeeded();
+        status.set({ error: undefined });
+      } catch (error) {
+        status.set({ error: error instanceof RequestError ? error : undefined });
+        await this.backoff.failed(error);
+      }
+    }
+    status.set({ error: undefined });
+    this.#inStep.clear();
+    this.#isRunning = false;
+  }
+
+  /** @throws the error, unless it is final */
+  async #failed({ id, own }: Upload, error: unknown): Promise<void> {
+    this.#inStep.delete(id);
+    if (!isRefusal(error)) throw error;
+    const { errors } = error.code === 'PAYLOAD_TOO_LARGE' ? tooLarge(own.fields) : error;
+    await this.#options.store.changeOwn(id, { upload: undefined, errors });
+  }
+
+  async #step({ id, size, own: { upload, fields } }: Upload): Promise<void> {
+    const { store } = this.#options;
+    if (upload === undefined) return await this.#create(id, fields);
+    const [{ name, sent }, path] = [upload, `uploads/${upload.name}`];
+    let answer: FileAnswer;
+    if (!this.#inStep.has(id)) answer = await this.#send(id, { method: 'HEAD', path });
+    else if (sent < size) {
+      const body = (await store.chunk(id, Math.floor(sent / chunkBytes)))?.subarray(sent % chunkBytes);
+      if (body === undefined) return;
+      const headers = { 'content-type': 'application/offset+octet-stream', 'upload-offset': String(sent) };
+      answer = await this.#send(id, { method: 'PATCH', path, headers, body });
+    } else answer = await this.#send(id, { method: 'GET', path });
+
+    const [{ status, headers, json }, offset] = [answer, answer.headers.get('upload-offset')];
+    const isMissed = status === 404 || status === 410;
+    this.#misses = isMissed ? this.#misses + 1 : 0;
+    if (isMissed) return this.#misses % mostMisses > 0 ? undefined : await store.changeOwn(id, { upload: undefined });
+    // Another tab has continued the upload, or the replica is busy with it.
+    if (status === 409 || status === 423) throw new Error(`the upload answers ${status}`);
+    if (status < 300 && typeof json?.id === 'string') return await this.#finish(id, json.id, headers);
+    if (status >= 300 || offset === null) throw answer.failure();
+    this.#inStep.add(id);
+    await store.changeOwn(id, { upload: { name, sent: Number(offset) } });
+  }
+
+  async #create(id: string, fields: RecordFields): Promise<void> {
+    const headers = { 'upload-length': String(fields.size), 'upload-metadata': tusMetadata(fields) };
+    const answer = await this.#send(id, { method: 'POST', path: 'uploads', headers });
+    const name = /\/([0-9a-f]{64})$/.exec(answer.headers.get('location') ?? '')?.[1];
+    if (answer.status !== 201 || name === undefined) throw answer.failure();
+    this.#inStep.add(id);
+    await this.#options.store.changeOwn(id, { upload: { name, sent: 0 } });
+  }
+
+  async #finish(id: string, recorded: string, headers: Headers): Promise<void> {
+    const problem = 'the bytes that the server got are not those of this file: add it again';
+    if (recorded !== id) throw new RequestError(finalErrors('BAD_USER_INPUT', problem));
+    this.#inStep.delete(id);
+    const uploaded = { at: Date.now(), token: headers.get('causality-token') ?? undefined };
+    await this.#options.store.changeOwn(id, { upload: undefined, uploaded });
+  }
+
+  async #send(id: string, request: FileRequest): Promise<FileAnswer> {
+    const headers = { ...request.headers, 'tus-resumable': '1.0.0' };
+    const answer = await this.#options.route.send({ ...request, headers });
+    if (answer.status === 500) this.#faults.set(id, (this.#faults.get(id) ?? 0) + 1);
+    return answer;
+  }
+}

@@ -1,0 +1,208 @@
+/** One user's files in one tab: it wires the store, the cache and the transfers together. The leading tab transfers. */
+
+import { limits } from '../../common/shared-limits.ts';
+import { isAttachmentId, type RecordFields } from '../../uploads/records/attachments.ts';
+import type { Connection } from '../connection/connection.ts';
+import { RequestError } from '../connection/request-error.ts';
+import type { Status } from '../connection/status.ts';
+import type { User } from '../connection/users.ts';
+import { type DeviceStorage, StorageError, storageErrorOf } from '../storage/storage.ts';
+import { joinTabs, type TellTabs } from '../storage/tabs.ts';
+import { FileCache } from './file-cache.ts';
+import { FileReads } from './file-reads.ts';
+import { FileRoute } from './file-route.ts';
+import { type FileEntry, FileStore, isOnlyHere, isWhole } from './file-store.ts';
+import type { AddOptions, FileInfo, FileState, FilesStatus, FileTransfer } from './file-types.ts';
+import { badFile, chunksOf, describe } from './new-file.ts';
+import { Prefetcher } from './prefetcher.ts';
+import { Uploader } from './uploader.ts';
+
+export interface UserFilesOptions {
+  readonly connection: Connection;
+  readonly user: User;
+  /** The user's part. */
+  readonly storage: DeviceStorage;
+  /** The same in all tabs of the store. */
+  readonly name: string;
+  readonly status: Status;
+  readonly signal: AbortSignal;
+  readonly cacheBytes: number;
+  isLeader(): boolean;
+  /** Of the rows that are shown. */
+  token(): string | undefined;
+}
+
+const ignore = (): void => {};
+
+export class UserFiles {
+  readonly store: FileStore;
+  readonly cache: FileCache;
+  readonly reads: FileReads;
+  readonly prefetcher: Prefetcher;
+  readonly #options: UserFilesOptions;
+  readonly #route: FileRoute;
+  readonly #uploader: Uploader;
+  readonly #tellTabs: TellTabs<string>;
+  readonly #listeners = new Set<(id: string) => void>();
+  readonly #unswept = new Set<string>();
+  #sweeping: Promise<void> = Promise.resolve();
+
+  constructor(options: UserFilesOptions) {
+    const { connection, user, storage, signal, token, isLeader } = options;
+    const store = new FileStore(storage, (key, entry, isStoredHere) => this.#entryChanged(key, entry, isStoredHere));
+    const [cache, route] = [new FileCache(store, options.cacheBytes), new FileRoute(connection, user, signal)];
+    const changed = (id: string) => this.#tell(id);
+    this.#options = options;
+    [this.store, this.cache, this.#route] = [store, cache, route];
+    this.reads = new FileReads({ store, cache, route, signal, token, changed });
+    this.#uploader = new Uploader({ store, route, signal, isLeader, status: options.status.part() });
+    this.prefetcher = new Prefetcher({ store, cache, signal, isLeader, changed, fetch: (id) => this.reads.fetch(id) });
+    this.#tellTabs = joinTabs(`tideline files ${options.name}`, (key) => void store.refresh(key).catch(ignore), signal);
+    storage.onEnd((end) => end === 'lost' && void store.load().catch(ignore));
+  }
+
+  get status(): FilesStatus {
+    const { running } = this.reads;
+    const waiting = [...this.prefetcher.due].filter((id) => !running.has(id));
+    return {
+      uploads: this.#uploader.due.map(({ id, size, own }) => ({ id, size, loaded: own.upload?.sent ?? 0 })),
+      downloads: [...running.values(), ...waiting.map((id) => this.#waitingDownload(id))],
+      error: this.prefetcher.error,
+    };
+  }
+
+  /** Whether no file waits for the network. */
+  get isIdle(): boolean {
+    return this.prefetcher.due.size === 0 && this.#uploader.due.length === 0;
+  }
+
+  /** Calls the listener with the id of each file that changes. @returns a function that ends it */
+  subscribe(listener: (id: string) => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  /** Call it when the tab takes the lead, and when the server answers again. */
+  async resume(): Promise<void> {
+    // A process that shares the storage tells nothing.
+    await this.store.load().catch(ignore);
+    for (const loop of [this.#uploader, this.prefetcher]) loop.backoff.hurry();
+    this.#uploader.wake();
+    this.prefetcher.retry();
+    this.sweep(this.cache.ids);
+  }
+
+  /** @param record undefined if no confirmed row names the file any more */
+  rowsChanged(id: string, record: RecordFields | undefined): void {
+    if (record) this.cache.inRows.set(id, record);
+    else {
+      this.cache.inRows.delete(id);
+      this.prefetcher.forget(id);
+    }
+    this.sweep([id]);
+    this.#tell(id);
+  }
+
+  /** Soon deletes those of these files that may not stay, and what exceeds the cache. */
+  sweep(ids: readonly string[]): void {
+    const { signal, isLeader } = this.#options;
+    if (!isLeader() || ids.length === 0) return;
+    const isDue = this.#unswept.size > 0;
+    for (const id of ids) this.#unswept.add(id);
+    if (isDue) return;
+    const sweep = async () => {
+      const due = [...this.#unswept];
+      this.#unswept.clear();
+      for (const id of due) if (!signal.aborted) await this.cache.sweep(id);
+      if (!signal.aborted) await this.cache.makeRoom(0);
+    };
+    // The next `resume` tries again.
+    this.#sweeping = this.#sweeping.then(sweep).catch(ignore);
+  }
+
+  /** Resolves once the storage has all that was asked so far. */
+  async settled(): Promise<void> {
+    await Promise.allSettled([this.#sweeping, ...this.cache.busy.values()]);
+  }
+
+  /** @throws {RequestError} */
+  async add(content: Blob | Uint8Array, options: AddOptions): Promise<{ readonly id: string }> {
+    const [{ id, fields }, { store }] = [await describe(content, options), this];
+    const blank = { id, type: fields.contentType, size: fields.size, chunks: 0 };
+    const write = async () => {
+      // An earlier upload of the same file may have been refused, or its document removed.
+      const own = (former: FileEntry | undefined) => ({ ...former?.own, fields, errors: undefined, isAttached: false });
+      const begun = await store.change(id, (entry) => ({ ...blank, ...entry, usedAt: Date.now(), own: own(entry) }));
+      let place = 0;
+      if (!isWhole(begun)) for await (const chunk of chunksOf(content)) await store.append(id, place++, chunk);
+      if (!isWhole(store.entries.get(id))) throw new Error('another tab has deleted the file');
+    };
+    try {
+      await this.cache.makeRoom(fields.size);
+      await this.reads.inTurn(id, write);
+      return { id };
+    } catch (error) {
+      await this.cache.drop(id, (entry) => !isWhole(entry)).catch(ignore);
+      if (error instanceof RequestError && !(error instanceof StorageError)) throw error;
+      throw new StorageError(storageErrorOf(error).cause, 'The file is not saved: add it again afterwards');
+    }
+  }
+
+  async state(id: string): Promise<FileState> {
+    if (!isAttachmentId(id)) return 'NONE';
+    const entry = await this.store.refresh(id).catch(() => this.store.entries.get(id));
+    if (isOnlyHere(entry) && !this.cache.inRows.has(id)) return 'LOCAL';
+    if (isWhole(entry) && this.cache.mayKeep(id)) return 'SYNCED';
+    if (this.cache.inRows.has(id) || this.#downloadOf(id)) return 'REMOTE';
+    const answer = await this.#route.send({ method: 'HEAD', path: id }).catch(ignore);
+    return answer?.status === 200 && answer.headers.has('content-disposition') ? 'REMOTE' : 'NONE';
+  }
+
+  async info(id: string): Promise<FileInfo> {
+    const [state, entry] = [await this.state(id), this.store.entries.get(id)];
+    const errors = entry?.own?.errors;
+    const upload = isOnlyHere(entry) && !errors ? { size: entry.size, loaded: entry.own.upload?.sent ?? 0 } : undefined;
+    const moving =
+      upload ?? this.#downloadOf(id) ?? (this.prefetcher.due.has(id) ? this.#waitingDownload(id) : undefined);
+    return { state, progress: moving && moving.loaded / (moving.size || 1), error: errors && new RequestError(errors) };
+  }
+
+  /** @throws {RequestError} */
+  async evict(id: string, force: boolean): Promise<void> {
+    const mayGo = (entry: FileEntry | undefined) => force || !isOnlyHere(entry);
+    if (this.cache.named.has(id))
+      throw badFile(`files.evict: an unsent or refused mutation names ${id}: wait until it is sent, or dismiss it`);
+    if (!mayGo(await this.store.refresh(id)))
+      throw badFile(`files.evict: the server lacks ${id}: wait for its upload, or discard it with { force: true }`);
+    await this.cache.drop(id, mayGo);
+  }
+
+  #downloadOf(id: string): FileTransfer | undefined {
+    for (const transfer of this.reads.running.values()) if (transfer.id === id) return transfer;
+    return undefined;
+  }
+
+  #waitingDownload(id: string): FileTransfer {
+    const size = this.cache.inRows.get(id)?.size ?? 0;
+    return {
+      id,
+      size,
+      loaded: Math.min(size, (this.store.entries.get(id)?.chunks ?? 0) * limits.deviceFiles.chunkBytes),
+    };
+  }
+
+  #entryChanged(key: string, entry: FileEntry, isStoredHere: boolean): void {
+    const { id } = entry;
+    if (isStoredHere) this.#tellTabs(key);
+    this.cache.changed(key, entry);
+    this.#uploader.changed(id);
+    this.prefetcher.changed(id);
+    // A row may have left during a download, or have come before the end of an upload.
+    if (!isOnlyHere(entry) && this.store.entries.has(key)) this.sweep([id]);
+    this.#tell(id);
+  }
+
+  #tell(id: string): void {
+    for (const listener of [...this.#listeners]) listener(id);
+  }
+}

@@ -1,0 +1,85 @@
+/** The hook that shows a file of the device client. */
+import { useEffect, useMemo, useSyncExternalStore } from 'react';
+import type { RequestError } from '../connection/request-error.ts';
+import type { SyncStatus } from '../connection/status.ts';
+import { type Store, WritableStore } from '../connection/store.ts';
+import type { FileInfo, Files, GetOptions } from '../files/file-types.ts';
+
+export interface ShownFile extends Omit<FileInfo, 'state'> {
+  /** For `src` or `href`; undefined until the bytes are there. It ends with the component. */
+  readonly url: string | undefined;
+  /** Undefined until the device has looked. */
+  readonly state: FileInfo['state'] | undefined;
+}
+
+interface FilesClient {
+  readonly files: Files;
+  readonly status: Store<Pick<SyncStatus, 'isConnected'>>;
+}
+
+const nothing: ShownFile = { url: undefined, state: undefined, progress: undefined, error: undefined };
+
+/** A page would run the scripts of other types, HTML and SVG among them, as its own. */
+const harmlessTypes = /^(?:image\/(?!svg)[^+]+|audio\/[^+]+|video\/[^+]+|text\/plain|application\/pdf)$/;
+
+const retryMilliseconds = 10_000;
+
+/** Fetches a file if the device lacks it, and tries again when the server is back. @param id none shows nothing */
+export function useFile(client: FilesClient, id: string | null | undefined, { width }: GetOptions = {}): ShownFile {
+  // Each file has its own state, so no render shows the former one.
+  const file = useMemo(() => ({ client, id, width, shown: new WritableStore(nothing) }), [client, id, width]);
+  useEffect(() => (file.id ? follow(file.client, file.id, file.width, file.shown) : undefined), [file]);
+  return useSyncExternalStore(file.shown.subscribe, file.shown.get, () => nothing);
+}
+
+/** @returns a function that ends it */
+function follow(
+  { files, status }: FilesClient,
+  id: string,
+  width: number | undefined,
+  shown: WritableStore<ShownFile>,
+) {
+  let [info, url, failure]: [FileInfo?, string?, RequestError?] = [];
+  let [loading, retry]: [Promise<Blob>?, ReturnType<typeof setTimeout>?] = [];
+  const show = () => shown.set({ ...nothing, ...info, url, error: failure ?? info?.error });
+  const drop = () => {
+    if (url !== undefined) URL.revokeObjectURL(url);
+    clearTimeout(retry);
+    url = loading = failure = undefined;
+  };
+  const load = async () => {
+    if (url !== undefined || loading !== undefined || (info?.state ?? 'NONE') === 'NONE') return;
+    drop();
+    const own = files.get(id, { width });
+    loading = own;
+    const outcome = await own.catch((error: RequestError) => error);
+    if (loading !== own) return;
+    loading = undefined;
+    if (outcome instanceof Error) [failure, retry] = [outcome, setTimeout(load, retryMilliseconds)];
+    else
+      url = URL.createObjectURL(
+        harmlessTypes.test(outcome.type) ? outcome : outcome.slice(0, outcome.size, 'application/octet-stream'),
+      );
+    show();
+  };
+  let wasConnected = status.get().isConnected;
+  const stops = [
+    files.watch(id, (next) => {
+      const isOther = next.state !== info?.state;
+      info = next;
+      if (next.state === 'NONE') drop();
+      else if (isOther) void load();
+      show();
+    }),
+    status.subscribe(() => {
+      const { isConnected } = status.get();
+      if (isConnected && !wasConnected) void load();
+      wasConnected = isConnected;
+    }),
+  ];
+  return () => {
+    for (const stop of stops) stop();
+    drop();
+    shown.set(nothing);
+  };
+}

@@ -1,0 +1,66 @@
+/** V23. The documents that an operation touches, and whether a later operation may pass it. */
+import { idsIn } from '../definitions/reference-paths.ts';
+import { memberAt } from '../definitions/required.ts';
+import { definedFields, referenceIn } from '../definitions/values.ts';
+import { attachmentsCollection } from '../replica/values/collections.ts';
+import type { Footprint } from './engine-types.ts';
+import type { Ground } from './reader.ts';
+import type { IdRead } from './reads.ts';
+import type { Slot } from './row.ts';
+import type { Effect } from './store.ts';
+
+/** A larger operation keeps its place among all others. */
+const mostDocuments = 200;
+
+const keyOf = ({ collection, id }: IdRead): string => `${collection} ${id}`;
+
+/** @param isCustom whether a resolver may do more than the device knows @returns undefined if nothing is known */
+export function footprintOf({ api, version }: Ground, { writes }: Effect, isCustom: boolean): Footprint | undefined {
+  const targetsOf = (row: Slot): readonly IdRead[] => {
+    const definition = row && api.definitions.get(row.collection);
+    if (!row || !definition) return [];
+    return definedFields(definition).flatMap(({ path, field }) => {
+      const [to, value] = [referenceIn(field)?.to, memberAt(row.fields, path)];
+      const ids = Array.isArray(value) ? value.flatMap((one) => idsIn([], one)) : idsIn([], value);
+      return to === undefined ? [] : ids.map((id) => ({ collection: to, id }));
+    });
+  };
+  const [changes, decides, needs] = [new Set<string>(), new Set<string>(), new Map<string, IdRead>()];
+  writes.each((collection, id, after) => {
+    if (collection === attachmentsCollection) return;
+    const before = version.rows(collection).get(id);
+    const targets = [...targetsOf(before), ...targetsOf(after)];
+    changes.add(keyOf({ collection, id }));
+    if (!before || !after) decides.add(keyOf({ collection, id }));
+    for (const target of targets) needs.set(keyOf(target), target);
+    if (!after) for (const target of targets) changes.add(keyOf(target));
+  });
+  for (const { collection, id } of needs.values()) {
+    if (changes.size + needs.size > mostDocuments) return undefined;
+    for (const target of targetsOf(version.rows(collection).get(id))) needs.set(keyOf(target), target);
+  }
+  if (changes.size === 0 || changes.size > mostDocuments) return undefined;
+  return { changes: [...changes], decides: [...(isCustom ? changes : decides)], needs: [...needs.keys()] };
+}
+
+/** The footprints of operations that wait. */
+export class HeldFootprints {
+  readonly #touched = new Set<string>();
+  readonly #decided = new Set<string>();
+  #isEmpty = true;
+  #hasUnknown = false;
+
+  add(footprint: Footprint | undefined): void {
+    this.#isEmpty = false;
+    this.#hasUnknown ||= footprint === undefined;
+    for (const key of [...(footprint?.changes ?? []), ...(footprint?.needs ?? [])]) this.#touched.add(key);
+    for (const key of footprint?.decides ?? []) this.#decided.add(key);
+  }
+
+  mayPass(footprint: Footprint | undefined): boolean {
+    if (this.#isEmpty) return true;
+    if (this.#hasUnknown || footprint === undefined) return false;
+    const { changes, needs } = footprint;
+    return !changes.some((key) => this.#touched.has(key)) && !needs.some((key) => this.#decided.has(key));
+  }
+}
