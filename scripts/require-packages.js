@@ -12,6 +12,12 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 /** An npm that runs this script passes its own flags on, such as those of `npm install --global --omit=dev`. */
 const install = 'npm ci --prefix . --no-audit --no-fund --include=dev --global=false --dry-run=false';
 
+/** A user's copy of an app installs the package from its tarball. Here, the package is the repository. */
+const packageIn = (app) => ({
+  [`${app}/node_modules/tideline`]: '../../..',
+  [`${app}/node_modules/.bin/tideline`]: '../tideline/dist/cli/main.js',
+});
+
 /** The links that a folder's packages come with, and their targets. */
 const links = {
   // The examples and the adapters for clients use the libraries that the tests of clients use.
@@ -19,11 +25,8 @@ const links = {
     'examples/node_modules': '../test/clients/node_modules',
     'clients/node_modules': '../test/clients/node_modules',
   },
-  // A user's copy of the tracker installs the package from its tarball. Here, the package is the repository.
-  'examples/tracker': {
-    'examples/tracker/node_modules/tideline': '../../..',
-    'examples/tracker/node_modules/.bin/tideline': '../tideline/dist/cli/main.js',
-  },
+  'examples/inspections': packageIn('examples/inspections'),
+  'examples/tracker': packageIn('examples/tracker'),
 };
 
 for (const folder of process.argv.slice(2)) {

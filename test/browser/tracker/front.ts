@@ -12,6 +12,7 @@ const types: Readonly<Record<string, string>> = {
   '.js': 'text/javascript',
   '.css': 'text/css',
   '.svg': 'image/svg+xml',
+  '.png': 'image/png',
 };
 
 export interface Front extends AsyncDisposable {
@@ -32,7 +33,7 @@ export async function startFront(built: string, replicaUrl: string): Promise<Fro
       asked.pipe(passed.on('error', () => answer.destroy()));
       return;
     }
-    const file = join(built, /^\/(assets\/|[\w-]+\.js$)/.test(path) ? path : 'index.html');
+    const file = join(built, /^\/(assets\/|[\w-]+\.(js|png|webmanifest)$)/.test(path) ? path : 'index.html');
     answer.setHeader('content-type', types[extname(file)] ?? 'application/octet-stream').end(await readFile(file));
   });
   server.on('upgrade', ({ url, headers }, socket) => {

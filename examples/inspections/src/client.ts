@@ -1,0 +1,22 @@
+import { InMemoryCache } from '@apollo/client';
+import { relayStylePagination } from '@apollo/client/utilities';
+import { initGraphQLTada } from 'gql.tada';
+import { createApolloClient } from 'tideline/apollo';
+import { createClient, indexedDbStorage } from 'tideline/client';
+import type { Collections } from '../collections.ts';
+import type { introspection } from './introspection.d.ts';
+import { optimistic, sync } from './offline.ts';
+import { token } from './session.ts';
+
+export const client = createClient<Collections>({
+  url: '/graphql',
+  accessToken: () => token,
+  ...(token && { storage: indexedDbStorage('inspections'), sync, optimistic }),
+});
+
+// The pages of a chat make one list.
+const typePolicies = { Query: { fields: { messages: relayStylePagination(['where']) } } };
+export const apollo = createApolloClient(client, { cache: new InMemoryCache({ typePolicies }) });
+
+/** Infers the types of an operation from the schema. `npm run types` writes introspection.d.ts. */
+export const graphql = initGraphQLTada<{ introspection: introspection; scalars: { ID: string; DateTime: string } }>();
