@@ -89,8 +89,6 @@ export interface Trial {
   /** W9. That of a queued operation whose value it replaces: what has arrived beneath that value was never shown. */
   readonly basedOn?: string;
   readonly matched?: Matched | undefined;
-  /** Call it before the next update. @returns undefined if the device cannot tell */
-  readonly footprint?: () => Footprint | undefined;
 }
 
 /** Implemented by `new Engine(manifest, optimistic)` in engine.ts. No method throws. */
@@ -100,6 +98,8 @@ export interface LocalEngine {
   query(request: LocalRequest): LocalAnswer;
   /** Changes nothing. */
   attempt(operation: QueuedOperation): Trial;
+  /** Of an operation on top of what is shown. @returns undefined if the device cannot tell */
+  footprintOf(operation: QueuedOperation): Footprint | undefined;
   /** For a query or subscription. Calls the listener at once, and then with each other answer. @returns its end */
   watch(request: LocalRequest, listener: (answer: LocalAnswer) => void): () => void;
 }

@@ -78,9 +78,14 @@ export class Engine implements LocalEngine {
   attempt(operation: QueuedOperation): Trial {
     const run = this.#runOf(operation, this.#store);
     if (!(run instanceof MutationRun)) return { kind: 'direct', result: run };
-    const trial = { ...run.trial(), footprint: () => this.#footprintOf(operation, run.isCustom) };
+    const trial = run.trial();
     const basedOn = this.#store.hiderOf(run.replaced)?.basedOn;
     return basedOn === undefined ? trial : { ...trial, basedOn };
+  }
+
+  footprintOf(operation: QueuedOperation): Footprint | undefined {
+    const run = this.#runOf(operation, this.#store);
+    return run instanceof MutationRun ? footprintOf(this.#ground, run.replay(), run.isCustom) : undefined;
   }
 
   watch(request: LocalRequest, listener: Listener): () => void {
@@ -114,10 +119,6 @@ export class Engine implements LocalEngine {
     if (!(plan instanceof Plan)) return plan;
     if (plan.root !== 'Mutation') return notSynced(needsServer('this operation'));
     return new MutationRun({ ...this.#ground, version }, plan, operation, this.#optimistic);
-  }
-
-  #footprintOf(operation: QueuedOperation, isCustom: boolean): Footprint | undefined {
-    return footprintOf(this.#ground, this.#replay(operation, this.#store), isCustom);
   }
 
   #replay(operation: QueuedOperation, over: Version): Effect {

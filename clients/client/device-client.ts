@@ -20,7 +20,7 @@ import { adoptFormerWrites } from './former-writes.ts';
 import { Mutations } from './mutations.ts';
 import { runQuery, runWatch, type Watch } from './reads.ts';
 import { badInput, failure, requestOf, resultFrom } from './requests.ts';
-import { checkedName, type ScopeName, tooManyScopes } from './scopes.ts';
+import { checkedName, nameOf, type ScopeName, tooManyScopes, withoutFiles } from './scopes.ts';
 import { patienceMilliseconds } from './server-operations.ts';
 import { Session } from './session.ts';
 import { SessionFiles } from './session-files.ts';
@@ -152,7 +152,13 @@ export class DeviceClient {
   readonly sync = (scope: unknown): { evict(): Promise<void> } => {
     const name = checkedName(scope);
     const set = async (isAdded: boolean) => await (await this.#onceKnown()).session.setScope(name, isAdded);
-    set(true).catch(ignore);
+    // The sync reports its load only once the scope is stored.
+    const adding = statusOf(this.connection).part();
+    if (!this.#session?.shown.scopes.some((one) => nameOf(one) === withoutFiles(name)))
+      adding.set({ loading: { loaded: 0 } });
+    void set(true)
+      .catch(ignore)
+      .finally(() => adding.close());
     return { evict: () => set(false).catch(ignore) };
   };
 
@@ -160,6 +166,7 @@ export class DeviceClient {
     for (;;) {
       const { session, mutations, files } = await this.#onceKnown();
       const isEmpty = () => !session.store.findPending();
+      files.files.hurry();
       await mutations.settled();
       await session.catchUp(undefined);
       if (!isEmpty() && (await session.until(() => isEmpty() || session.refusal !== undefined)))

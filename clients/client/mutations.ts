@@ -72,7 +72,8 @@ export class Mutations {
       throw badInput('retry: this entry is retried or dismissed already');
     const seed = replaced ? operationIn(replaced).extensions.device.seed : newKey();
     const writtenAt = queue.outbox.now();
-    const trial = shown.engine?.attempt({ ...request, seed, files, writtenAt: Math.floor(writtenAt) });
+    const operation = { ...request, seed, files, writtenAt: Math.floor(writtenAt) };
+    const trial = shown.engine?.attempt(operation);
     if (trial === undefined || trial.kind === 'direct') {
       // Only the tab that sends can hold later mutations back.
       await session.lead();
@@ -91,7 +92,7 @@ export class Mutations {
     const write = queue.writeOf(
       { ...body, extensions: { ...body.extensions, device: { seed, matched: trial.matched } } },
       seen,
-      files || operations.hasAny ? { files, footprint: trial.footprint?.() } : {},
+      files || operations.hasAny ? { files, footprint: shown.engine?.footprintOf(operation) } : {},
     );
     const stored = store.add(write, replaced?.key);
     if (replaced) await stored;

@@ -82,11 +82,16 @@ export class UserFiles {
     return () => void this.#listeners.delete(listener);
   }
 
+  /** Ends the pauses after failed transfers. */
+  hurry(): void {
+    for (const loop of [this.#uploader, this.prefetcher]) loop.backoff.hurry();
+  }
+
   /** Call it when the tab takes the lead, and when the server answers again. */
   async resume(): Promise<void> {
     // A process that shares the storage tells nothing.
     await this.store.load().catch(ignore);
-    for (const loop of [this.#uploader, this.prefetcher]) loop.backoff.hurry();
+    this.hurry();
     this.#uploader.wake();
     this.prefetcher.retry();
     this.sweep(this.cache.ids);

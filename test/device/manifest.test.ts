@@ -11,8 +11,9 @@ it('V14: tells nothing of rules, closed collections, unused claims, or the defau
   expect(JSON.stringify(manifest)).not.toMatch(/classified/i);
   expect(manifest).toMatchObject({ subject: 'ann', claims: { sub: 'ann' }, mutations: ['annotate'] });
   expect(manifest.types.Job).toMatchObject({
-    serverOnly: expect.arrayContaining(['photo', 'audit', 'document', 'shout']),
+    serverOnly: expect.arrayContaining(['audit', 'document', 'shout']),
   });
+  expect(manifest.types.Attachment).toMatchObject({ serverOnly: expect.arrayContaining(['url', 'state', 'base64']) });
 });
 
 it('has a collection that a scope names, although no rule opens it to the user', () => {

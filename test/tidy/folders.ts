@@ -99,6 +99,7 @@ export const folders: readonly Folder[] = [
   { path: 'resolvers/sync/', packages: ['graphql'] },
   { path: 'device/', packages: ['graphql'], seenBy: ['device/', 'clients/client/'] },
   { path: 'clients/files/', packages: ['@noble/hashes'], seenBy: ['clients/'] },
+  { path: 'clients/react/', seenBy: nothing },
   { path: 'clients/client/', packages: ['graphql'], seenBy: ['clients/'] },
   { path: 'clients/libraries/', packages: ['graphql'], seenBy: ['clients/'] },
   { path: 'clients/apollo/', seenBy: nothing },

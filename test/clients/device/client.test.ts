@@ -71,6 +71,16 @@ it('leaves the alias __proto__ to the server', async () => {
   );
 });
 
+it('is loading from the call that adds a scope until the device has its rows', async () => {
+  const { client } = await openDevice(server, { sync: [] });
+
+  client.sync({ collection: 'orders' });
+  expect(client.status.get().loading).toBeDefined();
+  await new Promise<void>((resolve) => client.status.subscribe(() => client.status.get().loading ?? resolve()));
+
+  expect((await client.execute('{ orders { totalCount } }')).extensions.source).toBe('device');
+});
+
 describe('a mutation replaces what its user saw', () => {
   it('so a value that arrives under an open form stays as a conflict', async () => {
     await upsert(server, 'orders', { _id: 'form', note: 'first' });
